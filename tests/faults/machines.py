@@ -41,6 +41,7 @@ class Disk:
         self.mount()
         if away.exists():
             sh("cp", "-a", f"{away}/.", self.data)
+            sh("sync", "--file-system", self.data)  # As durable as what it is a copy of.
             shutil.rmtree(away)
 
     def mount(self):

@@ -1,13 +1,15 @@
 """Servers that end, stand still, or come back with another clock."""
 
-import os
 import pathlib
 import signal
+import struct
+import subprocess
 import time
+from email.utils import parsedate_to_datetime
 
 from harm import fault, hand_leadership_to, parts
 
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
+SHIFTED_CLOCK = pathlib.Path(__file__).resolve().with_name("shifted_clock.cc")
 
 
 @fault
@@ -181,25 +183,24 @@ def clock(machines, rnd, seconds):
     """One server's wall clock jumps by hours and days, while it leads and while it does not."""
     victim, told = rnd.choice(machines.running()), []
     path = pathlib.Path(victim.data_dir).parent / "clock"
-
-    def turn(offset):
-        path.with_suffix(".new").write_text(offset + "\n")
-        path.with_suffix(".new").rename(path)
-    if not os.path.exists(FAKETIME):
-        raise RuntimeError(f"{FAKETIME} is missing: scripts/deps faults")
-    turn("+0")
-    victim.environment = {"LD_PRELOAD": FAKETIME, "FAKETIME_TIMESTAMP_FILE": str(path),
-                          "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    path.write_bytes(bytes(8))
+    library = path.with_suffix(".so")
+    subprocess.run(["clang++-19", "-shared", "-fPIC", "-o", library, SHIFTED_CLOCK], check=True)
+    victim.environment = {"LD_PRELOAD": str(library), "SHIFTED_CLOCK_FILE": str(path)}
     victim.end(signal.SIGTERM)
     victim.start()
     machines.settle(20)
     for leads in (True, False):
         other = next(server for server in machines.running() if server is not victim)
         hand_leadership_to(machines, victim if leads else other)
-        for offset in ("+1h", "-1h", "+30d", "+0"):
-            turn(offset)
+        for hours in (1, -1, 720, 0):
+            with open(path, "r+b") as file:
+                file.write(struct.pack("q", hours * 3600))
             time.sleep(seconds / 3)
-            told.append(offset)
+            shown = parsedate_to_datetime(victim.get("/v1/agent/self").headers["Date"])
+            if round((shown.timestamp() - time.time()) / 3600) != hours:
+                raise RuntimeError(f"the clock has not jumped by {hours} h: it shows {shown}")
+            told.append(f"{hours:+}h")
     victim.environment = None
     victim.end(signal.SIGTERM)
     victim.start()
