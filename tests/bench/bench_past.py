@@ -3,7 +3,7 @@
 import base64
 import json
 
-from bench_measure import Bench, say
+from bench_measure import Bench, median_with_spread, say, verdict
 from bench_servers import Conclave, request
 
 VERSIONS = 1_000_000
@@ -12,6 +12,7 @@ CHANGES_OF_A_TRANSACTION = 64
 KEPT = {"Bytes": 16 << 30}
 GOAL_THEN = 3
 CONNECTIONS = 32
+WAYS_BACK = {"a hundredth of the way back": 0.01, "half of the way back": 0.5}
 
 
 class Keys:
@@ -33,41 +34,47 @@ class Keys:
         return json.loads(request(self.member, "GET", "/v1/kv/past/0"))[0]["ModifyIndex"]
 
 
-def read(bench, ensemble, keys, name, parameters=""):
-    """Median CPU time of the server, which is steadier than time, and rate."""
-    runs = [bench.load(ensemble, "ask", CONNECTIONS, name=name, seed=number + 1, keys=keys.count,
-                       target=f"/v1/kv/past/{{}}{parameters}") for number in range(bench.rounds)]
-    return sorted(run["cpu_us_per_op"] for run in runs)[len(runs) // 2]
-
-
-def measure(bench, ensemble, versions):
-    keys = Keys(ensemble.leader(), versions // VERSIONS_OF_A_KEY)
+def measure(bench, bare, full, versions):
+    """`bare` gets the same keys as `full`, but no old versions."""
+    count = versions // VERSIONS_OF_A_KEY
+    Keys(bare.leader(), count).write(1)
+    keys = Keys(full.leader(), count)
     keys.write(1)
-    without = read(bench, ensemble, keys, "now, without versions")
     say(f"writing {versions} versions")
-    request(ensemble.leader(), "PUT", "/v1/operator/history", json.dumps(KEPT).encode())
+    request(full.leader(), "PUT", "/v1/operator/history", json.dumps(KEPT).encode())
     first = keys.revision()
     keys.write(VERSIONS_OF_A_KEY)
     newest = keys.revision()
-    now = read(bench, ensemble, keys, "now")
+    reads = {"without versions": (bare, ""), "now": (full, "")}
+    for name, share in WAYS_BACK.items():
+        reads[name] = (full, f"?at={newest - int((newest - first) * share)}")
+    # The server's CPU time, which is steadier than the rate. In turns, as the machine's speed
+    # changes.
+    rounds = [{name: bench.load(ensemble, "ask", CONNECTIONS, name=name, seed=number + 1,
+                                keys=count, target=f"/v1/kv/past/{{}}{at}")["cpu_us_per_op"]
+               for name, (ensemble, at) in reads.items()} for number in range(bench.rounds)]
+
+    def compare(name, other):
+        ratio, low, high = median_with_spread([cpu[name] / cpu[other] for cpu in rounds])
+        return f"  {name}: {ratio:.2f} x ({low:.2f} to {high:.2f}) one {other}", low, high
     print(f"{versions} old versions are kept; a read takes of the server's CPU")
-    print(f"  now, without them: {without:.1f} us\n  now: {now:.1f} us")
-    for name, share in [("a hundredth of the way back", 0.01), ("half of the way back", 0.5)]:
-        then = read(bench, ensemble, keys, name,
-                    f"?at={newest - int((newest - first) * share)}")
-        verdict = "met" if then <= GOAL_THEN * now else "MISSED"
-        print(f"  {name}: {then:.1f} us, {then / now:.1f} x, goal <= {GOAL_THEN} x: {verdict}")
+    print(compare("now", "without versions")[0])
+    for name in WAYS_BACK:
+        text, low, high = compare(name, "now")
+        print(f"{text}, goal <= {GOAL_THEN} x: {verdict(high <= GOAL_THEN, low > GOAL_THEN)}")
 
 
 def run(arguments):
     bench = Bench(arguments)
-    ensemble = Conclave("conclave", 1, arguments.built)
+    ensembles = [Conclave(name, 1, arguments.built) for name in ("bare", "full")]
     bench.canary()
     try:
-        ensemble.start()
-        measure(bench, ensemble, VERSIONS // (10 if arguments.quick else 1))
+        for ensemble in ensembles:
+            ensemble.start()
+        measure(bench, *ensembles, VERSIONS // (10 if arguments.quick else 1))
     finally:
-        ensemble.stop()
-        ensemble.remove_files()
+        for ensemble in ensembles:
+            ensemble.stop()
+            ensemble.remove_files()
     bench.print_canaries()
     bench.save(arguments.json)

@@ -56,11 +56,13 @@ def run(arguments):
             say(f"{FOLLOWERS} followers, {name}")
             figures = measure(ensemble, program, groups, seconds)
             bench.results.append({"workload": "stream", "shape": name, **figures})
-            verdict = "met" if figures["p99_ms"] <= GOAL_P99_MS else "MISSED"
+            # Writers wait for their answers, so a slow cluster gets less load.
+            kept_up = figures["events_per_second"] >= 0.99 * EVENTS_PER_SECOND
+            verdict = "met" if kept_up and figures["p99_ms"] <= GOAL_P99_MS else "MISSED"
             print(f"{name}: {figures['events_per_second']:.0f} events a second, "
                   f"{figures['cpu_us_per_event']:.1f} us of all servers' CPU for each; from write "
                   f"to client p50 {figures['p50_ms']:.1f} ms, p99 {figures['p99_ms']:.1f} ms, "
-                  f"goal <= {GOAL_P99_MS} ms: {verdict}")
+                  f"goal <= {GOAL_P99_MS} ms at full rate: {verdict}")
     finally:
         ensemble.stop()
         ensemble.remove_files()

@@ -22,8 +22,8 @@ using namespace std::chrono_literals;
 constexpr auto pause_after_failure = 20ms;
 constexpr std::size_t read_bytes = 256 * 1024;
 constexpr std::size_t complaints_max = 20;
-/// 96 bytes.
-const std::string value_in_base64(128, 'd');
+/// 96 bytes, and others in each run: to write what a key has already is no change.
+const std::string value_in_base64 = fmt::format("{:d>128}", ::getpid());
 
 /// What stands between `label` and the next `end`; "" if there is no such label.
 std::string_view part_behind(std::string_view text, std::string_view label, char end) {
