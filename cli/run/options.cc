@@ -111,7 +111,7 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   // be written only once. Servers differ in how many bytes they wait for, so that they do not all
   // pause at the same moments.
   if (config.front_threads == 0 && !config.storage_sync_full) {
-    options.shared_commit_bytes = (3 << 19) + hash64(identity.node_id) % (1 << 20);
+    options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
   }
   return options;
 }

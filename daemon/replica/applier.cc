@@ -33,6 +33,10 @@ EntryPayload decode_or_die(const raft::Entry& entry) {
   return std::move(*payload);
 }
 
+/// Followers learn at once of a commit that changes so much: beside the work of applying it, one
+/// more message costs them little.
+constexpr std::size_t many_topics = 16;
+
 /// An entry that holds a restore, which is alone in it, is smaller.
 constexpr std::size_t restore_entry_bytes_max = 256;
 
@@ -119,8 +123,8 @@ void Applier::apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
   }
   context_.metrics.applied_commands.add(outcomes.size());
   const auto hands_over = [&](const Proposal& one) { return hands_lock_over(one.command, rows); };
-  if (std::ranges::any_of(entry.proposals, hands_over)) {
-    // Who has waited for it may have done so at another server.
+  if (changes.topics.size() >= many_topics || std::ranges::any_of(entry.proposals, hands_over)) {
+    // Who waits for it may do so at another server.
     context_.main.at_end_of_turn([&context = context_] {
       if (!context.stopped) context.host->share_commit();
     });

@@ -12,8 +12,8 @@ namespace conclave::daemon {
 
 namespace {
 
-constexpr std::uint64_t piece_bytes_min = 128 << 10;
-constexpr std::uint64_t pieces_max = 512;
+constexpr std::uint64_t piece_bytes_min = 64 << 10;
+constexpr std::uint64_t pieces_max = 2048;
 
 }  // namespace
 

@@ -11,7 +11,7 @@
 namespace conclave::daemon {
 
 /// How large a piece of so many bytes is: small, so that the log waits little, but the system takes
-/// its time for each piece, dirty or not, so there are no more than 512.
+/// its time for each piece, dirty or not, so there are no more than 2,048.
 std::uint64_t write_out_piece(std::uint64_t bytes);
 
 /// From `from` up to `until`. Makes nothing durable: that takes fdatasync, which then has little

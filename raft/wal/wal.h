@@ -37,7 +37,7 @@ struct WalOptions {
   std::uint64_t segment_bytes = 64 << 20;
   /// How far zeros are written ahead of the end, so that batches go onto blocks that were written
   /// before.
-  std::uint64_t fill_bytes = 1 << 20;
+  std::uint64_t fill_bytes = 256 << 10;
   /// Runs all writes and reads instead of the threads above, in order, and none after the log is
   /// destroyed. The crash explorer uses it to go step by step. Empty in production.
   std::function<void(std::function<void()>)> worker;

@@ -25,7 +25,8 @@ struct WriterOptions {
   std::string directory;
   std::uint64_t segment_bytes = 64 << 20;
   /// How far zeros are written ahead, so that a batch goes onto blocks that were written before.
-  std::uint64_t fill_bytes = 1 << 20;
+  /// Little, because batches wait meanwhile, and at the same place on all servers.
+  std::uint64_t fill_bytes = 256 << 10;
   std::size_t spares_max = 2;
 };
 

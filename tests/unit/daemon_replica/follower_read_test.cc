@@ -226,5 +226,17 @@ TEST_F(FollowerRead, who_has_waited_for_a_lock_hears_at_once_that_it_is_his) {
   EXPECT_EQ(revision("b"), revision("a"));
 }
 
+TEST_F(FollowerRead, followers_hear_at_once_of_a_commit_that_changes_much) {
+  start();
+  for (const int count : {2, 16}) {
+    Txn txn;
+    for (int i = 0; i < count; ++i) txn.ops.push_back({.key = std::to_string(count * 100 + i)});
+    const Answer answer = propose("a", {.body = std::move(txn), .request_id = {}});
+    run();
+    ASSERT_TRUE(done(answer));
+    EXPECT_EQ(revision("b") == revision("a"), count == 16);
+  }
+}
+
 }  // namespace
 }  // namespace conclave::daemon
