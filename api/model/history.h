@@ -12,7 +12,23 @@
 
 namespace conclave::api {
 
+/// Changes of the keys below a prefix stay when the others go, within limits of their own.
+struct PrefixHistory {
+  std::string prefix;
+  std::uint64_t bytes = 32 << 20;  ///< Like the next as in HistoryConfig.
+  Nanos age{};
+
+  friend bool operator==(const PrefixHistory&, const PrefixHistory&) = default;
+  static constexpr auto fields() {
+    using P = PrefixHistory;
+    return FieldTable{field(1, "Prefix", &P::prefix), field(2, "Bytes", &P::bytes),
+                      field(3, "Age", &P::age)};
+  }
+};
+
 struct HistoryConfig {
+  static constexpr std::uint64_t prefixes_max = 16;
+  static constexpr std::uint64_t prefix_bytes_max = 256;
   static constexpr std::uint64_t bytes_min = 1 << 20;
   static constexpr std::uint64_t bytes_max = std::uint64_t{16} << 30;
 
@@ -24,14 +40,17 @@ struct HistoryConfig {
   std::vector<std::string> without_values;
   std::uint64_t create_index = 0;  ///< Set by apply, like the next.
   std::uint64_t modify_index = 0;
+  std::vector<PrefixHistory> prefixes;  ///< None begins with another.
 
   friend bool operator==(const HistoryConfig&, const HistoryConfig&) = default;
   static constexpr auto fields() {
     using H = HistoryConfig;
-    return FieldTable{field(1, "Bytes", &H::bytes), field(2, "Age", &H::age),
+    return FieldTable{field(1, "Bytes", &H::bytes),
+                      field(2, "Age", &H::age),
                       field(3, "WithoutValues", &H::without_values),
                       field(4, "CreateIndex", &H::create_index),
-                      field(5, "ModifyIndex", &H::modify_index)};
+                      field(5, "ModifyIndex", &H::modify_index),
+                      field(6, "Prefixes", &H::prefixes)};
   }
 };
 

@@ -21,6 +21,7 @@ struct LockClaim {
   std::vector<std::string> locks;  ///< All that he wants at a time.
   std::string session;
   std::string ttl;
+  std::string refill;       ///< Of a place in a token bucket.
   std::uint64_t times = 0;  ///< How often he has taken it without releasing it.
 
   static constexpr auto fields() {
@@ -32,6 +33,7 @@ struct LockClaim {
                       field(0, "Locks", &LockClaim::locks),
                       field(0, "Session", &LockClaim::session, Show::omit_empty),
                       field(0, "TTL", &LockClaim::ttl, Show::omit_empty),
+                      field(0, "Refill", &LockClaim::refill, Show::omit_empty),
                       field(0, "Times", &LockClaim::times)};
   }
 };

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/model/field.h"
@@ -49,27 +50,49 @@ struct KeyDifference {
   }
 };
 
-/// HistoryConfig with its duration as Go text.
+/// PrefixHistory with its duration as Go text.
+struct PrefixSettings {
+  std::string prefix;
+  std::uint64_t bytes = 0;
+  std::string age;
+
+  static constexpr auto fields() {
+    using P = PrefixSettings;
+    return FieldTable{field(0, "Prefix", &P::prefix), field(0, "Bytes", &P::bytes),
+                      field(0, "Age", &P::age)};
+  }
+};
+
+/// The same for HistoryConfig.
 struct HistorySettings {
   std::uint64_t bytes = 0;
   std::string age;
   std::vector<std::string> without_values;
+  std::vector<PrefixSettings> prefixes;
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
 
   static constexpr auto fields() {
     using H = HistorySettings;
-    return FieldTable{field(0, "Bytes", &H::bytes), field(0, "Age", &H::age),
+    return FieldTable{field(0, "Bytes", &H::bytes),
+                      field(0, "Age", &H::age),
                       field(0, "WithoutValues", &H::without_values),
+                      field(0, "Prefixes", &H::prefixes, Show::omit_empty),
                       field(0, "CreateIndex", &H::create_index),
                       field(0, "ModifyIndex", &H::modify_index)};
   }
 };
 
 inline HistorySettings settings_of(const HistoryConfig& config) {
+  std::vector<PrefixSettings> prefixes;
+  prefixes.reserve(config.prefixes.size());
+  for (const PrefixHistory& one : config.prefixes) {
+    prefixes.push_back({one.prefix, one.bytes, format_duration(one.age)});
+  }
   return {.bytes = config.bytes,
           .age = format_duration(config.age),
           .without_values = config.without_values,
+          .prefixes = std::move(prefixes),
           .create_index = config.create_index,
           .modify_index = config.modify_index};
 }

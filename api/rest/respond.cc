@@ -38,6 +38,8 @@ int http_status(ErrorCode code) {
       return 404;
     case ErrorCode::not_allowed:
       return 405;
+    case ErrorCode::conflict:
+      return 409;
     case ErrorCode::too_large:
       return 413;
     case ErrorCode::too_many:

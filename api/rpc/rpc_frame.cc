@@ -16,7 +16,7 @@ constexpr std::array wire_codes = {
     ErrorCode::not_allowed, ErrorCode::too_large, ErrorCode::too_many,
     ErrorCode::failed,      ErrorCode::no_leader, ErrorCode::unknown_outcome,
     ErrorCode::unavailable, ErrorCode::io,        ErrorCode::corrupt,
-    ErrorCode::exists,
+    ErrorCode::exists,      ErrorCode::conflict,
 };
 
 std::uint8_t wire_code(ErrorCode code) {

@@ -26,6 +26,7 @@ enum class ErrorCode {
   io,               ///< The operating system reported an error.
   corrupt,          ///< Bytes on disk or from the network are damaged.
   exists,           ///< Something with that name already exists.
+  conflict,         ///< What the request relies on is not so any more (409).
 };
 
 /// A code and one sentence: what was tried, on what, and what the user can do about it.

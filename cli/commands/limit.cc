@@ -23,11 +23,23 @@ constexpr std::string_view limit_usage = R"(Usage: conclave limit [flags] NAME C
   in the cluster. Those who wait are served in order. The exit code is that of the command; 124 if
   it could not begin in time; 125 if anything else went wrong.
 
+  With -burst it is a token bucket: so many may begin at once after a rest, and then -n in each
+  -per, evenly spaced.
+
       $ conclave limit -n=5 mails ./send-mail ann@example.com
-      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder ./look-up Berlin)";
+      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder ./look-up Berlin
+      $ conclave limit -n=10 -burst=50 sms ./send-sms 555-0100)";
 
 /// As long as a server lets anybody wait.
 constexpr Nanos limit_wait_max = std::chrono::hours(24);
+
+/// Of a bucket: the time in which one more may begin.
+Result<Nanos> refill_time(const std::string& count, const std::string& period) {
+  const auto number = parse_i64(count);
+  if (!number || *number < 1) return refuse("-n takes a number, 1 or greater");
+  CONCLAVE_TRY_ASSIGN(const Nanos time, parse_duration(period));
+  return time / *number;
+}
 
 }  // namespace
 
@@ -36,6 +48,7 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
       begin_client_command(terminal, limit_usage,
                            {{"n", false, "so many may begin [1]"},
                             {"per", false, "in this time, at least 1s [1s]"},
+                            {"burst", false, "so many may begin at once, the others evenly spaced"},
                             {"timeout", false, "give up if it cannot begin within this time [24h]"},
                             {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
                            arguments);
@@ -52,10 +65,19 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
   // At least one attempt, however short the timeout.
   const Nanos wait = std::clamp<Nanos>(*timeout, std::chrono::milliseconds(1), limit_wait_max);
 
+  const std::string count = flags.value("n").value_or("1");
+  std::string time = flags.value("per").value_or("1s");
+  const auto burst = flags.value("burst");
+  if (burst) {
+    const auto refill = refill_time(count, time);
+    if (!refill) return refuse_run(refill.error().message);
+    time = std::to_string(refill->count()) + "ns";
+  }
+
   api::ClientRequest request = command.client->request(
       "PUT", "/v1/lock/" + escape_path(words.front()),
-      {{"limit", flags.value("n").value_or("1")},
-       {"ttl", flags.value("per").value_or("1s")},
+      {{"limit", burst.value_or(count)},
+       {burst ? "refill" : "ttl", time},
        {"wait",
         std::to_string(std::chrono::ceil<std::chrono::milliseconds>(wait).count()) + "ms"}});
   request.timeout = wait + request_limit;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "api/codec/writer.h"
 #include "api/model/past.h"
@@ -19,28 +20,53 @@ constexpr std::string_view usage = R"(Usage: conclave operator history [flags]
   Shows how much of the past is kept, or changes it.
 
       $ conclave operator history
-      $ conclave operator history -bytes 1073741824 -age 720h -without-values secret/,tokens/)";
+      $ conclave operator history -bytes 1073741824 -age 720h -without-values secret/,tokens/
+      $ conclave operator history -prefix config/ -age 2160h
+      $ conclave operator history -prefix config/ -forget)";
 
 void print(std::ostream& out, const api::HistoryConfig& config) {
   out << "Bytes = " << config.bytes << "\nAge = " << format_duration(config.age)
       << "\nWithoutValues =";
   for (const std::string& prefix : config.without_values) out << " " << printable(prefix);
   out << "\n";
+  for (const api::PrefixHistory& one : config.prefixes) {
+    out << "Prefix " << printable(one.prefix) << ": Bytes = " << one.bytes
+        << ", Age = " << format_duration(one.age) << "\n";
+  }
+}
+
+/// Of all changes, or of those of a prefix.
+Result<void> apply_limits(const ParsedFlags& flags, auto& limits) {
+  if (const auto bytes = flags.value("bytes")) {
+    const auto number = parse_u64(*bytes);
+    if (!number) return refuse("-bytes takes a number");
+    limits.bytes = *number;
+  }
+  if (const auto age = flags.value("age")) {
+    CONCLAVE_TRY_ASSIGN(limits.age, parse_duration(*age));
+  }
+  return {};
+}
+
+Result<void> apply_to_prefix(const ParsedFlags& flags, const std::string& prefix,
+                             std::vector<api::PrefixHistory>& all) {
+  auto known = std::ranges::find(all, prefix, &api::PrefixHistory::prefix);
+  if (flags.is_on("forget")) {
+    if (known == all.end()) return refuse(in_quotes(prefix) + " has no past of its own");
+    all.erase(known);
+    return {};
+  }
+  if (known == all.end()) known = all.insert(known, {.prefix = prefix});
+  return apply_limits(flags, *known);
 }
 
 /// True if a flag has changed something.
 Result<bool> apply_flags(const ParsedFlags& flags, api::HistoryConfig& config) {
-  const auto bytes = flags.value("bytes");
-  const auto age = flags.value("age");
+  const auto prefix = flags.value("prefix");
+  if (!prefix && flags.is_on("forget")) return refuse("-forget needs -prefix");
+  CONCLAVE_TRY(prefix ? apply_to_prefix(flags, *prefix, config.prefixes)
+                      : apply_limits(flags, config));
   const auto prefixes = flags.value("without-values");
-  if (bytes) {
-    const auto number = parse_u64(*bytes);
-    if (!number) return refuse("-bytes takes a number");
-    config.bytes = *number;
-  }
-  if (age) {
-    CONCLAVE_TRY_ASSIGN(config.age, parse_duration(*age));
-  }
   if (prefixes) {
     config.without_values.clear();
     for (std::size_t at = 0; at < prefixes->size();) {
@@ -49,7 +75,7 @@ Result<bool> apply_flags(const ParsedFlags& flags, api::HistoryConfig& config) {
       at = end + 1;
     }
   }
-  return bytes || age || prefixes;
+  return flags.value("bytes") || flags.value("age") || prefix || prefixes;
 }
 
 }  // namespace
@@ -59,6 +85,8 @@ int run_operator_history(Terminal& terminal, const Arguments& arguments) {
       terminal, usage,
       {{"age", false, "changes go when they are as old; 0s: at any age"},
        {"bytes", false, "the oldest changes go when all have more bytes"},
+       {"prefix", false, "these keys keep their changes longer: -age and -bytes are theirs"},
+       {"forget", true, "with -prefix: they do not any more"},
        {"without-values", false, "prefixes of keys whose values are not kept, with commas"}},
       arguments);
   if (command.exit_code) return *command.exit_code;

@@ -227,7 +227,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
   replica_.on_feature_wanted([this](std::uint64_t level) { feature_demand_.want(level); });
   replica_.on_leadership([this](bool leading) {
     const bool is_new = daemon::stored_revision(reader_->open().rows()) == 1;
-    if (leading && is_new) feature_demand_.begin_with(daemon::history_level);
+    if (leading && is_new) feature_demand_.begin_with(daemon::supported_feature_level);
   });
   replica_.on_configuration([this](const raft::Configuration&) {
     if (consensus_) consensus_->follow_configuration();

@@ -273,12 +273,15 @@ bool may_read_result(const api::Grant& grant, const CatalogResult& result) {
 }  // namespace
 
 std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
-                                              const CommandBody& body) {
+                                              const Command& command) {
   if (!context.settings->acl.enabled) return std::nullopt;
   auto kept = grant_now(context, requester);
   if (!kept.has_value()) return std::unexpected(std::move(kept).error());
   CommandRules rules(context, *kept->grant);
-  auto allowed = visit_body([&](const auto& command) { return rules.check(command); }, body);
+  auto allowed = visit_body([&](const auto& body) { return rules.check(body); }, command.body);
+  if (allowed && !command.lock.empty()) {
+    allowed = kept->grant->check(Resource::key, Level::read, command.lock);
+  }
   if (!allowed.has_value()) return std::unexpected(std::move(allowed).error());
   if (rules.errors().empty()) return std::nullopt;
   return Outcome{.txn_errors = std::move(rules.errors())};

@@ -17,7 +17,7 @@ namespace conclave::daemon {
 /// The answer to a requester who may not do it: an Error, or of a transaction the outcome with an
 /// error for each operation. nullopt: he may.
 std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
-                                              const CommandBody& body);
+                                              const Command& command);
 
 /// What of a transaction may not be done, by operation.
 std::vector<TxnError> errors_of_rights(AccessContext& context, const api::Grant& grant,

@@ -30,6 +30,7 @@
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
+#include "daemon/tables/shelves.h"
 #include "daemon/tables/topic_index.h"
 
 namespace conclave::daemon {
@@ -79,6 +80,7 @@ struct RowRules {
   bool may_see(Stored<LockDelay>) const { return false; }
   bool may_see(Stored<ChangeRow>) const { return false; }
   bool may_see(Stored<KeyVersionRow>) const { return false; }
+  bool may_see(Stored<Shelf>) const { return false; }
   bool may_see(Stored<JobRow>) const { return false; }
   bool may_see(Stored<RequestRow>) const { return false; }
   bool may_see(Stored<RequestOrderRow>) const { return false; }

@@ -1,31 +1,61 @@
 #include "daemon/access/write.h"
 
+#include <chrono>
 #include <optional>
 #include <utility>
 
 #include "base/core/text.h"
+#include "base/run/sleep.h"
 #include "daemon/access/command_rights.h"
 #include "daemon/access/key_quotas.h"
 #include "daemon/access/read.h"
 #include "daemon/access/rights.h"
+#include "daemon/state/state_machine.h"
 #include "daemon/tables/nodes.h"
 
 namespace conclave::daemon {
 
 namespace {
 
+constexpr Nanos feature_wait_max = std::chrono::seconds(5);
+constexpr Nanos feature_look_interval = std::chrono::milliseconds(50);
+
+/// Whether it needs one of the levels that are raised on demand, and the cluster is not there yet.
+bool is_too_new(AccessContext& context, const Command& command) {
+  const std::uint64_t needed = command.feature_level();
+  return needed >= locks_level && feature_level(whole_state(context).rows()) < needed;
+}
+
+/// The leader refuses it at first, and finds out meanwhile whether all servers can do it.
+Task<Result<Outcome>> propose_new(AccessContext* context, Command command) {
+  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
+  for (;;) {
+    const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
+    auto outcome = co_await Guard::open(context->replica).propose(command);
+    if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
+    co_await sleep_for(context->loop, feature_look_interval);
+  }
+}
+
+Task<Result<Outcome>> propose(AccessContext* context, Command&& command) {
+  if (is_too_new(*context, command)) return propose_new(context, std::move(command));
+  return Guard::open(context->replica).propose(std::move(command));
+}
+
 Result<Outcome> refusal_or(Result<Outcome> outcome) {
   if (outcome.has_value() && !outcome->error.empty()) {
-    return fail(ErrorCode::failed, std::move(outcome->error));
+    const ErrorCode code = outcome->lock_is_lost ? ErrorCode::conflict : ErrorCode::failed;
+    return fail(code, std::move(outcome->error));
   }
   return outcome;
 }
 
 /// The answer to a requester who may not do it, or for whom there is no room.
 std::optional<Result<Outcome>> judge(AccessContext& context, const Requester& requester,
-                                     const CommandBody& body) {
+                                     const Command& command) {
+  const CommandBody& body = command.body;
   note_changes(requester, body);
-  auto refusal = refuse_command(context, requester, body);
+  auto refusal = refuse_command(context, requester, command);
   if (refusal) {
     note_refusal(requester);
     return refusal;
@@ -65,17 +95,16 @@ Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
 }  // namespace
 
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command) {
-  if (auto refusal = judge(*context, *requester, command.body)) {
+  if (auto refusal = judge(*context, *requester, command)) {
     co_return std::move(*refusal);
   }
   command.by = author(*context, *requester);
-  co_return shown_to(*context, *requester,
-                     co_await Guard::open(context->replica).propose(std::move(command)));
+  co_return shown_to(*context, *requester, co_await propose(context, std::move(command)));
 }
 
 Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
                                       Command command, AgentWrite place) {
-  if (auto refusal = judge(*context, *requester, command.body)) {
+  if (auto refusal = judge(*context, *requester, command)) {
     co_return std::move(*refusal);
   }
   command.by = author(*context, *requester);

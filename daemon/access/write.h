@@ -15,8 +15,9 @@ namespace conclave::daemon {
 
 /// Commits the command, if the requester may do all of it (command_rights.h; else
 /// ErrorCode::denied), and returns its outcome. What the state machine refuses is an Error with
-/// ErrorCode::failed and its text; a condition that did not hold is an Outcome with done == false.
-/// Otherwise as Replica::propose().
+/// ErrorCode::failed and its text, or ErrorCode::conflict if Command::lock is lost; a condition
+/// that did not hold is an Outcome with done == false. What needs a higher feature level than the
+/// cluster has waits a few seconds for it. Otherwise as Replica::propose().
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command);
 
 /// The same for what an agent says about its node, in the order in which it said it.

@@ -69,8 +69,14 @@ const T* body_as(const CommandBody& body) {
 inline std::uint64_t feature_level_of(const CommandBody& body) {
   return visit_body(
       []<class T>(const T& command) {
-        if constexpr (requires { T::feature_level; }) return T::feature_level;
         std::uint64_t level = first_feature_level;
+        if constexpr (requires { T::feature_level; }) level = T::feature_level;
+        if constexpr (std::same_as<T, TakeLock>) {
+          if (command.refill_us != 0) level = buckets_level;
+        }
+        if constexpr (std::same_as<T, SetHistory>) {
+          if (!command.config.prefixes.empty()) level = shelves_level;
+        }
         if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
         if constexpr (std::same_as<T, Txn>) {
           for (const KvOp& op : command.ops) level = std::max(level, feature_level_of(op.verb));
@@ -88,12 +94,22 @@ struct Command {
   /// Who asked for it, for the history: the AccessorID of his token, or his address without access
   /// control; "" = a server. Written since history_level.
   std::string by = {};
+  /// It is carried out only while this lock is held with this token; "" = in any case.
+  std::string lock = {};
+  std::uint64_t fence = 0;
+
+  /// The least feature level at which it may be proposed. `by` is left out where it is not known.
+  std::uint64_t feature_level() const {
+    return std::max(feature_level_of(body),
+                    lock.empty() ? first_feature_level : fenced_commands_level);
+  }
 
   friend bool operator==(const Command&, const Command&) = default;
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Body", &Command::body),
                            api::field(2, "RequestID", &Command::request_id),
-                           api::field(3, "By", &Command::by)};
+                           api::field(3, "By", &Command::by), api::field(4, "Lock", &Command::lock),
+                           api::field(5, "Fence", &Command::fence)};
   }
 };
 

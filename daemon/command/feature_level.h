@@ -11,7 +11,7 @@ namespace conclave::daemon {
 inline constexpr std::uint64_t first_feature_level = 1;
 /// The largest feature level that this version can apply; an entry that needs more stops the
 /// server.
-inline constexpr std::uint64_t supported_feature_level = 4;
+inline constexpr std::uint64_t supported_feature_level = 5;
 /// From here on the state may hold what access control consists of, and the cluster's authority.
 inline constexpr std::uint64_t access_control_level = 2;
 /// From here on it may hold locks with a queue (daemon/state/lock.h), and keys may be added to.
@@ -21,5 +21,11 @@ inline constexpr std::uint64_t locks_level = 3;
 inline constexpr std::uint64_t history_level = 4;
 /// From here on it may hold queues of tasks, and keys that end by themselves.
 inline constexpr std::uint64_t queues_level = 4;
+/// From here on any command may depend on a lock and its token (Command::lock).
+inline constexpr std::uint64_t fenced_commands_level = 5;
+/// From here on a lock may be a token bucket.
+inline constexpr std::uint64_t buckets_level = 5;
+/// From here on prefixes may have a longer past (daemon/tables/shelves.h).
+inline constexpr std::uint64_t shelves_level = 5;
 
 }  // namespace conclave::daemon

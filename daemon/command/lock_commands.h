@@ -35,15 +35,18 @@ struct TakeLock {
   std::uint64_t ttl_ms = 0;
   /// It waits if it has to, but no longer than this session lives; "" = it does not wait.
   std::string waits_by;
+  /// Instead of session or time: the lock is a token bucket, to which a place comes back so often.
+  /// Since buckets_level.
+  std::uint64_t refill_us = 0;
 
   friend bool operator==(const TakeLock&, const TakeLock&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
-        field(1, "Locks", &TakeLock::locks),     field(2, "Limit", &TakeLock::limit),
-        field(3, "Owner", &TakeLock::owner),     field(4, "Text", &TakeLock::text),
-        field(5, "Session", &TakeLock::session), field(6, "TTL", &TakeLock::ttl_ms),
-        field(7, "WaitsBy", &TakeLock::waits_by)};
+        field(1, "Locks", &TakeLock::locks),      field(2, "Limit", &TakeLock::limit),
+        field(3, "Owner", &TakeLock::owner),      field(4, "Text", &TakeLock::text),
+        field(5, "Session", &TakeLock::session),  field(6, "TTL", &TakeLock::ttl_ms),
+        field(7, "WaitsBy", &TakeLock::waits_by), field(8, "Refill", &TakeLock::refill_us)};
   }
 };
 

@@ -58,6 +58,7 @@ struct Outcome {
   std::vector<TxnError> txn_errors;
   std::string created;  ///< Id of the session, user event or prepared query that was made.
   std::vector<CatalogResult> catalog_results;  ///< Of a transaction; the others go between.
+  bool lock_is_lost = false;  ///< The error is that Command::lock is not held with that token.
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
   static constexpr auto fields() {
@@ -70,7 +71,8 @@ struct Outcome {
                            field(6, "Results", &Outcome::results),
                            field(7, "TxnErrors", &Outcome::txn_errors),
                            field(8, "Created", &Outcome::created),
-                           field(9, "CatalogResults", &Outcome::catalog_results)};
+                           field(9, "CatalogResults", &Outcome::catalog_results),
+                           field(10, "LockIsLost", &Outcome::lock_is_lost)};
   }
 };
 

@@ -40,18 +40,19 @@ struct ListVersions {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     auto allowed = rows.check(api::Resource::key, api::Level::read, key);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
-    const Meta meta = read_meta(rows);
-    if (const auto point = PointInTime{.revision = meta.revision}.find(rows.all()); !point) {
+    const KeptPast kept(rows.all(), key);
+    const Meta& meta = kept.meta();
+    if (const auto point = PointInTime{.revision = meta.revision}.find(kept); !point) {
       return gone(point.error().message, output);
     }
     if (before != 0) {
-      const auto point = PointInTime{.revision = before - 1}.find(rows.all());
+      const auto point = PointInTime{.revision = before - 1}.find(kept);
       if (!point) return gone(point.error().message, output);
     }
     JsonList list(output);
     std::uint64_t count = 0;
     std::uint64_t newest = 0;
-    visit_versions(rows.all(), key, before, [&](const api::KeyVersion& version) {
+    visit_versions(kept, before, [&](const api::KeyVersion& version) {
       newest = std::max(newest, version.revision);
       list.add(version);
       return ++count < limit;
@@ -62,13 +63,13 @@ struct ListVersions {
 };
 
 /// The differences of two points, in whatever order they are; `from` and `to` are as asked.
-Result<Differences> compare(const PermittedRows& rows, std::string_view prefix, std::uint64_t from,
+Result<Differences> compare(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
                             std::uint64_t to, bool& lacks_values) {
-  const PastRows earlier(rows.all(), std::min(from, to));
-  const PastRows later(rows.all(), std::max(from, to));
+  const PastRows earlier(kept, std::min(from, to));
+  const PastRows later(kept, std::max(from, to));
   Differences found = rows.ask_of(earlier, [&](const PermittedRows& before) {
     return rows.ask_of(later, [&](const PermittedRows& after) {
-      return differences(before, after, prefix, std::min(from, to));
+      return differences(before, after, kept.keys(), std::min(from, to));
     });
   });
   lacks_values = earlier.lacks_values() || later.lacks_values();
@@ -92,13 +93,14 @@ struct ListDifferences {
       auto allowed = rows.check(api::Resource::key, api::Level::list, prefix);
       if (!allowed) return Evaluation::refused(std::move(allowed).error());
     }
-    const PointInTime now{.revision = read_meta(rows).revision};
-    const auto begin = from.value_or(now).find(rows.all());
+    const KeptPast kept(rows.all(), prefix);
+    const PointInTime now{.revision = kept.meta().revision};
+    const auto begin = from.value_or(now).find(kept);
     if (!begin) return gone(begin.error().message, output);
-    const auto end = to.value_or(now).find(rows.all());
+    const auto end = to.value_or(now).find(kept);
     if (!end) return gone(end.error().message, output);
     bool lacks_values = false;
-    const auto found = compare(rows, prefix, *begin, *end, lacks_values);
+    const auto found = compare(rows, kept, *begin, *end, lacks_values);
     if (lacks_values) return gone("the values of these keys are not kept", output);
     JsonList list(output);
     for (const auto& [key, one] : *found) list.add(one);
@@ -137,19 +139,20 @@ Result<Differences> differences_to_undo(ServerContext& context, const std::strin
                                         const PointInTime& to, std::uint64_t seen) {
   const ReadSnapshot snapshot = whole_state(context);
   const PermittedRows rows(snapshot.rows());
-  const std::uint64_t now = read_meta(rows).revision;
-  CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(rows));
+  const KeptPast kept(snapshot.rows(), prefix);
+  const std::uint64_t now = kept.meta().revision;
+  CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
   bool lacks_values = false;
   if (seen != 0) {
-    CONCLAVE_TRY(check_is_kept(rows, seen));
-    CONCLAVE_TRY_ASSIGN(const Differences newer, compare(rows, prefix, seen, now, lacks_values));
+    CONCLAVE_TRY(kept.check(seen));
+    CONCLAVE_TRY_ASSIGN(const Differences newer, compare(rows, kept, seen, now, lacks_values));
     if (!newer.empty()) {
       return fail(ErrorCode::exists, "the key " + in_quotes(newer.begin()->first) +
                                          " has changed since revision " + std::to_string(seen) +
                                          ": look again");
     }
   }
-  auto found = compare(rows, prefix, now, then, lacks_values);
+  auto found = compare(rows, kept, now, then, lacks_values);
   if (lacks_values) return refuse("the values of these keys are not kept");
   if (found->size() > undone_keys_max) {
     return refuse(std::to_string(found->size()) + " keys differ, and at most " +
@@ -159,13 +162,30 @@ Result<Differences> differences_to_undo(ServerContext& context, const std::strin
   return found;
 }
 
-Result<void> check_config(const api::HistoryConfig& config) {
-  if (config.age < Nanos{}) return refuse("Age must not be negative");
-  if (config.bytes < api::HistoryConfig::bytes_min ||
-      config.bytes > api::HistoryConfig::bytes_max) {
+Result<void> check_limits(std::uint64_t bytes, Nanos age) {
+  if (age < Nanos{}) return refuse("Age must not be negative");
+  if (bytes < api::HistoryConfig::bytes_min || bytes > api::HistoryConfig::bytes_max) {
     return refuse("Bytes must be from 1 MiB to 16 GiB");
   }
   return {};
+}
+
+Result<void> check_config(const api::HistoryConfig& config) {
+  if (config.prefixes.size() > api::HistoryConfig::prefixes_max) {
+    return refuse("There may be 16 Prefixes at most");
+  }
+  for (const api::PrefixHistory& one : config.prefixes) {
+    if (one.prefix.empty() || one.prefix.size() > api::HistoryConfig::prefix_bytes_max) {
+      return refuse("Each of the Prefixes needs a Prefix of 1 to 256 bytes");
+    }
+    CONCLAVE_TRY(check_limits(one.bytes, one.age));
+    for (const api::PrefixHistory& other : config.prefixes) {
+      if (&one == &other || !one.prefix.starts_with(other.prefix)) continue;
+      return refuse("The Prefixes " + in_quotes(other.prefix) + " and " + in_quotes(one.prefix) +
+                    " have keys in common: keep one of them");
+    }
+  }
+  return check_limits(config.bytes, config.age);
 }
 
 Result<SetHistory> parse_config(const api::Request& request) {
@@ -260,7 +280,7 @@ Task<api::Response> history::write_configuration(ServerContext* context, Request
   if (!parsed) co_return api::text_response(400, parsed.error().message);
   auto command = make_command(request, std::move(*parsed));
   if (!command) co_return api::error_response(command.error());
-  const auto outcome = co_await commit_new(context, &requester, std::move(*command));
+  const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome) co_return api::error_response(outcome.error());
   co_return api::json_response(outcome->done ? "true" : "false");
 }

@@ -29,6 +29,7 @@ struct GetKey {
   bool raw = false;
   std::optional<std::string> value = std::nullopt;  ///< Nothing is found while it has another one.
 
+  std::string_view keys() const { return key; }
   Interest interest() const { return {.topics = {{TopicKind::key, key}}, .key_prefixes = {}}; }
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
@@ -64,6 +65,7 @@ struct ListEntries {
   std::string prefix;
   bool needs_list = false;
 
+  std::string_view keys() const { return prefix; }
   Interest interest() const { return {.topics = {}, .key_prefixes = {prefix}}; }
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
@@ -87,6 +89,7 @@ struct ListKeys {
   KeyPage page;
   bool needs_list = false;
 
+  std::string_view keys() const { return prefix; }
   Interest interest() const { return {.topics = {}, .key_prefixes = {prefix}}; }
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
@@ -191,7 +194,7 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
   op.value.data = op.verb == KvVerb::add ? std::string(request.parameter("add").value_or(""))
                                          : std::move(request.body);
   CONCLAVE_TRY_ASSIGN(Command command, make_command(request, std::move(op)));
-  CONCLAVE_TRY_ASSIGN(command, with_fence(request, std::move(command)));
+  CONCLAVE_TRY_ASSIGN(command, with_fence(std::move(command)));
   return with_time(request, std::move(command));
 }
 
@@ -208,10 +211,7 @@ api::Response answer_write(const Result<Outcome>& outcome) {
 }
 
 Task<api::Response> commit_write(ServerContext* context, Requester requester, Command command) {
-  if (feature_level_of(command.body) == first_feature_level) {
-    co_return answer_write(co_await commit(context, &requester, std::move(command)));
-  }
-  co_return answer_write(co_await commit_new(context, &requester, std::move(command)));
+  co_return answer_write(co_await commit(context, &requester, std::move(command)));
 }
 
 Result<Command> parse_remove(const api::Request& request, std::string key) {
@@ -231,7 +231,7 @@ Result<Command> parse_remove(const api::Request& request, std::string key) {
   op.key = std::move(key);
   CONCLAVE_TRY_ASSIGN(op.index, uint_parameter(request, "cas"));
   CONCLAVE_TRY_ASSIGN(Command command, make_command(request, std::move(op)));
-  return with_fence(request, std::move(command));
+  return with_fence(std::move(command));
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
-#include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/random.h"
 #include "daemon/access/rights.h"
@@ -33,11 +32,21 @@ constexpr Nanos wait_max = std::chrono::hours(24);
 struct Wish {
   TakeLock take;
   Nanos wait{};  ///< Zero: it does not wait.
-  bool is_lasting() const { return !take.session.empty() || take.ttl_ms != 0; }
+  bool is_lasting() const {
+    return !take.session.empty() || take.ttl_ms != 0 || take.refill_us != 0;
+  }
 };
 
 Result<std::uint64_t> ttl_of(const api::Request& request) {
   return milliseconds_of(request, "ttl", lock_ttl_ms_min, lock_ttl_ms_max);
+}
+
+Result<std::uint64_t> refill_of(const api::Request& request) {
+  using std::chrono::microseconds;
+  CONCLAVE_TRY_ASSIGN(
+      const Nanos refill,
+      duration_of(request, "refill", microseconds(refill_us_min), microseconds(refill_us_max)));
+  return static_cast<std::uint64_t>(std::chrono::ceil<microseconds>(refill).count());
 }
 
 Result<std::uint64_t> fence_of(const api::Request& request) {
@@ -79,6 +88,7 @@ Result<Wish> parse_wish(api::Request& request, std::string name) {
   }
   CONCLAVE_TRY_ASSIGN(wish.take.limit, limit_of(request));
   CONCLAVE_TRY_ASSIGN(wish.take.ttl_ms, ttl_of(request));
+  CONCLAVE_TRY_ASSIGN(wish.take.refill_us, refill_of(request));
   CONCLAVE_TRY_ASSIGN(wish.wait, duration_of(request, "wait", Nanos{}, wait_max));
   wish.take.session = text_of(request, "session");
   wish.take.owner = text_of(request, "owner");
@@ -88,6 +98,7 @@ Result<Wish> parse_wish(api::Request& request, std::string name) {
   if (wish.take.ttl_ms != 0 && !wish.take.session.empty()) {
     return refuse("?ttl and ?session exclude each other");
   }
+  if (std::string why = bucket_objection(wish.take); !why.empty()) return refuse(std::move(why));
   return wish;
 }
 
@@ -157,8 +168,7 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
   const auto outcome = co_await commit(context, &requester, std::move(command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
   if (outcome->done) co_return api::json_response("true");
-  co_return api::text_response(
-      409, "lock " + in_quotes(lock) + " is not held with fence " + std::to_string(fence) + "\n");
+  co_return api::text_response(409, not_held_text(lock, fence) + "\n");
 }
 
 }  // namespace
@@ -174,6 +184,9 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
   const bool is_lasting = wish->is_lasting();
   auto command = make_command(request, {});
   if (!command.has_value()) co_return api::error_response(command.error());
+  if (waits && !command->lock.empty()) {
+    co_return api::text_response(400, "?lock and ?wait exclude each other");
+  }
   const auto connections = LockConnections::of(*context);
   std::string session;
   if (waits || !is_lasting) {
@@ -190,7 +203,7 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
     if (!is_lasting) wish->take.session = session;
   }
   command->body = std::move(wish->take);
-  const auto outcome = co_await commit_new(context, &requester, *command);
+  const auto outcome = co_await commit(context, &requester, *command);
   if (!outcome.has_value()) {
     const bool may_be_made = outcome.error().code == ErrorCode::unknown_outcome;
     if (may_be_made && !session.empty()) connections->take_back(std::move(*command));

@@ -241,6 +241,7 @@ Task<void> LockConnections::find_out(Command take) {
   const std::string lock = body_as<TakeLock>(take.body)->locks.front();
   for (;;) {
     const auto outcome = co_await commit_as_server(&context_, take);
+    if (!outcome && outcome.error().code == ErrorCode::conflict) co_return;
     if (!outcome && outcome.error().code == ErrorCode::failed) {
       // The state machine would have refused it before, too. A full disk says nothing about that.
       if (!outcome.error().message.starts_with("write refused")) co_return;

@@ -1,7 +1,5 @@
 #include "daemon/http/past.h"
 
-#include <algorithm>
-#include <chrono>
 #include <string>
 
 #include "base/core/printable.h"
@@ -12,35 +10,27 @@
 
 namespace conclave::daemon {
 
-namespace {
-
-std::uint64_t to_ms(Nanos unix_time) {
-  return static_cast<std::uint64_t>(std::max(unix_time, Nanos{}) / std::chrono::milliseconds(1));
-}
-
-}  // namespace
-
 Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
   if (const auto revision = parse_u64(text)) return PointInTime{.revision = *revision};
   if (text.starts_with('-')) {
     const auto ago = parse_duration(text);
-    if (ago) return PointInTime{.unix_ms = to_ms(now + *ago)};
+    if (ago) return PointInTime{.unix_ms = to_unix_ms(now + *ago)};
   } else if (const auto time = parse_utc(text)) {
-    return PointInTime{.unix_ms = to_ms(*time)};
+    return PointInTime{.unix_ms = to_unix_ms(*time)};
   }
   return refuse(in_quotes(text) +
                 " is no point in time: it takes a revision like 4711, a time like "
                 "2026-03-01T10:00:00Z, or -10m for ten minutes ago");
 }
 
-Result<std::uint64_t> PointInTime::find(const ReadRows& rows) const {
-  if (read_meta(rows).feature_level < history_level) {
+Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
+  if (kept.meta().feature_level < history_level) {
     return refuse(
         "nothing of the past was kept so far; from now on it is, if every server has a version "
         "that can");
   }
-  if (unix_ms) return revision_at(rows, *unix_ms);
-  CONCLAVE_TRY(check_is_kept(rows, revision));
+  if (unix_ms) return kept.revision_at(*unix_ms);
+  CONCLAVE_TRY(kept.check(revision));
   return revision;
 }
 

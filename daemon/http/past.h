@@ -24,7 +24,7 @@ struct PointInTime {
   /// "4711", "2026-03-01T10:00:00Z" or "-10m", ten minutes ago. `now`: Unix time.
   static Result<PointInTime> parse(std::string_view text, Nanos now);
   /// A revision that is kept. The error says why there is none.
-  Result<std::uint64_t> find(const ReadRows& rows) const;
+  Result<std::uint64_t> find(const KeptPast& kept) const;
 };
 
 /// A cluster that was founded by an earlier version begins to keep the past when somebody asks for
@@ -34,7 +34,8 @@ Task<void> begin_history(ServerContext* context);
 /// The sentence that says why there is no answer, as what was found.
 Evaluation gone(std::string text, ListOutput& output);
 
-/// A query, asked of the past. Its index is the revision that was read.
+/// A query, asked of the past. Its index is the revision that was read. One about keys says with
+/// keys() what all of them begin with.
 template <class Query>
 struct PastQuery {
   static constexpr auto style = Query::style;
@@ -43,9 +44,12 @@ struct PastQuery {
 
   Interest interest() const { return {}; }
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
-    const auto revision = at.find(rows.all());
+    std::string_view keys;
+    if constexpr (requires { query.keys(); }) keys = query.keys();
+    const KeptPast kept(rows.all(), keys);
+    const auto revision = at.find(kept);
     if (!revision) return gone(revision.error().message, output);
-    const PastRows past(rows.all(), *revision);
+    const PastRows past(kept, *revision);
     Evaluation found =
         rows.ask_of(past, [&](const PermittedRows& permitted) { return query(permitted, output); });
     if (past.lacks_values()) return gone("the values of these keys are not kept", output);

@@ -83,7 +83,7 @@ Task<api::Response> change_task(ServerContext* context, Requester requester, api
   const std::string task = text_of(request, "task");
   auto command = make_command(request, std::move(change));
   if (!command.has_value()) co_return api::error_response(command.error());
-  const auto outcome = co_await commit_new(context, &requester, std::move(*command));
+  const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
   if (outcome->done) co_return api::json_response("true");
   co_return api::text_response(409, "task " + in_quotes(task) + " of queue " + in_quotes(queue) +
@@ -147,7 +147,7 @@ Task<api::Response> queue::put(ServerContext* context, Requester requester, api:
                                std::string name) {
   auto command = parse_task(*context, request, std::move(name));
   if (!command.has_value()) co_return api::error_response(command.error());
-  const auto outcome = co_await commit_new(context, &requester, std::move(*command));
+  const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
   co_return api::json_response(std::to_string(outcome->fence) + "\n");
 }
@@ -173,9 +173,12 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
     if (!command->request_id.empty()) {
       co_return api::text_response(400, "a request id and ?wait exclude each other");
     }
+    if (!command->lock.empty()) {
+      co_return api::text_response(400, "?lock and ?wait exclude each other");
+    }
     co_return TaskLines::of(*context)->answer_waiter(std::move(requester), std::move(take), *wait);
   }
-  const auto outcome = co_await commit_new(context, &requester, std::move(*command));
+  const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
   if (!outcome->done) co_return no_task(name);
   co_return co_await answer_taker(context, *outcome);

@@ -1,7 +1,6 @@
 #include "daemon/http/write.h"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,23 +9,36 @@
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
-#include "base/run/sleep.h"
-#include "daemon/access/rights.h"
 #include "daemon/http/parameters.h"
 #include "daemon/state/kv.h"
-#include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {
 
 namespace {
 
 constexpr std::size_t request_id_bytes_max = 128;
-constexpr Nanos feature_wait_max = std::chrono::seconds(5);
-constexpr Nanos feature_look_interval = std::chrono::milliseconds(50);
 
 bool is_request_id(std::string_view text) {
   return !text.empty() && text.size() <= request_id_bytes_max &&
          std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+Result<void> take_fence(const api::Request& request, Command& command) {
+  const auto lock = request.parameter("lock");
+  const auto text = request.parameter("fence");
+  // These name their lock in the path.
+  const bool has_own = std::holds_alternative<ReleaseLock>(command.body) ||
+                       std::holds_alternative<RenewLock>(command.body);
+  if (has_own || (!lock && !text)) return {};
+  const auto fence = parse_u64(text.value_or(""));
+  if (!fence || !lock || lock->empty()) {
+    return refuse(
+        "?lock and ?fence belong together: the name of a lock, and the number that was "
+        "the answer when it was taken");
+  }
+  command.lock = *lock;
+  command.fence = *fence;
+  return {};
 }
 
 }  // namespace
@@ -43,20 +55,8 @@ Result<Command> make_command(const api::Request& request, CommandBody body) {
     }
     command.request_id = header.value;
   }
+  CONCLAVE_TRY(take_fence(request, command));
   return command;
-}
-
-Task<Result<Outcome>> commit_new(ServerContext* context, const Requester* requester,
-                                 Command command) {
-  const std::uint64_t needed = feature_level_of(command.body);
-  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
-  for (;;) {
-    auto outcome = co_await commit(context, requester, command);
-    if (outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
-    const bool may_come = feature_level(whole_state(*context).rows()) < needed;
-    if (!may_come || context->clock.boot_now() >= give_up) co_return outcome;
-    co_await sleep_for(context->loop, feature_look_interval);
-  }
 }
 
 Task<api::Response> commit_and_answer(ServerContext* context, Requester requester,
@@ -66,23 +66,17 @@ Task<api::Response> commit_and_answer(ServerContext* context, Requester requeste
   co_return api::json_response(outcome->done ? "true" : "false");
 }
 
-Result<Command> with_fence(const api::Request& request, Command command) {
-  const auto lock = request.parameter("lock");
-  const auto text = request.parameter("fence");
-  if (!lock && !text) return command;
-  const auto fence = parse_u64(text.value_or(""));
-  if (!fence || lock.value_or("").empty()) {
-    return refuse(
-        "?lock and ?fence belong together: the name of a lock, and the number that was "
-        "the answer when it was taken");
-  }
+Result<Command> with_fence(Command command) {
+  if (command.lock.empty()) return command;
   auto* op = std::get_if<KvOp>(&command.body);
   CONCLAVE_ASSERT(op != nullptr);
   if (op->verb == KvVerb::lock || op->verb == KvVerb::unlock) {
     return refuse("?fence cannot be used with ?acquire or ?release");
   }
   Txn txn;
-  txn.ops.push_back({.verb = KvVerb::check_fence, .key = std::string(*lock), .index = *fence});
+  txn.ops.push_back({.verb = KvVerb::check_fence,
+                     .key = std::exchange(command.lock, {}),
+                     .index = std::exchange(command.fence, 0)});
   txn.ops.push_back(std::move(*op));
   command.body = std::move(txn);
   return command;

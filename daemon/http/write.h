@@ -1,9 +1,8 @@
 #pragma once
 
-/// What the write endpoints share, and the writes of a key that are more than one operation: those
-/// that name a lock with a queue and a fencing token (`?lock=` and `?fence=`), which are carried
-/// out only while that claim holds the lock, and those that give the key a time of its own
-/// (`?ttl=`).
+/// What the write endpoints share. Any write may have a request id, and may name a lock with a
+/// queue and a fencing token (`?lock=` and `?fence=`): then it is carried out only while that claim
+/// holds the lock. A write of a key may give it a time of its own (`?ttl=`).
 
 #include <string_view>
 
@@ -20,21 +19,16 @@ namespace conclave::daemon {
 /// out once, however often it is asked for under the same id, and answered the same.
 inline constexpr std::string_view request_id_header = "X-Conclave-Request-Id";
 
-/// The command under the request's id, if it has one; ErrorCode::bad_request for an id that is not
-/// as above.
+/// The command under the request's id and with its lock and token, if it has these;
+/// ErrorCode::bad_request if they are not as above.
 Result<Command> make_command(const api::Request& request, CommandBody body);
-
-/// commit() for what needs a higher feature level than a cluster begins with. When it is wanted for
-/// the first time, the leader has to find out whether all servers have a version that can do it.
-Task<Result<Outcome>> commit_new(ServerContext* context, const Requester* requester,
-                                 Command command);
 
 /// commit(), answered as the JSON `true` or `false`.
 Task<api::Response> commit_and_answer(ServerContext* context, Requester requester, Command command);
 
-/// The write as a transaction that first looks at the lock, if the request names one; otherwise as
-/// it is. Requires: its body is a KvOp.
-Result<Command> with_fence(const api::Request& request, Command command);
+/// The write as a transaction that first looks at its lock, if it has one; otherwise as it is. That
+/// also works below fenced_commands_level. Requires: its body is a KvOp.
+Result<Command> with_fence(Command command);
 
 /// The write as a transaction that also sets the key's time, if the request names one. Requires: as
 /// with_fence() makes it.

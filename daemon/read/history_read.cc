@@ -28,18 +28,6 @@ std::vector<std::uint64_t> deletions_of(const ReadRows& rows, std::string_view k
   return revisions;
 }
 
-/// The last that the key's changes at one revision amount to; nullopt: they are not kept.
-std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_key,
-                                     std::uint64_t revision) {
-  std::optional<ChangeRow> last;
-  for (std::uint32_t i = 0;; ++i) {
-    const auto row = rows.get(change_key(revision, i));
-    if (!row) return last;
-    const auto change = decode_row<ChangeRow>(*row);
-    if (change.key == kv_key) last = change;
-  }
-}
-
 void describe(api::KeyVersion& version, std::string_view kv_row) {
   if (kv_row.empty()) return;
   const auto entry = decode_row<KvView>(kv_row);
@@ -50,9 +38,10 @@ void describe(api::KeyVersion& version, std::string_view kv_row) {
 
 }  // namespace
 
-void visit_versions(const ReadRows& rows, std::string_view key, std::uint64_t before,
+void visit_versions(const KeptPast& kept, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit) {
-  const std::string row_key = kv_key(key);
+  const ReadRows& rows = kept.rows();
+  const std::string row_key = kv_key(kept.keys());
   const std::vector<std::uint64_t> deletions = deletions_of(rows, row_key);
   const auto deletion_before = [&](std::uint64_t revision) -> std::uint64_t {
     const auto after = std::ranges::lower_bound(deletions, revision);
@@ -60,12 +49,13 @@ void visit_versions(const ReadRows& rows, std::string_view key, std::uint64_t be
   };
   std::optional<std::string_view> row = rows.get(row_key);
   std::optional<PastRows> past;
-  if (before != 0) row = past.emplace(rows, before - 1).get(row_key);
+  if (before != 0) row = past.emplace(kept, before - 1).get(row_key);
   const std::uint64_t end = before == 0 ? UINT64_MAX : before;
   std::uint64_t revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(end);
   std::uint32_t place = 0;
   while (revision != 0) {
-    const auto change = last_change(rows, row_key, revision);
+    const auto change =
+        revision > kept.floor() ? last_change(rows, row_key, revision) : std::nullopt;
     api::KeyVersion version{.revision = revision, .operation = row ? "put" : "delete"};
     if (!change) {
       if (row) describe(version, *row);
@@ -78,6 +68,7 @@ void visit_versions(const ReadRows& rows, std::string_view key, std::uint64_t be
     describe(version, change->row);
     if (!visit(version)) return;
     const auto first = first_change(rows, row_key, revision, place);
+    if (!first) return;  // The rows have ended early.
     row = std::nullopt;
     if (!first->old_row.empty()) row = first->old_row;
     revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(revision);

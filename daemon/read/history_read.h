@@ -10,13 +10,14 @@
 
 #include "api/model/past.h"
 #include "daemon/store/rows.h"
+#include "daemon/tables/past.h"
 
 namespace conclave::daemon {
 
-/// The versions of a key, newest first, that were made before revision `before` (0 = all), until
-/// the visitor returns false. The last one may be older than what is kept: then it is not known who
-/// made it and when. Requires: `before` is 0 or a revision that is kept.
-void visit_versions(const ReadRows& rows, std::string_view key, std::uint64_t before,
+/// The versions of the key kept.keys(), newest first, that were made before revision `before` (0 =
+/// all), until the visitor returns false. The last one may be older than what is kept: then it is
+/// not known who made it and when. Requires: `before` is 0 or a revision that is kept.
+void visit_versions(const KeptPast& kept, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit);
 
 /// The keys below `prefix` whose value or flags differ between the state of a revision (`from`) and

@@ -13,6 +13,10 @@ namespace conclave::daemon {
 
 namespace {
 
+std::string text_unless_zero(Nanos time) {
+  return time == Nanos{} ? std::string() : format_duration(time);
+}
+
 api::LockClaim shown(const Claim& claim) {
   const Stake& newest = claim.stakes.back();
   return {.fence = claim.fence,
@@ -22,8 +26,8 @@ api::LockClaim shown(const Claim& claim) {
           .limit = claim.limit,
           .locks = claim.locks,
           .session = newest.session,
-          .ttl = newest.ttl_ms == 0 ? std::string()
-                                    : format_duration(std::chrono::milliseconds(newest.ttl_ms)),
+          .ttl = text_unless_zero(std::chrono::milliseconds(newest.ttl_ms)),
+          .refill = text_unless_zero(std::chrono::microseconds(claim.refill_us)),
           .times = claim.stakes.size()};
 }
 
@@ -35,12 +39,6 @@ std::vector<api::LockClaim> first_claims(const ReadRows& rows, std::string_view 
     return claims.size() < most;
   });
   return claims;
-}
-
-std::uint64_t count_holders(const LockRow& lock) {
-  std::uint64_t count = 0;
-  for (const HolderGroup& group : lock.holders) count += group.count;
-  return count;
 }
 
 std::optional<std::uint64_t> place_of(const ReadRows& rows, std::string_view lock,
@@ -60,7 +58,7 @@ LockRead read_lock(const ReadRows& rows, std::string_view lock, std::string_view
   const auto row = find_lock(rows, lock);
   read.index = not_zero(row ? row->modify_index : read_meta(rows).locks_index);
   if (!row) return read;
-  read.holders = count_holders(*row);
+  read.holders = row->holder_count();
   read.info.waiting = row->waiting;
   read.info.holders = first_claims(rows, lock, true);
   read.info.queue = first_claims(rows, lock, false);
@@ -72,7 +70,7 @@ std::uint64_t list_locks(const ReadRows& rows, std::string_view prefix,
                          FunctionRef<void(const api::LockSummary&)> take) {
   visit_locks(rows, prefix, [&](const LockRow& lock) {
     take({.lock = lock.name,
-          .holding = count_holders(lock),
+          .holding = lock.holder_count(),
           .holders = first_claims(rows, lock.name, true, listed_holders_max),
           .waiting = lock.waiting});
     return true;

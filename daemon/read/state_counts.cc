@@ -7,6 +7,7 @@
 #include "daemon/tables/key.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/shelves.h"
 
 namespace conclave::daemon {
 
@@ -66,6 +67,7 @@ StateCounts count_state(const ReadRows& rows, std::uint64_t rows_in_all) {
     });
     from = std::move(next);
   }
+  for (const Shelf& shelf : read_shelves(rows)) others += shelf.count;
   const Meta meta = read_meta(rows);
   found.kv_entries = rows_in_all - others - meta.changes_count - 2 * meta.requests_count;
   found.nodes = count_of(counts, Table::nodes);

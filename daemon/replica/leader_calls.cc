@@ -22,6 +22,7 @@ Refusal to_refusal(ErrorCode code) {
     case ErrorCode::io:
     case ErrorCode::corrupt:
     case ErrorCode::exists:
+    case ErrorCode::conflict:
       return Refusal::failed;
   }
   return Refusal::failed;

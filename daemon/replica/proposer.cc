@@ -28,7 +28,7 @@ Error lost_in_log() {
 std::uint64_t level_of(const ProposedEntry& entry) {
   std::uint64_t level = first_feature_level;
   for (const Proposal& proposal : entry.proposals) {
-    level = std::max(level, feature_level_of(proposal.command.body));
+    level = std::max(level, proposal.command.feature_level());
     if (!proposal.command.by.empty()) level = std::max(level, history_level);
   }
   return level;
@@ -135,7 +135,7 @@ bool Proposer::is_late(Proposal& proposal) {
 /// Looks at this server's disk, for what it appends itself.
 Result<void> Proposer::admit(Proposal& proposal) {
   if (proposal.admitted) return {};
-  CONCLAVE_TRY(admit_level(feature_level_of(proposal.command.body)));
+  CONCLAVE_TRY(admit_level(proposal.command.feature_level()));
   Result<void> admitted = growth_.admit(proposal.command, proposal.encoded.size());
   if (!admitted) context_.metrics.refused_growth.add();
   proposal.admitted = admitted.has_value();

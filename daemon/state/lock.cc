@@ -26,22 +26,25 @@ std::uint64_t allowed(std::uint64_t limit) {
 
 /// Whether one more may hold the lock, who allows that many.
 bool has_place(const LockRow& lock, std::uint64_t limit) {
-  std::uint64_t holders = 0;
   std::uint64_t least = allowed(limit);
-  for (const HolderGroup& group : lock.holders) {
-    holders += group.count;
-    least = std::min(least, allowed(group.limit));
-  }
-  return holders < least;
+  for (const HolderGroup& group : lock.holders) least = std::min(least, allowed(group.limit));
+  return lock.holder_count() < least;
 }
 
-void add_holder(LockRow& lock, std::uint64_t limit) {
-  const auto group = std::ranges::find(lock.holders, limit, &HolderGroup::limit);
+/// In a bucket this decides when the claim ends.
+void add_holder(const Step& step, LockRow& lock, Claim& claim) {
+  const auto group = std::ranges::find(lock.holders, claim.limit, &HolderGroup::limit);
   if (group == lock.holders.end()) {
-    lock.holders.push_back({.limit = limit, .count = 1});
+    lock.holders.push_back({.limit = claim.limit, .count = 1});
   } else {
     ++group->count;
   }
+  if (claim.refill_us == 0) return;
+  const std::uint64_t now_us = step.now_ms() * 1000;
+  // Places that were released need not be waited for.
+  const std::uint64_t latest_us = now_us + (lock.holder_count() - 1) * claim.refill_us;
+  lock.full_at_us = std::clamp(lock.full_at_us, now_us, latest_us) + claim.refill_us;
+  claim.stakes.front().end_ms = (lock.full_at_us + 999) / 1000;
 }
 
 void remove_holder(LockRow& lock, std::uint64_t limit) {
@@ -181,7 +184,8 @@ std::string objection(const Step& step, const TakeLock& command) {
   if (command.text.size() > lock_text_bytes_max) {
     return too_long("The holder's text", command.text.size(), lock_text_bytes_max);
   }
-  if (command.session.empty() == (command.ttl_ms == 0)) {
+  if (std::string error = bucket_objection(command); !error.empty()) return error;
+  if (command.refill_us == 0 && command.session.empty() == (command.ttl_ms == 0)) {
     return "A lock lasts either as long as a session or for a time";
   }
   if (command.ttl_ms != 0 &&
@@ -245,7 +249,8 @@ Outcome arrive(Step& step, const TakeLock& command, std::vector<std::string> loc
               .owner = command.owner,
               .text = command.text,
               .since = step.wall_time(),
-              .stakes = {make_stake(step, command)}};
+              .stakes = {make_stake(step, command)},
+              .refill_us = command.refill_us};
   claim.holds = can_hold(step.rows(), claim);
   if (!claim.holds && command.waits_by.empty()) return {};
   std::vector<LockRow> rows;
@@ -256,7 +261,7 @@ Outcome arrive(Step& step, const TakeLock& command, std::vector<std::string> loc
                        in_quotes(name)};
     }
     if (claim.holds) {
-      add_holder(lock, claim.limit);
+      add_holder(step, lock, claim);
     } else {
       ++lock.waiting;
     }
@@ -289,6 +294,16 @@ Outcome take(Step& step, const TakeLock& command) {
 }
 
 }  // namespace
+
+std::string bucket_objection(const TakeLock& command) {
+  if (command.refill_us == 0) return {};
+  if (command.refill_us < refill_us_min || command.refill_us > refill_us_max) {
+    return "A bucket's refill time must be between 100 microseconds and 24 hours";
+  }
+  const bool is_plain = command.locks.size() == 1 && command.limit != 0 && command.ttl_ms == 0 &&
+                        command.session.empty() && command.owner.empty();
+  return is_plain ? "" : "?refill cannot be used with ?ttl, ?session, ?owner, ?shared or ?with";
+}
 
 Outcome apply(const TakeLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
@@ -363,18 +378,18 @@ bool serve_queue(Step& step, const std::string& lock) {
   if (!can_hold(step.rows(), *claim)) return false;
   claim->holds = true;
   claim->since = step.wall_time();
+  for (const Stake& stake : claim->stakes) erase_stake(step, stake);
   for (const std::string& name : claim->locks) {
     LockRow row = *find_lock(step.rows(), name);
     step.erase(claim_by_lock_key(name, false, claim->fence));
     step.put_record(claim_by_lock_key(name, true, claim->fence), ClaimRef{claim->fence});
     --row.waiting;
-    add_holder(row, claim->limit);
+    add_holder(step, row, *claim);
     // Who is next there now may have waited for this one only.
     if (name != lock) owe(step, row);
     put_lock(step, std::move(row));
   }
   for (Stake& stake : claim->stakes) {
-    erase_stake(step, stake);
     begin_stake(step, stake);
     put_stake(step, *claim, stake);
   }

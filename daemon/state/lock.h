@@ -15,11 +15,15 @@
 ///            claim that has waited longest waits for holders only.
 ///   token    Therefore those who hold a lock one after the other have rising numbers, and a
 ///            claim's number is its fencing token. A write that names lock and token
-///            (KvVerb::check_fence) is carried out only while that claim holds the lock.
+///            (Command::lock, KvVerb::check_fence) is carried out only while that claim holds the
+///            lock.
 ///   stakes   A claim lasts as long as one of its stakes: a session, a time that is renewed, or a
 ///            connection, which counts as a session of the server that has it. An owner who takes a
 ///            lock again that is his already gets another stake in the same claim, and the lock is
 ///            free when he has released it as often.
+///   buckets  A claim with a refill time ends that long after the one that was granted before it,
+///   or
+///            after now. So places come back one by one at a steady rate: a token bucket.
 ///
 /// Whoever is to wake up is woken by a topic of his own claim, so that a release costs one wake-up
 /// however many wait. Time is cluster time, and the leader proposes EndOverdue when a stake's time
@@ -44,6 +48,12 @@ inline constexpr std::uint64_t lock_waiters_max = 65'536;
 /// Shorter than this a client could not renew in time.
 inline constexpr std::uint64_t lock_ttl_ms_min = 1000;
 inline constexpr std::uint64_t lock_ttl_ms_max = 366ull * 24 * 3600 * 1000;
+/// Each place of a bucket is a write, so nobody needs them faster.
+inline constexpr std::uint64_t refill_us_min = 100;
+inline constexpr std::uint64_t refill_us_max = 24ull * 3600 * 1000 * 1000;
+
+/// What is wrong with it as a claim to a place in a bucket; "" = nothing, or it is none.
+std::string bucket_objection(const TakeLock& command);
 
 // Parts of removals (removal.h). Each does one piece of the work; false: there is nothing left.
 bool end_session_stake(Step& step, const std::string& session);

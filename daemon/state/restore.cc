@@ -32,6 +32,7 @@
 #include "daemon/tables/requests.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
+#include "daemon/tables/shelves.h"
 #include "daemon/tables/topic_index.h"
 
 namespace conclave::daemon {

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/step.h"
+#include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/row.h"
 
@@ -58,10 +59,18 @@ Outcome apply(const Restore&, const ApplyTime&, Rows&, ChangeSet&) {
 Outcome apply(const Command& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   ApplyTime with_author = time;
   with_author.by = command.by;
-  const auto carry_out = [&](const auto& body) { return apply(body, with_author, rows, changes); };
-  if (command.request_id.empty()) return visit_body(carry_out, command.body);
+  const auto carry_out = [&]() -> Outcome {
+    if (!command.lock.empty() && !find_holder(rows, command.lock, command.fence)) {
+      return {.error = not_held_text(command.lock, command.fence),
+              .revision = stored_revision(rows),
+              .lock_is_lost = true};
+    }
+    return visit_body([&](const auto& body) { return apply(body, with_author, rows, changes); },
+                      command.body);
+  };
+  if (command.request_id.empty()) return carry_out();
   if (auto kept = kept_outcome(rows, command.request_id)) return *std::move(kept);
-  const Outcome outcome = visit_body(carry_out, command.body);
+  const Outcome outcome = carry_out();
   keep_outcome(rows, command.request_id, outcome, time);
   return outcome;
 }

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/core/text.h"
-#include "daemon/tables/key.h"
+#include "daemon/state/trimming.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
@@ -13,31 +13,14 @@
 namespace conclave::daemon {
 namespace {
 
-/// Changes are trimmed this many at a time, so that the front is looked up once for all of them.
-constexpr std::uint64_t trim_slack = 64;
-/// And no more than this beyond what the command itself added.
-constexpr std::uint64_t trim_extra_max = 256;
-
 /// The earlier of two times, of which 0 is none.
 std::uint64_t earlier(std::uint64_t a, std::uint64_t b) {
   return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
 }
 
-bool is_of_key(const ChangeRow& change) {
-  return change.topic == static_cast<std::uint64_t>(TopicKind::key);
-}
-
 bool is_of_catalog(const ChangeRow& change) {
   const auto kind = static_cast<TopicKind>(change.topic);
   return kind == TopicKind::node || kind == TopicKind::service || kind == TopicKind::checks;
-}
-
-std::uint64_t to_ms(Nanos unix_time) {
-  return static_cast<std::uint64_t>(std::max(unix_time, Nanos{}) / std::chrono::milliseconds(1));
-}
-
-bool is_older(const ChangeRow& change, Nanos unix_time) {
-  return change.time_ms < to_ms(unix_time);
 }
 
 std::string without_value(std::string_view kv_row) {
@@ -113,11 +96,6 @@ bool Step::keeps_values_of(std::string_view key) {
                               [key](const std::string& prefix) { return key.starts_with(prefix); });
 }
 
-/// Whether there is a row for it in the index of keys.
-bool Step::has_version(const ChangeRow& change, std::uint64_t revision) const {
-  return keeps_history() && is_of_key(change) && is_indexed(change.op, revision);
-}
-
 /// Called before the object's row is changed.
 void Step::record_change(ChangeRow change) {
   std::string old_row;
@@ -125,7 +103,7 @@ void Step::record_change(ChangeRow change) {
   if (keeps_history()) {
     change.old_row = rows_.get(change.key).value_or(std::string_view());
     change.by = time_.by;
-    change.time_ms = to_ms(time_.wall_time);
+    change.time_ms = to_unix_ms(time_.wall_time);
     if (is_of_catalog(change)) change.catalog_before = catalog_before_;
     if (is_of_key(change) && !keeps_values_of(change.name)) {
       change.old_row = old_row = without_value(change.old_row);
@@ -137,7 +115,7 @@ void Step::record_change(ChangeRow change) {
   const std::string row = api::encode_record(change);
   rows_.put(key, row);
   rows_touched_ += 2;  // this one, and sooner or later the one that is trimmed for it
-  if (has_version(change, revision())) {
+  if (keeps_history() && is_of_key(change) && is_indexed(change.op, revision())) {
     rows_.put(key_version_key(change.op, change.key, revision()),
               api::encode_record(KeyVersionRow{sub_index_}));
     rows_touched_ += 2;
@@ -200,53 +178,10 @@ void Step::keep_job(Outcome& outcome) {
   outcome.job = job.id;
 }
 
-/// Looked at now and then: reading the oldest change costs more than comparing two numbers.
-bool Step::has_old_changes() {
-  if (meta_.history_index == 0 || revision() % trim_slack != 0) return false;
-  if (history().age == Nanos{}) return false;
-  bool found = false;
-  rows_.scan_prefix(table_key(Table::changes), [&](std::string_view, std::string_view row) {
-    found = is_older(decode_row<ChangeRow>(row), time_.wall_time - history().age);
-    return false;
-  });
-  return found;
-}
-
-void Step::trim_changes() {
-  const std::uint64_t bytes_max = keeps_history() ? history().bytes : changes_bytes_max;
-  auto over = [&](std::uint64_t slack_count, std::uint64_t slack_bytes) {
-    return (!keeps_history() && meta_.changes_count > changes_count_max + slack_count) ||
-           meta_.changes_bytes > bytes_max + slack_bytes;
-  };
-  const bool has_old = has_old_changes();
-  if (!has_old && !over(trim_slack, bytes_max / 64)) return;
-  std::vector<std::string> oldest;
-  std::vector<std::string> index;
-  rows_.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view row) {
-    if (oldest.size() >= sub_index_ + trim_extra_max) return false;
-    const std::uint64_t changed_at = change_revision(key);
-    // A command's own changes are not trimmed by it.
-    if (changed_at == revision()) return false;
-    const auto change = keeps_history() ? decode_row<ChangeRow>(row) : ChangeRow{};
-    const bool is_old = has_old && is_older(change, time_.wall_time - history().age);
-    if (!is_old && !over(0, 0)) return false;
-    --meta_.changes_count;
-    meta_.changes_bytes -= key.size() + row.size();
-    meta_.changes_floor = std::max(meta_.changes_floor, changed_at);
-    oldest.emplace_back(key);
-    if (has_version(change, changed_at)) {
-      index.push_back(key_version_key(change.op, change.key, changed_at));
-    }
-    return true;
-  });
-  for (const std::string& key : oldest) rows_.erase(key);
-  for (const std::string& key : index) rows_.erase(key);
-}
-
 Outcome Step::finish(Outcome outcome, ChangeSet& changes) {
   keep_job(outcome);
   if (changed_) {
-    trim_changes();
+    trim_changes(rows_, meta_, history(), {revision(), sub_index_, time_.wall_time});
     ++meta_.revision;
     rows_.put(meta_key(), api::encode_record(meta_));
     changes_.revision = meta_.revision;

@@ -87,10 +87,7 @@ class Step {
   const api::HistoryConfig& history();
   bool keeps_values_of(std::string_view key);
   void record_change(ChangeRow change);
-  bool has_version(const ChangeRow& change, std::uint64_t revision) const;
   void keep_job(Outcome& outcome);
-  bool has_old_changes();
-  void trim_changes();
 
   Rows& rows_;
   ApplyTime time_;

@@ -143,8 +143,7 @@ void read_one(const ReadRows& rows, const KvOp& op, std::uint64_t op_index, Coll
   if (op.key.empty()) return collector.error(op_index, "Must provide key");
   if (op.verb == KvVerb::check_fence) {
     if (find_holder(rows, op.key, op.index)) return;
-    return collector.error(op_index, "lock " + in_quotes(op.key) + " is not held with fence " +
-                                         std::to_string(op.index));
+    return collector.error(op_index, not_held_text(op.key, op.index));
   }
   const auto entry = find_kv(rows, op.key);
   if (std::string what = failed_check(op, entry); !what.empty()) {

@@ -69,6 +69,8 @@ std::string subject_of(const ObjectKind& kind, std::string_view name) {
 std::vector<std::string> subjects_of(const ChangeRow& row) {
   const ObjectKind* kind = kind_of(static_cast<TopicKind>(row.topic));
   if (kind == nullptr) return {};
+  // A key has one name for ever, so its rows need not be read.
+  if (is_of_key(row)) return {subject_of(*kind, row.name)};
   std::vector<std::string> subjects = subjects_of_row(*kind, row.row);
   for (std::string& one : subjects_of_row(*kind, row.old_row)) {
     if (std::ranges::find(subjects, one) == subjects.end()) subjects.push_back(std::move(one));

@@ -16,6 +16,14 @@ static_assert(2 + key_version_bytes_max + 16 + 2 + 8 <= row_key_bytes_max);
 
 }  // namespace
 
+bool is_of_key(const ChangeRow& change) {
+  return change.key.starts_with(static_cast<char>(Table::kv));
+}
+
+std::uint64_t to_unix_ms(Nanos unix_time) {
+  return static_cast<std::uint64_t>(std::max(unix_time, Nanos{}) / std::chrono::milliseconds(1));
+}
+
 std::string change_key(std::uint64_t revision, std::uint32_t sub_index) {
   std::string key = number_key(Table::changes, revision);
   append_u32_be(key, sub_index);

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "api/model/field.h"
+#include "base/core/duration.h"
 
 namespace conclave::daemon {
 
@@ -62,6 +63,11 @@ struct ChangeRow {
                            field(10, "CatalogBefore", &ChangeRow::catalog_before)};
   }
 };
+
+/// Whether the object is a KV entry.
+bool is_of_key(const ChangeRow& change);
+/// As in ChangeRow::time_ms.
+std::uint64_t to_unix_ms(Nanos unix_time);
 
 /// [revision BE][sub-index BE]: order of keys is order of changes.
 std::string change_key(std::uint64_t revision, std::uint32_t sub_index);

@@ -2,6 +2,7 @@
 
 #include "base/core/bytes.h"
 #include "base/core/hash.h"
+#include "base/core/printable.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"
 
@@ -73,6 +74,10 @@ std::optional<Claim> find_holder(const ReadRows& rows, std::string_view lock, st
   auto claim = find_claim(rows, fence);
   if (!claim || !claim->holds || !claim->is_for(lock)) return std::nullopt;
   return claim;
+}
+
+std::string not_held_text(std::string_view lock, std::uint64_t fence) {
+  return "lock " + in_quotes(lock) + " is not held with fence " + std::to_string(fence);
 }
 
 std::optional<ClaimRef> first_waiting(const ReadRows& rows, std::string_view lock) {

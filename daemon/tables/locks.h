@@ -34,13 +34,21 @@ struct LockRow {
   std::vector<HolderGroup> holders;
   std::uint64_t waiting = 0;
   std::uint64_t modify_index = 0;
+  std::uint64_t full_at_us = 0;  ///< Of a bucket: cluster time at which all places are back.
+
+  std::uint64_t holder_count() const {
+    std::uint64_t count = 0;
+    for (const HolderGroup& group : holders) count += group.count;
+    return count;
+  }
 
   friend bool operator==(const LockRow&, const LockRow&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{field(1, "Name", &LockRow::name), field(2, "Holders", &LockRow::holders),
                            field(3, "Waiting", &LockRow::waiting),
-                           field(4, "ModifyIndex", &LockRow::modify_index)};
+                           field(4, "ModifyIndex", &LockRow::modify_index),
+                           field(5, "FullAt", &LockRow::full_at_us)};
   }
 };
 
@@ -71,16 +79,19 @@ struct Claim {
   std::string text;
   Nanos since{};  ///< Unix time since when it holds them, or waits.
   std::vector<Stake> stakes;
+  std::uint64_t refill_us =
+      0;  ///< As in TakeLock. Then it has one lock, and one stake with an end.
 
   bool is_for(std::string_view lock) const { return std::ranges::binary_search(locks, lock); }
 
   friend bool operator==(const Claim&, const Claim&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Fence", &Claim::fence), field(2, "Locks", &Claim::locks),
-                           field(3, "Limit", &Claim::limit), field(4, "Holds", &Claim::holds),
-                           field(5, "Owner", &Claim::owner), field(6, "Text", &Claim::text),
-                           field(7, "Since", &Claim::since), field(8, "Stakes", &Claim::stakes)};
+    return api::FieldTable{field(1, "Fence", &Claim::fence),     field(2, "Locks", &Claim::locks),
+                           field(3, "Limit", &Claim::limit),     field(4, "Holds", &Claim::holds),
+                           field(5, "Owner", &Claim::owner),     field(6, "Text", &Claim::text),
+                           field(7, "Since", &Claim::since),     field(8, "Stakes", &Claim::stakes),
+                           field(9, "Refill", &Claim::refill_us)};
   }
 };
 
@@ -112,6 +123,8 @@ std::optional<LockRow> find_lock(const ReadRows& rows, std::string_view lock);
 std::optional<Claim> find_claim(const ReadRows& rows, std::uint64_t fence);
 /// The claim that holds the lock with that token.
 std::optional<Claim> find_holder(const ReadRows& rows, std::string_view lock, std::uint64_t fence);
+/// What a client is told if there is none.
+std::string not_held_text(std::string_view lock, std::uint64_t fence);
 /// Who has waited longest.
 std::optional<ClaimRef> first_waiting(const ReadRows& rows, std::string_view lock);
 /// His place in the queue who waits under that number; 1 = he is next.

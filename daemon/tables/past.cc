@@ -96,8 +96,30 @@ std::optional<ChangeRow> change_at(const ReadRows& rows, std::string_view kv_key
   return is_first ? std::optional(change) : std::nullopt;
 }
 
-/// When the first change was made from that revision on.
-std::optional<std::uint64_t> changed_at(const ReadRows& rows, std::uint64_t revision) {
+enum class Which : std::uint8_t { first, last };
+
+/// One of a KV entry's changes at a revision, and its place.
+std::optional<ChangeRow> search_change(const ReadRows& rows, std::string_view kv_key,
+                                       std::uint64_t revision, Which which, std::uint32_t& place) {
+  std::optional<std::uint32_t> found;
+  const std::string from = change_key(revision, 0);
+  const std::string_view same_revision(from.data(), from.size() - sizeof place);
+  rows.scan_prefix(same_revision, [&](std::string_view key, std::string_view row) {
+    // Decoding all changes of a transaction would take most of the time.
+    if (!row.contains(kv_key) || decode_row<ChangeRow>(row).key != kv_key) return true;
+    found = load_u32_be(key.data() + same_revision.size());
+    return which == Which::last;
+  });
+  if (!found) return std::nullopt;
+  place = *found;
+  // Once more, because what a scan shows does not live on.
+  const auto row = rows.get(change_key(revision, place));
+  return row ? std::optional(decode_row<ChangeRow>(*row)) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> next_change_ms(const ReadRows& rows, std::uint64_t revision) {
   std::optional<std::uint64_t> time_ms;
   rows.scan(change_key(revision, 0), [&](std::string_view key, std::string_view row) {
     if (table_of_key(key) == Table::changes) time_ms = decode_row<ChangeRow>(row).time_ms;
@@ -106,33 +128,39 @@ std::optional<std::uint64_t> changed_at(const ReadRows& rows, std::uint64_t revi
   return time_ms;
 }
 
-}  // namespace
-
-Result<void> check_is_kept(const ReadRows& rows, std::uint64_t revision) {
-  const Meta meta = read_meta(rows);
-  if (revision > meta.revision) {
-    return refuse("revision " + std::to_string(revision) + " is yet to come: the latest is " +
-                  std::to_string(meta.revision));
+KeptPast::KeptPast(const ReadRows& rows, std::string_view keys)
+    : rows_(rows), keys_(keys), meta_(read_meta(rows)), floor_(meta_.changes_floor) {
+  if (meta_.history_index == 0 || keys.empty()) return;
+  for (const Shelf& shelf : read_shelves(rows)) {
+    if (!keys.starts_with(shelf.prefix) || shelf.floor >= floor_) continue;
+    floor_ = shelf.floor;
+    floor_ms_ = shelf.floor_ms;
+    with_shelf_.emplace(rows, shelf.prefix);
   }
-  if (revision >= meta.changes_floor) return {};
-  return refuse("revision " + std::to_string(revision) +
-                " is not kept any more: the oldest that can be read is " +
-                std::to_string(meta.changes_floor));
 }
 
-Result<std::uint64_t> revision_at(const ReadRows& rows, std::uint64_t unix_ms) {
-  const Meta meta = read_meta(rows);
-  const auto oldest = changed_at(rows, meta.changes_floor + 1);
-  if (!oldest || *oldest > unix_ms) {
+Result<void> KeptPast::check(std::uint64_t revision) const {
+  if (revision > meta_.revision) {
+    return refuse("revision " + std::to_string(revision) + " is yet to come: the latest is " +
+                  std::to_string(meta_.revision));
+  }
+  if (revision >= floor_) return {};
+  return refuse("revision " + std::to_string(revision) +
+                " is not kept any more: the oldest that can be read is " + std::to_string(floor_));
+}
+
+Result<std::uint64_t> KeptPast::revision_at(std::uint64_t unix_ms) const {
+  const auto oldest = next_change_ms(rows(), floor_ + 1);
+  if (unix_ms < std::min(floor_ms_, oldest.value_or(UINT64_MAX))) {
     return refuse("the state of that time is not kept: the oldest revision that can be read is " +
-                  std::to_string(meta.changes_floor));
+                  std::to_string(floor_));
   }
   // The first revision that is later lies in [low, high].
-  std::uint64_t low = meta.changes_floor + 1;
-  std::uint64_t high = meta.revision + 1;
+  std::uint64_t low = floor_ + 1;
+  std::uint64_t high = meta_.revision + 1;
   while (low < high) {
     const std::uint64_t middle = low + (high - low) / 2;
-    const auto time_ms = changed_at(rows, middle);
+    const auto time_ms = next_change_ms(rows(), middle);
     if (!time_ms || *time_ms > unix_ms) {
       high = middle;
     } else {
@@ -154,20 +182,13 @@ std::optional<std::chrono::milliseconds> time_of_revision(const ReadRows& rows,
 std::optional<ChangeRow> first_change(const ReadRows& rows, std::string_view kv_key,
                                       std::uint64_t revision, std::uint32_t& place) {
   if (const auto expected = change_at(rows, kv_key, revision, place)) return expected;
-  std::optional<std::uint32_t> found;
-  const std::string from = change_key(revision, 0);
-  const std::string_view same_revision(from.data(), from.size() - sizeof place);
-  rows.scan_prefix(same_revision, [&](std::string_view key, std::string_view row) {
-    // Decoding all changes of a transaction would take most of the time.
-    if (!row.contains(kv_key) || decode_row<ChangeRow>(row).key != kv_key) return true;
-    found = load_u32_be(key.data() + same_revision.size());
-    return false;
-  });
-  if (!found) return std::nullopt;
-  place = *found;
-  // Once more, because what a scan shows does not live on.
-  const auto row = rows.get(change_key(revision, place));
-  return row ? std::optional(decode_row<ChangeRow>(*row)) : std::nullopt;
+  return search_change(rows, kv_key, revision, Which::first, place);
+}
+
+std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_key,
+                                     std::uint64_t revision) {
+  std::uint32_t place = 0;
+  return search_change(rows, kv_key, revision, Which::last, place);
 }
 
 std::optional<std::string_view> PastRows::get(std::string_view key) const {
@@ -223,7 +244,8 @@ std::optional<std::string_view> PastRows::entry_before(std::string_view key, Ver
     const auto before = decode_row<KvView>(first->old_row);
     if (before.create_index > revision_) return std::nullopt;
     if (before.modify_index <= revision_) {
-      lacks_values_ |= first->without_values;
+      // A scan may look beyond the keys that were asked for.
+      lacks_values_ |= first->without_values && before.key.starts_with(keys_);
       return first->old_row;
     }
     change.revision = before.modify_index;  // Probably by a command like this one.
@@ -248,6 +270,7 @@ std::optional<PastRows::Version> PastRows::next_version(ChangeOp op, std::string
 
 void PastRows::scan_entries(std::string_view from, Visitor visit) const {
   std::string position = key_versions_below(ChangeOp::erase, from);
+  const std::string_view wanted = keys_.substr(0, tail_bytes_max);
   Entries deleted;
   bool stopped = false;
   // Those before `end` that do not exist any more; "" = all.
@@ -262,6 +285,7 @@ void PastRows::scan_entries(std::string_view from, Visitor visit) const {
   rows_.scan(from, [&](std::string_view key, std::string_view row) {
     if (table_of_key(key) != Table::kv) return false;
     visit_deleted(key);
+    stopped = stopped || key.substr(1, wanted.size()) > wanted;
     if (stopped) return false;
     if (const auto then = entry_then(key, row)) stopped = !visit(key, *then);
     return !stopped;

@@ -13,14 +13,40 @@
 #include "base/core/result.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/meta.h"
+#include "daemon/tables/shelves.h"
 
 namespace conclave::daemon {
 
-/// Whether the state of that revision is still known; the error says which is the oldest.
-Result<void> check_is_kept(const ReadRows& rows, std::uint64_t revision);
-/// The last revision that was made by then.
-Result<std::uint64_t> revision_at(const ReadRows& rows, std::uint64_t unix_ms);
+/// What is known of the past of the keys that begin with `keys`; with "", of everything.
+class KeptPast {
+ public:
+  /// Both arguments outlive this object.
+  explicit KeptPast(const ReadRows& rows, std::string_view keys = {});
 
+  /// The present ones, with all changes that are kept of these keys.
+  const ReadRows& rows() const { return with_shelf_ ? *with_shelf_ : rows_; }
+  const Meta& meta() const { return meta_; }
+  std::string_view keys() const { return keys_; }
+  /// Of this revision and earlier ones, changes may be missing.
+  std::uint64_t floor() const { return floor_; }
+
+  /// Whether they are still known as of that revision; the error says which is the oldest.
+  Result<void> check(std::uint64_t revision) const;
+  /// A revision at which they were as at that time.
+  Result<std::uint64_t> revision_at(std::uint64_t unix_ms) const;
+
+ private:
+  const ReadRows& rows_;
+  const std::string_view keys_;
+  const Meta meta_;
+  std::uint64_t floor_;  ///< Like the next as in Shelf.
+  std::uint64_t floor_ms_ = UINT64_MAX;
+  std::optional<ShelfRows> with_shelf_;
+};
+
+/// When the first change was made from that revision on, as Unix time.
+std::optional<std::uint64_t> next_change_ms(const ReadRows& rows, std::uint64_t revision);
 /// When a revision was made, as Unix time; nullopt: that is not known any more.
 std::optional<std::chrono::milliseconds> time_of_revision(const ReadRows& rows,
                                                           std::uint64_t revision);
@@ -30,6 +56,9 @@ std::optional<std::chrono::milliseconds> time_of_revision(const ReadRows& rows,
 /// where it was.
 std::optional<ChangeRow> first_change(const ReadRows& rows, std::string_view kv_key,
                                       std::uint64_t revision, std::uint32_t& place);
+/// The same for its last change at that revision.
+std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_key,
+                                     std::uint64_t revision);
 
 /// Keys, nodes, services and checks are those of then, with their indexes. Everything else is as it
 /// is now. A scan ends with the table that it begins in. Views that get() returns live as long as
@@ -37,8 +66,9 @@ std::optional<ChangeRow> first_change(const ReadRows& rows, std::string_view kv_
 /// (daemon/access/metered_rows.h): then what is found is of no use, but still fits together.
 class PastRows final : public ReadRows {
  public:
-  /// Requires: check_is_kept(). `rows` outlive this object.
-  PastRows(const ReadRows& rows, std::uint64_t revision) : rows_(rows), revision_(revision) {}
+  /// Requires: KeptPast::check(). Only its keys may be asked for. `kept` outlives this object.
+  PastRows(const KeptPast& kept, std::uint64_t revision)
+      : rows_(kept.rows()), keys_(kept.keys()), revision_(revision) {}
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override;
@@ -68,6 +98,7 @@ class PastRows final : public ReadRows {
   bool rows_have_ended() const;
 
   const ReadRows& rows_;
+  const std::string_view keys_;
   const std::uint64_t revision_;
   mutable bool lacks_values_ = false;
   mutable std::optional<Changed> catalog_;  ///< What differs there; made when it is first needed.

@@ -58,6 +58,8 @@ namespace conclave::daemon {
   TABLE(0x51, node_indexes,        "Index",                 scan,  stamped, IndexRow)             \
   TABLE(0x60, changes,             "Change",                known, dropped, ChangeRow)            \
   TABLE(0x61, key_versions,        "Index",                 scan,  dropped, KeyVersionRow)        \
+  TABLE(0x62, shelves,             "History",               scan,  dropped, Shelf)                \
+  TABLE(0x63, shelved_changes,     "Change",                known, dropped, ChangeRow)            \
   TABLE(0x70, jobs,                "Job",                   scan,  stamped, JobRow)               \
   TABLE(0x71, requests,            "Request",               known, kept,    RequestRow)           \
   TABLE(0x72, request_order,       "Index",                 known, kept,    RequestOrderRow)      \
@@ -92,7 +94,8 @@ enum class Table : std::uint8_t {
 #undef CONCLAVE_TABLE_TAG
 };
 
-/// `known`: Meta keeps the number, or (kv) it is what the other tables leave of all rows.
+/// `known`: Meta or a Shelf keeps the number, or (kv) it is what the other tables leave of all
+/// rows.
 enum class RowCount : std::uint8_t { scan, known };
 enum class AtRestore : std::uint8_t { stamped, kept, dropped, present };
 

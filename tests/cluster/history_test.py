@@ -43,6 +43,12 @@ class History(unittest.TestCase):
             self.assertEqual(first.run("kv", "diff", f"-from={then}", "app/").stdout, "")
             shown = first.run("operator", "history", "-bytes=2097152").stdout
             self.assertIn("Bytes = 2097152\n", shown)
+            longer = first.run("operator", "history", "-prefix=app/", "-age=48h").stdout
+            self.assertEqual(longer, shown + "Prefix app/: Bytes = 33554432, Age = 48h0m0s\n")
+            self.assertEqual(others[0].run("operator", "history").stdout, longer)
+            forget = ("operator", "history", "-prefix=app/", "-forget")
+            self.assertEqual(first.run(*forget).stdout, shown)
+            self.assertEqual(first.run(*forget).returncode, 1)
 
 
 if __name__ == "__main__":

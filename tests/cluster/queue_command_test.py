@@ -67,6 +67,15 @@ class QueueCommands(unittest.TestCase):
         self.assertEqual(self.run_one("limit", "-per=1h", "-timeout=100ms", "once", "echo ran"),
                          (124, ""))
 
+    def test_a_bucket(self):
+        slow = ("limit", "-burst=2", "-per=1h", "-timeout=100ms", "slow", "true")
+        self.assertEqual([self.run_one(*slow)[0] for _ in range(3)], [0, 0, 124])
+        began = time.monotonic()
+        for _ in range(4):
+            self.assertEqual(self.run_one("limit", "-burst=1", "-n=3", "even", "true")[0], 0)
+        self.assertGreater(time.monotonic() - began, 0.99)
+        self.assertEqual(self.run_one("limit", "-burst=1", "-n=0", "even", "true")[0], 125)
+
 
 class ThroughAnAgent(unittest.TestCase):
     def test_a_waiting_worker_gets_its_task(self):

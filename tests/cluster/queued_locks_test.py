@@ -104,7 +104,19 @@ class QueuedLocks(unittest.TestCase):
         late = leader.put(with_token, "late")
         self.assertEqual((late.status, late.text()),
                          (409, f'lock "d" is not held with fence {token}\n'))
+        write = [{"KV": {"Verb": "delete", "Key": "guarded"}}]
+        for server in self.cluster.members:
+            self.assertEqual(server.put(f"/v1/txn?lock=d&fence={token}", write).status, 409)
         self.assertEqual(leader.get("/v1/kv/guarded?raw").text(), "first")
+
+    def test_a_new_leader_does_not_fill_a_bucket(self):
+        draw = "/v1/lock/bucket?limit=3&refill=1h"
+        self.assertEqual([one.put(draw).status for one in self.cluster.members], [200] * 3)
+        leader = self.cluster.leader()
+        leader.kill()
+        self.assertEqual(self.cluster.wait_for_leader().put(draw).status, 409)
+        leader.start()
+        self.cluster.wait_until_complete()
 
     def test_time_passes_and_the_next_one_has_it(self):
         follower = self.cluster.followers()[0]

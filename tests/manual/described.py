@@ -8,8 +8,9 @@ PAGES = sorted((ROOT / "docs" / "api").glob("*.md"))
 # The sources that contain the program's own names.
 SOURCES = [path for folder in ("api", "agent", "daemon", "cli/run")
            for path in sorted((ROOT / folder).rglob("*")) if path.suffix in (".h", ".cc")]
-# Described once, in docs/api/blocking.md and history.md.
-COMMON = {"at", "dc", "index", "wait", "consistent", "stale", "leader", "cached", "max_stale"}
+# Described once, in docs/api/blocking.md, history.md and locks.md.
+COMMON = {"at", "dc", "index", "wait", "consistent", "stale", "leader", "cached", "max_stale",
+          "lock", "fence"}
 
 CALL = re.compile(r"`(GET|PUT|POST|DELETE) (/v1/[^`?\s]+)`")
 PARAMETERS = re.compile(r"^\| parameter \|.*\n\|[ -|]+\n((?:\|.*\n)+)", re.MULTILINE)

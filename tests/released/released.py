@@ -5,8 +5,9 @@
                                       the answers with the release's; exit 1 on a difference
     released.py make BINARY NAME      writes NAME.tar.xz: a data directory, a snapshot, the answers
     released.py make BINARY NAME PART only a part: `closing` (a cluster that is being closed),
-                                      `locks` (locks with a queue) or `tasks` (queues of tasks, keys
-                                      that end by themselves, and the past)
+                                      `locks` (locks with a queue), `tasks` (queues of tasks, keys
+                                      that end by themselves, and the past) or `shelves` (a prefix
+                                      with a longer past, a token bucket, a write with a fence)
 
 The archived server was killed with work in its log, so a check also replays a log of that release.
 """
@@ -50,6 +51,8 @@ LOCK_READS = [LOCKS + "backup", "/v1/kv/hits"]
 # Since feature level 4. Snapshots leave the past behind.
 HISTORY = "/v1/history/key/app/color"
 TASK_READS = ["/v1/queue/mails", "/v1/queues", "/v1/kv/soon", "/v1/operator/history", HISTORY]
+# Since feature level 5.
+SHELF_READS = ["/v1/operator/history", HISTORY, LOCKS + "bucket", "/v1/queue/fenced"]
 # Fields of the running process, not of the data. Secrets are not in snapshots; that they work is
 # seen by the answers to the reader.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
@@ -171,20 +174,33 @@ def put_tasks(server):
         server.change("PUT", "/v1/kv/app/color", color)
 
 
+def fill_shelf(server):
+    server.change("PUT", "/v1/operator/history", {
+        "Bytes": 1 << 20, "WithoutValues": ["secret/"], "Prefixes": [{"Prefix": "app/"}]})
+    for color in ("green", "white"):
+        server.change("PUT", "/v1/kv/app/color", color)
+    for letter in "abcd":
+        server.change("PUT", "/v1/kv/noise", letter * 300_000)
+    fence = server.change("PUT", f"{LOCKS}bucket?limit=2&refill=24h").json()
+    server.change("PUT", f"/v1/queue/fenced?lock=bucket&fence={fence}", "guarded")
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
     begin_to_close(server)
     take_locks(server)
     put_tasks(server)
+    fill_shelf(server)
 
 
 # What an archive may consist of: who writes it, and what is read of it.
 PARTS = {
-    "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS]),
+    "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),
+    "shelves": (fill_shelf, SHELF_READS),
 }
 
 
@@ -240,6 +256,9 @@ def check(archive):
         config = CLOSED if ACL_READS[0] in expected else None
         with Server(config=config, data_dir=pathlib.Path(top, "data")) as server:
             differences = compare("data directory", expected, server)
+            # What came later works at the first attempt: the feature level rises by itself.
+            fence = server.change("PUT", f"{LOCKS}later?ttl=1h").json()
+            server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
         with Server(config=config) as server:
             server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
             own = {path: want for path, want in expected.items()

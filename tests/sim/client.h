@@ -122,6 +122,7 @@ class QueueClient final : public Client {
  private:
   void begin_session();
   void end_session();
+  void draw_from_bucket(std::uint64_t count);
   void queue_up();
   void await_turn();
   void leave();

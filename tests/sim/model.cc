@@ -21,7 +21,8 @@ Verdict Model::apply(const daemon::Command& command, std::uint64_t cluster_ms) {
   changed_ = false;
   touched_.clear();
   queued_fence_ = 0;
-  const Result result = carry_out(command.body);
+  const bool may = command.lock.empty() || queues_.holds(command.lock, command.fence);
+  const Result result = may ? carry_out(command.body) : Result::refused;
   if (changed_) ++revision_;
   Verdict verdict{result == Result::done, result == Result::refused, revision_, queued_fence_, {}};
   const auto* op = std::get_if<KvOp>(&command.body);

@@ -11,7 +11,8 @@ namespace conclave::sim {
 using daemon::KvVerb;
 
 void QueueClient::act() {
-  if (!session_.empty()) return queue_up();
+  if (!session_.empty())
+    return rng().chance(1, 5) ? draw_from_bucket(rng().between(1, 5)) : queue_up();
   if (registered_) return begin_session();
   write(register_node(), [this](const Told& told) {
     registered_ = told.fate == Fate::done;
@@ -36,6 +37,14 @@ void QueueClient::begin_session() {
 void QueueClient::end_session() {
   write({.body = daemon::SessionEnd{.id = std::exchange(session_, {})}, .request_id = {}},
         [this](const Told&) { act_within(seconds); });
+}
+
+/// The model sees to it that nobody gets too much.
+void QueueClient::draw_from_bucket(std::uint64_t count) {
+  if (count == 0) return act_within(100 * milliseconds);
+  daemon::TakeLock take{.locks = {"bucket"}, .limit = 3, .refill_us = 400'000};
+  if (rng().chance(1, 2)) take.waits_by = session_;
+  write({.body = std::move(take)}, [this, count](const Told&) { draw_from_bucket(count - 1); });
 }
 
 void QueueClient::queue_up() {
@@ -100,6 +109,10 @@ void QueueClient::hold() {
 /// Whether the token is still good or not.
 void QueueClient::use() {
   if (!is_alone_) return release();
+  if (rng().chance(1, 2)) {
+    return write({.body = op(KvVerb::set, "fenced/" + lock_), .lock = lock_, .fence = fence_},
+                 [this](const Told&) { release(); });
+  }
   daemon::Txn txn;
   txn.ops.push_back(op(KvVerb::check_fence, lock_));
   txn.ops.back().index = fence_;

@@ -48,9 +48,19 @@ bool ModelQueues::can_hold(std::size_t place) const {
   });
 }
 
+void ModelQueues::grant(ModelClaim& claim, std::uint64_t now_ms) {
+  begin(claim, now_ms);
+  if (claim.refill_ms == 0) return;
+  missing_ms_ -= std::min(missing_ms_, now_ms - drawn_at_ms_);
+  missing_ms_ += claim.refill_ms;
+  drawn_at_ms_ = now_ms;
+  require(missing_ms_ <= claim.limit * claim.refill_ms, "26: a token from an empty bucket");
+  claim.stakes.front().end_ms = now_ms + missing_ms_;
+}
+
 void ModelQueues::serve(std::uint64_t now_ms) {
   for (std::size_t place = 0; place < claims_.size(); ++place) {
-    if (!claims_[place].holds && can_hold(place)) begin(claims_[place], now_ms);
+    if (!claims_[place].holds && can_hold(place)) grant(claims_[place], now_ms);
   }
 }
 
@@ -69,13 +79,14 @@ ModelQueues::Answer ModelQueues::take(const daemon::TakeLock& command, std::uint
                      .locks = command.locks,
                      .limit = command.limit,
                      .owner = command.owner,
-                     .stakes = {stake}});
+                     .stakes = {stake},
+                     .refill_ms = command.refill_us / 1000});
   const bool holds = can_hold(claims_.size() - 1);
   if (!holds && command.waits_by.empty()) {
     claims_.pop_back();
     return {};
   }
-  if (holds) begin(claims_.back(), now_ms);
+  if (holds) grant(claims_.back(), now_ms);
   return {.done = holds, .fence = revision, .changed = true};
 }
 

@@ -27,6 +27,7 @@ struct ModelClaim {
   bool holds = false;
   std::string owner = {};
   std::vector<ModelStake> stakes = {};
+  std::uint64_t refill_ms = 0;
 };
 
 class ModelQueues {
@@ -53,11 +54,15 @@ class ModelQueues {
               std::uint64_t now_ms);
   /// Whether nobody before it waits for the same, and all its locks have a place.
   bool can_hold(std::size_t place) const;
+  void grant(ModelClaim& claim, std::uint64_t now_ms);
   void serve(std::uint64_t now_ms);
   template <class Ended>
   bool end_stakes(const Ended& ended, std::uint64_t now_ms);
 
   std::vector<ModelClaim> claims_;  ///< By fence.
+  /// The clients have one token bucket. So long it had yet to be refilled when it was last used.
+  std::uint64_t missing_ms_ = 0;
+  std::uint64_t drawn_at_ms_ = 0;
 };
 
 /// 26: a server's rows have exactly these claims, and no others.

@@ -95,6 +95,9 @@ void Truth::add(const daemon::Command& command, std::uint64_t cluster_ms) {
   if (const auto* txn = std::get_if<daemon::Txn>(&command.body); txn != nullptr && verdict.done) {
     if (txn->ops.front().verb == KvVerb::check_fence) note_fenced_write(txn->ops.front());
   }
+  if (!command.lock.empty() && verdict.done) {
+    note_fenced_write({.key = command.lock, .index = command.fence});
+  }
   const auto* create = daemon::body_as<daemon::SessionCreate>(command.body);
   if (create != nullptr && verdict.done) note_session_begins(create->session);
   for (const std::string& key : model_.touched()) {

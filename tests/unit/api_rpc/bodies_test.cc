@@ -93,7 +93,7 @@ TEST(RpcFrame, cut_or_changed_is_refused_or_another_frame) {
 }
 
 TEST(RpcFrame, every_error_code_comes_back_as_it_was) {
-  for (int code = 0; code <= static_cast<int>(ErrorCode::exists); ++code) {
+  for (int code = 0; code <= static_cast<int>(ErrorCode::conflict); ++code) {
     const RpcFrame frame{
         .kind = RpcFrameKind::error, .id = 1, .code = static_cast<ErrorCode>(code), .bytes = ""};
     EXPECT_EQ(decode_rpc_frame(written(frame))->code, frame.code) << code;

@@ -404,5 +404,12 @@ TEST_F(AccessTest, lists_of_keys_may_need_a_right_of_their_own) {
   EXPECT_EQ(ask("read", get_it, "/v1/kv/hidden").status, 200);
 }
 
+TEST_F(AccessTest, who_names_a_lock_in_a_write_must_be_allowed_to_see_it) {
+  replica_.apply_now(SetFeatureLevel{fenced_commands_level});
+  add_token("mine", R"(key_prefix "my/" { policy = "write" })");
+  EXPECT_EQ(ask("mine", put_it, "/v1/queue/my/q?lock=hidden&fence=1").status, 403);
+  EXPECT_EQ(ask("mine", put_it, "/v1/queue/my/q?lock=my/lock&fence=1").status, 409);
+}
+
 }  // namespace
 }  // namespace conclave::daemon

@@ -1,5 +1,6 @@
 // The past of keys and of the registry over HTTP.
 
+#include <algorithm>
 #include <string>
 
 #include "daemon/tables/meta.h"
@@ -103,6 +104,51 @@ TEST_F(HistoryTest, values_may_be_left_out) {
   EXPECT_EQ(get("/v1/kv/secret/?keys&at=" + then).status, 410);
   EXPECT_TRUE(get("/v1/history/key/secret/a").body.contains(R"("WithoutValue":true)"));
   EXPECT_EQ(put("/v1/operator/history", R"({"Bytes":5})").status, 400);
+}
+
+TEST_F(HistoryTest, values_that_are_left_out_do_not_concern_the_keys_beside_them) {
+  put("/v1/operator/history", R"({"WithoutValues":["secret/"]})");
+  set("app/a", "1");
+  const std::string then = set("secret/a", "hidden");
+  set("secret/a", "hidden, too");
+  EXPECT_EQ(get("/v1/kv/app/?keys&at=" + then).body, R"(["app/a"])");
+  del("/v1/kv/secret/a");
+  set("app/a", "2");
+  EXPECT_EQ(put("/v1/history/undo/app/?to=" + then).body, "1");
+}
+
+TEST_F(HistoryTest, versions_are_listed_although_their_transactions_are_too_much_for_a_loop) {
+  for (int round = 0; round < 60; ++round) {
+    Txn txn;
+    // Each time at another place.
+    for (int i = 0; i < 100; ++i) {
+      txn.ops.push_back(
+          {.key = std::to_string((i + round) % 100), .value = {std::to_string(round)}});
+    }
+    replica_.apply_now(std::move(txn));
+  }
+  EXPECT_EQ(std::ranges::count(get_large("/v1/history/key/99").body, '{'), 60);
+}
+
+TEST_F(HistoryTest, a_prefix_may_have_a_longer_past) {
+  replica_.apply_now(SetFeatureLevel{shelves_level});
+  EXPECT_EQ(put("/v1/operator/history", R"({"Bytes":1048576,"Prefixes":[{"Prefix":"app/"}]})").body,
+            "true");
+  const std::string then = set("app/a", "1");
+  put("/v1/txn", R"([{"KV":{"Verb":"set","Key":"x"}},{"KV":{"Verb":"delete","Key":"app/a"}}])");
+  for (const char c : {'a', 'b', 'c', 'd'}) set("noise", std::string(300'000, c));
+  EXPECT_EQ(get("/v1/kv/x?at=" + then).status, 410);
+  EXPECT_EQ(get("/v1/kv/?keys&at=" + then).status, 410);
+  EXPECT_EQ(get("/v1/kv/app/a?raw&at=" + then).body, "1");
+  EXPECT_EQ(get("/v1/kv/app/?keys&at=" + then).body, R"(["app/a"])");
+  EXPECT_EQ(std::ranges::count(get("/v1/history/key/app/a").body, '{'), 2);
+  EXPECT_TRUE(get("/v1/history/diff/app/?from=" + then).body.contains(R"("To":null)"));
+  EXPECT_EQ(put("/v1/history/undo/app/?to=" + then).body, "1");
+  for (const std::string wrong :
+       {"{}", R"({"Prefix":"a","Bytes":5})", R"({"Prefix":"a","Age":"-1s"})",
+        R"({"Prefix":"a/b"},{"Prefix":"a/"})"}) {
+    EXPECT_EQ(put("/v1/operator/history", R"({"Prefixes":[)" + wrong + "]}").status, 400) << wrong;
+  }
 }
 
 }  // namespace

@@ -189,5 +189,63 @@ TEST_F(LockTest, a_key_can_be_added_to) {
             "in 64 bits");
 }
 
+TEST_F(LockTest, other_writes_than_those_of_keys_are_refused_to_a_former_holder_too) {
+  replica_.apply_now(SetFeatureLevel{supported_feature_level});
+  const std::string former = take("a");
+  del("/v1/lock/a?fence=" + former);
+  const std::string fence = take("a");
+  const std::pair<std::string, std::string> writes[] = {
+      {"/v1/txn?", R"([{"KV":{"Verb":"set","Key":"k"}}])"},
+      {"/v1/history/undo/k?to=" + fence + "&", ""},
+      {"/v1/queue/q?", "task"},
+      {"/v1/queue/q/take?", ""},
+      {"/v1/catalog/register?", R"({"Node":"db","Address":"10.0.0.5"})"},
+      {"/v1/catalog/deregister?", R"({"Node":"db"})"},
+      {"/v1/session/create?", "{}"},
+      {"/v1/event/fire/e?", ""},
+      {"/v1/lock/b?ttl=1h&", ""},
+  };
+  const std::string lost = "lock=a&fence=" + former;
+  const std::string held = "lock=a&fence=" + fence;
+  for (const auto& [target, body] : writes) {
+    SCOPED_TRACE(target);
+    const std::uint64_t before = stored_revision(rows_);
+    EXPECT_EQ(refusal(put(target + lost, body)), "409 lock \"a\" is not held with fence " + former);
+    EXPECT_EQ(put(target + "lock=a", body).status, 400);
+    EXPECT_EQ(put(target + "fence=1", body).status, 400);
+    EXPECT_EQ(stored_revision(rows_), before);
+    EXPECT_EQ(put(target + held, body).status, 200);
+    EXPECT_GT(stored_revision(rows_), before);
+  }
+  EXPECT_EQ(put("/v1/queue/q/take?wait=1s&" + held).status, 400);
+  EXPECT_EQ(put("/v1/lock/c?wait=1s&" + held).status, 400);
+}
+
+TEST_F(LockTest, a_write_that_was_made_is_answered_the_same_when_the_lock_is_lost) {
+  replica_.apply_now(SetFeatureLevel{supported_feature_level});
+  const std::string fence = take("a");
+  const auto write = [&] {
+    return call(api::Method::put, "/v1/queue/q?lock=a&fence=" + fence, "task",
+                {{"X-Conclave-Request-Id", "once"}});
+  };
+  const Answer first = write();
+  EXPECT_EQ(first.status, 200);
+  del("/v1/lock/a?fence=" + fence);
+  EXPECT_EQ(write().body, first.body);
+}
+
+TEST_F(LockTest, a_place_in_a_bucket_outlives_the_connection) {
+  replica_.apply_now(SetFeatureLevel{buckets_level});
+  for (const int status : {200, 200, 409}) {
+    EXPECT_EQ(put("/v1/lock/a?limit=2&refill=2.5ms").status, status);
+    settle();
+  }
+  EXPECT_EQ(look("/v1/lock/a").holders.at(0).refill, "2.5ms");
+  for (const std::string wrong :
+       {"0s", "25h", "x", "1s&ttl=1s", "1s&owner=o", "1s&shared", "1s&with=c", "1s&session=s"}) {
+    EXPECT_EQ(put("/v1/lock/b?refill=" + wrong).status, 400) << wrong;
+  }
+}
+
 }  // namespace
 }  // namespace conclave::daemon

@@ -113,8 +113,11 @@ std::string Answer::header(std::string_view name) const {
 std::uint64_t Answer::index() const { return parse_u64(header("X-Consul-Index")).value_or(0); }
 
 Outcome FakeReplica::apply_now(CommandBody body, std::string request_id, std::string by) {
-  Command command{
-      .body = std::move(body), .request_id = std::move(request_id), .by = std::move(by)};
+  return carry_out(
+      {.body = std::move(body), .request_id = std::move(request_id), .by = std::move(by)});
+}
+
+Outcome FakeReplica::carry_out(Command command) {
   Outcome all;
   for (bool first = true;; first = false) {
     ChangeSet changes;
@@ -130,8 +133,7 @@ Outcome FakeReplica::apply_now(CommandBody body, std::string request_id, std::st
 Task<Result<Outcome>> FakeReplica::propose(Command command) {
   ++proposals;
   if (refuse.has_value()) co_return std::unexpected(*refuse);
-  co_return apply_now(std::move(command.body), std::move(command.request_id),
-                      std::move(command.by));
+  co_return carry_out(std::move(command));
 }
 
 Task<Result<ReadPermit>> FakeReplica::read_permit(Consistency consistency) {

@@ -55,6 +55,8 @@ class FakeReplica final : public Replica {
   std::size_t proposals = 0;
 
  private:
+  Outcome carry_out(Command command);
+
   MemoryRows& rows_;
   WatchHub*& hub_;
 };

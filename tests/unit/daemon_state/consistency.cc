@@ -19,6 +19,7 @@
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
+#include "daemon/tables/shelves.h"
 #include "daemon/tables/topic_index.h"
 
 namespace conclave::daemon {
@@ -153,7 +154,7 @@ void expect_locks_consistent(const ReadRows& rows, const Meta& meta) {
       EXPECT_TRUE(rows.get(claim_by_owner_key(lock, claim.owner)));
     }
     for (const Stake& stake : claim.stakes) {
-      EXPECT_EQ(stake.end_ms != 0, claim.holds && stake.ttl_ms != 0);
+      EXPECT_EQ(stake.end_ms != 0, claim.holds && (stake.ttl_ms != 0 || claim.refill_us != 0));
       by_end += stake.end_ms != 0 ? 1 : 0;
       for (const std::string& session : {stake.session, stake.waits_by}) {
         if (session.empty()) continue;
@@ -253,6 +254,9 @@ void expect_consistent(const ReadRows& rows) {
   expect_sessions_consistent(rows);
   expect_catalog_consistent(rows, meta);
   EXPECT_EQ(count(rows, Table::changes), meta.changes_count);
+  std::uint64_t shelved = 0;
+  for (const Shelf& shelf : read_shelves(rows)) shelved += shelf.count;
+  EXPECT_EQ(count(rows, Table::shelved_changes), shelved);
   EXPECT_EQ(count(rows, Table::requests), meta.requests_count);
   EXPECT_EQ(count(rows, Table::request_order), meta.requests_count);
 }

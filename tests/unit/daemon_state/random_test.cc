@@ -94,6 +94,8 @@ class Author {
         if (rng_.chance(1, 3)) take.owner = "o" + number(3);
         if (rng_.chance(1, 2)) {
           take.session = "s" + number(6);
+        } else if (rng_.chance(1, 3)) {
+          take.refill_us = rng_.between(100, 3'000'000);
         } else {
           take.ttl_ms = rng_.between(1000, 9000);
         }
@@ -235,8 +237,9 @@ std::vector<std::pair<std::string, std::string>> rows_with_a_past(const ReadRows
 void expect_past(const ReadRows& now, const std::map<std::uint64_t, MemoryRows>& then) {
   for (const auto& [revision, rows] : then) {
     SCOPED_TRACE(testing::Message() << "revision " << revision);
-    ASSERT_TRUE(check_is_kept(now, revision));
-    const PastRows past(now, revision);
+    const KeptPast kept(now);
+    ASSERT_TRUE(kept.check(revision));
+    const PastRows past(kept, revision);
     ASSERT_EQ(rows_with_a_past(past), rows_with_a_past(rows));
   }
 }

@@ -1,0 +1,162 @@
+#include "daemon/state/trimming.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "daemon/command/feature_level.h"
+#include "daemon/tables/changes.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/past.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/shelves.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// Changes are trimmed this many at a time, so that the front is looked up once for all of them.
+/// Ages are looked at once in so many revisions.
+constexpr std::uint64_t trim_slack = 64;
+/// And no more than this beyond what the command itself added.
+constexpr std::uint64_t trim_extra_max = 256;
+
+class Trimming {
+ public:
+  Trimming(Rows& rows, Meta& meta, const api::HistoryConfig& config, const TrimOccasion& occasion)
+      : rows_(rows), meta_(meta), config_(config), occasion_(occasion) {}
+
+  void run() {
+    const bool is_full = is_over(trim_slack, bytes_max() / 64);
+    const bool is_configured = meta_.history_index != 0;
+    const bool looks_at_ages = is_configured && occasion_.revision % trim_slack == 0;
+    if (!is_full && !looks_at_ages) return;
+    if (is_configured) open_shelves();
+    const bool has_old = looks_at_ages && has_old_changes();
+    if (is_full || has_old) trim_table(has_old);
+    for (Shelf& shelf : shelves_) trim_shelf(shelf);
+    for (const std::string& key : dropped_) rows_.erase(key);
+  }
+
+ private:
+  bool keeps_history() const { return meta_.feature_level >= history_level; }
+  std::uint64_t bytes_max() const { return keeps_history() ? config_.bytes : changes_bytes_max; }
+  bool is_over(std::uint64_t slack_count, std::uint64_t slack_bytes) const {
+    return (!keeps_history() && meta_.changes_count > changes_count_max + slack_count) ||
+           meta_.changes_bytes > bytes_max() + slack_bytes;
+  }
+  bool is_older(const ChangeRow& change, Nanos age) const {
+    return age != Nanos{} && change.time_ms < to_unix_ms(occasion_.wall_time - age);
+  }
+  bool has_old_changes() const {
+    bool found = false;
+    visit_rows<ChangeRow>(rows_, table_key(Table::changes), [&](const ChangeRow& oldest) {
+      found = is_older(oldest, config_.age);
+      return false;
+    });
+    return found;
+  }
+
+  /// A new one begins where the changes table does, before that loses anything.
+  void open_shelves() {
+    shelves_ = read_shelves(rows_);
+    for (const api::PrefixHistory& wanted : config_.prefixes) {
+      if (std::ranges::count(shelves_, wanted.prefix, &Shelf::prefix) > 0) continue;
+      const auto oldest_ms = next_change_ms(rows_, meta_.changes_floor + 1);
+      shelves_.push_back({.prefix = wanted.prefix,
+                          .floor = meta_.changes_floor,
+                          .floor_ms = oldest_ms.value_or(to_unix_ms(occasion_.wall_time))});
+    }
+  }
+  /// nullptr: it is not wanted any more.
+  const api::PrefixHistory* limits_of(const Shelf& shelf) const {
+    const auto found =
+        std::ranges::find(config_.prefixes, shelf.prefix, &api::PrefixHistory::prefix);
+    return found == config_.prefixes.end() ? nullptr : &*found;
+  }
+  Shelf* shelf_for(const ChangeRow& change) {
+    const auto found = std::ranges::find_if(shelves_, [&](const Shelf& shelf) {
+      return is_of_key(change) && change.name.starts_with(shelf.prefix) &&
+             limits_of(shelf) != nullptr;
+    });
+    return found == shelves_.end() ? nullptr : &*found;
+  }
+
+  void trim_table(bool has_old) {
+    std::vector<std::pair<std::string, std::string>> shelved;
+    std::uint64_t count = 0;
+    rows_.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view row) {
+      const std::uint64_t revision = change_revision(key);
+      if (++count > occasion_.added + trim_extra_max || revision == occasion_.revision)
+        return false;
+      const auto change = keeps_history() ? decode_row<ChangeRow>(row) : ChangeRow{};
+      if (!(has_old && is_older(change, config_.age)) && !is_over(0, 0)) return false;
+      --meta_.changes_count;
+      meta_.changes_bytes -= key.size() + row.size();
+      meta_.changes_floor = std::max(meta_.changes_floor, revision);
+      dropped_.emplace_back(key);
+      if (Shelf* const shelf = shelf_for(change)) {
+        ++shelf->count;
+        shelf->bytes += key.size() + row.size();
+        shelved.emplace_back(shelved_below(shelf->prefix).append(key), row);
+      } else {
+        drop_from_index(change, revision);
+      }
+      return true;
+    });
+    for (const auto& [key, row] : shelved) rows_.put(key, row);
+    shelved_ = shelved.size();
+  }
+
+  void trim_shelf(Shelf& shelf) {
+    const api::PrefixHistory* const limits = limits_of(shelf);
+    if (limits == nullptr) {
+      // It has missed what was trimmed just now, should it be wanted again.
+      shelf.floor = meta_.changes_floor;
+      shelf.floor_ms = to_unix_ms(occasion_.wall_time);
+    }
+    const std::string below = shelved_below(shelf.prefix);
+    rows_.scan_prefix(below, [&](std::string_view stored_key, std::string_view row) {
+      if (unshelved_ == shelved_ + trim_extra_max) return false;
+      const std::string_view key = stored_key.substr(below.size());
+      const std::uint64_t revision = change_revision(key);
+      const auto change = decode_row<ChangeRow>(row);
+      if (limits != nullptr && revision > shelf.floor) {
+        if (shelf.bytes <= limits->bytes && !is_older(change, limits->age)) return false;
+        shelf.floor = revision;
+        shelf.floor_ms = change.time_ms;
+      }
+      ++unshelved_;
+      --shelf.count;
+      shelf.bytes -= key.size() + row.size();
+      dropped_.emplace_back(stored_key);
+      drop_from_index(change, revision);
+      return true;
+    });
+    if (limits == nullptr && shelf.count == 0) return rows_.erase(shelf_key(shelf.prefix));
+    rows_.put(shelf_key(shelf.prefix), api::encode_record(shelf));
+  }
+
+  void drop_from_index(const ChangeRow& change, std::uint64_t revision) {
+    if (!is_of_key(change) || !is_indexed(change.op, revision)) return;
+    dropped_.push_back(key_version_key(change.op, change.key, revision));
+  }
+
+  Rows& rows_;
+  Meta& meta_;
+  const api::HistoryConfig& config_;
+  const TrimOccasion& occasion_;
+  std::vector<Shelf> shelves_;
+  std::vector<std::string> dropped_;  ///< Keys of rows; nothing is erased during a scan.
+  std::uint64_t shelved_ = 0;         ///< Changes that have come to shelves, and gone from them.
+  std::uint64_t unshelved_ = 0;
+};
+
+}  // namespace
+
+void trim_changes(Rows& rows, Meta& meta, const api::HistoryConfig& config,
+                  const TrimOccasion& occasion) {
+  Trimming(rows, meta, config, occasion).run();
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,146 @@
+// Prefixes with a longer past than the rest.
+
+#include <map>
+
+#include "base/core/rng.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/past.h"
+#include "daemon/tables/shelves.h"
+#include "tests/unit/daemon_state/consistency.h"
+#include "tests/unit/daemon_state/machine.h"
+
+namespace conclave::daemon {
+namespace {
+
+using namespace std::chrono_literals;
+using Values = std::map<std::string, std::string>;
+
+Values values_below(const ReadRows& rows, std::string_view prefix) {
+  Values values;
+  visit_kv(rows, prefix, [&](const KvView& entry) {
+    values.emplace(entry.key, entry.value);
+    return true;
+  });
+  return values;
+}
+
+class Shelves : public Machine {
+ protected:
+  Shelves() { tick(SetFeatureLevel{shelves_level}); }
+
+  /// Each command takes a second.
+  std::uint64_t tick(CommandBody body) {
+    changes = {};
+    return apply({.body = std::move(body)}, {.wall_time = wall_ += 1s}, rows, changes).revision;
+  }
+  void keep(std::vector<api::PrefixHistory> prefixes) {
+    tick(SetHistory{.config = {.bytes = 2000, .prefixes = std::move(prefixes)}});
+  }
+  std::uint64_t write(std::string key, std::string value) {
+    return tick(KvOp{.key = std::move(key), .value = {std::move(value)}});
+  }
+  void chatter(int count = 100) {
+    for (int i = 0; i < count; ++i) write("noise", std::to_string(revision()));
+  }
+  std::string value_at(const std::string& key, std::uint64_t then) {
+    const KeptPast kept(rows, key);
+    return kept.check(then) ? values_below(PastRows(kept, then), key)[key] : "not kept";
+  }
+
+  Nanos wall_{};
+};
+
+TEST_F(Shelves, busy_keys_do_not_push_out_the_past_of_a_prefix) {
+  keep({{.prefix = "app/"}});
+  write("other", "1");
+  const std::uint64_t then = write("app/a", "1");
+  write("other", "2");
+  write("app/a", "2");
+  chatter();
+  EXPECT_EQ(value_at("app/a", then), "1");
+  EXPECT_EQ(value_at("other", then), "not kept");
+  EXPECT_FALSE(KeptPast(rows, "app").check(then)) << "that may be other keys, too";
+  EXPECT_FALSE(KeptPast(rows).check(then));
+}
+
+TEST_F(Shelves, a_time_before_the_first_change_on_the_shelf_is_found) {
+  write("app/a", "good");
+  chatter();
+  keep({{.prefix = "app/"}});
+  chatter();
+  const std::uint64_t then_ms = to_unix_ms(wall_);
+  chatter();
+  write("app/a", "bad");
+  chatter();
+  const KeptPast kept(rows, "app/");
+  const auto then = kept.revision_at(then_ms);
+  ASSERT_TRUE(then);
+  EXPECT_EQ(value_at("app/a", *then), "good");
+  EXPECT_FALSE(kept.revision_at(5000)) << "that was gone before";
+}
+
+TEST_F(Shelves, each_has_its_own_bytes_and_age) {
+  keep({{.prefix = "small/", .bytes = 500}, {.prefix = "young/", .age = 300s}, {.prefix = "z/"}});
+  std::vector<std::uint64_t> rounds;
+  for (int i = 0; i < 20; ++i) {
+    for (const char* key : {"small/a", "young/a", "z/a"}) write(key, std::to_string(i));
+    rounds.push_back(revision());
+  }
+  chatter();
+  EXPECT_EQ(value_at("small/a", rounds[0]), "not kept");
+  EXPECT_EQ(value_at("small/a", rounds[17]), "17");
+  EXPECT_EQ(value_at("young/a", rounds[0]), "0");
+  chatter(300);
+  EXPECT_EQ(value_at("young/a", rounds[18]), "not kept");
+  EXPECT_EQ(value_at("young/a", rounds[19]), "19");
+  EXPECT_EQ(value_at("z/a", rounds[0]), "0");
+}
+
+TEST_F(Shelves, one_that_is_not_wanted_goes_bit_by_bit_and_leaves_nothing) {
+  keep({{.prefix = "app/"}});
+  for (int i = 0; i < 1000; ++i) write("app/a", std::to_string(i));
+  keep({});
+  chatter(1);
+  EXPECT_EQ(read_shelves(rows).size(), 1u);
+  chatter();
+  EXPECT_EQ(read_shelves(rows).size(), 0u);
+  rows.scan_prefix(key_versions_below(ChangeOp::put, kv_key("app/")),
+                   [](std::string_view, std::string_view) {
+                     ADD_FAILURE() << "a row of the index is left";
+                     return false;
+                   });
+  expect_consistent(rows);
+}
+
+TEST_F(Shelves, what_is_said_to_be_kept_is_right_while_keys_and_settings_change_at_random) {
+  const std::vector<std::vector<api::PrefixHistory>> settings = {
+      {},
+      {{.prefix = "a/"}},
+      {{.prefix = "a/", .bytes = 4000}, {.prefix = "b/", .age = 90s}},
+      {{.prefix = "a/1"}, {.prefix = "b/"}}};
+  Rng rng(1);
+  std::map<std::uint64_t, std::map<std::string, Values>> states;
+  int from_shelves = 0;
+  for (int i = 0; i < 1500; ++i) {
+    if (rng.chance(1, 60)) keep(settings[rng.below(settings.size())]);
+    Txn txn;
+    for (std::uint64_t left = rng.between(1, 4); left > 0; --left) {
+      txn.ops.push_back({.verb = rng.chance(1, 4) ? KvVerb::remove : KvVerb::set,
+                         .key = std::string{"abc"[rng.below(3)], '/', "012"[rng.below(3)]},
+                         .value = {std::to_string(rng.below(1000))}});
+    }
+    const std::uint64_t now = tick(std::move(txn));
+    for (const char* prefix : {"a/", "a/1", "b/"}) {
+      states[now][prefix] = values_below(rows, prefix);
+      const KeptPast kept(rows, prefix);
+      auto& [then, state] = *states.lower_bound(kept.floor() + rng.below(now - kept.floor() + 1));
+      ASSERT_EQ(values_below(PastRows(kept, then), prefix), state[prefix]) << then << " at " << now;
+      from_shelves += then < kept.meta().changes_floor ? 1 : 0;
+    }
+    if (i % 100 == 0) expect_consistent(rows);
+  }
+  EXPECT_GT(from_shelves, 500);
+}
+
+}  // namespace
+}  // namespace conclave::daemon
