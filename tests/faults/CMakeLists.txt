@@ -1,6 +1,10 @@
 if(NOT TARGET conclave)
   return()
 endif()
+# For warnings and the linter. The fault builds its own, without sanitizers.
+add_library(shifted_clock OBJECT shifted_clock.cc)
+target_compile_options(shifted_clock PRIVATE ${CONCLAVE_WARNINGS})
+
 # Needs Go for the checker and network namespaces; skips itself with a reason (exit 77) without.
 add_test(NAME faults_short
          COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/short_test.py" -v)

@@ -12,7 +12,7 @@ import time
 from signal import SIGCONT, SIGKILL, SIGTERM
 
 from asking import ask
-from hosts import AgentHost, HostCluster, ServerHost, ip
+from hosts import INSIDE, AgentHost, HostCluster, ServerHost, ip
 
 # EXT4_IOC_SHUTDOWN without writing out the journal: what was not synced is gone.
 SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
@@ -38,6 +38,9 @@ class Disk:
         if self.data.exists():
             self.data.rename(away)
         self.data.mkdir()
+        # Each host has a copy of our mounts, which would keep the disk alive after unmount().
+        assert os.environ.get(INSIDE), "only mounts of our own namespace may be changed"
+        sh("mount", "--make-rshared", "/")
         self.mount()
         if away.exists():
             sh("cp", "-a", f"{away}/.", self.data)
