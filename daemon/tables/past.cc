@@ -248,6 +248,8 @@ std::optional<std::string_view> PastRows::entry_before(std::string_view key, Ver
       lacks_values_ |= first->without_values && before.key.starts_with(keys_);
       return first->old_row;
     }
+    // Of such a key, the first changes at this revision may have been trimmed.
+    if (before.modify_index >= change.revision) return std::nullopt;
     change.revision = before.modify_index;  // Probably by a command like this one.
     first.reset();
   }

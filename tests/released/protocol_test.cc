@@ -82,7 +82,12 @@ T named(std::string_view name) {
 }
 
 /// What is only set from a feature level on, which no cluster has before all its servers know it.
-void unset_later(daemon::Command& command) { command.by.clear(); }
+void unset_later(daemon::Command& command) {
+  command.by.clear();
+  command.lock.clear();
+  command.fence = 0;
+}
+void unset_later(daemon::Outcome& outcome) { outcome.lock_is_lost = false; }
 void unset_later(api::KvEntry& entry) { entry.end_ms = entry.ttl_ms = 0; }
 
 template <class T>

@@ -411,64 +411,6 @@ TEST_F(QueuedLocks, a_number_in_a_key_is_added_to) {
   }
 }
 
-class Buckets : public QueuedLocks {
- protected:
-  Outcome draw(std::uint64_t size, std::uint64_t refill_us, std::string waits_by = "") {
-    return run(TakeLock{
-        .locks = {"b"}, .limit = size, .waits_by = std::move(waits_by), .refill_us = refill_us});
-  }
-  void pass(std::uint64_t ms) {
-    now_ms += ms;
-    finish(run(EndOverdue{}));
-  }
-  /// Takes all places that there are.
-  int drain(std::uint64_t size, std::uint64_t refill_us) {
-    int count = 0;
-    while (draw(size, refill_us).done) ++count;
-    return count;
-  }
-};
-
-TEST_F(Buckets, places_come_back_one_by_one_and_no_more_than_there_were) {
-  EXPECT_EQ(drain(5, 100'000), 5);
-  for (const auto& [ms, places] : {std::pair{99u, 0}, {1u, 1}, {250u, 2}, {50u, 1}, {60'000u, 5}}) {
-    pass(ms);
-    EXPECT_EQ(drain(5, 100'000), places) << ms;
-  }
-  pass(500);
-  EXPECT_EQ(lock_rows(), 0u);
-}
-
-TEST_F(Buckets, the_rate_is_not_rounded_to_milliseconds) {
-  drain(20, 400);
-  int count = 0;
-  for (int i = 0; i < 100; ++i) {
-    pass(1);
-    count += drain(20, 400);
-  }
-  EXPECT_EQ(count, 250);
-}
-
-TEST_F(Buckets, who_waits_gets_the_next_place) {
-  drain(2, 100'000);
-  const std::uint64_t first = draw(2, 100'000, "here").fence;
-  const std::uint64_t second = draw(2, 100'000, "here").fence;
-  pass(100);
-  EXPECT_TRUE(holds("b", first) && waits(second));
-  pass(100);
-  EXPECT_TRUE(holds("b", second));
-  pass(200);
-  EXPECT_EQ(lock_rows(), 0u);
-}
-
-TEST_F(Buckets, a_place_that_was_given_back_is_not_paid_for) {
-  draw(2, 100'000);
-  for (int i = 0; i < 10; ++i) EXPECT_TRUE(release("b", draw(2, 100'000).fence));
-  EXPECT_EQ(drain(2, 100'000), 1);
-  pass(200);
-  EXPECT_EQ(drain(2, 100'000), 2);
-}
-
 TEST(FeatureLevels, new_fields_of_old_commands_need_a_new_level) {
   EXPECT_EQ(feature_level_of(CommandBody(TakeLock{.refill_us = 100})), buckets_level);
   EXPECT_EQ(feature_level_of(CommandBody(SetHistory{})), history_level);

@@ -64,6 +64,7 @@ TEST_F(Shelves, busy_keys_do_not_push_out_the_past_of_a_prefix) {
 }
 
 TEST_F(Shelves, a_time_before_the_first_change_on_the_shelf_is_found) {
+  keep({});
   write("app/a", "good");
   chatter();
   keep({{.prefix = "app/"}});
