@@ -75,7 +75,7 @@ class StartErrors(unittest.TestCase):
     def test_a_full_disk(self):
         mount = self.path("full")
         os.mkdir(mount)
-        made = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", mount],
+        made = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "none", mount],
                               capture_output=True, check=False)
         if made.returncode != 0:
             self.skipTest("this machine does not let us mount")
