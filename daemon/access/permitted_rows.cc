@@ -214,7 +214,13 @@ bool PermittedRows::may_see(std::string_view key, std::string_view row) const {
 
 void PermittedRows::scan(std::string_view from, Visitor visit) const {
   if (grant_ == nullptr) return rows_.scan(from, visit);
-  rows_.scan_prefix(from, [&](std::string_view key, std::string_view row) {
+  scan_prefix_from(from, from, visit);
+}
+
+void PermittedRows::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                     Visitor visit) const {
+  if (grant_ == nullptr) return rows_.scan_prefix_from(prefix, from, visit);
+  rows_.scan_prefix_from(prefix, from, [&](std::string_view key, std::string_view row) {
     if (may_see(key, row)) return visit(key, row);
     leave_out(key, row);
     return true;

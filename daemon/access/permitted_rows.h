@@ -4,8 +4,8 @@
 /// of rules: lists lack what he may not see, and look-ups do not find it. An index row is seen by
 /// those who see the row that it refers to, so that tables and their indexes still fit together.
 ///
-/// Unlike others, these rows can be visited by prefix only: a scan ends with the first row that
-/// does not begin with its `from`.
+/// Unlike others, these rows can be visited by prefix only: scan() ends with the first row that
+/// does not begin with its `from`. To begin in the middle there is scan_prefix_from().
 
 #include <array>
 #include <cstdint>
@@ -37,6 +37,8 @@ class PermittedRows final : public ReadRows {
     return std::nullopt;
   }
   void scan(std::string_view from, Visitor visit) const override;
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override;
 
   /// For what is refused as a whole, where leaving rows out is not enough.
   Result<void> check(api::Resource resource, api::Level level, std::string_view name = {}) const {

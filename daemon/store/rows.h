@@ -59,6 +59,13 @@ class ReadRows {
       return key.starts_with(prefix) && visit(key, row);
     });
   }
+  /// Those of them from `from` on, which is not before `prefix`.
+  virtual void scan_prefix_from(std::string_view prefix, std::string_view from,
+                                Visitor visit) const {
+    scan(from, [&](std::string_view key, std::string_view row) {
+      return key.starts_with(prefix) && visit(key, row);
+    });
+  }
 };
 
 /// Writing side. A failed write (disk full, map full) is a fault of this server, never a

@@ -110,13 +110,12 @@ void visit_kv_rows(const ReadRows& rows, std::string_view prefix, std::string_vi
                    FunctionRef<bool(std::string_view row_key, const KvView&)> visit) {
   const std::string first = row_prefix(Table::kv, prefix);
   const bool prefix_is_long = prefix.size() > tail_bytes_max;
-  rows.scan(std::max<std::string_view>(first, from),
-            [&](std::string_view key, std::string_view row) {
-              if (!key.starts_with(first)) return false;
-              const KvView view = decode_row<KvView>(row);
-              if (prefix_is_long && !view.key.starts_with(prefix)) return true;
-              return visit(key, view);
-            });
+  const std::string_view start = std::max<std::string_view>(first, from);
+  rows.scan_prefix_from(first, start, [&](std::string_view key, std::string_view row) {
+    const KvView view = decode_row<KvView>(row);
+    if (prefix_is_long && !view.key.starts_with(prefix)) return true;
+    return visit(key, view);
+  });
 }
 
 void visit_kv(const ReadRows& rows, std::string_view prefix, FunctionRef<bool(const KvView&)> visit,

@@ -236,6 +236,17 @@ TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
   }
 }
 
+TEST_F(AccessTest, lists_of_keys_go_on_in_the_middle) {
+  for (int n = 10; n < 50; ++n) replica_.apply_now(KvOp{.key = "a/" + std::to_string(n)});
+  replica_.apply_now(KvOp{.key = "b/1"});
+  add_token("some", R"(key_prefix "" { policy = "read" } key "a/21" { policy = "deny" })");
+  EXPECT_EQ(ask("read", get_it, "/v1/kv/?keys&separator=/").body, R"(["a/","b/","hidden"])");
+  EXPECT_EQ(ask("some", get_it, "/v1/kv/a/?keys&after=a/19&limit=2").body, R"(["a/20","a/22"])");
+  const Answer last = ask("some", get_it, "/v1/kv/a/?keys&after=a/47");
+  EXPECT_EQ(last.body, R"(["a/48","a/49"])");
+  EXPECT_EQ(last.header("X-Consul-Results-Filtered-By-ACLs"), "");
+}
+
 TEST_F(AccessTest, a_refusal_does_not_tell_whether_a_key_is_there) {
   ask("write", put_it, "/v1/txn", R"([{"KV":{"Verb":"set","Key":"/odd"}}])");
   EXPECT_EQ(ask("read", get_it, "/v1/kv//odd").status, 200);
