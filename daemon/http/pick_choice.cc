@@ -17,6 +17,8 @@ using Candidates = std::span<const PickCandidate>;
 
 /// Picks for each instance that are remembered for the bound; after that, older ones count half.
 constexpr std::uint64_t remembered_picks = 1000;
+/// The catalog takes any number, and their sum must fit.
+constexpr std::uint64_t weight_max = UINT32_MAX;
 
 constexpr std::array<std::pair<std::string_view, PickBy>, 5> pick_names = {{
     {"random", PickBy::random},
@@ -29,7 +31,7 @@ constexpr std::array<std::pair<std::string_view, PickBy>, 5> pick_names = {{
 /// Where nobody has a weight, all have the same.
 std::vector<std::uint64_t> weights_of(Candidates candidates) {
   std::vector<std::uint64_t> weights;
-  for (const PickCandidate& one : candidates) weights.push_back(one.weight);
+  for (const PickCandidate& one : candidates) weights.push_back(std::min(one.weight, weight_max));
   if (std::ranges::all_of(weights, [](std::uint64_t weight) { return weight == 0; })) {
     std::ranges::fill(weights, 1);
   }

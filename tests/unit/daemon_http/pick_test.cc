@@ -87,6 +87,19 @@ TEST_F(PickChoice, least_recent_begins_with_new_ones) {
   }
 }
 
+// The catalog takes any number as a weight.
+TEST_F(PickChoice, weights_may_be_too_large_to_be_added) {
+  auto from = instances(3);
+  from[0].weight = from[1].weight = INT64_MAX;
+  from[2].weight = 2;
+  for (const PickWish& wish :
+       {PickWish{.by = PickBy::weighted}, PickWish{.by = PickBy::hash, .bound = 1.25}}) {
+    auto counts = picks(wish, from);
+    expect_share(counts["host-0"], 0.5);
+    EXPECT_EQ(counts["host-2"], 0);
+  }
+}
+
 TEST_F(PickChoice, hash_moves_only_the_keys_of_the_instance_that_changes) {
   const auto ten = instances(10);
   auto nine = ten;
