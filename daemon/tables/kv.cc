@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "daemon/tables/row.h"
 
@@ -53,8 +52,8 @@ class Bucket {
     bool wants_more = true;
     for (const std::string& key : keys_) {
       const auto view = find_kv(rows_, key);
-      CONCLAVE_ASSERT(view.has_value());
-      wants_more = visit_(*view);
+      // Rows of the past do not find it again if those below them have ended early.
+      wants_more = view && visit_(*view);
       if (!wants_more) break;
     }
     keys_.clear();

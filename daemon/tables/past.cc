@@ -19,6 +19,8 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t revision_bytes = 8;
+/// Behind all rows.
+constexpr std::string_view no_position = "\xff";
 
 Table table_of_key(std::string_view key) { return static_cast<Table>(key.front()); }
 
@@ -295,12 +297,13 @@ void PastRows::scan_entries(std::string_view from, Visitor visit) const {
   visit_deleted("");
 }
 
-/// The next key in the index of deletions, from `position` on, that existed then and does not now;
-/// `position` moves behind it. It looks no further than at `end`, unless that is "". Long keys that
-/// begin alike come together, because the index does not have them in order.
+/// The next of its keys in the index of deletions, from `position` on, that existed then and does
+/// not now; `position` moves behind it. It looks no further than at `end`, unless that is "". Long
+/// keys that begin alike come together, because the index does not have them in order.
 PastRows::Entries PastRows::next_deleted(std::string& position, std::string_view end) const {
-  const std::string table = key_versions_below(ChangeOp::erase, table_key(Table::kv));
-  const std::size_t cut_at = table.size() + key_version_bytes_max;
+  if (position == no_position) return {};
+  const std::string below = key_versions_below(ChangeOp::erase, table_key(Table::kv).append(keys_));
+  constexpr std::size_t cut_at = 2 + key_version_bytes_max;  // With the table and the operation.
   const std::string end_part = end.empty() ? "" : key_versions_below(ChangeOp::erase, end);
   Entries found;
   std::string shared;
@@ -309,8 +312,8 @@ PastRows::Entries PastRows::next_deleted(std::string& position, std::string_view
     return end.empty() || position < end_part || may_be;
   };
   while (is_before_end()) {
-    const auto next = first_row(rows_, position, table);
-    position = next ? next->key : std::string(1, '\xff');
+    const auto next = first_row(rows_, position, below);
+    position = next ? next->key : no_position;
     if (!next || !is_before_end()) break;
     const std::string_view key_part(next->key.data(), next->key.size() - revision_bytes);
     if (!found.empty() && !key_part.starts_with(shared)) break;

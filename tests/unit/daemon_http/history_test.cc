@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
+#include "api/codec/reader.h"
+#include "api/model/past.h"
 #include "daemon/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
@@ -17,6 +20,13 @@ class HistoryTest : public ServerTest {
   /// Writes a key and says which revision that made.
   std::string set(const std::string& key, const std::string& value) {
     EXPECT_EQ(put("/v1/kv/" + key, value).body, "true");
+    return std::to_string(revision());
+  }
+  /// The same for many keys, which are numbered from 10000.
+  std::string set_many(const std::string& prefix, int count, const std::string& value) {
+    for (int n = 0; n < count; ++n) {
+      replica_.apply_now(KvOp{.key = prefix + std::to_string(10'000 + n), .value = {value}});
+    }
     return std::to_string(revision());
   }
 };
@@ -149,6 +159,20 @@ TEST_F(HistoryTest, a_prefix_may_have_a_longer_past) {
         R"({"Prefix":"a/b"},{"Prefix":"a/"})"}) {
     EXPECT_EQ(put("/v1/operator/history", R"({"Prefixes":[)" + wrong + "]}").status, 400) << wrong;
   }
+}
+
+TEST_F(HistoryTest, long_keys_are_listed_although_they_are_too_much_for_a_loop) {
+  const std::string then = set_many("long/" + std::string(500, 'x'), 600, "1");
+  del("/v1/kv/long/?recurse");
+  EXPECT_EQ(std::ranges::count(get_large("/v1/kv/long/?keys&at=" + then).body, ','), 599);
+}
+
+TEST_F(HistoryTest, a_list_does_not_look_at_what_was_deleted_beyond_its_prefix) {
+  const std::string then = set("app/a", "1");
+  set_many("jobs/", 3000, "");
+  del("/v1/kv/jobs/?recurse");
+  // At once, so within the share of a loop.
+  EXPECT_EQ(get("/v1/kv/app/?keys&at=" + then).body, R"(["app/a"])");
 }
 
 }  // namespace
