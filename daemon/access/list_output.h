@@ -38,6 +38,11 @@ class ListOutput {
   void settle() {
     if (spool_ != nullptr && text_.size() >= (file_ ? piece_bytes : text_bytes_max)) spill();
   }
+  /// Drops what was written, also to the file.
+  void clear() {
+    text_.clear();
+    file_.reset();
+  }
   /// Nothing more is of use: over the limit without a file, or the file could not be written.
   bool is_full() const {
     return error_.has_value() || (spool_ == nullptr && text_.size() > text_bytes_max);

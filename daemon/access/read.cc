@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/audit/entry.h"
+#include "base/run/waiter.h"
 #include "daemon/access/command_rights.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/meta.h"
@@ -25,6 +26,28 @@ void add_token(std::string& identity, std::string_view token) {
 
 /// More than the hub is early by.
 constexpr Nanos after_the_end = std::chrono::milliseconds(5);
+
+/// Lets a task wait for one evaluation.
+class AwaitedEvaluation final : public Subscriber {
+ public:
+  explicit AwaitedEvaluation(Loop& loop) : arrived_(loop) {}
+
+  Task<std::shared_ptr<const Evaluation>> wait() {
+    await_next();
+    // LargeReads answers in time, if only with an error.
+    while (found_ == nullptr) co_await arrived_.wait_for(std::chrono::minutes(1));
+    co_return found_;
+  }
+
+ private:
+  void receive(std::shared_ptr<const Evaluation> found) override {
+    found_ = std::move(found);
+    arrived_.notify_all();
+  }
+
+  Waiter arrived_;
+  std::shared_ptr<const Evaluation> found_;
+};
 
 }  // namespace
 
@@ -118,6 +141,23 @@ void subscribe(AccessContext& context, Subscriber& subscriber, Question question
   } else {
     hub.subscribe(subscriber, std::move(watched), known);
   }
+}
+
+Task<std::shared_ptr<const Evaluation>> evaluate_anywhere(AccessContext* context,
+                                                          const Requester* requester,
+                                                          std::string identity, AnyQuery query) {
+  ListOutput output;
+  if (auto found = evaluate_now(*context, *requester, query, output)) {
+    found->body.text = std::make_shared<const std::string>(std::move(output.text()));
+    co_return std::make_shared<const Evaluation>(std::move(*found));
+  }
+  AwaitedEvaluation large(context->loop);
+  subscribe(*context, large,
+            {.identity = std::move(identity),
+             .interest = {},
+             .query = PermittedQuery(*context, *requester, std::move(query))},
+            {}, true);
+  co_return co_await large.wait();
 }
 
 Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester, const Txn& txn) {

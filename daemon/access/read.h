@@ -10,6 +10,7 @@
 /// of them find what the requester may see, and nothing else.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -104,6 +105,14 @@ struct Question {
 /// Tells the subscriber what is news to him. `is_large`: evaluate_now() found nothing.
 void subscribe(AccessContext& context, Subscriber& subscriber, Question question, Known known,
                bool is_large);
+
+/// What a query finds, for a handler that goes on with it: here, or on the thread of LargeReads if
+/// it is too much for this loop. Its body is a text, unless the query calls ListOutput::settle().
+/// `identity`: what is asked.
+using AnyQuery = std::function<Evaluation(const PermittedRows& rows, ListOutput& output)>;
+Task<std::shared_ptr<const Evaluation>> evaluate_anywhere(AccessContext* context,
+                                                          const Requester* requester,
+                                                          std::string identity, AnyQuery query);
 
 /// What a transaction that only reads finds.
 struct TxnRead {

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,6 +7,7 @@
 #include "api/codec/writer.h"
 #include "api/model/history.h"
 #include "api/model/past.h"
+#include "api/model/record.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "daemon/http/handlers.h"
@@ -16,6 +16,7 @@
 #include "daemon/http/write.h"
 #include "daemon/read/history_read.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -26,8 +27,6 @@ constexpr std::uint64_t versions_standard = 100;
 constexpr std::uint64_t versions_max = 1000;
 /// So many keys are written back by one transaction, whose rows are limited (command_rows_max).
 constexpr std::size_t undone_keys_max = 400;
-
-using Differences = std::map<std::string, api::KeyDifference>;
 
 struct ListVersions {
   static constexpr ReadStyle style{};
@@ -62,21 +61,17 @@ struct ListVersions {
   }
 };
 
-/// The differences of two points, in whatever order they are; `from` and `to` are as asked.
-Result<Differences> compare(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
-                            std::uint64_t to, bool& lacks_values) {
-  const PastRows earlier(kept, std::min(from, to));
-  const PastRows later(kept, std::max(from, to));
-  Differences found = rows.ask_of(earlier, [&](const PermittedRows& before) {
-    return rows.ask_of(later, [&](const PermittedRows& after) {
-      return differences(before, after, kept.keys(), std::min(from, to));
+/// Visits what differs between two revisions. False: values that it needed are not kept.
+bool compare(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from, std::uint64_t to,
+             FunctionRef<bool(const api::KeyDifference&)> visit) {
+  const PastRows first(kept, from);
+  const PastRows second(kept, to);
+  return rows.ask_of(first, [&](const PermittedRows& before) {
+    return rows.ask_of(second, [&](const PermittedRows& after) {
+      visit_differences(before, after, kept.keys(), visit);
+      return !first.lacks_values() && !second.lacks_values();
     });
   });
-  lacks_values = earlier.lacks_values() || later.lacks_values();
-  if (from > to) {
-    for (auto& [key, one] : found) std::swap(one.from, one.to);
-  }
-  return found;
 }
 
 struct ListDifferences {
@@ -99,12 +94,13 @@ struct ListDifferences {
     if (!begin) return gone(begin.error().message, output);
     const auto end = to.value_or(now).find(kept);
     if (!end) return gone(end.error().message, output);
-    bool lacks_values = false;
-    const auto found = compare(rows, kept, *begin, *end, lacks_values);
-    if (lacks_values) return gone("the values of these keys are not kept", output);
     JsonList list(output);
-    for (const auto& [key, one] : *found) list.add(one);
+    const bool has_values = compare(rows, kept, *begin, *end, [&](const api::KeyDifference& one) {
+      list.add(one);
+      return true;
+    });
     list.end();
+    if (!has_values) return gone(values_not_kept, output);
     return {.index = now.revision};
   }
 };
@@ -116,51 +112,72 @@ Result<std::optional<PointInTime>> point_of(const ServerContext& context,
   return PointInTime::parse(*text, context.clock.wall_now());
 }
 
-/// What takes each key back; it fails as a whole if one of them has changed meanwhile.
-Txn undoing(const Differences& differences) {
-  Txn txn;
-  for (const auto& [key, one] : differences) {
-    KvOp op{.verb = KvVerb::remove_cas, .key = key, .value = {}};
-    if (one.from) op.index = one.from->modify_index;
-    if (one.to) {
-      op.verb = KvVerb::cas;
-      op.value = one.to->value;
-      op.flags = one.to->flags;
-    }
-    txn.ops.push_back(std::move(op));
+/// What takes a key back, and fails if it has changed meanwhile.
+KvOp undoing(const api::KeyDifference& one) {
+  KvOp op{.verb = KvVerb::remove_cas, .key = one.key, .value = {}};
+  if (one.from) op.index = one.from->modify_index;
+  if (one.to) {
+    op.verb = KvVerb::cas;
+    op.value = one.to->value;
+    op.flags = one.to->flags;
   }
-  return txn;
+  return op;
 }
 
-api::Response refused_undo(const std::string& why) { return api::text_response(409, why + "\n"); }
+/// Finds the transaction that takes a prefix back, as a record. It looks past the rules: those are
+/// asked when the transaction is committed.
+struct PlanUndo {
+  std::string prefix;
+  PointInTime to;
+  std::uint64_t seen = 0;  ///< The revision that the client knows; 0 = any.
 
-/// What differs now from the state of then. `seen`: the revision that the client knows.
-Result<Differences> differences_to_undo(ServerContext& context, const std::string& prefix,
-                                        const PointInTime& to, std::uint64_t seen) {
-  const ReadSnapshot snapshot = whole_state(context);
-  const PermittedRows rows(snapshot.rows());
-  const KeptPast kept(snapshot.rows(), prefix);
-  const std::uint64_t now = kept.meta().revision;
-  CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
-  bool lacks_values = false;
-  if (seen != 0) {
+  Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
+    auto txn = plan(PermittedRows(rows.all()), KeptPast(rows.all(), prefix));
+    if (!txn) return Evaluation::refused(std::move(txn).error());
+    output.text() = api::encode_record(*txn);
+    return {.form = Form::binary};
+  }
+
+  Result<void> check_unchanged(const PermittedRows& rows, const KeptPast& kept) const {
     CONCLAVE_TRY(kept.check(seen));
-    CONCLAVE_TRY_ASSIGN(const Differences newer, compare(rows, kept, seen, now, lacks_values));
-    if (!newer.empty()) {
-      return fail(ErrorCode::exists, "the key " + in_quotes(newer.begin()->first) +
-                                         " has changed since revision " + std::to_string(seen) +
-                                         ": look again");
+    std::optional<std::string> changed;
+    const bool has_values =
+        compare(rows, kept, seen, kept.meta().revision, [&](const api::KeyDifference& one) {
+          changed = one.key;
+          return false;
+        });
+    if (changed) {
+      return fail(ErrorCode::conflict, "the key " + in_quotes(*changed) +
+                                           " has changed since revision " + std::to_string(seen) +
+                                           ": look again");
     }
+    return has_values ? Result<void>() : refuse(values_not_kept);
   }
-  auto found = compare(rows, kept, now, then, lacks_values);
-  if (lacks_values) return refuse("the values of these keys are not kept");
-  if (found->size() > undone_keys_max) {
-    return refuse(std::to_string(found->size()) + " keys differ, and at most " +
-                  std::to_string(undone_keys_max) +
-                  " can be taken back at a time: name a longer prefix");
+
+  Result<Txn> plan(const PermittedRows& rows, const KeptPast& kept) const {
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
+    if (seen != 0) CONCLAVE_TRY(check_unchanged(rows, kept));
+    Txn txn;
+    std::size_t bytes = 0;
+    const bool has_values =
+        compare(rows, kept, kept.meta().revision, then, [&](const api::KeyDifference& one) {
+          bytes += txn.ops.emplace_back(undoing(one)).value.data.size();
+          return txn.ops.size() <= undone_keys_max && bytes <= command_bytes_max;
+        });
+    if (!has_values) return refuse(values_not_kept);
+    if (txn.ops.size() > undone_keys_max) {
+      return refuse("more than " + std::to_string(undone_keys_max) +
+                    " keys differ, and at most so many can be taken back at a time: name a longer "
+                    "prefix");
+    }
+    if (bytes > command_bytes_max) {
+      return fail(ErrorCode::too_large,
+                  "values of more than " + std::to_string(command_bytes_max) +
+                      " bytes cannot be taken back at a time: name a longer prefix");
+    }
+    return txn;
   }
-  return found;
-}
+};
 
 Result<void> check_limits(std::uint64_t bytes, Nanos age) {
   if (age < Nanos{}) return refuse("Age must not be negative");
@@ -250,20 +267,19 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   co_await begin_history(context);
   const auto turn = co_await wait_for_turn(context, &requester, {});
   if (!turn) co_return api::error_response(turn.error());
-  const auto found = differences_to_undo(*context, prefix, **to, *seen);
-  if (!found && found.error().code == ErrorCode::exists) {
-    co_return refused_undo(found.error().message);
-  }
-  if (!found) co_return api::error_response(found.error());
-  if (found->empty()) co_return api::json_response("0");
-  auto command = make_command(request, undoing(*found));
+  PlanUndo query{.prefix = std::move(prefix), .to = **to, .seen = *seen};
+  const auto plan =
+      co_await evaluate_anywhere(context, &requester, query_identity(request), std::move(query));
+  if (plan->error) co_return api::error_response(*plan->error);
+  auto txn = decode_row<Txn>(*plan->body.text);
+  const std::string count = std::to_string(txn.ops.size());
+  if (txn.ops.empty()) co_return api::json_response(count);
+  auto command = make_command(request, std::move(txn));
   if (!command) co_return api::error_response(command.error());
   const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome) co_return api::error_response(outcome.error());
-  if (outcome->txn_errors.empty()) co_return api::json_response(std::to_string(found->size()));
-  const std::string& why = outcome->txn_errors.front().what;
-  if (why.starts_with("Permission denied")) co_return api::text_response(403, why);
-  co_return refused_undo(why);
+  if (outcome->txn_errors.empty()) co_return api::json_response(count);
+  co_return api::error_response({ErrorCode::conflict, outcome->txn_errors.front().what});
 }
 
 Task<api::Response> history::read_configuration(ServerContext* context, Requester, api::Request,

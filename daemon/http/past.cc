@@ -42,6 +42,7 @@ Task<void> begin_history(ServerContext* context) {
 }
 
 Evaluation gone(std::string text, ListOutput& output) {
+  output.clear();
   output.text() = std::move(text) + "\n";
   return {.form = Form::gone_text};
 }

@@ -31,7 +31,10 @@ struct PointInTime {
 /// it the first time.
 Task<void> begin_history(ServerContext* context);
 
-/// The sentence that says why there is no answer, as what was found.
+inline constexpr const char* values_not_kept = "the values of these keys are not kept";
+
+/// The sentence that says why there is no answer, as what was found, instead of all that was
+/// written to the output.
 Evaluation gone(std::string text, ListOutput& output);
 
 /// A query, asked of the past. Its index is the revision that was read. One about keys says with
@@ -52,7 +55,7 @@ struct PastQuery {
     const PastRows past(kept, *revision);
     Evaluation found =
         rows.ask_of(past, [&](const PermittedRows& permitted) { return query(permitted, output); });
-    if (past.lacks_values()) return gone("the values of these keys are not kept", output);
+    if (past.lacks_values()) return gone(values_not_kept, output);
     found.index = *revision;
     return found;
   }

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -35,6 +37,44 @@ void describe(api::KeyVersion& version, std::string_view kv_row) {
   version.value = {std::string(entry.value)};
   version.session = entry.session;
 }
+
+/// The entries below a prefix, in order. Two scans cannot go side by side, so it reads some ahead.
+class EntryCursor {
+ public:
+  EntryCursor(const ReadRows& rows, std::string_view prefix) : rows_(rows), prefix_(prefix) {
+    read_ahead("");
+  }
+
+  /// nullptr: there are no more.
+  const api::KvEntry* front() const { return entries_.empty() ? nullptr : &entries_.front(); }
+  /// The front, if it has that key.
+  std::optional<api::KvEntry> take(const std::string& key) {
+    if (entries_.empty() || entries_.front().key != key) return std::nullopt;
+    api::KvEntry entry = std::move(entries_.front());
+    entries_.pop_front();
+    if (entries_.empty() && has_more_) read_ahead(key);
+    return entry;
+  }
+
+ private:
+  static constexpr std::size_t ahead_bytes = 256 << 10;
+
+  void read_ahead(std::string_view after) {
+    std::size_t bytes = 0;
+    const auto keep = [&](const KvView& entry) {
+      entries_.push_back(to_entry(entry));
+      bytes += sizeof(api::KvEntry) + entry.key.size() + entry.value.size();
+      return bytes < ahead_bytes;
+    };
+    visit_kv(rows_, prefix_, keep, after);
+    has_more_ = bytes >= ahead_bytes;
+  }
+
+  const ReadRows& rows_;
+  const std::string_view prefix_;
+  std::deque<api::KvEntry> entries_;
+  bool has_more_ = false;
+};
 
 }  // namespace
 
@@ -75,25 +115,20 @@ void visit_versions(const KeptPast& kept, std::uint64_t before,
   }
 }
 
-std::map<std::string, api::KeyDifference> differences(const ReadRows& from, const ReadRows& to,
-                                                      std::string_view prefix,
-                                                      std::uint64_t from_revision) {
-  std::map<std::string, api::KeyDifference> found;
-  visit_kv(to, prefix, [&](const KvView& entry) {
-    if (entry.modify_index <= from_revision) return true;
-    const auto before = find_kv(from, entry.key);
-    if (before && before->value == entry.value && before->flags == entry.flags) return true;
-    api::KeyDifference& one = found[std::string(entry.key)];
-    one = {.key = std::string(entry.key), .to = to_entry(entry)};
-    if (before) one.from = to_entry(*before);
-    return true;
-  });
-  visit_kv(from, prefix, [&](const KvView& entry) {
-    if (find_kv(to, entry.key)) return true;
-    found[std::string(entry.key)] = {.key = std::string(entry.key), .from = to_entry(entry)};
-    return true;
-  });
-  return found;
+void visit_differences(const ReadRows& from, const ReadRows& to, std::string_view prefix,
+                       FunctionRef<bool(const api::KeyDifference&)> visit) {
+  EntryCursor before(from, prefix);
+  EntryCursor after(to, prefix);
+  while (before.front() != nullptr || after.front() != nullptr) {
+    const bool is_new = before.front() == nullptr ||
+                        (after.front() != nullptr && after.front()->key < before.front()->key);
+    api::KeyDifference one{.key = (is_new ? after : before).front()->key};
+    one.from = before.take(one.key);
+    one.to = after.take(one.key);
+    const bool is_same =
+        one.from && one.to && one.from->value == one.to->value && one.from->flags == one.to->flags;
+    if (!is_same && !visit(one)) return;
+  }
 }
 
 }  // namespace conclave::daemon

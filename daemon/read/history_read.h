@@ -2,10 +2,7 @@
 
 /// The past of keys: their versions, and what differs between two states.
 
-#include <cstddef>
 #include <cstdint>
-#include <map>
-#include <string>
 #include <string_view>
 
 #include "api/model/past.h"
@@ -20,10 +17,9 @@ namespace conclave::daemon {
 void visit_versions(const KeptPast& kept, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit);
 
-/// The keys below `prefix` whose value or flags differ between the state of a revision (`from`) and
-/// a later one (`to`), or that exist in one of them only, by name.
-std::map<std::string, api::KeyDifference> differences(const ReadRows& from, const ReadRows& to,
-                                                      std::string_view prefix,
-                                                      std::uint64_t from_revision);
+/// The keys below `prefix` whose value or flags differ between two states, or that exist in one of
+/// them only, by name, until the visitor returns false. Takes little memory however many they are.
+void visit_differences(const ReadRows& from, const ReadRows& to, std::string_view prefix,
+                       FunctionRef<bool(const api::KeyDifference&)> visit);
 
 }  // namespace conclave::daemon

@@ -175,5 +175,66 @@ TEST_F(HistoryTest, a_list_does_not_look_at_what_was_deleted_beyond_its_prefix) 
   EXPECT_EQ(get("/v1/kv/app/?keys&at=" + then).body, R"(["app/a"])");
 }
 
+TEST_F(HistoryTest, differences_of_many_keys_come_in_order) {
+  const std::string then = set_many("app/", 3000, "1");
+  set("app/0", "new");
+  del("/v1/kv/app/11?recurse");
+  set("app/12500", "2");
+  set("app/12501", "2");
+  set("app/12501", "1");
+  set("app/z", "new");
+  const auto found = api::decode_body<std::vector<api::KeyDifference>>(
+      get_large("/v1/history/diff/app/?from=" + then).body);
+  ASSERT_TRUE(found.has_value());
+  ASSERT_EQ(found->size(), 1003u);
+  EXPECT_TRUE(std::ranges::is_sorted(*found, {}, &api::KeyDifference::key));
+  const auto values = [&](std::size_t at) {
+    const auto& [key, from, to] = (*found)[at];
+    return key + ": " + (from ? from->value.data : "-") + " " + (to ? to->value.data : "-");
+  };
+  EXPECT_EQ(values(0), "app/0: - new");
+  EXPECT_EQ(values(1000), "app/11999: 1 -");
+  EXPECT_EQ(values(1001), "app/12500: 1 2");
+  EXPECT_EQ(values(1002), "app/z: - new");
+}
+
+TEST_F(HistoryTest, what_to_undo_in_a_large_prefix_is_found_elsewhere) {
+  const std::string good = set_many("app/", 5000, "1");
+  const std::string undo = "/v1/history/undo/app/?to=" + good + "&seen=";
+  const std::string seen = set("app/14000", "oops");
+  EXPECT_EQ(refusal(put(undo + good)),
+            "409 the key \"app/14000\" has changed since revision " + good + ": look again");
+  EXPECT_EQ(put(undo + seen).body, "1");
+  EXPECT_TRUE(context().metrics.prometheus_text().contains("\nconsul_lists_rendered 2\n"));
+  EXPECT_EQ(get("/v1/kv/app/14000?raw").body, "1");
+}
+
+TEST_F(HistoryTest, an_undo_is_no_more_than_a_transaction_holds) {
+  const std::string few = set_many("few/", 400, "1");
+  del("/v1/kv/few/?recurse");
+  set("few/one", "too many");
+  EXPECT_EQ(refusal(put("/v1/history/undo/few/?to=" + few)),
+            "400 more than 400 keys differ, and at most so many can be taken back at a time: name "
+            "a longer prefix");
+  del("/v1/kv/few/one");
+  EXPECT_EQ(put("/v1/history/undo/few/?to=" + few).body, "400");
+
+  const std::string large = set_many("large/", 11, std::string(400'000, 'x'));
+  del("/v1/kv/large/?recurse");
+  EXPECT_EQ(put("/v1/history/undo/large/?to=" + large).status, 413);
+  EXPECT_EQ(put("/v1/history/undo/large/1000?to=" + large).body, "10");
+}
+
+TEST_F(HistoryTest, nothing_of_a_long_list_is_sent_if_a_value_turns_out_to_be_missing) {
+  put("/v1/operator/history", R"({"WithoutValues":["app/z"]})");
+  set_many("app/", 5, std::string(400'000, 'x'));
+  const std::string then = set("app/z", "hidden");
+  del("/v1/kv/app/?recurse");
+  for (const std::string read : {"/v1/kv/app/?recurse&at=", "/v1/history/diff/app/?from="}) {
+    const Answer answer = get_large(read + then);
+    EXPECT_EQ(refusal(answer).substr(0, 100), "410 the values of these keys are not kept\n");
+  }
+}
+
 }  // namespace
 }  // namespace conclave::daemon
