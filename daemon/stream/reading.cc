@@ -1,6 +1,8 @@
 #include "daemon/stream/reading.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "api/model/record.h"
@@ -12,12 +14,47 @@ namespace conclave::daemon {
 
 namespace {
 
-/// A claim changes without being told of when it is renewed, so its row says nothing here.
-bool is_newest(const ReadRows& rows, const ObjectChange& change) {
-  if (change.kind().table == Table::claims) return true;
-  const auto row = rows.get(change.key());
-  return change.is_erased() ? !row : row == change.now().row;
+bool follows(const Onlooker& onlooker, const ObjectChange& change, const ObjectVersion& version) {
+  return onlooker.selection.has(change.kind(), version) &&
+         onlooker.may_see(change.key(), version.row, change.node());
 }
+
+/// Rows also change without anybody being told, when a key is touched or a lock renewed.
+bool look_alike(const ObjectKind& kind, std::string_view row, std::string_view other_row) {
+  if (row == other_row) return true;
+  std::string shown;
+  std::string other;
+  kind.write(shown, row);
+  kind.write(other, other_row);
+  return shown == other;
+}
+
+/// Of the changes of an object, picks one that says what it is to the onlooker by now: the one that
+/// made it so, or the first by which it has left what he follows. The last change of an object that
+/// has left may not concern him at all.
+class NewestChanges {
+ public:
+  NewestChanges(const ReadRows& rows, const Onlooker& onlooker)
+      : rows_(rows), onlooker_(onlooker) {}
+
+  bool has(const ObjectChange& change) {
+    const auto row = rows_.get(change.key());
+    if (!change.is_erased() && follows(onlooker_, change, change.now())) {
+      return row && look_alike(change.kind(), *row, change.now().row);
+    }
+    if (!follows(onlooker_, change, change.before())) return false;
+    if (row) {
+      const auto object = ObjectChange::of_object(rows_, change.kind(), change.key(), *row);
+      if (follows(onlooker_, *object, object->now())) return false;
+    }
+    return left_.insert(change.key()).second;
+  }
+
+ private:
+  const ReadRows& rows_;
+  const Onlooker& onlooker_;
+  std::set<std::string> left_;  ///< Row keys.
+};
 
 std::string first_key_after(StreamPosition position) {
   return position.place == StreamPosition::whole
@@ -29,13 +66,8 @@ std::string first_key_after(StreamPosition position) {
 
 bool add_change(EventText& text, const std::shared_ptr<const ObjectChange>& change,
                 const Onlooker& onlooker) {
-  const auto has = [&](const ObjectVersion& version) {
-    return onlooker.selection.has(change->kind(), version) &&
-           onlooker.may_see(change->key(), version.row, change->node());
-  };
-  const bool has_now = !change->is_erased() && has(change->now());
-  const bool is_known_before = change->is_erased() || !change->before().row.empty();
-  const bool had_before = is_known_before && has(change->before());
+  const bool has_now = !change->is_erased() && follows(onlooker, *change, change->now());
+  const bool had_before = follows(onlooker, *change, change->before());
   if (!has_now && !had_before) return true;
   const Detail detail =
       onlooker.detail == Detail::both && !had_before ? Detail::object : onlooker.detail;
@@ -60,6 +92,7 @@ StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
 StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const Onlooker& onlooker,
                             EventText& text) {
   StreamPosition through{span.until};
+  NewestChanges newest(rows, onlooker);
   std::size_t looked_at = 0;
   std::uint64_t revision = span.after.revision;
   const std::string table = table_key(Table::changes);
@@ -78,7 +111,7 @@ StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const 
         subjects, [&](const std::string& one) { return onlooker.selection.names(one); });
     if (!is_named) return true;
     const auto change = ObjectChange::read(rows, key, row);
-    if (span.only_newest && !is_newest(rows, *change)) return true;
+    if (span.only_newest && !newest.has(*change)) return true;
     if (add_change(text, change, onlooker)) return true;
     through = *text.through();
     return false;

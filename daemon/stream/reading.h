@@ -34,8 +34,8 @@ StreamPosition next_known(const ReadRows& rows, StreamPosition after);
 struct ChangeSpan {
   StreamPosition after;
   std::uint64_t until = 0;  ///< The last revision to be looked at.
-  /// Of several changes of an object, only the last one that there is. One that comes after `until`
-  /// counts, too: it is told when it is its turn.
+  /// Of several changes of an object, only one, which says what it is now. One that comes after
+  /// `until` counts, too: it is told when it is its turn.
   bool only_newest = false;
 };
 

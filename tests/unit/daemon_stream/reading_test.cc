@@ -163,6 +163,37 @@ TEST_F(Reading, only_the_last_of_several_changes_if_he_wants) {
             id(3) + " kv set a\n" + id(2) + " kv set b\n" + id() + " kv delete c\n");
 }
 
+TEST_F(Reading, the_last_change_is_told_although_the_time_of_its_key_was_set_since) {
+  begin();
+  set("alive", "1");
+  const std::string written = id();
+  kv(KvVerb::touch, "alive", "", 5000);
+  EXPECT_EQ(read({.only_newest = true}), written + " kv set alive\n");
+}
+
+TEST_F(Reading, only_the_last_change_of_a_claim_is_told) {
+  const std::uint64_t first = run(TakeLock{.locks = {"l"}, .ttl_ms = 5000}).fence;
+  begin();
+  run(RenewLock{.lock = "l", .fence = first, .text = "one"});
+  run(RenewLock{.lock = "l", .fence = first, .text = "two"});
+  const std::string written = id();
+  now_ms += 1000;
+  run(RenewLock{.lock = "l", .fence = first});
+  EXPECT_EQ(read({.only_newest = true}), written + " lock set l\n");
+}
+
+TEST_F(Reading, what_has_left_is_told_once_whatever_became_of_it) {
+  set("a", "on");
+  set("b", "on");
+  begin();
+  set("a", "off");
+  const std::string left = id();
+  for (const char* value : {"broken", "on", "off", "broken"}) set("a", value);
+  for (const char* value : {"off", "on"}) set("b", value);
+  EXPECT_EQ(read({.on = {"kv"}, .filter = "Value == on", .only_newest = true}),
+            left + " kv delete a\n" + id() + " kv set b\n");
+}
+
 TEST_F(Reading, long_texts_come_in_parts_without_a_gap) {
   begin();
   std::vector<KvOp> ops;
