@@ -99,7 +99,8 @@ void add(api::Router& router, ForwardContext& context, std::string prefix, std::
               .methods = every_method(),
               .handler = forwarding(context),
               .body_bytes_max = limit,
-              .body_limit_setting = std::move(setting)});
+              .body_limit_setting = std::move(setting),
+              .takes_fence = true});  // The server says if it does not.
 }
 
 }  // namespace

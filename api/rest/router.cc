@@ -312,6 +312,9 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
                          "Cross-site writes are refused; allow them with the response header "
                          "Access-Control-Allow-Origin in http_config.response_headers");
   }
+  if (is_write(request.method) && !match.route->takes_fence && request.has_parameter("fence")) {
+    return text_response(400, "this call cannot depend on a lock: nothing is done with ?fence");
+  }
   return std::nullopt;
 }
 

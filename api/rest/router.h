@@ -39,6 +39,8 @@ struct Route {
   std::string body_limit_setting = {};
   /// Makes the sink for the body; nullptr = it is kept in memory.
   std::function<std::shared_ptr<BodySink>(const Request& head)> make_sink = {};
+  /// Its writes can depend on a lock. Others refuse `?fence`, so that nobody relies on it in vain.
+  bool takes_fence = false;
 };
 
 struct RouterOptions {

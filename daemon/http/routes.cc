@@ -180,6 +180,20 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/acl/rules/translate/", acl::removed, none, any},
 };
 
+/// The writes below these are made by make_command() (write.h).
+constexpr std::string_view fenced_paths[] = {"/v1/kv/",
+                                             "/v1/txn",
+                                             "/v1/session/create",
+                                             "/v1/session/destroy/",
+                                             "/v1/lock/",
+                                             "/v1/queue/",
+                                             "/v1/history/undo/",
+                                             "/v1/catalog/",
+                                             "/v1/event/fire/",
+                                             "/v1/query",
+                                             "/v1/operator/autopilot/configuration",
+                                             "/v1/operator/history"};
+
 /// What LMDB's map can hold; the space on the disk is looked at besides.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
 
@@ -277,6 +291,8 @@ void add_endpoints(api::Router& router, ServerContext& context,
                      .methods = {endpoint.method},
                      .handler = handler_of(endpoint, context)};
     if (variable < path.size()) route.suffix = path.substr(variable + 1);
+    route.takes_fence = std::ranges::any_of(
+        fenced_paths, [&](std::string_view fenced) { return path.starts_with(fenced); });
     take_body(route, endpoint, context);
     router.add(std::move(route));
   }

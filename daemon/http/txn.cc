@@ -112,7 +112,8 @@ Task<api::Response> txn::run(ServerContext* context, Requester requester, api::R
   if (!parsed->errors.empty()) {
     co_return txn_response(Outcome{.txn_errors = std::move(parsed->errors)}, "");
   }
-  if (is_read_only(parsed->txn)) {
+  // A lock is looked at when a command is applied.
+  if (is_read_only(parsed->txn) && !request.has_parameter("fence")) {
     co_return co_await answer_reads(context, std::move(requester), std::move(request),
                                     std::move(parsed->txn));
   }

@@ -236,6 +236,24 @@ TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
   }
 }
 
+TEST_F(AccessTest, no_write_is_made_for_who_has_lost_his_lock) {
+  replica_.apply_now(SetFeatureLevel{fenced_commands_level});
+  ask("write", put_it, "/v1/kv/spare", "to be undone");
+  const std::uint64_t before = stored_revision(rows_);
+  for (const Row& row : rows_of_table(session_, spare_session_)) {
+    // What is done to a lock has its own token, and a query that does not exist is not written.
+    const bool is_asked = row.method != get_it && !row.target.empty() &&
+                          !row.target.contains("fence=") && !row.target.contains("<query>");
+    if (!is_asked) continue;
+    const std::string target = row.target + (row.target.contains('?') ? "&" : "?");
+    const Answer answer = ask("management", row.method, target + "lock=l&fence=1", row.body);
+    const bool is_lost = answer.status == 409 && answer.body.contains("is not held");
+    const bool has_no_fence = answer.status == 400 && answer.body.contains("?fence");
+    EXPECT_TRUE(is_lost || has_no_fence) << row.target << ": " << refusal(answer);
+  }
+  EXPECT_EQ(stored_revision(rows_), before);
+}
+
 TEST_F(AccessTest, lists_of_keys_go_on_in_the_middle) {
   for (int n = 10; n < 50; ++n) replica_.apply_now(KvOp{.key = "a/" + std::to_string(n)});
   replica_.apply_now(KvOp{.key = "b/1"});
