@@ -8,6 +8,7 @@
 
 #include "api/http/target.h"
 #include "api/rest/path_rules.h"
+#include "base/core/text.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
@@ -173,7 +174,10 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
   CONCLAVE_TRY_ASSIGN(op.flags, uint_parameter(request, "flags"));
   CONCLAVE_TRY_ASSIGN(op.index, uint_parameter(request, "cas"));
   if (request.has_parameter("cas")) op.verb = KvVerb::cas;
-  if (request.has_parameter("add")) op.verb = KvVerb::add;
+  if (const auto more = request.parameter("add")) {
+    if (!parse_i64(*more)) return invalid_value("add", "it must be a whole number of 64 bits");
+    op.verb = KvVerb::add;
+  }
   if (request.has_parameter("touch")) op.verb = KvVerb::touch;
   for (const auto& [name, verb] :
        {std::pair{"acquire", KvVerb::lock}, std::pair{"release", KvVerb::unlock}}) {

@@ -67,12 +67,6 @@ Result<std::uint64_t> limit_of(const api::Request& request) {
   return invalid_value("limit", "it must be a number, 1 or greater");
 }
 
-Result<void> check_size(std::string_view what, std::size_t size, std::size_t most) {
-  if (size <= most) return {};
-  return refuse(std::string(what) + " is too long (" + std::to_string(size) + " > " +
-                std::to_string(most) + " bytes)");
-}
-
 Result<Wish> parse_wish(api::Request& request, std::string name) {
   Wish wish;
   wish.take.locks.push_back(std::move(name));

@@ -164,6 +164,12 @@ std::unexpected<Error> invalid_value(std::string_view parameter, std::string_vie
   return refuse("Invalid value for ?" + std::string(parameter) + ": " + std::string(what));
 }
 
+Result<void> check_size(std::string_view what, std::size_t size, std::size_t most) {
+  if (size <= most) return {};
+  return refuse(std::string(what) + " is too long (" + std::to_string(size) + " > " +
+                std::to_string(most) + " bytes)");
+}
+
 Result<Nanos> duration_of(const api::Request& request, std::string_view name, Nanos least,
                           Nanos most) {
   const auto text = request.parameter(name);

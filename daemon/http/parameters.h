@@ -45,6 +45,8 @@ Viewpoint take_viewpoint(api::Request& request, const Requester& requester);
 std::string text_of(const api::Request& request, std::string_view name);
 /// `Invalid value for ?ttl: ...` (400).
 std::unexpected<Error> invalid_value(std::string_view parameter, std::string_view what);
+/// `The owner's name is too long (2000 > 1024 bytes)` (400).
+Result<void> check_size(std::string_view what, std::size_t size, std::size_t most);
 /// Zero without the parameter.
 Result<Nanos> duration_of(const api::Request& request, std::string_view name, Nanos least,
                           Nanos most);

@@ -1,6 +1,7 @@
 // /v1/queue and /v1/queues: queues of tasks. daemon/state/queue.h has their rules.
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -48,9 +49,7 @@ Result<TaskToken> token_of(const api::Request& request, bool needs_attempt) {
 
 Result<void> check_name(std::string_view queue) {
   if (queue.empty()) return refuse("Missing queue name");
-  if (queue.size() <= queue_name_bytes_max) return {};
-  return refuse("The name of the queue is too long (" + std::to_string(queue.size()) + " > " +
-                std::to_string(queue_name_bytes_max) + " bytes)");
+  return check_size("The name of the queue", queue.size(), queue_name_bytes_max);
 }
 
 Result<Command> parse_task(const ServerContext& context, api::Request& request, std::string queue) {
@@ -62,6 +61,7 @@ Result<Command> parse_task(const ServerContext& context, api::Request& request, 
   }
   PutTask put{.queue = std::move(queue), .body = {std::move(request.body)}};
   put.order = text_of(request, "order");
+  CONCLAVE_TRY(check_size("The order", put.order.size(), queue_name_bytes_max));
   CONCLAVE_TRY_ASSIGN(put.delay_ms, milliseconds_of(request, "delay", 0, task_time_ms_max));
   if (const auto text = request.parameter("attempts")) {
     const auto attempts = parse_u64(*text);
@@ -156,6 +156,8 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
                                 std::string name) {
   if (auto named = check_name(name); !named) co_return api::error_response(named.error());
   TakeTask take{.queue = name, .lease_ms = default_lease_ms, .worker = text_of(request, "worker")};
+  const auto fits = check_size("The worker's name", take.worker.size(), queue_name_bytes_max);
+  if (!fits.has_value()) co_return api::error_response(fits.error());
   if (request.has_parameter("lease")) {
     const auto lease_ms = milliseconds_of(request, "lease", task_lease_ms_min, task_time_ms_max);
     if (!lease_ms.has_value()) co_return api::error_response(lease_ms.error());
@@ -187,6 +189,10 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
 Task<api::Response> queue::finish(ServerContext* context, Requester requester, api::Request request,
                                   std::string name) {
   ChangeTask change{.verb = TaskVerb::finish, .queue = std::move(name)};
+  const auto is_given = [&](std::string_view what) { return request.has_parameter(what); };
+  if (std::ranges::count_if(std::array{"task", "dead", "all"}, is_given) > 1) {
+    return refused(ErrorCode::bad_request, "?task, ?dead and ?all exclude each other");
+  }
   if (request.has_parameter("all")) {
     change.verb = TaskVerb::drop_all;
   } else if (request.has_parameter("dead")) {

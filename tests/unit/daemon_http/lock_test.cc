@@ -183,6 +183,8 @@ TEST_F(LockTest, a_write_that_names_a_lock_needs_it) {
 TEST_F(LockTest, a_key_can_be_added_to) {
   EXPECT_EQ(put("/v1/kv/n?add=5").body, "5");
   EXPECT_EQ(put("/v1/kv/n?add=-7").body, "-2");
+  EXPECT_EQ(refusal(put("/v1/kv/n?add=1.5")),
+            "400 Invalid value for ?add: it must be a whole number of 64 bits");
   put("/v1/kv/n", "x");
   EXPECT_EQ(refusal(put("/v1/kv/n?add=1")),
             "500 cannot add \"1\" to key \"n\": both must be whole numbers, and the sum must fit "

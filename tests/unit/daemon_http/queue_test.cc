@@ -97,6 +97,9 @@ TEST_F(QueueTest, a_task_is_given_back_until_it_is_dead_and_tried_again) {
   EXPECT_EQ(put("/v1/queue/q/renew?lease=5m&task=" + again).body, "true");
   EXPECT_EQ(get("/v1/queues").body,
             R"([{"Queue":"q","Ready":0,"Taken":1,"Delayed":0,"Behind":0,"Dead":0}])");
+  for (const std::string both : {"task=1&all", "task=1&dead", "dead&all"}) {
+    EXPECT_EQ(refusal(del("/v1/queue/q?" + both)), "400 ?task, ?dead and ?all exclude each other");
+  }
   EXPECT_EQ(del("/v1/queue/q?all").body, "true");
   EXPECT_EQ(get("/v1/queues").body, "[]");
 }
@@ -128,6 +131,11 @@ TEST_F(QueueTest, wrong_requests_are_refused_with_a_sentence) {
        "Invalid value for ?task: it must be a task's number, or what X-Conclave-Task was"},
   };
   for (const WrongCall& c : cases) EXPECT_EQ(refusal(put(c.target)), std::string("400 ") + c.text);
+  const std::string name(1025, 'x');
+  EXPECT_EQ(refusal(put("/v1/queue/q?order=" + name)),
+            "400 The order is too long (1025 > 1024 bytes)");
+  EXPECT_EQ(refusal(put("/v1/queue/q/take?worker=" + name)),
+            "400 The worker's name is too long (1025 > 1024 bytes)");
 }
 
 TEST_F(QueueTest, a_key_ends_unless_it_is_touched) {
