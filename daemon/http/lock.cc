@@ -31,7 +31,9 @@ constexpr Nanos wait_max = std::chrono::hours(24);
 /// What a PUT asks for.
 struct Wish {
   TakeLock take;
-  Nanos wait{};  ///< Zero: it does not wait.
+  Nanos wait{};
+
+  bool waits() const { return wait > Nanos{}; }
   bool is_lasting() const {
     return !take.session.empty() || take.ttl_ms != 0 || take.refill_us != 0;
   }
@@ -156,6 +158,33 @@ struct CheckFence {
   }
 };
 
+/// Commits a claim that waits or lasts as long as the connection. `session` becomes the one that
+/// stands for the connection.
+Task<Result<Outcome>> commit_connected(ServerContext* context, const Requester* requester,
+                                       Command command, const Wish* wish, std::string* session) {
+  const auto connections = LockConnections::of(*context);
+  for (bool is_last = false;; is_last = true) {
+    auto own = co_await connections->session();
+    if (!own.has_value()) co_return std::unexpected(own.error());
+    *session = std::move(*own);
+    TakeLock take = wish->take;
+    if (wish->waits()) take.waits_by = *session;
+    if (!wish->is_lasting()) take.session = *session;
+    command.body = std::move(take);
+    command.request_id = random_uuid();
+    auto outcome = co_await commit(context, requester, command);
+    if (outcome.has_value()) co_return outcome;
+    const Error& error = outcome.error();
+    if (error.code == ErrorCode::unknown_outcome) {
+      connections->take_back(std::move(command));
+      co_return outcome;
+    }
+    // The session has ended since it was last renewed, as by a restore.
+    if (is_last || error.message != invalid_session_text(*session)) co_return outcome;
+    connections->forget(*session);
+  }
+}
+
 /// Release and renewal: 409 if it is not (any more) what the client thinks.
 Task<api::Response> change(ServerContext* context, Requester requester, Command command,
                            std::string lock, std::uint64_t fence) {
@@ -174,41 +203,32 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
   const auto allowed = check_session(*context, requester, wish->take.session);
   if (!allowed.has_value()) co_return api::error_response(allowed.error());
 
-  const bool waits = wish->wait > Nanos{};
   const bool is_lasting = wish->is_lasting();
   auto command = make_command(request, {});
   if (!command.has_value()) co_return api::error_response(command.error());
-  if (waits && !command->lock.empty()) {
+  if (wish->waits() && !command->lock.empty()) {
     co_return api::text_response(400, "?lock and ?wait exclude each other");
   }
-  const auto connections = LockConnections::of(*context);
   std::string session;
-  if (waits || !is_lasting) {
-    if (!command->request_id.empty()) {
-      co_return api::text_response(400,
-                                   "a request id is for locks that do not depend on the "
-                                   "connection: use it with ?ttl or ?session and without ?wait");
-    }
-    auto own = co_await connections->session();
-    if (!own.has_value()) co_return api::error_response(own.error());
-    session = std::move(*own);
-    command->request_id = random_uuid();
-    if (waits) wish->take.waits_by = session;
-    if (!is_lasting) wish->take.session = session;
+  Result<Outcome> outcome;
+  if (is_lasting && !wish->waits()) {
+    command->body = std::move(wish->take);
+    outcome = co_await commit(context, &requester, std::move(*command));
+  } else if (command->request_id.empty()) {
+    outcome = co_await commit_connected(context, &requester, std::move(*command), &*wish, &session);
+  } else {
+    co_return api::text_response(400,
+                                 "a request id is for locks that do not depend on the connection: "
+                                 "use it with ?ttl or ?session and without ?wait");
   }
-  command->body = std::move(wish->take);
-  const auto outcome = co_await commit(context, &requester, *command);
-  if (!outcome.has_value()) {
-    const bool may_be_made = outcome.error().code == ErrorCode::unknown_outcome;
-    if (may_be_made && !session.empty()) connections->take_back(std::move(*command));
-    co_return api::error_response(outcome.error());
-  }
+  if (!outcome.has_value()) co_return api::error_response(outcome.error());
   if (outcome->fence == 0) co_return refused_response(*context, name);
   ConnectedClaim claim{.lock = name,
                        .fence = outcome->fence,
                        .stake = outcome->revision,
                        .session = session,
                        .is_lasting = is_lasting};
+  const auto connections = LockConnections::of(*context);
   if (!outcome->done) {
     co_return connections->answer_waiter(requester, std::move(claim), wish->wait);
   }

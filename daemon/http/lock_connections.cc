@@ -167,17 +167,22 @@ Task<Result<std::string>> LockConnections::session() {
   co_return id;
 }
 
+void LockConnections::forget(const std::string& id) {
+  if (id_ != id) return;
+  log_warn("http", "the session for locks of connections has ended, and these locks with it");
+  id_.clear();
+}
+
 /// Until it has ended, whatever the reason.
 Task<void> LockConnections::keep(std::string id) {
   for (;;) {
     co_await sleep_for(context_.loop, renewal_period);
     const Nanos asked_at = context_.clock.boot_now();
     const auto renewed = co_await context_.renewals.renew(id);
-    if (renewed && !*renewed) break;
+    if (renewed && !*renewed) forget(id);
+    if (id_ != id) co_return;
     if (renewed) renewed_at_ = asked_at;
   }
-  log_warn("http", "the session for locks of connections has ended, and these locks with it");
-  id_.clear();
 }
 
 bool LockConnections::holds(const ConnectedClaim& claim) const {

@@ -38,6 +38,8 @@ class LockConnections : public std::enable_shared_from_this<LockConnections> {
 
   /// The id of the session; it is made if there is none.
   Task<Result<std::string>> session();
+  /// That session has ended, and the locks of connections with it.
+  void forget(const std::string& id);
 
   /// Answers with the token, and then with a line every second for as long as the claim holds the
   /// lock. It is released with the response.

@@ -193,9 +193,8 @@ std::string objection(const Step& step, const TakeLock& command) {
     return "A lock's time must be between 1 second and 366 days";
   }
   for (const std::string& session : {command.session, command.waits_by}) {
-    if (!session.empty() && !step.rows().get(session_key(session))) {
-      return "invalid session " + in_quotes(session);
-    }
+    const bool is_missing = !session.empty() && !step.rows().get(session_key(session));
+    if (is_missing) return invalid_session_text(session);
   }
   return {};
 }
@@ -294,6 +293,10 @@ Outcome take(Step& step, const TakeLock& command) {
 }
 
 }  // namespace
+
+std::string invalid_session_text(const std::string& session) {
+  return "invalid session " + in_quotes(session);
+}
 
 std::string bucket_objection(const TakeLock& command) {
   if (command.refill_us == 0) return {};

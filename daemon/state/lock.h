@@ -22,8 +22,7 @@
 ///            lock again that is his already gets another stake in the same claim, and the lock is
 ///            free when he has released it as often.
 ///   buckets  A claim with a refill time ends that long after the one that was granted before it,
-///   or
-///            after now. So places come back one by one at a steady rate: a token bucket.
+///            or after now. So places come back one by one at a steady rate: a token bucket.
 ///
 /// Whoever is to wake up is woken by a topic of his own claim, so that a release costs one wake-up
 /// however many wait. Time is cluster time, and the leader proposes EndOverdue when a stake's time
@@ -52,6 +51,8 @@ inline constexpr std::uint64_t lock_ttl_ms_max = 366ull * 24 * 3600 * 1000;
 inline constexpr std::uint64_t refill_us_min = 100;
 inline constexpr std::uint64_t refill_us_max = 24ull * 3600 * 1000 * 1000;
 
+/// The error of a TakeLock that names a session which does not exist.
+std::string invalid_session_text(const std::string& session);
 /// What is wrong with it as a claim to a place in a bucket; "" = nothing, or it is none.
 std::string bucket_objection(const TakeLock& command);
 

@@ -180,6 +180,16 @@ TEST_F(LockTest, a_write_that_names_a_lock_needs_it) {
   EXPECT_EQ(get("/v1/kv/k?raw").body, "1");
 }
 
+TEST_F(LockTest, a_server_whose_session_has_just_ended_makes_another_one) {
+  EXPECT_EQ(put("/v1/lock/a?ttl=1h&wait=1m").status, 200);
+  const std::string sessions = get("/v1/session/list").body;
+  const std::string id = sessions.substr(sessions.find(R"("ID":")") + 6, 36);
+  EXPECT_EQ(put("/v1/session/destroy/" + id).body, "true");
+  EXPECT_EQ(put("/v1/lock/b?ttl=1h&wait=1m").status, 200);
+  EXPECT_EQ(refusal(put("/v1/lock/c?session=" + id + "&wait=1m")),
+            "500 invalid session \"" + id + "\"");
+}
+
 TEST_F(LockTest, a_key_can_be_added_to) {
   EXPECT_EQ(put("/v1/kv/n?add=5").body, "5");
   EXPECT_EQ(put("/v1/kv/n?add=-7").body, "-2");
