@@ -116,6 +116,10 @@ struct SetHistory {
   bool cas = false;
   std::uint64_t index = 0;
 
+  /// Changes nothing. A leader who has to refuse it raises the feature level, if he can, to where
+  /// changes say all that streams and the past need.
+  static SetHistory demand() { return {.config = {}, .cas = true, .index = UINT64_MAX}; }
+
   friend bool operator==(const SetHistory&, const SetHistory&) = default;
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Config", &SetHistory::config),

@@ -35,10 +35,8 @@ Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
 }
 
 Task<void> begin_history(ServerContext* context) {
-  if (read_meta(whole_state(*context).rows()).feature_level >= history_level) co_return;
-  // The leader looks whether all servers can when it has to refuse this. It would change nothing.
-  SetHistory unchanged{.config = {}, .cas = true, .index = UINT64_MAX};
-  (void)co_await commit_as_server(context, {.body = std::move(unchanged)});
+  if (read_meta(whole_state(*context).rows()).feature_level >= named_nodes_level) co_return;
+  (void)co_await commit_as_server(context, {.body = SetHistory::demand()});
 }
 
 Evaluation gone(std::string text, ListOutput& output) {

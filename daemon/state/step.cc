@@ -6,6 +6,7 @@
 #include "base/core/text.h"
 #include "daemon/state/trimming.h"
 #include "daemon/tables/kv.h"
+#include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
 #include "daemon/tables/topic_index.h"
@@ -110,6 +111,11 @@ void Step::record_change(ChangeRow change) {
       change.row = new_row = without_value(change.row);
       change.without_values = true;
     }
+  }
+  std::string node;
+  const bool is_of_instance = static_cast<TopicKind>(change.topic) == TopicKind::service;
+  if (is_of_instance && meta_.feature_level >= named_nodes_level) {
+    change.node = node = node_name_of(rows_, change.key);
   }
   const std::string key = change_key(revision(), sub_index_);
   const std::string row = api::encode_record(change);

@@ -6,14 +6,13 @@
 #include <chrono>
 #include <utility>
 
-#include "api/codec/stored.h"
 #include "api/codec/writer.h"
-#include "api/model/catalog.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "daemon/tables/kv.h"
+#include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {
@@ -25,17 +24,6 @@ std::vector<std::string> subjects_of_row(const ObjectKind& kind, std::string_vie
   std::vector<std::string> subjects = kind.names(row);
   for (std::string& name : subjects) name = subject_of(kind, name);
   return subjects;
-}
-
-/// The name in the key of a service instance leads to its node. If that is gone, it is all there
-/// is.
-std::string node_of_instance(const ReadRows& rows, std::string_view key) {
-  constexpr std::string_view end("\0\1", 2);
-  const std::string_view name = key.substr(1, key.find(end) - 1);
-  std::string node_key(1, static_cast<char>(Table::nodes));
-  node_key.append(name).append(end);
-  const auto node = rows.get(node_key);
-  return std::string(node ? api::stored_text<&api::Node::node>(*node) : name);
 }
 
 /// One line, whatever the name.
@@ -83,9 +71,10 @@ StreamPosition position_of(std::string_view change_key) {
   return {change_revision(change_key), load_u32_be(change_key.data() + 1 + 8)};
 }
 
-ObjectChange::ObjectChange(const ReadRows& rows, const ObjectKind& kind, std::string_view key)
-    : kind_(&kind), key_(key) {
-  if (kind.table == Table::services) node_ = node_of_instance(rows, key);
+ObjectChange::ObjectChange(const ReadRows& rows, const ObjectKind& kind, std::string_view key,
+                           std::string_view node)
+    : kind_(&kind), key_(key), node_(node) {
+  if (kind.table == Table::services && node.empty()) node_ = node_name_of(rows, key);
 }
 
 std::shared_ptr<const ObjectChange> ObjectChange::read(const ReadRows& rows,
@@ -93,7 +82,7 @@ std::shared_ptr<const ObjectChange> ObjectChange::read(const ReadRows& rows,
                                                        const ChangeRow& row) {
   const ObjectKind* kind = kind_of(static_cast<TopicKind>(row.topic));
   CONCLAVE_ASSERT(kind != nullptr);
-  const std::shared_ptr<ObjectChange> change(new ObjectChange(rows, *kind, row.key));
+  const std::shared_ptr<ObjectChange> change(new ObjectChange(rows, *kind, row.key, row.node));
   change->at_ = position_of(change_key);
   change->is_erased_ = row.op == ChangeOp::erase;
   change->by_ = row.by;
@@ -119,7 +108,7 @@ std::shared_ptr<const ObjectChange> ObjectChange::of_object(const ReadRows& rows
                                                             const ObjectKind& kind,
                                                             std::string_view key,
                                                             std::string_view row) {
-  const std::shared_ptr<ObjectChange> change(new ObjectChange(rows, kind, key));
+  const std::shared_ptr<ObjectChange> change(new ObjectChange(rows, kind, key, ""));
   change->now_ = {std::string(row), subjects_of_row(kind, row)};
   return change;
 }

@@ -53,7 +53,9 @@ class ObjectChange {
   std::string line(Seen sight) const;
 
  private:
-  ObjectChange(const ReadRows& rows, const ObjectKind& kind, std::string_view key);
+  /// `node`: "" = that of now.
+  ObjectChange(const ReadRows& rows, const ObjectKind& kind, std::string_view key,
+               std::string_view node);
   std::string name(Seen sight) const;
 
   StreamPosition at_;

@@ -48,6 +48,8 @@ struct ChangeRow {
   bool without_values = false;
   /// Of a node, service or check: at which revision any of them had changed before this one.
   std::uint64_t catalog_before = 0;
+  /// Since named_nodes_level, of a service instance: its node. `key` has it in small letters only.
+  std::string_view node = {};
 
   static constexpr auto fields() {
     using api::field;
@@ -60,7 +62,8 @@ struct ChangeRow {
                            field(7, "By", &ChangeRow::by),
                            field(8, "Time", &ChangeRow::time_ms),
                            field(9, "WithoutValues", &ChangeRow::without_values),
-                           field(10, "CatalogBefore", &ChangeRow::catalog_before)};
+                           field(10, "CatalogBefore", &ChangeRow::catalog_before),
+                           field(11, "Node", &ChangeRow::node)};
   }
 };
 

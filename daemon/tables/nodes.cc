@@ -33,4 +33,17 @@ void visit_nodes(const ReadRows& rows, FunctionRef<bool(const api::Node&)> visit
   visit_rows<api::Node>(rows, table_key(Table::nodes), visit);
 }
 
+std::string node_key_of(std::string_view object_key) {
+  constexpr std::string_view end("\0\1", 2);
+  std::string key = table_key(Table::nodes);
+  key += object_key.substr(1, object_key.find(end) + end.size() - 1);
+  return key;
+}
+
+std::string node_name_of(const ReadRows& rows, std::string_view object_key) {
+  const std::string key = node_key_of(object_key);
+  const auto node = read_row<api::Node>(rows, key);
+  return node ? node->node : key.substr(1, key.size() - 3);
+}
+
 }  // namespace conclave::daemon

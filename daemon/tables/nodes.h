@@ -28,4 +28,9 @@ std::optional<api::Node> find_node_by_id_prefix(const ReadRows& rows, std::strin
 /// All nodes, by lower-case name.
 void visit_nodes(const ReadRows& rows, FunctionRef<bool(const api::Node&)> visit);
 
+/// The row key of the node that a node, service or check is of: their keys begin with its name.
+std::string node_key_of(std::string_view object_key);
+/// The name of that node. If it is gone, as much of it as the key has: small letters.
+std::string node_name_of(const ReadRows& rows, std::string_view object_key);
+
 }  // namespace conclave::daemon

@@ -53,14 +53,6 @@ std::optional<Row> first_row(const ReadRows& rows, std::string_view from, std::s
   return first;
 }
 
-/// The row key of the node that a node, service or check is of: their keys begin with its name.
-std::string node_key_of(std::string_view object_key) {
-  constexpr std::string_view end("\0\1", 2);
-  std::string key = table_key(Table::nodes);
-  key += object_key.substr(1, object_key.find(end) + end.size() - 1);
-  return key;
-}
-
 /// What leads to an object: the index rows of a node, service or check.
 std::vector<std::pair<std::string, std::string>> index_rows(std::string_view key,
                                                             std::string_view row,

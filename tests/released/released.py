@@ -6,8 +6,9 @@
     released.py make BINARY NAME      writes NAME.tar.xz: a data directory, a snapshot, the answers
     released.py make BINARY NAME PART only a part: `closing` (a cluster that is being closed),
                                       `locks` (locks with a queue), `tasks` (queues of tasks, keys
-                                      that end by themselves, and the past) or `shelves` (a prefix
-                                      with a longer past, a token bucket, a write with a fence)
+                                      that end by themselves, and the past), `shelves` (a prefix
+                                      with a longer past, a token bucket, a write with a fence) or
+                                      `nodes` (the changes of an instance whose node is gone)
 
 The archived server was killed with work in its log, so a check also replays a log of that release.
 """
@@ -53,6 +54,8 @@ HISTORY = "/v1/history/key/app/color"
 TASK_READS = ["/v1/queue/mails", "/v1/queues", "/v1/kv/soon", "/v1/operator/history", HISTORY]
 # Since feature level 5.
 SHELF_READS = ["/v1/operator/history", HISTORY, LOCKS + "bucket", "/v1/queue/fenced"]
+# Since feature level 6. Snapshots leave changes behind.
+STREAM = "/v1/stream?on=service:gone&after=1&once"
 # Fields of the running process, not of the data. Secrets are not in snapshots; that they work is
 # seen by the answers to the reader.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
@@ -67,6 +70,9 @@ class Server(ServerProcess):
         answer = self.get(path)
         if answer.status not in (200, 404):
             sys.exit(f"{path}: {answer.status} {answer.text()[:300]}")
+        if path == STREAM:
+            events = map(json.loads, answer.body.splitlines())
+            return [steady(event) for event in events if event["Kind"] == "service"]
         return steady(answer.json()) if answer.status == 200 and answer.body else None
 
     def change(self, method, path, body=None):
@@ -185,6 +191,12 @@ def fill_shelf(server):
     server.change("PUT", f"/v1/queue/fenced?lock=bucket&fence={fence}", "guarded")
 
 
+def remove_node(server):
+    server.change("PUT", "/v1/catalog/register", {
+        "Node": "Web-01", "Address": "10.1.1.2", "Service": {"Service": "gone"}})
+    server.change("PUT", "/v1/catalog/deregister", {"Node": "Web-01"})
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
@@ -192,15 +204,18 @@ def fill_all(server):
     take_locks(server)
     put_tasks(server)
     fill_shelf(server)
+    remove_node(server)
 
 
 # What an archive may consist of: who writes it, and what is read of it.
 PARTS = {
-    "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS]),
+    "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
+                       STREAM]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),
     "shelves": (fill_shelf, SHELF_READS),
+    "nodes": (remove_node, [STREAM]),
 }
 
 
@@ -248,6 +263,12 @@ def compare(what, expected, server):
     return differences
 
 
+def names_nodes(server):
+    """Whether the changes that are made now do. A stream asks for that."""
+    remove_node(server)
+    return server.answer(STREAM)[-1]["Node"] == "Web-01"
+
+
 def check(archive):
     with tempfile.TemporaryDirectory() as top:
         with tarfile.open(archive) as files:
@@ -259,10 +280,11 @@ def check(archive):
             # What came later works at the first attempt: the feature level rises by itself.
             fence = server.change("PUT", f"{LOCKS}later?ttl=1h").json()
             server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
+            wait_until(lambda: names_nodes(server))
         with Server(config=config) as server:
             server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
             own = {path: want for path, want in expected.items()
-                   if not path.startswith(("/v1/agent/", SECURITY, LOCKS, HISTORY))
+                   if not path.startswith(("/v1/agent/", SECURITY, LOCKS, HISTORY, STREAM))
                    and not path.endswith(WRITTEN_LAST)}
             differences += compare("snapshot", own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")

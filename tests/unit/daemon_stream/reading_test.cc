@@ -267,9 +267,16 @@ TEST_F(Reading, a_snapshot_has_what_matches_and_says_where_to_go_on) {
 TEST_F(Reading, a_service_instance_names_its_node) {
   node("Node-1");
   begin();
+  const StreamPosition before = position;
+  const Asked services{.on = {"service"}, .detail = Detail::name, .form = StreamForm::json};
   service("node-1", "web");
-  EXPECT_TRUE(read({.detail = Detail::name, .form = StreamForm::json})
-                  .contains(R"("Name":"web","Node":"Node-1")"));
+  EXPECT_TRUE(read(services).contains(R"("Name":"web","Node":"Node-1")"));
+  // Also when that is gone.
+  finish(run(Deregister{.node = "node-1"}));
+  position = before;
+  const std::string events = read(services);
+  EXPECT_TRUE(events.contains(R"("Change":"set","Name":"web","Node":"Node-1")")) << events;
+  EXPECT_TRUE(events.contains(R"("Change":"delete","Name":"web","Node":"Node-1")")) << events;
 }
 
 TEST_F(Reading, names_stay_in_one_line) {
