@@ -77,8 +77,9 @@ class Page:
         return f"```sh\n{command}```\n{shown}"
 
     def _as_in_this_run(self, command):
-        for written, actual in self.places:
-            command = command.replace(written, actual)
+        # All at once: a free port such as 18300 must not be taken for a place on the page.
+        actual = dict(self.places)
+        command = re.sub("|".join(map(re.escape, actual)), lambda one: actual[one[0]], command)
         command = re.sub(ID, lambda one: self.bound.get(one[0], one[0]), command)
         return GIVEN_INDEX.sub(lambda one: self.bound.get(one[0], one[0]), command)
 
