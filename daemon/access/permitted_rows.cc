@@ -50,17 +50,6 @@ class Stored {
   std::string_view row_;
 };
 
-/// The same bytes without a copy of the value.
-template <>
-class Stored<api::KvEntry> {
- public:
-  explicit Stored(std::string_view row) : row_(row) {}
-  KvView read() const { return decode_row<KvView>(row_); }
-
- private:
-  std::string_view row_;
-};
-
 }  // namespace
 
 /// Who may see what: one overload for each type of row in registry.h. Without it a new table does
@@ -88,7 +77,7 @@ struct RowRules {
   bool may_see(Stored<AclTokenRef>) const { return false; }
   bool may_see(Stored<api::ClusterSecurity>) const { return false; }
 
-  bool may_see(Stored<api::KvEntry> row) const {
+  bool may_see(Stored<KvView> row) const {
     if (to.allow_all(Resource::key)) return true;
     const std::string_view tail = key.substr(1);
     const bool is_whole = tail.size() <= tail_bytes_max;  // Longer keys are shortened.

@@ -29,5 +29,7 @@ inline constexpr std::uint64_t buckets_level = 5;
 inline constexpr std::uint64_t shelves_level = 5;
 /// From here on the change of a service instance names its node (ChangeRow::node).
 inline constexpr std::uint64_t named_nodes_level = 6;
+/// From here on keys have trails (daemon/tables/trail.h).
+inline constexpr std::uint64_t trails_level = 6;
 
 }  // namespace conclave::daemon

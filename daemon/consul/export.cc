@@ -92,7 +92,7 @@ std::vector<ConsulExport::Section> ConsulExport::sections() {
   table(Table::acl_roles, &ConsulExport::write_access<api::AclRole>);
   table(Table::acl_binding_rules, &ConsulExport::write_access<api::AclBindingRule>);
   table(Table::acl_auth_methods, &ConsulExport::write_auth_method);
-  table(Table::kv, &ConsulExport::write_record<api::KvEntry, ConsulType::kv>);
+  table(Table::kv, &ConsulExport::write_entry);
   table(Table::tombstones, &ConsulExport::write_tombstone);
   table(Table::queries, &ConsulExport::write_query);
   table(Table::autopilot, &ConsulExport::write_record<api::AutopilotConfig, ConsulType::autopilot>);
@@ -154,6 +154,10 @@ void ConsulExport::put(ConsulType type, const T& value) {
 template <class T, ConsulType type>
 void ConsulExport::write_record(std::string_view row) {
   put(type, decode_row<T>(row));
+}
+
+void ConsulExport::write_entry(std::string_view row) {
+  put(ConsulType::kv, to_entry(decode_row<KvView>(row)));
 }
 
 void ConsulExport::write_node(std::string_view row) {

@@ -55,6 +55,7 @@ class ConsulExport {
   void put(ConsulType type, const T& value);
   template <class T, ConsulType type>
   void write_record(std::string_view row);
+  void write_entry(std::string_view row);
   void write_node(std::string_view row);
   void write_coordinate(std::string_view row);
   void write_tombstone(std::string_view row);

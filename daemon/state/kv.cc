@@ -17,7 +17,11 @@ namespace conclave::daemon {
 namespace {
 
 /// Writes an entry whose texts may be borrowed from the row that it replaces.
-void put_entry(Step& step, const KvView& entry) {
+void put_entry(Step& step, KvView entry) {
+  std::string trail;
+  if (step.meta().feature_level >= trails_level) {
+    entry.trail = trail = Trail(entry.trail).with(step.next_change());
+  }
   std::string name(entry.key);
   const std::string row = api::encode_record(entry);
   step.put_object(TopicKind::key, name, kv_key(name), row);

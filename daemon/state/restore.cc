@@ -44,8 +44,9 @@ struct Stamp {
   std::uint64_t revision;
 
   void operator()(auto& row) const { row.modify_index = revision; }
-  void operator()(api::KvEntry& entry) const {
+  void operator()(KvView& entry) const {
     entry.modify_index = revision;
+    entry.trail = {};  // Its changes are left behind.
     // A fence never goes back, and the holder that is restored is the only one.
     if (entry.fence != 0) entry.fence = revision;
   }

@@ -121,9 +121,8 @@ void Step::record_change(ChangeRow change) {
   const std::string row = api::encode_record(change);
   rows_.put(key, row);
   rows_touched_ += 2;  // this one, and sooner or later the one that is trimmed for it
-  if (keeps_history() && is_of_key(change) && is_indexed(change.op, revision())) {
-    rows_.put(key_version_key(change.op, change.key, revision()),
-              api::encode_record(KeyVersionRow{sub_index_}));
+  if (const auto indexed = keeps_history() ? index_row(change, next_change()) : std::nullopt) {
+    rows_.put(key_version_key(change.op, change.key, revision()), api::encode_record(*indexed));
     rows_touched_ += 2;
   }
   ++sub_index_;

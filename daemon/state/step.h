@@ -19,6 +19,7 @@
 #include "daemon/tables/changes.h"
 #include "daemon/tables/jobs.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/trail.h"
 
 namespace conclave::daemon {
 
@@ -37,6 +38,9 @@ class Step {
   Nanos wall_time() const { return time_.wall_time; }
   /// What this command's changes are stamped with: one more than the present revision.
   std::uint64_t revision() const { return meta_.revision + 1; }
+
+  /// Where the next change of an object is going to be recorded.
+  ChangePlace next_change() const { return {revision(), sub_index_}; }
 
   /// Rows of indexes: no change is recorded for them.
   void put(std::string_view key, std::string_view row);

@@ -138,7 +138,7 @@ class Trimming {
   }
 
   void drop_from_index(const ChangeRow& change, std::uint64_t revision) {
-    if (!is_of_key(change) || !is_indexed(change.op, revision)) return;
+    if (!index_row(change, {revision})) return;
     dropped_.push_back(key_version_key(change.op, change.key, revision));
   }
 

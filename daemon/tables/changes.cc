@@ -7,12 +7,23 @@
 #include "base/core/hash.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/kv.h"
+#include "daemon/tables/row.h"
 
 namespace conclave::daemon {
 namespace {
 
 // Tag, operation, row key, hash128, end, revision.
 static_assert(2 + key_version_bytes_max + 16 + 2 + 8 <= row_key_bytes_max);
+
+/// For keys without a trail: one revision in eight. Mixed well (the end of splitmix64), so that no
+/// rhythm of writes leaves a key out.
+bool is_drawn(std::uint64_t revision) {
+  std::uint64_t mixed = revision + 0x9e3779b97f4a7c15;
+  mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;
+  mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111eb;
+  return (mixed ^ (mixed >> 31)) % 8 == 0;
+}
 
 }  // namespace
 
@@ -35,13 +46,12 @@ std::uint64_t change_revision(std::string_view change_key) {
   return load_u64_be(change_key.data() + 1);
 }
 
-bool is_indexed(ChangeOp op, std::uint64_t revision) {
-  if (op == ChangeOp::erase) return true;
-  // Mixed well (the end of splitmix64), so that no rhythm of writes leaves a key out.
-  std::uint64_t mixed = revision + 0x9e3779b97f4a7c15;
-  mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;
-  mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111eb;
-  return (mixed ^ (mixed >> 31)) % 8 == 0;
+std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at) {
+  if (!is_of_key(change)) return std::nullopt;
+  if (change.op == ChangeOp::erase) return KeyVersionRow{at.sub_index};
+  const std::string_view trail = decode_row<KvView>(change.row).trail;
+  const bool is_indexed = trail.empty() ? is_drawn(at.revision) : Trail(trail).is_full();
+  return is_indexed ? std::optional(KeyVersionRow{at.sub_index, trail}) : std::nullopt;
 }
 
 std::string key_versions_below(ChangeOp op, std::string_view kv_prefix) {

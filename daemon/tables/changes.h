@@ -11,11 +11,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "api/model/field.h"
 #include "base/core/duration.h"
+#include "daemon/tables/trail.h"
 
 namespace conclave::daemon {
 
@@ -78,12 +80,14 @@ std::string change_key(std::uint64_t revision, std::uint32_t sub_index);
 std::uint64_t change_revision(std::string_view change_key);
 
 /// An index of the changes of KV keys, by key and revision: of every deletion, so that deleted keys
-/// are found again, and of the others at one revision in eight, so that no chain is followed for
-/// long. It costs writers little, because most changes have no row in it.
+/// are found again, and of every eighth version of a key, whose trail leads to the seven before it
+/// (trail.h). It costs writers little, because most changes have no row in it.
 struct KeyVersionRow {
   std::uint64_t sub_index = 0;  ///< Of the change at that revision.
+  std::string_view trail = {};  ///< Of the row that it wrote.
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "SubIndex", &KeyVersionRow::sub_index)};
+    return api::FieldTable{api::field(1, "SubIndex", &KeyVersionRow::sub_index),
+                           api::field(2, "Trail", &KeyVersionRow::trail)};
   }
 };
 
@@ -91,8 +95,8 @@ struct KeyVersionRow {
 /// order.
 inline constexpr std::size_t key_version_bytes_max = 440;
 
-/// Whether a KV key's change at that revision has a row in the index.
-bool is_indexed(ChangeOp op, std::uint64_t revision);
+/// The row of a change in the index, if it has one.
+std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at);
 /// [op][row key, escaped and ended][revision BE]; `kv_key` is the row key of the KV entry.
 std::string key_version_key(ChangeOp op, std::string_view kv_key, std::uint64_t revision);
 /// What the keys of such rows begin with whose row keys begin with `kv_prefix`; if it is cut, there

@@ -14,7 +14,7 @@
 
 namespace conclave::daemon {
 
-/// An api::KvEntry, same bytes, with its texts borrowed from the row: no allocation.
+/// The row of an api::KvEntry, with its texts borrowed from the bytes: no allocation.
 struct KvView {
   std::uint64_t lock_index = 0;
   std::string_view key;
@@ -26,6 +26,7 @@ struct KvView {
   std::uint64_t fence = 0;
   std::uint64_t end_ms = 0;
   std::uint64_t ttl_ms = 0;
+  std::string_view trail;  ///< As in trail.h; empty if it was written below trails_level.
 
   friend bool operator==(const KvView&, const KvView&) = default;
   static constexpr auto fields() {
@@ -39,7 +40,8 @@ struct KvView {
                            field(7, "ModifyIndex", &KvView::modify_index),
                            field(8, "Fence", &KvView::fence),
                            field(9, "End", &KvView::end_ms),
-                           field(10, "TTL", &KvView::ttl_ms)};
+                           field(10, "TTL", &KvView::ttl_ms),
+                           field(11, "Trail", &KvView::trail)};
   }
 };
 

@@ -211,29 +211,18 @@ std::optional<std::string_view> PastRows::entry_then(std::string_view key,
   if (!now.empty()) {
     const auto entry = decode_row<KvView>(now);
     if (entry.modify_index <= revision_) return now;
-    if (entry.create_index <= revision_) return entry_before(key, {entry.modify_index});
+    if (entry.create_index <= revision_) return entry_before(key, nearest_change(key, entry));
   }
   // What there was then has been deleted since.
-  const auto deletion = next_version(ChangeOp::erase, key);
+  const auto deletion = next_indexed(ChangeOp::erase, key);
   return deletion ? entry_before(key, *deletion) : std::nullopt;
 }
 
-/// Requires: no deletion between then and that change.
-std::optional<std::string_view> PastRows::entry_before(std::string_view key, Version change) const {
-  // Most keys have changed once since then, by a command of their own. For the others there may be
-  // a short cut: a change that is nearer to then, and whose place is known.
-  std::optional<ChangeRow> first = change_at(rows_, key, change.revision, change.sub_index);
-  const bool has_older = first && !first->old_row.empty();
-  const std::uint64_t next = has_older ? modified_at(first->old_row) : change.revision;
-  if (next > revision_) {
-    const auto indexed = next_version(ChangeOp::put, key);
-    if (indexed && indexed->revision < next) {
-      change = *indexed;
-      first.reset();
-    }
-  }
+/// Goes back from a change after then. Requires: no deletion between the two.
+std::optional<std::string_view> PastRows::entry_before(std::string_view key,
+                                                       ChangePlace change) const {
   while (true) {
-    if (!first) first = first_change(rows_, key, change.revision, change.sub_index);
+    const auto first = first_change(rows_, key, change.revision, change.sub_index);
     if (!first || first->old_row.empty()) return std::nullopt;
     const auto before = decode_row<KvView>(first->old_row);
     if (before.create_index > revision_) return std::nullopt;
@@ -244,21 +233,35 @@ std::optional<std::string_view> PastRows::entry_before(std::string_view key, Ver
     }
     // Of such a key, the first changes at this revision may have been trimmed.
     if (before.modify_index >= change.revision) return std::nullopt;
-    change.revision = before.modify_index;  // Probably by a command like this one.
-    first.reset();
+    if (first->op == ChangeOp::erase) {
+      change = nearest_change(key, before);
+    } else {
+      change.revision = before.modify_index;  // Without a trail; probably by a like command.
+    }
   }
 }
 
-/// The key's first change after then that is in the index.
-std::optional<PastRows::Version> PastRows::next_version(ChangeOp op, std::string_view key) const {
+/// Of an entry that was there then and has changed since: the earliest of these changes that is
+/// known without reading any. If the key had a trail all the time, that is the first one.
+ChangePlace PastRows::nearest_change(std::string_view key, const KvView& entry) const {
+  const Trail trail(entry.trail);
+  const ChangePlace known = trail.first_after(revision_).value_or(ChangePlace{entry.modify_index});
+  if (trail.reaches_back_to(revision_)) return known;
+  const auto indexed = next_indexed(ChangeOp::put, key);
+  return indexed && indexed->revision <= known.revision ? *indexed : known;
+}
+
+/// The key's first change after then that the index knows.
+std::optional<ChangePlace> PastRows::next_indexed(ChangeOp op, std::string_view key) const {
   const std::string from = key_version_key(op, key, revision_ + 1);
   const std::string_view key_part(from.data(), from.size() - revision_bytes);
-  std::optional<Version> next;
+  std::optional<ChangePlace> next;
   rows_.scan(from, [&](std::string_view found, std::string_view row) {
-    if (found.starts_with(key_part)) {
-      next = {load_u64_be(found.data() + key_part.size()),
-              static_cast<std::uint32_t>(decode_row<KeyVersionRow>(row).sub_index)};
-    }
+    if (!found.starts_with(key_part)) return false;
+    const auto indexed = decode_row<KeyVersionRow>(row);
+    const ChangePlace own{load_u64_be(found.data() + key_part.size()),
+                          static_cast<std::uint32_t>(indexed.sub_index)};
+    next = Trail(indexed.trail).first_after(revision_).value_or(own);
     return false;
   });
   return next;

@@ -13,6 +13,7 @@
 #include "base/core/result.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/kv.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/shelves.h"
 
@@ -80,14 +81,11 @@ class PastRows final : public ReadRows {
   /// nullopt = there was no such row.
   using Changed = std::map<std::string, std::optional<std::string>, std::less<>>;
   using Entries = std::map<std::string, std::string_view, std::less<>>;
-  struct Version {
-    std::uint64_t revision = 0;
-    std::uint32_t sub_index = 0;
-  };
 
   std::optional<std::string_view> entry_then(std::string_view key, std::string_view now) const;
-  std::optional<std::string_view> entry_before(std::string_view key, Version change) const;
-  std::optional<Version> next_version(ChangeOp op, std::string_view key) const;
+  std::optional<std::string_view> entry_before(std::string_view key, ChangePlace change) const;
+  ChangePlace nearest_change(std::string_view key, const KvView& entry) const;
+  std::optional<ChangePlace> next_indexed(ChangeOp op, std::string_view key) const;
   void scan_entries(std::string_view from, Visitor visit) const;
   Entries next_deleted(std::string& position, std::string_view end) const;
 

@@ -31,7 +31,7 @@ namespace conclave::daemon {
   TABLE(0x04, ca_root,             "ConnectCA",             scan,  stamped, api::CaRoot)          \
   TABLE(0x05, security,            "ClusterSecurity",       scan,  present, api::ClusterSecurity) \
   TABLE(0x06, history,             "History",               scan,  stamped, api::HistoryConfig)   \
-  TABLE(0x10, kv,                  "KVS",                   known, stamped, api::KvEntry)         \
+  TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \
   TABLE(0x13, tombstone_revisions, "Index",                 scan,  dropped, KeyRow)               \

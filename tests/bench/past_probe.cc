@@ -140,7 +140,7 @@ int run_probe(const std::string& folder, std::uint64_t versions) {
   };
   probe.write("a write without history");
   probe.read("without history", now);
-  probe.run(SetFeatureLevel{history_level});
+  probe.run(SetFeatureLevel{supported_feature_level});
   probe.write("a write with 32 MiB of history");
   probe.run(SetHistory{.config = {.bytes = api::HistoryConfig::bytes_max}});
   probe.write("a write while all is kept");

@@ -8,7 +8,8 @@
                                       `locks` (locks with a queue), `tasks` (queues of tasks, keys
                                       that end by themselves, and the past), `shelves` (a prefix
                                       with a longer past, a token bucket, a write with a fence) or
-                                      `nodes` (the changes of an instance whose node is gone)
+                                      `trails` (keys with trails, the changes of an instance whose
+                                      node is gone)
 
 The archived server was killed with work in its log, so a check also replays a log of that release.
 """
@@ -197,6 +198,13 @@ def remove_node(server):
     server.change("PUT", "/v1/catalog/deregister", {"Node": "Web-01"})
 
 
+def leave_trails(server):
+    for number in range(20):
+        server.change("PUT", "/v1/txn", [{"KV": {"Verb": "set", "Key": key, "Flags": number}}
+                                         for key in ("app/size", "app/color")])
+    remove_node(server)
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
@@ -204,7 +212,7 @@ def fill_all(server):
     take_locks(server)
     put_tasks(server)
     fill_shelf(server)
-    remove_node(server)
+    leave_trails(server)
 
 
 # What an archive may consist of: who writes it, and what is read of it.
@@ -215,7 +223,7 @@ PARTS = {
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),
     "shelves": (fill_shelf, SHELF_READS),
-    "nodes": (remove_node, [STREAM]),
+    "trails": (leave_trails, [HISTORY, f"{HISTORY}?before=12", "/v1/kv/app/color", STREAM]),
 }
 
 

@@ -260,14 +260,16 @@ TEST_P(Random, equal_commands_give_equal_rows_and_consistent_indexes) {
   std::uint64_t fence = 0;
   std::map<std::uint64_t, MemoryRows> states;
   const bool has_history = GetParam() % 2 == 0;
-  if (has_history) {
+  const auto raise = [&](std::uint64_t level) {
     for (Rows* rows : {static_cast<Rows*>(&direct), static_cast<Rows*>(&batch)}) {
       ChangeSet changes;
-      apply({.body = SetFeatureLevel{history_level}}, time, *rows, changes);
+      apply({.body = SetFeatureLevel{level}}, time, *rows, changes);
     }
     ++revision;
-  }
+  };
+  if (has_history) raise(history_level);
   for (int i = 0; i < 1500; ++i) {
+    if (has_history && i == 500) raise(supported_feature_level);
     if (has_history && i % 50 == 0) states.emplace(revision, direct);
     const Command command = author.next();
     ChangeSet changes;

@@ -26,7 +26,7 @@ Values values_below(const ReadRows& rows, std::string_view prefix) {
 
 class Shelves : public Machine {
  protected:
-  Shelves() { tick(SetFeatureLevel{shelves_level}); }
+  Shelves() { tick(SetFeatureLevel{supported_feature_level}); }
 
   /// Each command takes a second.
   std::uint64_t tick(CommandBody body) {

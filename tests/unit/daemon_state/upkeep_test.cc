@@ -3,6 +3,7 @@
 
 #include "daemon/tables/changes.h"
 #include "daemon/tables/members.h"
+#include "daemon/tables/past.h"
 #include "daemon/tables/requests.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
@@ -255,8 +256,7 @@ class History : public Changes {
     rows.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view row) {
       const auto change = decode_row<ChangeRow>(row);
       const std::uint64_t at = change_revision(key);
-      const bool is_key = change.key.starts_with(table_key(Table::kv));
-      if (at <= meta().changes_floor || !is_key || !is_indexed(change.op, at)) return true;
+      if (at <= meta().changes_floor || !index_row(change, {at})) return true;
       EXPECT_TRUE(rows.get(key_version_key(change.op, change.key, at)));
       ++indexed;
       return true;
@@ -281,14 +281,65 @@ TEST_F(History, changes_say_what_was_there_and_who_made_them) {
 TEST_F(History, is_trimmed_by_bytes_with_its_index) {
   run(SetHistory{.config = {.bytes = 1 << 20}});
   const std::string value(1000, 'v');
-  for (int i = 0; i < 2000; ++i) {
-    const std::string key = "k" + std::to_string(i % 7);
-    if (i % 5 == 0) kv(KvVerb::remove, key);
-    set(key, value + std::to_string(i));
+  for (const std::uint64_t level : {history_level, trails_level}) {
+    run(SetFeatureLevel{level});
+    const std::uint64_t before = revision();
+    for (int i = 0; i < 2000; ++i) {
+      const std::string key = "k" + std::to_string(i % 7);
+      if (i % 25 == 0) kv(KvVerb::remove, key);
+      set(key, value + std::to_string(i));
+    }
+    EXPECT_LE(meta().changes_bytes, (1 << 20) + (1 << 15));
+    EXPECT_GT(meta().changes_floor, before + 1000);
+    expect_index();
   }
-  EXPECT_LE(meta().changes_bytes, (1 << 20) + (1 << 15));
-  EXPECT_GT(meta().changes_floor, 1000u);
-  expect_index();
+}
+
+/// Counts the rows that are looked at.
+class CountedRows final : public ReadRows {
+ public:
+  explicit CountedRows(const ReadRows& rows) : rows_(rows) {}
+  std::optional<std::string_view> get(std::string_view key) const override {
+    ++count;
+    return rows_.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override {
+    rows_.scan(from, [&](std::string_view key, std::string_view row) {
+      ++count;
+      return visit(key, row);
+    });
+  }
+  mutable int count = 0;
+
+ private:
+  const ReadRows& rows_;
+};
+
+TEST_F(History, any_version_of_a_key_is_found_in_few_steps) {
+  run(SetFeatureLevel{trails_level});
+  std::vector<std::uint64_t> revisions;
+  for (int round = 0; round < 100; ++round) {
+    Txn txn;  // Each time at another place.
+    for (int i = 0; i < 30; ++i) {
+      txn.ops.push_back(
+          {.key = std::to_string((i + round) % 30), .value = {std::to_string(round)}});
+    }
+    revisions.push_back(run(std::move(txn)).revision);
+  }
+  const CountedRows counted(rows);
+  const KeptPast kept(counted);
+  for (std::size_t round = 0; round < revisions.size(); ++round) {
+    counted.count = 0;
+    const PastRows past(kept, revisions[round]);
+    EXPECT_EQ(find_kv(past, "7").value_or(KvView{}).value, std::to_string(round));
+    // The entry, a row of the index unless its own trail is long enough, and one change.
+    EXPECT_LE(counted.count, round >= 96 ? 2 : 3) << round;
+  }
+  // If it is gone, its deletion is found and read first.
+  kv(KvVerb::remove, "7");
+  counted.count = 0;
+  EXPECT_EQ(find_kv(PastRows(kept, revisions[20]), "7").value_or(KvView{}).value, "20");
+  EXPECT_EQ(counted.count, 5);
 }
 
 TEST_F(History, is_trimmed_by_age) {
