@@ -12,6 +12,8 @@ CHANGES_OF_A_TRANSACTION = 64
 KEPT = {"Bytes": 16 << 30}
 GOAL_THEN = 3
 CONNECTIONS = 32
+# Of 10,000 keys a list has 200 on average.
+LISTS = 100
 WAYS_BACK = {"a hundredth of the way back": 0.01, "half of the way back": 0.5}
 
 
@@ -47,20 +49,28 @@ def measure(bench, bare, full, versions):
     newest = keys.revision()
     reads = {"without versions": (bare, ""), "now": (full, "")}
     for name, share in WAYS_BACK.items():
-        reads[name] = (full, f"?at={newest - int((newest - first) * share)}")
-    # The server's CPU time, which is steadier than the rate. In turns, as the machine's speed
-    # changes.
-    rounds = [{name: bench.load(ensemble, "ask", CONNECTIONS, name=name, seed=number + 1,
-                                keys=count, target=f"/v1/kv/past/{{}}{at}")["cpu_us_per_op"]
+        reads[name] = (full, f"at={newest - int((newest - first) * share)}")
+    print(f"{versions} old versions are kept")
+    compare(bench, "a key", reads, count, "/v1/kv/past/{}?")
+    compare(bench, "a list, all of whose keys have changed", reads, min(LISTS, count),
+            "/v1/kv/past/{}?recurse&")
+
+
+def compare(bench, what, reads, choices, target):
+    """By the server's CPU time, which is steadier than the rate. In turns, as the machine's speed
+    changes."""
+    rounds = [{name: bench.load(ensemble, "ask", CONNECTIONS, name=f"{what}: {name}",
+                                seed=number + 1, keys=choices,
+                                target=(target + at).rstrip("?&"))["cpu_us_per_op"]
                for name, (ensemble, at) in reads.items()} for number in range(bench.rounds)]
 
-    def compare(name, other):
+    def beside(name, other):
         ratio, low, high = median_with_spread([cpu[name] / cpu[other] for cpu in rounds])
         return f"  {name}: {ratio:.2f} x ({low:.2f} to {high:.2f}) one {other}", low, high
-    print(f"{versions} old versions are kept; a read takes of the server's CPU")
-    print(compare("now", "without versions")[0])
+    print(f"{what} takes of the server's CPU")
+    print(beside("now", "without versions")[0])
     for name in WAYS_BACK:
-        text, low, high = compare(name, "now")
+        text, low, high = beside(name, "now")
         print(f"{text}, goal <= {GOAL_THEN} x: {verdict(high <= GOAL_THEN, low > GOAL_THEN)}")
 
 
