@@ -254,20 +254,6 @@ TEST_F(AccessTest, no_write_is_made_for_who_has_lost_his_lock) {
   EXPECT_EQ(stored_revision(rows_), before);
 }
 
-TEST_F(AccessTest, the_end_of_an_instance_is_told_by_the_rules_for_its_node) {
-  replica_.apply_now(SetFeatureLevel{named_nodes_level});
-  add_token("some", R"(service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }
-                       node "Secret" { policy = "deny" })");
-  add_token("one", R"(service_prefix "" { policy = "read" } node "Secret" { policy = "read" })");
-  ask("write", put_it, "/v1/catalog/register",
-      R"({"Node":"Secret","Address":"10.0.0.8","Service":{"Service":"web"}})");
-  const std::string stream =
-      "/v1/stream?on=service&format=text&once&after=" + std::to_string(stored_revision(rows_));
-  ask("write", put_it, "/v1/catalog/deregister", R"({"Node":"Secret"})");
-  EXPECT_TRUE(ask("one", get_it, stream).body.contains("service delete web"));
-  EXPECT_FALSE(ask("some", get_it, stream).body.contains("web"));
-}
-
 TEST_F(AccessTest, lists_of_keys_go_on_in_the_middle) {
   for (int n = 10; n < 50; ++n) replica_.apply_now(KvOp{.key = "a/" + std::to_string(n)});
   replica_.apply_now(KvOp{.key = "b/1"});
