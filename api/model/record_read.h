@@ -3,6 +3,9 @@
 /// Reading records, strictly: exactly what an encoder writes is accepted. Included by record_impl.h
 /// only.
 
+#include <algorithm>
+#include <cstddef>
+
 #include "api/model/record_fields.h"
 #include "api/model/record_write.h"
 
@@ -15,15 +18,26 @@ class Cursor {
 
   bool at_end() const { return at_ == end_; }
 
-  bool varint(std::uint64_t& value) {
-    value = 0;
-    for (unsigned shift = 0; shift < 64 && at_ != end_; shift += 7) {
-      const auto byte = static_cast<std::uint8_t>(*at_++);
-      if (shift == 63 && byte > 1) return false;
-      value |= std::uint64_t{byte & 0x7fu} << shift;
-      if (byte < 0x80) return byte != 0 || shift == 0;  // a last group of 0 has a shorter spelling
+  /// Takes nothing if another one comes next, or none.
+  template <std::uint32_t number, Wire wire>
+  bool tag() {
+    constexpr std::uint32_t wanted = number << 3 | static_cast<std::uint32_t>(wire);
+    constexpr std::ptrdiff_t size = varint_size(wanted);
+    static_assert(size <= 2);
+    if (end_ - at_ < size) return false;
+    if constexpr (size == 1) {
+      if (byte(0) != wanted) return false;
+    } else {
+      if (byte(0) != (wanted % 0x80 | 0x80) || byte(1) != wanted / 0x80) return false;
     }
-    return false;
+    at_ += size;
+    return true;
+  }
+  bool varint(std::uint64_t& value) {
+    if (at_ == end_ || byte(0) >= 0x80) return long_varint(value);
+    value = byte(0);
+    ++at_;
+    return true;
   }
   bool fixed64(double& value) {
     if (end_ - at_ < 8) return false;
@@ -40,12 +54,27 @@ class Cursor {
   }
 
  private:
+  std::uint32_t byte(std::ptrdiff_t place) const { return static_cast<std::uint8_t>(at_[place]); }
+  bool long_varint(std::uint64_t& value) {
+    std::uint64_t sum = 0;
+    for (std::ptrdiff_t place = 0; place < std::min<std::ptrdiff_t>(end_ - at_, 10); ++place) {
+      const std::uint32_t group = byte(place);
+      sum |= std::uint64_t{group & 0x7f} << 7 * place;
+      if (group >= 0x80) continue;
+      value = sum;
+      at_ += place + 1;
+      // A last group of 0 has a shorter spelling, and the tenth has room for one bit.
+      return group != 0 && (place < 9 || group == 1);
+    }
+    return false;
+  }
+
   const char* at_;
   const char* end_;
 };
 
 /// Sets a member to the value it has when its field is absent. Members may have other defaults
-/// (Weights), so decoding starts with this.
+/// (Weights).
 template <class M>
 void set_absent(M& member) {
   if constexpr (Described<M>) {
@@ -95,27 +124,13 @@ bool read_element(Cursor& cursor, T& value) {
   }
 }
 
-template <class M>
-bool read_field(Cursor& cursor, M& member);
+template <std::uint32_t number, class M>
+bool read_member(Cursor& cursor, M& member);
 
 template <class V>
 bool read_entry(std::string_view bytes, std::string& key, V& value) {
   Cursor cursor(bytes);
-  set_absent(value);
-  std::uint64_t last = 0;
-  while (!cursor.at_end()) {
-    std::uint64_t tag = 0;
-    if (!cursor.varint(tag)) return false;
-    const bool repeated = is_vector<V> || is_map<V>;
-    if (tag >> 3 < last || (tag >> 3 == last && !(last == 2 && repeated))) return false;
-    last = tag >> 3;
-    const Wire wire = last == 1 ? Wire::sized : field_wire<V>();
-    if ((tag & 7) != static_cast<std::uint64_t>(wire)) return false;
-    if (last == 1 ? !read_field(cursor, key) : last != 2 || !read_field(cursor, value)) {
-      return false;
-    }
-  }
-  return true;
+  return read_member<1>(cursor, key) && read_member<2>(cursor, value) && cursor.at_end();
 }
 
 /// Reads one occurrence of a field whose tag has been read.
@@ -138,31 +153,32 @@ bool read_field(Cursor& cursor, M& member) {
   }
 }
 
+/// Reads all occurrences of the field if it comes next. If not, it is absent.
+template <std::uint32_t number, class M>
+bool read_member(Cursor& cursor, M& member) {
+  if constexpr (is_vector<M> || is_map<M>) {
+    member.clear();
+    while (cursor.tag<number, field_wire<M>()>()) {
+      if (!read_field(cursor, member)) return false;
+    }
+    return true;
+  } else {
+    if (cursor.tag<number, field_wire<M>()>()) return read_field(cursor, member);
+    set_absent(member);
+    return !is_variant<M>;
+  }
+}
+
+/// One pass over the table and the bytes together: what is unknown or out of order is left over.
 template <Described T>
 bool read_struct(std::string_view bytes, T& value) {
-  set_absent(value);
+  static_assert(numbers_ascend<T>());
   Cursor cursor(bytes);
-  std::uint64_t last = 0;
-  std::uint64_t variants_wanted = 0;
+  bool is_read = true;
   for_each_stored<T>(value, [&]<std::uint32_t number>(auto& member) {
-    if constexpr (is_variant<std::remove_cvref_t<decltype(member)>>) ++variants_wanted;
+    is_read = is_read && read_member<number>(cursor, member);
   });
-  while (!cursor.at_end()) {
-    std::uint64_t tag = 0;
-    if (!cursor.varint(tag) || tag >> 3 < last) return false;
-    const bool again = tag >> 3 == last;
-    last = tag >> 3;
-    bool read = false;
-    for_each_stored<T>(value, [&]<std::uint32_t number>(auto& member) {
-      using M = std::remove_cvref_t<decltype(member)>;
-      if (last != number || (again && !(is_vector<M> || is_map<M>))) return;
-      if ((tag & 7) != static_cast<std::uint64_t>(field_wire<M>())) return;
-      read = read_field(cursor, member);
-      if constexpr (is_variant<M>) --variants_wanted;
-    });
-    if (!read) return false;
-  }
-  return variants_wanted == 0;
+  return is_read && cursor.at_end();
 }
 
 }  // namespace conclave::api::record

@@ -194,6 +194,8 @@ TEST(record, anything_else_is_corrupt) {
       {"empty text that was written", "3200"},
       {"empty struct that was written", "4a00"},
       {"varint with a needless byte", "108100"},
+      {"tag with a needless byte", "900001"},
+      {"list that goes on behind another field", "5a0062005a00"},
       {"varint beyond 64 bits", "10ffffffffffffffffff02"},
       {"bool that is neither", "0802"},
       {"enum that nobody knows", "2802"},
