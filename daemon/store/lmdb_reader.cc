@@ -38,6 +38,7 @@ class Snapshot final : public ReadSnapshot::Impl {
       die("store",
           fail_lmdb("renew a read transaction", environment_->directory(), code).error().message);
     }
+    rows_.reading().outdate_cursors();
   }
 
   const ReadRows& rows() const override { return rows_; }

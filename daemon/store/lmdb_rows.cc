@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 #include <lmdb.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "base/core/assert.h"
 #include "base/core/crc32c.h"
 #include "base/core/text.h"
@@ -30,24 +33,28 @@ std::string_view as_view(const MDB_val& value) {
 
 }  // namespace
 
-std::optional<std::string_view> RowReading::get(std::string_view key) {
+std::optional<std::string_view> RowReading::find(MDB_cursor* cursor, std::string_view key) const {
   MDB_val mdb_key = as_value(key);
   MDB_val value{};
-  const int code = mdb_get(txn_, environment_.rows(), &mdb_key, &value);
+  const int code = mdb_cursor_get(cursor, &mdb_key, &value, MDB_SET);
   if (code == MDB_NOTFOUND) return std::nullopt;
-  if (code != 0) die_lmdb("read a row", environment_, code);
-  return unframed(key, as_view(value));
+  if (code != 0) die_lmdb("find a row", environment_, code);
+  return as_view(value);
 }
 
-std::string_view RowReading::unframed(std::string_view key, std::string_view framed) {
-  const RowFrame frame = checked_frame(key, framed);
+std::optional<std::string_view> RowReading::get(std::string_view key) {
+  const auto framed = find(cursor_at(key), key);
+  if (!framed) return std::nullopt;
+  const RowFrame frame = checked_frame(key, *framed);
   if (frame.kind == RowKind::in_place) return frame.row;
   assemble(key, frame.chunked, assembled_.emplace_back());
   return assembled_.back();
 }
 
 void RowReading::scan(std::string_view from, ReadRows::Visitor visit) {
-  MDB_cursor* cursor = take_cursor();
+  const std::size_t place = place_of_cursor(from);
+  cursors_[place].is_scanning = true;
+  MDB_cursor* const cursor = cursors_[place].handle;
   MDB_val key = as_value(from);
   MDB_val value{};
   std::string whole;
@@ -63,7 +70,7 @@ void RowReading::scan(std::string_view from, ReadRows::Visitor visit) {
     code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
   }
   if (code != 0 && code != MDB_NOTFOUND) die_lmdb("scan rows", environment_, code);
-  give_back(cursor);
+  cursors_[place].is_scanning = false;
 }
 
 Position RowReading::position() {
@@ -96,65 +103,35 @@ RowFrame RowReading::checked_frame(std::string_view key, std::string_view framed
   return *frame;
 }
 
-MDB_cursor* RowReading::take_cursor() {
-  MDB_cursor* cursor = nullptr;
+std::size_t RowReading::place_of_cursor(std::string_view key) {
+  const char table = key.empty() ? '\0' : key.front();
+  auto cursor = std::ranges::find_if(
+      cursors_, [table](const Cursor& one) { return one.table == table && !one.is_scanning; });
   int code = 0;
-  if (idle_cursors_.empty()) {
-    code = mdb_cursor_open(txn_, environment_.rows(), &cursor);
-  } else {
-    cursor = idle_cursors_.back();
-    idle_cursors_.pop_back();
-    // A write transaction's cursor needs no renewal: it lives and dies with its transaction.
-    code = mdb_cursor_renew(txn_, cursor);
-    if (code == EINVAL) code = 0;
+  if (cursor == cursors_.end()) {
+    cursor = cursors_.insert(cursor, {.table = table});
+    code = mdb_cursor_open(txn_, environment_.rows(), &cursor->handle);
+  } else if (std::exchange(cursor->is_outdated, false)) {
+    code = mdb_cursor_renew(txn_, cursor->handle);
   }
   if (code != 0) die_lmdb("open a cursor", environment_, code);
-  return cursor;
+  return static_cast<std::size_t>(cursor - cursors_.begin());
 }
 
 void RowReading::close_cursors() {
-  for (MDB_cursor* cursor : idle_cursors_) mdb_cursor_close(cursor);
-  idle_cursors_.clear();
+  for (const Cursor& cursor : cursors_) mdb_cursor_close(cursor.handle);
+  cursors_.clear();
+}
+
+void RowReading::outdate_cursors() {
+  for (Cursor& cursor : cursors_) cursor.is_outdated = true;
 }
 
 LmdbRows::LmdbRows(const Environment& environment, MDB_txn* txn, const Position& before)
     : environment_(environment), txn_(txn), reading_(environment, txn), position_(before) {}
 
-LmdbRows::~LmdbRows() { close_cursors(); }
-
-void LmdbRows::close_cursors() {
-  reading_.close_cursors();
-  for (MDB_cursor*& cursor : cursors_) {
-    if (cursor != nullptr) mdb_cursor_close(std::exchange(cursor, nullptr));
-  }
-}
-
-MDB_cursor* LmdbRows::cursor_at(std::string_view key) const {
-  CONCLAVE_ASSERT(!key.empty());
-  MDB_cursor*& cursor = cursors_[static_cast<unsigned char>(key.front())];
-  if (cursor != nullptr) return cursor;
-  const int code = mdb_cursor_open(txn_, environment_.rows(), &cursor);
-  if (code != 0) die_lmdb("open a cursor", environment_, code);
-  return cursor;
-}
-
-std::optional<std::string_view> LmdbRows::find(MDB_cursor* cursor, std::string_view key) const {
-  MDB_val mdb_key = as_value(key);
-  MDB_val value{};
-  const int code = mdb_cursor_get(cursor, &mdb_key, &value, MDB_SET);
-  if (code == MDB_NOTFOUND) return std::nullopt;
-  if (code != 0) die_lmdb("find a row", environment_, code);
-  return as_view(value);
-}
-
-std::optional<std::string_view> LmdbRows::get(std::string_view key) const {
-  const auto framed = find(cursor_at(key), key);
-  if (!framed) return std::nullopt;
-  return reading_.unframed(key, *framed);
-}
-
 void LmdbRows::put(std::string_view key, std::string_view row) {
-  CONCLAVE_ASSERT(key.size() <= row_key_bytes_max);
+  CONCLAVE_ASSERT(!key.empty() && key.size() <= row_key_bytes_max);
   const std::uint64_t key_hash = hash64(key);
   const std::uint64_t hash = hash64(row, key_hash);
   bytes_written_ += key.size() + row.size();
@@ -166,7 +143,7 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
     frame_in_chunks(key, row, hash);
   }
 
-  MDB_cursor* cursor = cursor_at(key);
+  MDB_cursor* cursor = reading_.cursor_at(key);
   MDB_val mdb_key = as_value(key);
   MDB_val value = as_value(framed_);
   // A new row is found missing and put into its place by one search.
@@ -187,8 +164,8 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
 }
 
 void LmdbRows::erase(std::string_view key) {
-  MDB_cursor* cursor = cursor_at(key);
-  const auto old = find(cursor, key);
+  MDB_cursor* cursor = reading_.cursor_at(key);
+  const auto old = reading_.find(cursor, key);
   if (!old) return;
   bytes_written_ += key.size();
   remove_old(key, hash64(key), *old);

@@ -5,7 +5,6 @@
 ///
 /// Not thread-safe; used on the thread that owns the transaction.
 
-#include <array>
 #include <deque>
 #include <string>
 #include <vector>
@@ -16,7 +15,7 @@
 
 namespace conclave::daemon {
 
-/// The reading that read and write transactions have in common. Cursors are kept for reuse.
+/// The reading that read and write transactions have in common.
 class RowReading {
  public:
   RowReading(const Environment& environment, MDB_txn* txn) : environment_(environment), txn_(txn) {}
@@ -28,24 +27,35 @@ class RowReading {
   void scan(std::string_view from, ReadRows::Visitor visit);
   Position position();
 
-  /// The row in the bytes that stand at its key.
-  std::string_view unframed(std::string_view key, std::string_view framed);
+  /// The cursor for all keys that begin with the same byte, which are those of a table. Reads and
+  /// commands mostly stay on a few pages of each table, and LMDB searches from the root only if
+  /// the key is not on the cursor's page.
+  MDB_cursor* cursor_at(std::string_view key) { return cursors_[place_of_cursor(key)].handle; }
+  /// Moves the cursor to the key; the bytes that stand there, or nullopt.
+  std::optional<std::string_view> find(MDB_cursor* cursor, std::string_view key) const;
 
   /// Reads a chunked row whole.
   void assemble(std::string_view key, const ChunkedRow& row, std::string& out);
   RowFrame checked_frame(std::string_view key, std::string_view framed) const;
   /// Ends what was handed out of chunked rows.
   void forget_assembled() { assembled_.clear(); }
-  /// Before the end of a write transaction; a read transaction's cursors may outlive a reset.
+  /// Before the end of a write transaction.
   void close_cursors();
+  /// After a read transaction was renewed.
+  void outdate_cursors();
 
  private:
-  MDB_cursor* take_cursor();
-  void give_back(MDB_cursor* cursor) { idle_cursors_.push_back(cursor); }
+  struct Cursor {
+    MDB_cursor* handle = nullptr;
+    char table = 0;
+    bool is_scanning = false;  ///< Its visitor needs another one for the same table.
+    bool is_outdated = false;  ///< It stands in an earlier state.
+  };
+  std::size_t place_of_cursor(std::string_view key);
 
   const Environment& environment_;
   MDB_txn* txn_;
-  std::vector<MDB_cursor*> idle_cursors_;
+  std::vector<Cursor> cursors_;
   std::deque<std::string> assembled_;
 };
 
@@ -67,9 +77,10 @@ class LmdbReadRows final : public ReadRows {
 class LmdbRows final : public Rows {
  public:
   LmdbRows(const Environment& environment, MDB_txn* txn, const Position& before);
-  ~LmdbRows() override;
 
-  std::optional<std::string_view> get(std::string_view key) const override;
+  std::optional<std::string_view> get(std::string_view key) const override {
+    return reading_.get(key);
+  }
   void scan(std::string_view from, Visitor visit) const override { reading_.scan(from, visit); }
   void put(std::string_view key, std::string_view row) override;
   void erase(std::string_view key) override;
@@ -77,18 +88,12 @@ class LmdbRows final : public Rows {
   /// Writes the position with this applied position, and closes the cursors. Then the transaction
   /// may be committed.
   Position finish(AppliedPosition applied);
-  void close_cursors();
+  void close_cursors() { reading_.close_cursors(); }
   /// Ends what get() handed out of chunked rows.
   void forget_assembled() const { reading_.forget_assembled(); }
   std::uint64_t bytes_written() const { return bytes_written_; }
 
  private:
-  /// A cursor for all keys that begin with the same byte, which are those of a table. A command
-  /// mostly stays on a few pages: it reads a row before it replaces it, and adds to the end of a
-  /// table. LMDB searches from the root only if the key is not on the cursor's page.
-  MDB_cursor* cursor_at(std::string_view key) const;
-  /// Moves the cursor to the key; the bytes that stand there, or nullopt.
-  std::optional<std::string_view> find(MDB_cursor* cursor, std::string_view key) const;
   void remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed);
   void frame_in_chunks(std::string_view key, std::string_view row, std::uint64_t hash);
 
@@ -96,9 +101,8 @@ class LmdbRows final : public Rows {
   MDB_txn* txn_;
   mutable RowReading reading_;
   Position position_;
-  mutable std::array<MDB_cursor*, 256> cursors_{};
-  std::string
-      framed_;  ///< Scratch: the row to write, copied so that it may be a view of an old one.
+  /// Scratch: the row to write, copied so that it may be a view of an old one.
+  std::string framed_;
   std::uint64_t bytes_written_ = 0;
 };
 
