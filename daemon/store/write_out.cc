@@ -12,7 +12,9 @@ namespace conclave::daemon {
 
 namespace {
 
-constexpr std::uint64_t piece_bytes_min = 64 << 10;
+/// As much as the log writes in advance at a time. With a quarter of it, handing pieces to a
+/// virtual disk took as much CPU as finding their pages.
+constexpr std::uint64_t piece_bytes_min = 256 << 10;
 constexpr std::uint64_t pieces_max = 2048;
 
 }  // namespace

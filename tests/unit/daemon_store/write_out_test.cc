@@ -6,8 +6,8 @@ namespace conclave::daemon {
 namespace {
 
 TEST(WriteOut, takes_small_pieces_of_small_files) {
-  EXPECT_EQ(write_out_piece(0), 64U << 10);
-  EXPECT_EQ(write_out_piece(50 << 20), 64U << 10);
+  EXPECT_EQ(write_out_piece(0), 256U << 10);
+  EXPECT_EQ(write_out_piece(50 << 20), 256U << 10);
 }
 
 TEST(WriteOut, does_not_ask_for_more_pieces_the_larger_the_file_is) {
