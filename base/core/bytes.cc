@@ -97,14 +97,15 @@ std::uint64_t ByteReader::u64_le() {
 
 std::uint64_t ByteReader::varint() {
   std::uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
-    const std::uint8_t byte = u8();
-    if (!ok_) return 0;
+  for (std::size_t place = 0; place < rest_.size(); ++place) {
+    const auto byte = static_cast<std::uint8_t>(rest_[place]);
     // The tenth byte has room for one bit only. More would overflow and give two encodings of one
     // number.
-    if (shift == 63 && byte > 1) break;
-    value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-    if (byte < 0x80) return value;
+    if (place == 9 && byte > 1) break;
+    value |= static_cast<std::uint64_t>(byte & 0x7f) << 7 * place;
+    if (byte >= 0x80) continue;
+    rest_.remove_prefix(place + 1);
+    return value;
   }
   set_failed();
   return 0;

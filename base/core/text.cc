@@ -107,8 +107,8 @@ void append_base64(std::string& out, std::string_view bytes) {
 }
 
 std::optional<std::string> decode_base64(std::string_view text) {
-  std::string out;
-  out.reserve(text.size() / 4 * 3 + 2);
+  std::string out(text.size() / 4 * 3, '\0');
+  char* to = out.data();
   std::uint32_t bits = 0;
   unsigned held = 0;
   std::size_t digits = 0;
@@ -120,9 +120,9 @@ std::optional<std::string> decode_base64(std::string_view text) {
     const std::uint32_t a = value(0), b = value(1), c = value(2), d = value(3);
     if ((a | b | c | d) == no_digit) break;  // Padding, a line's end or a mistake.
     const std::uint32_t group = a << 18 | b << 12 | c << 6 | d;
-    out +=
-        {static_cast<char>(group >> 16), static_cast<char>(group >> 8), static_cast<char>(group)};
+    for (const int shift : {16, 8, 0}) *to++ = static_cast<char>(group >> shift);
   }
+  out.resize(digits / 4 * 3);
   for (const char c : text.substr(digits)) {
     if (c == '\r' || c == '\n') continue;
     if (c == '=') {

@@ -55,14 +55,16 @@ std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at) 
 }
 
 std::string key_versions_below(ChangeOp op, std::string_view kv_prefix) {
+  std::string_view rest = kv_prefix.substr(1, key_version_bytes_max);
   std::string key = table_key(Table::key_versions);
+  key.reserve(2 + rest.size() + 2 + 8);  // For key_version_key().
   key.push_back(static_cast<char>(op));
   const std::size_t start = key.size();
-  for (const char c : kv_prefix.substr(1)) {
-    key.push_back(c);
-    if (c == '\0') key.push_back('\xff');
-    if (key.size() - start > key_version_bytes_max) break;
+  for (auto zero = rest.find('\0'); zero != rest.npos; zero = rest.find('\0')) {
+    key.append(rest.substr(0, zero + 1)).push_back('\xff');
+    rest.remove_prefix(zero + 1);
   }
+  key.append(rest);
   key.resize(std::min(key.size(), start + key_version_bytes_max));
   return key;
 }

@@ -5,7 +5,6 @@
 /// next write begins a new one. So any version of a key is one search in the index and one change
 /// away.
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -27,21 +26,17 @@ class Trail {
 
   /// `bytes`: for each change, oldest first, two varints: how much later than the one before its
   /// revision is, and its sub-index.
-  explicit Trail(std::string_view bytes);
+  explicit Trail(std::string_view bytes) : bytes_(bytes) {}
 
-  bool is_full() const { return length_ == length_max; }
+  bool is_full() const;
   /// Whether it has every change that came after that revision.
-  bool reaches_back_to(std::uint64_t revision) const {
-    return length_ > 0 && changes_.front().revision <= revision;
-  }
+  bool reaches_back_to(std::uint64_t revision) const;
   std::optional<ChangePlace> first_after(std::uint64_t revision) const;
   /// The bytes of the trail after one more change.
   std::string with(ChangePlace change) const;
 
  private:
   std::string_view bytes_;
-  std::array<ChangePlace, length_max> changes_;
-  std::size_t length_ = 0;
 };
 
 }  // namespace conclave::daemon
