@@ -3,7 +3,6 @@
 All are durable, on 127.0.0.1, with their data below build/bench; each is ended by its process id.
 """
 
-import contextlib
 import json
 import os
 import pathlib
@@ -21,14 +20,20 @@ WORK = pathlib.Path(os.environ.get("CONCLAVE_BENCH_DIR", ROOT / "build")) / "ben
 START_DEADLINE_S = 90
 STOP_DEADLINE_S = 20
 ZOOKEEPER_JAR = "/usr/share/java/zookeeper.jar"
+GIVEN_PORTS = set()
 
 
 def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
-        for opened in sockets:
+    """None of them twice: who has got a port may not listen there yet."""
+    ports = []
+    while len(ports) < count:
+        with socket.socket() as opened:
             opened.bind(("127.0.0.1", 0))
-        return [opened.getsockname()[1] for opened in sockets]
+            port = opened.getsockname()[1]
+        if port not in GIVEN_PORTS:
+            GIVEN_PORTS.add(port)
+            ports.append(port)
+    return ports
 
 
 def fetch(request):
