@@ -9,7 +9,7 @@ from bench_servers import Conclave, request
 VERSIONS = 1_000_000
 VERSIONS_OF_A_KEY = 100
 CHANGES_OF_A_TRANSACTION = 64
-KEPT = {"Bytes": 16 << 30}
+LEAST, ALL = {"Bytes": 1 << 20}, {"Bytes": 16 << 30}
 GOAL_THEN = 3
 CONNECTIONS = 32
 # Of 10,000 keys a list has 200 on average.
@@ -37,15 +37,16 @@ class Keys:
 
 
 def measure(bench, bare, full, versions):
-    """`bare` gets the same keys as `full`, but no old versions."""
+    """Both get the same writes, so that their answers are equal. `bare` keeps as little of the
+    past as it can."""
     count = versions // VERSIONS_OF_A_KEY
-    Keys(bare.leader(), count).write(1)
-    keys = Keys(full.leader(), count)
-    keys.write(1)
-    say(f"writing {versions} versions")
-    request(full.leader(), "PUT", "/v1/operator/history", json.dumps(KEPT).encode())
-    first = keys.revision()
-    keys.write(VERSIONS_OF_A_KEY)
+    say(f"writing {versions} versions, twice")
+    for ensemble, kept in ((bare, LEAST), (full, ALL)):
+        keys = Keys(ensemble.leader(), count)
+        keys.write(1)
+        request(keys.member, "PUT", "/v1/operator/history", json.dumps(kept).encode())
+        first = keys.revision()
+        keys.write(VERSIONS_OF_A_KEY)
     newest = keys.revision()
     reads = {"without versions": (bare, ""), "now": (full, "")}
     for name, share in WAYS_BACK.items():
