@@ -16,6 +16,8 @@ FOLLOWERS = 1000
 EVENTS_PER_SECOND = 20_000
 KILLS = 10
 GOAL_P99_MS = 20
+# The goal is for a quiet machine: one whose host takes no more than this of its CPU.
+QUIET_LOST_SHARE = 0.02
 # How many different sets of keys they follow.
 SHAPES = {"each change concerns one": FOLLOWERS, "each change concerns all": 1}
 
@@ -44,6 +46,24 @@ def measure_kills(arguments, program, kills):
         return run.run(kills)
 
 
+def describe(figures):
+    return (f"{figures['events_per_second']:.0f} events a second, "
+            f"{figures['cpu_us_per_event']:.1f} us of all servers' CPU for each; from write to "
+            f"client p50 {figures['p50_ms']:.1f} ms, p99 {figures['p99_ms']:.1f} ms; "
+            f"lost CPU {100 * figures['lost_cpu_share']:.1f} %")
+
+
+def judge(rounds):
+    quiet = [one for one in rounds if one["lost_cpu_share"] <= QUIET_LOST_SHARE]
+    if not quiet:
+        return "the machine was never quiet: ask for more --rounds"
+    # Writers wait for their answers, so a slow cluster gets less load.
+    met = sum(one["events_per_second"] >= 0.99 * EVENTS_PER_SECOND and one["p99_ms"] <= GOAL_P99_MS
+              for one in quiet)
+    verdict = "met in all" if met == len(quiet) else f"MISSED in {len(quiet) - met}"
+    return f"{verdict} of {len(quiet)} quiet rounds"
+
+
 def run(arguments):
     bench = Bench(arguments)
     program = str(arguments.built / "tests" / "bench" / "bench_stream")
@@ -52,20 +72,18 @@ def run(arguments):
     bench.canary()
     try:
         ensemble.start()
-        for name, groups in SHAPES.items():
-            say(f"{FOLLOWERS} followers, {name}")
-            figures = measure(ensemble, program, groups, seconds)
-            bench.results.append({"workload": "stream", "shape": name, **figures})
-            # Writers wait for their answers, so a slow cluster gets less load.
-            kept_up = figures["events_per_second"] >= 0.99 * EVENTS_PER_SECOND
-            verdict = "met" if kept_up and figures["p99_ms"] <= GOAL_P99_MS else "MISSED"
-            print(f"{name}: {figures['events_per_second']:.0f} events a second, "
-                  f"{figures['cpu_us_per_event']:.1f} us of all servers' CPU for each; from write "
-                  f"to client p50 {figures['p50_ms']:.1f} ms, p99 {figures['p99_ms']:.1f} ms, "
-                  f"goal <= {GOAL_P99_MS} ms at full rate: {verdict}")
+        say(f"{FOLLOWERS} followers")
+        for _ in range(bench.rounds):
+            for name, groups in SHAPES.items():
+                figures = measure(ensemble, program, groups, seconds)
+                bench.results.append({"workload": "stream", "shape": name, **figures})
+                print(f"{name}: {describe(figures)}", flush=True)
     finally:
         ensemble.stop()
         ensemble.remove_files()
+    for name in SHAPES:
+        rounds = [one for one in bench.results if one["shape"] == name]
+        print(f"{name}, goal p99 <= {GOAL_P99_MS} ms at full rate: {judge(rounds)}")
     kills = 3 if arguments.quick else KILLS
     say(f"the same while servers are killed {kills} times")
     figures = measure_kills(arguments, program, kills)
