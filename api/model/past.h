@@ -44,6 +44,10 @@ struct KeyDifference {
   std::optional<KvEntry> from;  ///< nullopt: it did not exist.
   std::optional<KvEntry> to;
 
+  /// A session holds the key, and `to` lacks it. An undo leaves it: its holder would run on beside
+  /// the next one.
+  bool is_new_lock() const { return !to && from && !from->session.empty(); }
+
   static constexpr auto fields() {
     return FieldTable{field(0, "Key", &KeyDifference::key), field(0, "From", &KeyDifference::from),
                       field(0, "To", &KeyDifference::to)};

@@ -58,9 +58,14 @@ int print_versions(Terminal& terminal, const std::vector<api::KeyVersion>& versi
 
 void print_differences(std::ostream& out, const std::vector<api::KeyDifference>& differences) {
   for (const api::KeyDifference& one : differences) {
-    const std::string key = printable(one.key);
-    if (one.from) out << "- " << key << "=" << printable(one.from->value.data) << "\n";
-    if (one.to) out << "+ " << key << "=" << printable(one.to->value.data) << "\n";
+    const bool shows_flags = one.from && one.to && one.from->flags != one.to->flags;
+    const auto print = [&](std::string_view mark, const api::KvEntry& entry) {
+      out << mark << printable(one.key) << "=" << printable(entry.value.data);
+      if (shows_flags) out << " (flags " << entry.flags << ")";
+      out << "\n";
+    };
+    if (one.from) print("- ", *one.from);
+    if (one.to) print("+ ", *one.to);
   }
 }
 
@@ -143,8 +148,9 @@ int run_kv_undo(Terminal& terminal, const Arguments& arguments) {
   if (!flags.value("to")) return complain_of_error(terminal, "Missing -to");
   const auto to = fixed_point(*flags.value("to"));
   if (!to) return complain_of_error(terminal, to.error().message);
-  const auto made = compare(*command.client, prefix, {{"to", *to}});
+  auto made = compare(*command.client, prefix, {{"to", *to}});
   if (!made) return complain_of_error(terminal, made.error().message);
+  std::erase_if(made->differences, [](const auto& one) { return one.is_new_lock(); });
   print_differences(terminal.out, made->differences);
   if (flags.is_on("dry-run") || made->differences.empty()) return exit_ok;
   const auto done = command.client->expect_ok("PUT", "/v1/history/undo/" + escape_path(prefix),

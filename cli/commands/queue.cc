@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -39,6 +41,13 @@ constexpr std::string_view queue_delete_usage = R"(Usage: conclave queue delete 
   Removes a task by its number, whoever has it; with -dead all dead letters, with -all all tasks.)";
 
 std::string queue_path(const std::string& queue) { return "/v1/queue/" + escape_path(queue); }
+
+/// With another name a path is not that of the queue: "jobs/take" would take a task of "jobs".
+bool is_queue_name(const std::string& name) {
+  const auto is_end = [&](std::string_view end) { return name.ends_with(end); };
+  return !name.starts_with('/') && !name.contains("//") &&
+         std::ranges::none_of(std::array{"/", "/take", "/renew", "/return", "/retry"}, is_end);
+}
 
 /// The words after the flags, if there are as many as there should be.
 std::optional<std::vector<std::string>> queue_words(Terminal& terminal, const ParsedFlags& flags,
@@ -99,6 +108,11 @@ int run_queue_put(Terminal& terminal, const Arguments& arguments) {
   if (command.exit_code) return *command.exit_code;
   const auto words = queue_words(terminal, *command.flags, 2);
   if (!words) return exit_failed;
+  if (!is_queue_name(words->front())) {
+    return complain(terminal,
+                    "The name of a queue has no slash at its ends, no two in a row, and does not "
+                    "end in /take, /renew, /return or /retry");
+  }
   auto data = read_data_argument(words->size() == 2 ? words->back() : "", terminal);
   if (!data) return complain(terminal, data.error().message);
   std::vector<AgentClient::Query> query;

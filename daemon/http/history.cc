@@ -2,6 +2,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
@@ -113,15 +114,17 @@ Result<std::optional<PointInTime>> point_of(const ServerContext& context,
 }
 
 /// What takes a key back, and fails if it has changed meanwhile.
-KvOp undoing(const api::KeyDifference& one) {
-  KvOp op{.verb = KvVerb::remove_cas, .key = one.key, .value = {}};
-  if (one.from) op.index = one.from->modify_index;
-  if (one.to) {
-    op.verb = KvVerb::cas;
-    op.value = one.to->value;
-    op.flags = one.to->flags;
-  }
-  return op;
+void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
+  const std::uint64_t index = one.from ? one.from->modify_index : 0;
+  if (!one.to) return ops.push_back({.verb = KvVerb::remove_cas, .key = one.key, .index = index});
+  ops.push_back({.verb = KvVerb::cas,
+                 .key = one.key,
+                 .value = one.to->value,
+                 .flags = one.to->flags,
+                 .index = index});
+  // Otherwise a sign of life would last for ever.
+  if (one.to->ttl_ms == 0) return;
+  ops.push_back({.verb = KvVerb::touch, .key = one.key, .index = one.to->ttl_ms});
 }
 
 /// Finds the transaction that takes a prefix back, as a record. It looks past the rules: those are
@@ -161,7 +164,9 @@ struct PlanUndo {
     std::size_t bytes = 0;
     const bool has_values =
         compare(rows, kept, kept.meta().revision, then, [&](const api::KeyDifference& one) {
-          bytes += txn.ops.emplace_back(undoing(one)).value.data.size();
+          if (one.is_new_lock()) return true;
+          add_undoing(txn.ops, one);
+          if (one.to) bytes += one.to->value.data.size();
           return txn.ops.size() <= undone_keys_max && bytes <= command_bytes_max;
         });
     if (!has_values) return refuse(values_not_kept);
@@ -272,7 +277,8 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
       co_await evaluate_anywhere(context, &requester, query_identity(request), std::move(query));
   if (plan->error) co_return api::error_response(*plan->error);
   auto txn = decode_row<Txn>(*plan->body.text);
-  const std::string count = std::to_string(txn.ops.size());
+  const std::string count = std::to_string(
+      std::ranges::count_if(txn.ops, [](const KvOp& op) { return op.verb != KvVerb::touch; }));
   if (txn.ops.empty()) co_return api::json_response(count);
   auto command = make_command(request, std::move(txn));
   if (!command) co_return api::error_response(command.error());

@@ -52,8 +52,13 @@ Result<void> check_name(std::string_view queue) {
   return check_size("The name of the queue", queue.size(), queue_name_bytes_max);
 }
 
+/// The body would be lost, and its sender meant it as a task.
+constexpr const char* no_body_wanted =
+    "This request takes no body, and the name of a queue cannot end in /take or /retry\n";
+
 Result<Command> parse_task(const ServerContext& context, api::Request& request, std::string queue) {
   CONCLAVE_TRY(check_name(queue));
+  if (queue.ends_with('/')) return refuse("The name of a queue must not end in a slash");
   if (request.body.size() > context.settings->kv_value_bytes_max) {
     return fail(ErrorCode::too_large,
                 "The task is too large (" + std::to_string(request.body.size()) + " > " +
@@ -155,6 +160,7 @@ Task<api::Response> queue::put(ServerContext* context, Requester requester, api:
 Task<api::Response> queue::take(ServerContext* context, Requester requester, api::Request request,
                                 std::string name) {
   if (auto named = check_name(name); !named) co_return api::error_response(named.error());
+  if (!request.body.empty()) co_return api::text_response(400, no_body_wanted);
   TakeTask take{.queue = name, .lease_ms = default_lease_ms, .worker = text_of(request, "worker")};
   const auto fits = check_size("The worker's name", take.worker.size(), queue_name_bytes_max);
   if (!fits.has_value()) co_return api::error_response(fits.error());
@@ -192,6 +198,11 @@ Task<api::Response> queue::finish(ServerContext* context, Requester requester, a
   const auto is_given = [&](std::string_view what) { return request.has_parameter(what); };
   if (std::ranges::count_if(std::array{"task", "dead", "all"}, is_given) > 1) {
     return refused(ErrorCode::bad_request, "?task, ?dead and ?all exclude each other");
+  }
+  for (const char* which : {"all", "dead"}) {
+    const auto value = request.parameter(which).value_or("");
+    if (value.empty() || parse_bool(value).value_or(false)) continue;
+    return refused(ErrorCode::bad_request, invalid_value(which, "leave it out").error().message);
   }
   if (request.has_parameter("all")) {
     change.verb = TaskVerb::drop_all;
@@ -239,6 +250,7 @@ Task<api::Response> queue::give_back(ServerContext* context, Requester requester
 
 Task<api::Response> queue::retry(ServerContext* context, Requester requester, api::Request request,
                                  std::string name) {
+  if (!request.body.empty()) return answered(api::text_response(400, no_body_wanted));
   ChangeTask change{.verb = TaskVerb::revive_dead, .queue = std::move(name)};
   if (request.has_parameter("task")) {
     const auto token = token_of(request, false);

@@ -147,7 +147,7 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
       if (is_taken) co_await give_back(&context, waiter->command.queue, *outcome);
     } else if (is_taken) {
       waiter->answer(co_await answer_taker(&context, *outcome));
-    } else if (has_failed && !will_pass(outcome.error())) {
+    } else if (has_failed) {
       waiter->answer(api::error_response(outcome.error()));
     } else {
       waiter->answer(no_task(waiter->command.queue));

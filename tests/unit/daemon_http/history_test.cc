@@ -236,5 +236,21 @@ TEST_F(HistoryTest, nothing_of_a_long_list_is_sent_if_a_value_turns_out_to_be_mi
   }
 }
 
+TEST_F(HistoryTest, an_undo_leaves_a_lock_that_is_held) {
+  const std::string then = set("app/color", "red");
+  set("app/color", "blue");
+  ASSERT_EQ(put("/v1/kv/app/.lock?acquire=" + create_session()).body, "true");
+  EXPECT_EQ(put("/v1/history/undo/app/?to=" + then).body, "1");
+  EXPECT_EQ(put("/v1/kv/app/.lock?acquire=" + create_session()).body, "false");
+}
+
+TEST_F(HistoryTest, an_undo_gives_a_key_its_time_again) {
+  put("/v1/kv/alive/web?ttl=1h", "yes");
+  const std::string then = set("other", "x");
+  del("/v1/kv/alive/web");
+  EXPECT_EQ(put("/v1/history/undo/alive/?to=" + then).body, "1");
+  EXPECT_EQ(find_kv(whole_state(context()).rows(), "alive/web")->ttl_ms, 3'600'000U);
+}
+
 }  // namespace
 }  // namespace conclave::daemon
