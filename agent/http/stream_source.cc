@@ -27,6 +27,11 @@ std::string_view id_of(std::string_view event) {
 
 std::string_view mark_of(bool is_sse) { return is_sse ? "\n\n" : "\n"; }
 
+bool is_bookmark(std::string_view event, std::string_view id) {
+  event.remove_suffix(event.size() - event.find_last_not_of('\n') - 1);
+  return event == std::string(id) + " bookmark" || event.ends_with(R"(","Kind":"bookmark"})");
+}
+
 /// "42", or "42-3" if more of 42 follows after that.
 std::pair<std::uint64_t, std::uint64_t> place_of(std::string_view id) {
   const std::size_t dash = id.find('-');
@@ -60,14 +65,18 @@ std::string events_after(std::string_view events, bool is_sse, std::string_view 
     const std::string_view its_id = id_of(event);
     // The order of events is that of their IDs.
     if (!its_id.empty() && !has_come_to(id, its_id)) return news.append(events);
-    if (its_id.empty()) news.append(event);
+    // While nothing changes, bookmarks have the same ID. They say that the stream is alive.
+    if (its_id.empty() || (its_id == id && is_bookmark(event, id))) news.append(event);
     events.remove_prefix(event.size());
   }
   return news;
 }
 
 bool tells_of_error(std::string_view events) {
-  return events.contains(R"("Kind":"error")") || events.starts_with("- error ");
+  events.remove_suffix(events.size() - events.find_last_not_of('\n') - 1);
+  std::string_view last = events.substr(events.rfind('\n') + 1);
+  if (last.starts_with("data: ")) last.remove_prefix(6);
+  return last.starts_with(R"({"Kind":"error")") || last.starts_with("- error ");
 }
 
 void add_to_address(api::Request& request, std::string_view name, std::string_view value) {
@@ -92,8 +101,9 @@ Task<Result<std::string>> StreamSource::next() {
     if (has_ended && may_end_) break;
     if (!piece || has_ended) {
       rest_.clear();
-      if (!co_await go_on_elsewhere()) co_return piece;
-      continue;
+      if (co_await go_on_elsewhere()) continue;
+      if (is_left_) break;
+      co_return fail(ErrorCode::unavailable, "no server goes on with the stream");
     }
     rest_ += *piece;
     const std::size_t end = end_of_events(rest_, is_sse_, id_);

@@ -33,7 +33,7 @@ class StreamSource {
   StreamSource(Link& link, api::Request request, bool is_sse, std::string id,
                std::unique_ptr<api::BodyStream> body);
 
-  /// "" = the stream has ended, or leave() was called.
+  /// "" = the stream has ended, or leave() was called. An error: no server goes on with it.
   Task<Result<std::string>> next();
   /// Of the last event that next() has returned.
   const std::string& id() const { return id_; }

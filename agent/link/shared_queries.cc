@@ -139,6 +139,11 @@ void SharedQueries::tell_first(Query& query, api::Response response) {
   complete(std::move(response));
 }
 
+bool has_condition(const api::Request& request) {
+  return request.has_parameter("value") || request.has_parameter("instances") ||
+         request.has_parameter("holders");
+}
+
 std::string caller_identity(const api::Request& request) {
   std::string identity;
   for (const char* name : {"x-consul-token", "authorization", "x-consul-namespace"}) {

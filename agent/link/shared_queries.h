@@ -40,6 +40,9 @@ class SharedQueries {
   const std::shared_ptr<State> state_;
 };
 
+/// Whether nothing is found until a condition holds. Such an answer has no index to follow, and
+/// its client counts on the whole of its own wait: it is neither kept nor shared.
+bool has_condition(const api::Request& request);
 /// Equal for requests whose headers name the same token: only these may share anything.
 std::string caller_identity(const api::Request& request);
 /// Equal for requests that may share an answer: target and token, as they were sent.

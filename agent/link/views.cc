@@ -128,7 +128,7 @@ void Views::stop() { state_->stopped = true; }
 
 bool Views::serves(const api::Request& request) {
   return request.method == api::Method::get && request.has_parameter("cached") &&
-         request.parameter("index").value_or("").empty() &&
+         request.parameter("index").value_or("").empty() && !has_condition(request) &&
          (request.path.starts_with("/v1/catalog/") || request.path.starts_with("/v1/health/"));
 }
 

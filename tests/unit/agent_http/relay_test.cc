@@ -46,5 +46,22 @@ TEST(StreamRelay, leaves_out_what_a_client_has) {
             "id: 43\ndata: {}\n\n");
 }
 
+TEST(StreamRelay, passes_on_the_bookmarks_of_a_quiet_cluster) {
+  const std::string json = "{\"ID\":\"42\",\"Kind\":\"bookmark\"}\n";
+  const std::string sse = "id: 42\ndata: " + json + "\n";
+  EXPECT_EQ(events_after("42 bookmark\n", false, "42"), "42 bookmark\n");
+  EXPECT_EQ(events_after(json, false, "42"), json);
+  EXPECT_EQ(events_after(sse, true, "42"), sse);
+  EXPECT_EQ(events_after("41 bookmark\n42 kv set a bookmark\n", false, "42"), "");
+}
+
+TEST(StreamRelay, takes_nothing_that_a_user_has_written_for_an_error) {
+  EXPECT_TRUE(tells_of_error("42 kv set a\n- error gone\n"));
+  EXPECT_TRUE(tells_of_error("{\"Kind\":\"error\",\"Error\":\"gone\"}\n"));
+  EXPECT_TRUE(tells_of_error("id: 42\ndata: {}\n\ndata: {\"Kind\":\"error\"}\n\n"));
+  EXPECT_FALSE(tells_of_error("{\"ID\":\"42\",\"New\":{\"Meta\":{\"Kind\":\"error\"}}}\n"));
+  EXPECT_FALSE(tells_of_error(""));
+}
+
 }  // namespace
 }  // namespace conclave::agent
