@@ -1,5 +1,6 @@
 #include "cli/commands/agent_tasks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/core/text.h"
@@ -10,6 +11,11 @@ namespace {
 constexpr std::string_view fence_header = "x-conclave-fence";
 
 }  // namespace
+
+std::string wait_text(Nanos wait) {
+  const auto rounded = std::chrono::ceil<std::chrono::milliseconds>(std::max(wait, Nanos{1}));
+  return std::to_string(rounded.count()) + "ms";
+}
 
 bool may_pass(const Error& error) {
   return error.code == ErrorCode::io || error.code == ErrorCode::unavailable;
@@ -56,8 +62,7 @@ Task<Result<Found>> AgentTasks::get_other(std::string path, Query query, std::st
 }
 
 Task<Result<Found>> AgentTasks::get_after_wait(std::string path, Query query, Nanos wait) {
-  const auto milliseconds = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
-  query.push_back({"wait", std::to_string(milliseconds) + "ms"});
+  query.push_back({"wait", wait_text(wait)});
   // The server adds up to a sixteenth, so that its clients do not all return at once.
   return get(std::move(path), std::move(query), wait + wait / 16 + request_limit);
 }

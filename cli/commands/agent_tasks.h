@@ -14,6 +14,11 @@ namespace conclave::cli {
 
 /// A request that does not block fails after this.
 inline constexpr Nanos request_limit = std::chrono::seconds(30);
+/// As long as a server lets anybody wait for a lock or a task.
+inline constexpr Nanos server_wait_max = std::chrono::hours(24);
+
+/// For `?wait`: whole milliseconds, at least one.
+std::string wait_text(Nanos wait);
 
 /// The answer to a GET. A 404 is an answer too, with an index to wait on.
 struct Found {

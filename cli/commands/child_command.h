@@ -1,12 +1,14 @@
 #pragma once
 
-/// The command that `lock` and `watch` run for their user.
+/// The command that `lock`, `watch` and others run for their user.
 
 #include <csignal>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/run/process.h"
+#include "base/run/waiter.h"
 #include "cli/commands/command.h"
 
 namespace conclave::cli {
@@ -26,5 +28,40 @@ std::string describe_end(const Result<ProcessResult>& result);
 /// Signals that are passed on to the child. SIGINT and SIGTERM are not among them: they end this
 /// program, which ends the child first.
 inline constexpr int forwarded_signals[] = {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
+
+// Exit codes of what otherwise exits as its command does: those of timeout(1), so that they do not
+// get mixed up with the command's.
+inline constexpr int exit_too_late = 124;
+inline constexpr int exit_not_run = 125;
+
+/// A command that may have to be ended. Loop thread only; must outlive its tasks.
+class ChildCommand {
+ public:
+  /// `changed` is notified when the command ends.
+  ChildCommand(Loop& loop, Waiter& changed) : loop_(loop), changed_(changed) {}
+
+  /// Requires: none runs.
+  Result<void> start(ProcessOptions options);
+  bool runs() const { return runs_; }
+  /// Of the last one that has ended.
+  const Result<ProcessResult>& result() const { return result_; }
+  pid_t pid() const { return process_->pid(); }
+  bool has_group() const { return has_group_; }
+  void send_signal(int number) { process_->send_signal(number); }
+  /// Sends SIGTERM to its process group, and SIGKILL after `grace`. Waits for the whole group: a
+  /// shell ends at once, and what it has started may go on. False: SIGKILL was needed.
+  Task<bool> end(Nanos grace);
+
+ private:
+  Task<void> wait();
+  bool is_any_left() const;
+
+  Loop& loop_;
+  Waiter& changed_;
+  std::optional<Process> process_;
+  Result<ProcessResult> result_;
+  bool runs_ = false;
+  bool has_group_ = false;
+};
 
 }  // namespace conclave::cli

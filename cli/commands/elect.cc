@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
 #include <ostream>
@@ -91,7 +89,7 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
        {"pass-stdin", true, "pass standard input to the command"},
        {"verbose", true, "print each step"}},
       arguments);
-  if (command.exit_code) return *command.exit_code;
+  if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
   const ParsedFlags& flags = *command.flags;
   const auto& words = flags.positionals();
   if (words.empty()) return complain(terminal, "Missing ELECTION argument");
@@ -100,16 +98,17 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
     LockOptions options;
     options.prefix = election;
     options.words.assign(words.begin() + 1, words.end());
-    options.session_name = fmt::format("election {}", election);
     options.text = flags.value("value").value_or("");
     const auto timeout = parse_duration(flags.value("timeout").value_or("0s"));
-    if (!timeout) return complain(terminal, timeout.error().message);
+    if (!timeout) {
+      terminal.err << timeout.error().message << "\n";
+      return exit_not_run;
+    }
     options.timeout = std::max(*timeout, Nanos{});
     options.shell = flags.value("shell").value_or("true") == "true";
     options.pass_stdin = flags.is_on("pass-stdin");
     options.verbose = flags.is_on("verbose");
-    options.fair = true;
-    return run_under_lock(terminal, *command.client, options);
+    return run_under_fair_lock(terminal, *command.client, options);
   }
   if (flags.is_on("follow")) return follow_leaders(terminal, *command.client, election);
   const auto seen = look_for_leader(*command.client, election, 0);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <csignal>
 #include <cstring>
 #include <ostream>
 #include <string>
@@ -12,7 +13,6 @@
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/lock_run.h"
 
 namespace conclave::cli {
 namespace {
@@ -29,9 +29,6 @@ constexpr std::string_view limit_usage = R"(Usage: conclave limit [flags] NAME C
       $ conclave limit -n=5 mails ./send-mail ann@example.com
       $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder ./look-up Berlin
       $ conclave limit -n=10 -burst=50 sms ./send-sms 555-0100)";
-
-/// As long as a server lets anybody wait.
-constexpr Nanos limit_wait_max = std::chrono::hours(24);
 
 /// Of a bucket: the time in which one more may begin.
 Result<Nanos> refill_time(const std::string& count, const std::string& period) {
@@ -52,7 +49,7 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
                             {"timeout", false, "give up if it cannot begin within this time [24h]"},
                             {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
                            arguments);
-  if (command.exit_code) return *command.exit_code;
+  if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
   const ParsedFlags& flags = *command.flags;
   const auto& words = flags.positionals();
   const auto refuse_run = [&](std::string_view why) {
@@ -63,7 +60,7 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
   const auto timeout = parse_duration(flags.value("timeout").value_or("24h"));
   if (!timeout) return refuse_run(timeout.error().message);
   // At least one attempt, however short the timeout.
-  const Nanos wait = std::clamp<Nanos>(*timeout, std::chrono::milliseconds(1), limit_wait_max);
+  const Nanos wait = std::clamp<Nanos>(*timeout, std::chrono::milliseconds(1), server_wait_max);
 
   const std::string count = flags.value("n").value_or("1");
   std::string time = flags.value("per").value_or("1s");
@@ -74,12 +71,11 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
     time = std::to_string(refill->count()) + "ns";
   }
 
-  api::ClientRequest request = command.client->request(
-      "PUT", "/v1/lock/" + escape_path(words.front()),
-      {{"limit", burst.value_or(count)},
-       {burst ? "refill" : "ttl", time},
-       {"wait",
-        std::to_string(std::chrono::ceil<std::chrono::milliseconds>(wait).count()) + "ms"}});
+  api::ClientRequest request =
+      command.client->request("PUT", "/v1/lock/" + escape_path(words.front()),
+                              {{"limit", burst.value_or(count)},
+                               {burst ? "refill" : "ttl", time},
+                               {"wait", wait_text(wait)}});
   request.timeout = wait + request_limit;
   const auto response = command.client->send(request);
   if (!response) return refuse_run(response.error().message);
@@ -96,6 +92,7 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
   for (const std::string& word : argv) pointers.push_back(const_cast<char*>(word.c_str()));
   pointers.push_back(nullptr);
   terminal.out.flush();
+  std::signal(SIGPIPE, SIG_DFL);  // We ignore it, and the command would, too.
   ::execvp(pointers.front(), pointers.data());
   return refuse_run("cannot run " + argv.front() + ": " + std::strerror(errno));
 }

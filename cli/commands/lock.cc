@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,6 +8,7 @@
 #include <ostream>
 
 #include "base/core/text.h"
+#include "base/run/file.h"
 #include "base/run/sleep.h"
 #include "base/run/waiter.h"
 #include "cli/commands/child_command.h"
@@ -60,12 +62,9 @@ class LockRun {
         options_(options),
         agent_(loop, terminal, client),
         session_(loop, agent_, clock_),
-        claim_(options.fair ? make_fair_claim(loop, agent_, options.prefix,
-                                              {.holders_max = options.holders_max,
-                                               .timeout = options.timeout,
-                                               .text = options.text})
-                            : make_claim(agent_, options.prefix, options.holders_max)),
+        claim_(make_claim(agent_, options.prefix, options.holders_max)),
         changed_(loop),
+        child_(loop, changed_),
         signals_(loop.context()) {
     for (const int number : {SIGINT, SIGTERM}) signals_.add(number);
     for (const int number : forwarded_signals) signals_.add(number);
@@ -74,7 +73,6 @@ class LockRun {
   Task<void> run(int* exit_code) {
     loop_.spawn("signals", take_signals());
     *exit_code = co_await guard();
-    if (options_.fair) *exit_code = fair_exit_code(*exit_code);
     loop_.stop();
   }
 
@@ -106,19 +104,12 @@ class LockRun {
     co_return options_.child_exit_code ? child_code : exit_ok;
   }
 
-  /// `code`: the one without -fair.
-  int fair_exit_code(int code) const {
-    if (acquisition_ != Acquisition::held) return is_too_late_ ? exit_too_late : exit_not_run;
-    if (was_killed_for_loss_ || code == exit_failed || !child_ended_) return exit_not_run;
-    return child_result_ ? child_result_->exit_code : exit_not_run;
-  }
-
   /// True if the lock is held. Otherwise the error was printed and the session destroyed.
   Task<bool> acquire() {
     tell(fmt::format("Setting up {} at path: {}", options_.holders_max == 1 ? "lock" : "semaphore",
                      claim_->key()));
     const Nanos began = clock_.boot_now();
-    const auto created = co_await session_.create(options_.session_name, claim_->behavior());
+    const auto created = co_await session_.create(options_.name, claim_->behavior());
     if (!created) {
       complain("Lock acquisition failed: failed to create session: " + created.error().message);
       co_return false;
@@ -130,8 +121,7 @@ class LockRun {
       // There is at least one attempt, however short the timeout.
       const bool limited = options_.timeout > Nanos{0} && attempts_ > 0;
       const Nanos left = limited ? began + options_.timeout - clock_.boot_now() : forever;
-      if (left <= Nanos{0}) is_too_late_ = true;
-      if (is_too_late_) break;
+      if (left <= Nanos{0}) break;
       co_await changed_.wait_for(left);
     }
     if (acquisition_ == Acquisition::held) co_return true;
@@ -172,63 +162,34 @@ class LockRun {
   /// Runs the command and returns the exit code for -child-exit-code.
   Task<int> supervise() {
     tell("Starting handler");
-    terminal_.out.flush();
-    ProcessOptions process;
-    process.argv = child_argv(options_.words, options_.shell, terminal_);
-    process.environment = {"CONSUL_LOCK_HELD=true"};
-    if (const std::string fence = claim_->fence(); !fence.empty()) {
-      process.environment.push_back("CONCLAVE_LOCK_FENCE=" + fence);
-    }
-    process.capture_output = false;
-    if (options_.pass_stdin) {
-      // Only the foreground process group may read from the terminal.
-      process.input = std::nullopt;
-      process.own_group = false;
-    }
-    auto child = Process::start(loop_, std::move(process));
-    if (!child) {
-      complain("Error starting handler: " + child.error().message);
+    const auto started = child_.start(locked_process(options_, claim_->fence(), terminal_));
+    if (!started) {
+      complain("Error starting handler: " + started.error().message);
       co_return exit_nothing_matched;
     }
-    child_ = &*child;
-    loop_.spawn("child", wait_for_child());
     loop_.spawn("monitor", monitor());
-    while (!child_ended_ && !stopping_ && !lost_) co_await changed_.wait_for(forever);
-    if (!child_ended_) {
-      was_killed_for_loss_ = !stopping_;
+    while (child_.runs() && !stopping_ && !lost_) co_await changed_.wait_for(forever);
+    if (child_.runs()) {
       tell(stopping_ ? "Shutdown triggered, killing child"
                      : "Lock lost, killing child: " + lost_because_);
       co_await end_child();
     } else {
       tell("Child terminated, releasing lock");
     }
-    child_ = nullptr;
-    const std::string end = describe_end(child_result_);
+    const std::string end = describe_end(child_.result());
     if (end.empty()) co_return exit_ok;
     complain("Error running handler: " + end);
     co_return exit_nothing_matched;
   }
 
   Task<void> end_child() {
-    tell(fmt::format("Terminating child pid {}", child_->pid()));
-    child_->send_signal(SIGTERM);
-    const Nanos deadline = clock_.boot_now() + child_grace;
-    while (!child_ended_ && clock_.boot_now() < deadline) {
-      co_await changed_.wait_for(deadline - clock_.boot_now());
-    }
-    if (!child_ended_) {
+    tell(fmt::format("Terminating child pid {}", child_.pid()));
+    const bool was_in_time = co_await child_.end(child_grace);
+    if (!was_in_time) {
       tell(fmt::format("Child did not exit after grace period of {}, killing it",
                        format_duration(child_grace)));
-      child_->send_signal(SIGKILL);
     }
-    while (!child_ended_) co_await changed_.wait_for(forever);
     tell("Child terminated");
-  }
-
-  Task<void> wait_for_child() {
-    child_result_ = co_await child_->wait();
-    child_ended_ = true;
-    changed_.notify_all();
   }
 
   Task<void> renew() {
@@ -268,8 +229,8 @@ class LockRun {
       if (number == SIGINT || number == SIGTERM) {
         stopping_ = true;
         changed_.notify_all();
-      } else if (child_ != nullptr) {
-        child_->send_signal(number);
+      } else if (child_.runs()) {
+        child_.send_signal(number);
       } else {
         // There is no command to pass it on to, so it ends this program.
         stopping_ = true;
@@ -291,18 +252,14 @@ class LockRun {
   LockSession session_;
   std::unique_ptr<Claim> claim_;
   Waiter changed_;
+  ChildCommand child_;
   boost::asio::signal_set signals_;
-  Process* child_ = nullptr;  ///< While it runs.
-  Result<ProcessResult> child_result_;
   Acquisition acquisition_ = Acquisition::under_way;
   std::string failure_;
   std::string lost_because_;
   std::uint64_t attempts_ = 0;
   bool stopping_ = false;
   bool lost_ = false;
-  bool child_ended_ = false;
-  bool was_killed_for_loss_ = false;
-  bool is_too_late_ = false;  ///< -timeout passed before the lock was acquired.
 };
 
 Result<LockOptions> read_options(const ParsedFlags& flags) {
@@ -324,22 +281,19 @@ Result<LockOptions> read_options(const ParsedFlags& flags) {
   CONCLAVE_TRY_ASSIGN(options.timeout,
                       parse_duration(flags.value("timeout").value_or(older.value_or("0s"))));
   if (options.timeout < Nanos{0}) return bad("Timeout must be positive");
-  options.session_name = flags.value("name").value_or("");
-  if (options.session_name.empty()) {
-    options.session_name =
+  options.name = flags.value("name").value_or("");
+  if (options.name.empty() && !flags.is_on("fair")) {
+    options.name =
         fmt::format("Consul lock for '{}' at '{}'", fmt::join(options.words, " "), options.prefix);
   }
   options.shell = flags.value("shell").value_or("true") == "true";
   options.pass_stdin = flags.is_on("pass-stdin");
   options.verbose = flags.is_on("verbose");
   options.child_exit_code = flags.is_on("child-exit-code");
-  options.fair = flags.is_on("fair");
   options.text = flags.value("text").value_or("");
-  if (!options.text.empty() && !options.fair) return bad("-text needs -fair");
+  if (!options.text.empty() && !flags.is_on("fair")) return bad("-text needs -fair");
   return options;
 }
-
-}  // namespace
 
 int run_under_lock(Terminal& terminal, const AgentClient& client, const LockOptions& options) {
   const auto node = client.node_name();
@@ -355,16 +309,35 @@ int run_under_lock(Terminal& terminal, const AgentClient& client, const LockOpti
   return exit_code;
 }
 
+}  // namespace
+
+ProcessOptions locked_process(const LockOptions& options, const std::string& fence,
+                              const Terminal& terminal) {
+  terminal.out.flush();
+  ProcessOptions process;
+  process.argv = child_argv(options.words, options.shell, terminal);
+  process.environment = {"CONSUL_LOCK_HELD=true"};
+  if (!fence.empty()) process.environment.push_back("CONCLAVE_LOCK_FENCE=" + fence);
+  process.capture_output = false;
+  if (options.pass_stdin) {
+    process.input = std::nullopt;
+    // Only the foreground process group may read from our terminal, if we have one.
+    process.own_group = !open_file("/dev/tty", O_RDONLY);
+  }
+  return process;
+}
+
 int run_lock(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, lock_usage,
       {{"n", false, "maximum number of holders; more than 1 makes it a semaphore [1]"},
-       {"name", false, "name of the session [made from command and prefix]"},
+       {"name", false,
+        "name of the session, or with -fair of the holder [command and prefix, or the node]"},
        {"timeout", false,
         "give up if the lock is not acquired within this time, e.g. 10s [0s: never]"},
        {"try", false, "old name of -timeout"},
        {"monitor-retry", false,
-        "how often checking the lock may fail, 1s apart, before it counts as lost [3]"},
+        "without -fair: how often checking the lock may fail, 1s apart, before it is lost [3]"},
        {"child-exit-code", true, "exit with 2 if the command fails"},
        {"fair", true, "wait in a queue, and exit as the command does"},
        {"text", false, "with -fair: what others see of the holder, such as its address"},
@@ -372,13 +345,17 @@ int run_lock(Terminal& terminal, const Arguments& arguments) {
        {"pass-stdin", true, "pass standard input to the command"},
        {"verbose", true, "print each step"}},
       arguments);
-  if (command.exit_code) return *command.exit_code;
+  if (command.exit_code == exit_ok) return exit_ok;
+  const bool is_fair =
+      command.flags ? command.flags->is_on("fair") : std::ranges::count(arguments, "-fair") > 0;
+  const int exit_refused = is_fair ? exit_not_run : exit_failed;
+  if (command.exit_code) return exit_refused;
   auto options = read_options(*command.flags);
   if (!options) {
     terminal.err << options.error().message << "\n";
-    return exit_failed;
+    return exit_refused;
   }
-  return run_under_lock(terminal, *command.client, *options);
+  return (is_fair ? run_under_fair_lock : run_under_lock)(terminal, *command.client, *options);
 }
 
 }  // namespace conclave::cli

@@ -59,15 +59,4 @@ std::string clean_prefix(std::string_view prefix);
 std::unique_ptr<Claim> make_claim(AgentTasks& agent, std::string_view prefix,
                                   std::uint64_t holders_max);
 
-struct FairOptions {
-  std::uint64_t holders_max = 1;
-  Nanos timeout{};   ///< For waiting; 0 = none.
-  std::string text;  ///< What the holder says about himself.
-};
-
-/// A lock with a queue (/v1/lock). It excludes nobody who uses the locks above. `loop` and `agent`
-/// must outlive it.
-std::unique_ptr<Claim> make_fair_claim(Loop& loop, AgentTasks& agent, std::string_view lock,
-                                       FairOptions options);
-
 }  // namespace conclave::cli

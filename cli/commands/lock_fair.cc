@@ -1,103 +1,153 @@
+// `lock -fair` and `elect`: a command under a lock with a queue. The lock has a time of its own. A
+// session would end when its agent stops, and the next holder would begin while the command runs.
+
 #include <algorithm>
 #include <chrono>
+#include <ostream>
 #include <utility>
 
 #include "api/model/lock.h"
 #include "base/core/text.h"
+#include "base/run/random.h"
 #include "base/run/sleep.h"
+#include "cli/commands/leased_command.h"
 #include "cli/commands/lock_claim.h"
+#include "cli/commands/lock_run.h"
 
 namespace conclave::cli {
 namespace {
 
-/// As long as a server lets anybody wait.
-constexpr Nanos wait_max = std::chrono::hours(24);
+/// 15 seconds without a renewal, as for the session of other locks, and the command's grace.
+constexpr Nanos fair_ttl = std::chrono::seconds(15) + child_grace;
 /// The place in the queue is kept for longer than this.
 constexpr Nanos ask_again_after = std::chrono::seconds(1);
+/// After -timeout, for the server's last word.
+constexpr Nanos last_word_time = std::chrono::seconds(5);
+constexpr Nanos watch_time = std::chrono::minutes(5);
 
-std::string in_milliseconds(Nanos duration) {
-  return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(duration).count()) + "ms";
-}
-
-/// A lock with a queue. The session is its owner, so that somebody who asks again, because his
-/// server is gone, finds his place as he left it.
-class FairClaim final : public Claim {
+class FairRun {
  public:
-  FairClaim(Loop& loop, AgentTasks& agent, std::string lock, FairOptions options)
+  FairRun(Loop& loop, Terminal& terminal, const AgentClient& client, const LockOptions& options,
+          const std::string& node)
       : loop_(loop),
-        agent_(agent),
-        lock_(std::move(lock)),
-        path_("/v1/lock/" + escape_path(lock_)),
-        options_(std::move(options)) {}
+        terminal_(terminal),
+        options_(options),
+        path_("/v1/lock/" + escape_path(clean_prefix(options.prefix))),
+        owner_((options.name.empty() ? node : options.name) + " " + random_uuid()),
+        agent_(loop, terminal, client),
+        command_(loop, agent_, forwarded_signals) {}
 
-  std::string behavior() const override { return "release"; }
-  const std::string& key() const override { return lock_; }
-  std::string fence() const override { return fence_; }
-
-  Task<Result<void>> prepare(std::string session) override {
-    session_ = std::move(session);
-    co_return Result<void>();
-  }
-
-  /// Waits in the queue until the lock is acquired or the time for that is over.
-  Task<Result<Attempt>> attempt(std::uint64_t, Nanos) override {
-    const Nanos wait = options_.timeout > Nanos{} ? std::min(options_.timeout, wait_max) : wait_max;
-    AgentTasks::Query query = {{"session", session_},
-                               {"owner", session_},
-                               {"limit", std::to_string(options_.holders_max)},
-                               {"wait", in_milliseconds(wait)}};
-    const auto taken =
-        co_await agent_.change("PUT", path_, std::move(query), options_.text, wait + request_limit);
-    if (taken) {
-      fence_ = trim_spaces(*taken);
-      co_return Attempt{Attempt::Kind::held};
+  Task<void> run(int* exit_code) {
+    tell("Attempting lock acquisition");
+    auto lease = co_await acquire();
+    if (lease) {
+      *exit_code = co_await hold(std::move(*lease));
+    } else {
+      complain("Lock acquisition failed: " + lease.error().message);
+      *exit_code = lease.error().code == ErrorCode::exists ? exit_too_late : exit_not_run;
     }
-    const Error& error = taken.error();
-    if (error.code == ErrorCode::exists) co_return Attempt{Attempt::Kind::raced};
-    if (!may_pass(error)) co_return fail("failed to acquire lock", error);
-    co_await sleep_for(loop_, ask_again_after);
-    co_return Attempt{Attempt::Kind::raced};
+    loop_.stop();
   }
-
-  Task<Result<bool>> still_held(std::uint64_t* index, Nanos wait) override {
-    AgentTasks::Query query = {{"owner", session_},
-                               {.name = "consistent", .value = "", .bare = true}};
-    const auto found = co_await agent_.get_newer(path_, std::move(query), *index, wait);
-    if (!found) co_return std::unexpected(found.error());
-    const auto info = api::decode_body<api::LockInfo>(found->body);
-    if (!info) co_return std::unexpected(info.error());
-    *index = found->index;
-    co_return info->place == 0;
-  }
-
-  Task<Result<void>> release() override {
-    AgentTasks::Query query = {{"fence", fence_}, {.name = "all", .value = "", .bare = true}};
-    const auto released = co_await agent_.change("DELETE", path_, std::move(query));
-    // If it was lost already, there is nothing to release.
-    if (!released && released.error().code != ErrorCode::exists) {
-      co_return fail("failed to release lock", released.error());
-    }
-    co_return Result<void>();
-  }
-
-  /// There is nothing of a lock that nobody holds.
-  Task<Result<CleanUp>> clean_up() override { co_return CleanUp::done; }
 
  private:
+  /// ErrorCode::exists: -timeout has passed.
+  /// Who asks again as the same owner, because his server is gone, finds his place as he left it.
+  Task<Result<Lease>> acquire() {
+    const Nanos began = clock_.boot_now();
+    const auto time_left = [&] {
+      return options_.timeout > Nanos{} ? options_.timeout - (clock_.boot_now() - began)
+                                        : server_wait_max;
+    };
+    for (;;) {
+      const Nanos asked_at = clock_.boot_now();
+      const Nanos wait = std::min(time_left(), server_wait_max);
+      AgentTasks::Query query = {{"ttl", format_duration(fair_ttl)},
+                                 {"owner", owner_},
+                                 {"limit", std::to_string(options_.holders_max)},
+                                 {"wait", wait_text(wait)}};
+      const auto taken = co_await agent_.change("PUT", path_, std::move(query), options_.text,
+                                                wait + last_word_time);
+      if (taken) {
+        co_return Lease{.renewal_path = path_ + "/renew",
+                        .name = {{"fence", std::string(trim_spaces(*taken))}},
+                        .time = fair_ttl,
+                        .asked_at = asked_at};
+      }
+      const Error& error = taken.error();
+      if (error.code != ErrorCode::exists && !may_pass(error)) co_return std::unexpected(error);
+      if (time_left() <= Nanos{}) co_return fail(ErrorCode::exists, error.message);
+      if (may_pass(error)) co_await sleep_for(loop_, ask_again_after);
+    }
+  }
+
+  Task<int> hold(Lease lease) {
+    tell("Starting handler");
+    AgentTasks::Query release = lease.name;
+    release.push_back({.name = "all", .value = "", .bare = true});
+    loop_.spawn("monitor", monitor());
+    const auto end =
+        co_await command_.run(locked_process(options_, lease.name.front().value, terminal_), lease);
+    if (!end) complain("Error starting handler: " + end.error().message);
+    if (end == LeasedCommand::End::lost) {
+      complain("Lock lost, and the command was ended: " + command_.lost_because());
+      co_return exit_not_run;
+    }
+    tell("Child terminated, releasing lock");
+    const auto released = co_await command_.finish("DELETE", path_, std::move(release));
+    // It is free all the same: its time is over, or an earlier attempt has arrived.
+    if (!released && released.error().code != ErrorCode::exists) {
+      complain("Lock release failed: " + released.error().message);
+    }
+    if (!end) co_return exit_not_run;
+    const Result<ProcessResult>& result = command_.result();
+    if (const std::string how = describe_end(result); !how.empty()) {
+      complain("Error running handler: " + how);
+    }
+    co_return result ? result->exit_code : exit_not_run;
+  }
+
+  /// Notices at once if somebody else releases the lock. Failures are the lease's business.
+  Task<void> monitor() {
+    for (std::uint64_t index = 0;;) {
+      AgentTasks::Query query = {{"owner", owner_},
+                                 {.name = "consistent", .value = "", .bare = true}};
+      const auto found = co_await agent_.get_newer(path_, std::move(query), index, watch_time);
+      const auto info = decode_answer<api::LockInfo>(found ? found->body : "");
+      if (info && info->place != 0) co_return command_.lose("another client released it");
+      index = info ? found->index : 0;
+      if (!info) co_await sleep_for(loop_, ask_again_after);
+    }
+  }
+
+  void tell(std::string_view sentence) {
+    if (options_.verbose) terminal_.out << sentence << std::endl;
+  }
+  void complain(std::string_view sentence) { terminal_.err << sentence << std::endl; }
+
   Loop& loop_;
-  AgentTasks& agent_;
-  const std::string lock_;
+  Terminal& terminal_;
+  const LockOptions& options_;
   const std::string path_;
-  const FairOptions options_;
-  std::string session_;
-  std::string fence_;
+  const std::string owner_;
+  const Clock& clock_ = system_clock();
+  AgentTasks agent_;
+  LeasedCommand command_;
 };
 
 }  // namespace
 
-std::unique_ptr<Claim> make_fair_claim(Loop& loop, AgentTasks& agent, std::string_view lock,
-                                       FairOptions options) {
-  return std::make_unique<FairClaim>(loop, agent, clean_prefix(lock), std::move(options));
+int run_under_fair_lock(Terminal& terminal, const AgentClient& client, const LockOptions& options) {
+  const auto node = client.node_name();
+  if (!node) {
+    terminal.err << "Error querying Consul agent: " << node.error().message << "\n";
+    return exit_not_run;
+  }
+  int exit_code = exit_not_run;
+  Loop loop("lock");
+  FairRun run(loop, terminal, client, options, *node);
+  loop.spawn("lock", run.run(&exit_code));
+  loop.run();
+  return exit_code;
 }
 
 }  // namespace conclave::cli

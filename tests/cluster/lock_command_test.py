@@ -45,6 +45,7 @@ class LockCommand(unittest.TestCase):
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
+            start_new_session=True,  # Without a terminal, wherever the test runs.
             env={**os.environ, "CONSUL_HTTP_ADDR": (server or self.server).address},
         )
         self.addCleanup(process.communicate)
@@ -253,6 +254,19 @@ class LockCommand(unittest.TestCase):
         for one in waiting:
             self.assertEqual(one.wait(timeout=START_DEADLINE_S), 0)
         self.assertEqual(journal.read_text().split(), ["0", "1", "2", "3"])
+
+    def test_the_lock_is_held_until_all_that_the_shell_has_started_has_ended(self):
+        script, journal = self.path("slow.sh"), self.path("journal")
+        script.write_text(f"""trap 'sleep 1; echo ended >> {journal}; exit' TERM
+                              echo began > {journal}
+                              while :; do sleep 0.1; done""")
+        for flag in ("-fair", "-pass-stdin"):
+            journal.write_text("")
+            process = self.begin(flag, "group", f"sh {script}; true")
+            wait_until(journal.read_text)
+            process.send_signal(signal.SIGTERM)
+            process.wait(timeout=START_DEADLINE_S)
+            self.assertEqual(journal.read_text().split(), ["began", "ended"], flag)
 
     def test_with_fair_a_child_that_loses_its_lock_is_ended(self):
         process, child = self.holder("taken", None, "-fair")

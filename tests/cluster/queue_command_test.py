@@ -1,12 +1,10 @@
-"""`conclave queue`, `elect` and `limit` against a server, and queues through an agent."""
+"""`conclave queue`, `elect` and `limit` against a server."""
 
 import os
-import signal
 import subprocess
 import time
 import unittest
 
-from cluster import Cluster
 from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
 
 
@@ -46,13 +44,38 @@ class QueueCommands(unittest.TestCase):
 
     def test_a_worker_that_is_killed_loses_its_task(self):
         self.run_one("queue", "put", "killed", "task")
-        worker = self.begin("queue", "take", "-lease=1s", "killed", "echo $$; exec sleep 1000")
-        # It outlives its worker, and would keep our pipe open.
-        self.addCleanup(os.kill, int(worker.stdout.readline()), signal.SIGKILL)
-        time.sleep(1.5)  # It is renewed.
+        worker = self.begin("queue", "take", "-lease=4s", "killed", "echo began; sleep 1000")
+        self.assertEqual(worker.stdout.readline(), "began\n")
+        time.sleep(5)  # It is renewed.
         self.assertEqual(self.run_one("queue", "take", "killed", "cat")[0], 124)
         worker.kill()
+        # The pipe is open for as long as the command runs.
+        worker.communicate(timeout=START_DEADLINE_S)
         self.assertEqual(self.run_one("queue", "take", "-wait=30s", "killed", "cat"), (0, "task"))
+
+    def test_a_task_whose_command_was_stopped_is_not_done(self):
+        self.run_one("queue", "put", "stopped", "task")
+        worker = self.begin("queue", "take", "stopped",
+                            "trap 'exit 0' TERM; echo began; while :; do sleep 0.1; done")
+        worker.stdout.readline()
+        worker.terminate()
+        worker.wait(START_DEADLINE_S)
+        self.assertEqual(self.run_one("queue", "take", "stopped", "cat"), (0, "task"))
+
+    def test_a_name_that_is_the_path_of_something_else_is_refused(self):
+        self.run_one("queue", "put", "named", "task")
+        for name in ("named/take", "named/retry", "named/", "/named"):
+            self.assertEqual(self.run_one("queue", "put", name), (1, ""))
+        self.assertEqual(self.run_one("queue", "take", "named", "cat"), (0, "task"))
+
+    def test_a_wrong_flag_does_not_look_like_a_command_that_failed(self):
+        for words in (["queue", "take"], ["limit"], ["elect"], ["lock", "-fair"]):
+            for flag in ("-unknown", "-timeout=x"):
+                self.assertEqual(self.run_one(*words, flag, "name", "true")[0], 125, words)
+
+    def test_a_limited_command_ends_when_nobody_reads_it(self):
+        self.assertEqual(self.run_one("limit", "pipe", "(while :; do echo y; done) | head -1"),
+                         (0, "y\n"))
 
     def test_a_leader_and_its_value(self):
         self.assertEqual(self.run_one("elect", "shop"), (2, ""))
@@ -75,20 +98,6 @@ class QueueCommands(unittest.TestCase):
             self.assertEqual(self.run_one("limit", "-burst=1", "-n=3", "even", "true")[0], 0)
         self.assertGreater(time.monotonic() - began, 0.99)
         self.assertEqual(self.run_one("limit", "-burst=1", "-n=0", "even", "true")[0], 125)
-
-
-class ThroughAnAgent(unittest.TestCase):
-    def test_a_waiting_worker_gets_its_task(self):
-        with Cluster(1) as cluster:
-            agent = cluster.add_agent("node-1").start().wait_until_listed()
-            worker = subprocess.Popen([binary(), "queue", "take", "-wait=1m", "q", "cat"],
-                                      stdout=subprocess.PIPE, text=True,
-                                      env={**os.environ, "CONSUL_HTTP_ADDR": agent.address})
-            self.addCleanup(worker.kill)
-            put = cluster.members[0].request("PUT", "/v1/queue/q", "work")
-            self.assertEqual(put.status, 200)
-            self.assertEqual(worker.communicate(timeout=START_DEADLINE_S), ("work", None))
-            self.assertEqual(agent.request("GET", "/v1/queues").json(), [])
 
 
 if __name__ == "__main__":

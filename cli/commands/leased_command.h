@@ -1,0 +1,68 @@
+#pragma once
+
+/// Runs a command for as long as a lease lasts, that of a lock or of a task, and no longer: if the
+/// lease cannot be renewed, or this program is killed, the command has ended before the servers
+/// give the lease to somebody else. Loop thread only; must outlive its tasks.
+
+#include <boost/asio/signal_set.hpp>
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "base/run/clock.h"
+#include "base/run/waiter.h"
+#include "cli/commands/agent_tasks.h"
+#include "cli/commands/child_command.h"
+
+namespace conclave::cli {
+
+/// One that was granted just now.
+struct Lease {
+  std::string renewal_path;
+  AgentTasks::Query name;  ///< What requests name it by.
+  Nanos time{};
+  Nanos asked_at{};  ///< Clock::boot_now() before the request that got it.
+};
+
+class LeasedCommand {
+ public:
+  /// SIGINT and SIGTERM end the command, and the `forwarded` signals are passed on to it. Without a
+  /// lease, all of them stop the loop.
+  LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded);
+
+  enum class End : std::uint8_t { by_itself, stopped, lost };
+  /// Fails if the command cannot be started. Unless the lease is lost, finish() has to follow.
+  Task<Result<End>> run(ProcessOptions process, Lease lease);
+  /// Gives the lease up with this request, which is repeated until the servers have it or the lease
+  /// is over. A second signal stops the loop.
+  Task<Result<void>> finish(std::string method, std::string path, AgentTasks::Query query);
+
+  /// For who learns of that between two renewals.
+  void lose(std::string why);
+  const std::string& lost_because() const { return lost_because_; }
+  bool is_running() const { return phase_ == Phase::running; }
+  /// A signal has asked this program to end.
+  bool is_stopping() const { return stopping_; }
+  const Result<ProcessResult>& result() const { return child_.result(); }
+
+ private:
+  enum class Phase : std::uint8_t { without_lease, running, finishing };
+
+  Task<End> supervise(Nanos grace);
+  Task<void> renew(Lease lease, std::uint64_t run);
+  Task<void> take_signals();
+
+  Loop& loop_;
+  AgentTasks& agent_;
+  const Clock& clock_ = system_clock();
+  Waiter changed_;
+  ChildCommand child_;
+  boost::asio::signal_set signals_;
+  Phase phase_ = Phase::without_lease;
+  std::uint64_t runs_ = 0;    ///< That have ended.
+  Nanos good_until_{};        ///< The servers keep the lease at least until then.
+  std::string lost_because_;  ///< "" = it is not lost.
+  bool stopping_ = false;
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,109 @@
+"""Elections, queues, conditions and streams through an agent, while it or its servers fail."""
+
+import http.client
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from cluster import Cluster, eventually
+from server_process import START_DEADLINE_S, binary, wait_until
+
+
+class ClusterTest(unittest.TestCase):
+    servers = 1
+
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster(self.servers))
+        self.server = self.cluster.leader()
+        self.agent = self.cluster.add_agent("node-1").start().wait_until_listed()
+        self.journal = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "journal")
+        self.journal.touch()
+
+    def begin(self, member, *words):
+        process = subprocess.Popen([binary(), *words], stdout=subprocess.PIPE, text=True,
+                                   env={**os.environ, "CONSUL_HTTP_ADDR": member.address})
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def pause(self, member):
+        member.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(member.process.send_signal, signal.SIGCONT)
+
+
+class ThroughAnAgent(ClusterTest):
+    def take_turns(self, words, harm):
+        """The first runs through the agent, which is harmed. It must end before the next begins."""
+        first = self.begin(self.agent, *words,
+                           f"trap 'sleep 1; echo ended >> {self.journal}; exit' TERM; "
+                           f"echo first >> {self.journal}; while :; do sleep 0.1; done")
+        wait_until(self.journal.read_text)
+        second = self.begin(self.server, *words, f"echo second >> {self.journal}")
+        harm(self.agent)
+        self.assertEqual((first.wait(120), second.wait(120)), (125, 0))
+        self.assertEqual(self.journal.read_text().split(), ["first", "ended", "second"])
+
+    def test_a_leader_whose_agent_stops_has_ended_before_the_next_begins(self):
+        self.take_turns(["elect", "shop"], lambda agent: agent.stop())
+
+    def test_a_worker_whose_agent_hangs_has_ended_before_the_next_begins(self):
+        self.server.put("/v1/queue/q", "work")
+        self.take_turns(["queue", "take", "-lease=16s", "-wait=2m", "q"], self.pause)
+
+    def test_a_waiting_worker_gets_its_task(self):
+        worker = self.begin(self.agent, "queue", "take", "-wait=1m", "q", "cat")
+        self.assertEqual(self.server.put("/v1/queue/q", "work").status, 200)
+        self.assertEqual(worker.communicate(timeout=START_DEADLINE_S), ("work", None))
+        self.assertEqual(self.agent.get("/v1/queues").json(), [])
+
+    def test_everybody_waits_for_a_condition_as_long_as_he_has_said(self):
+        def wait():
+            began = time.monotonic()
+            answer = self.agent.get("/v1/lock/start?holders=2&index=1&wait=2s")
+            return answer.status, time.monotonic() - began >= 2
+
+        with ThreadPoolExecutor() as threads:
+            first = threads.submit(wait)
+            time.sleep(1)
+            self.assertEqual([wait(), first.result()], [(404, True)] * 2)
+
+    def test_an_answer_with_a_condition_is_not_kept(self):
+        def register(status):
+            check = {"Name": "up", "ServiceID": "web", "Status": status}
+            self.server.put("/v1/catalog/register", {"Node": "other", "Address": "10.0.0.1",
+                                                     "Service": {"Service": "web"}, "Check": check})
+
+        target = "/v1/health/service/web?passing&instances=1&cached"
+        register("passing")
+        self.assertEqual(self.agent.get(target).status, 200)
+        register("critical")
+        eventually(lambda: self.agent.get(target).status == 404, "it still passes", self.cluster)
+
+    def test_a_stream_without_a_server_does_not_end_as_a_success(self):
+        connection = http.client.HTTPConnection(self.agent.address, timeout=120)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/v1/stream?on=kv&format=text")
+        answer = connection.getresponse()
+        self.assertIn(b"bookmark", answer.readline())
+        self.server.kill()
+        self.assertRaises(http.client.IncompleteRead, answer.read)
+
+
+class WithoutAQuorum(ClusterTest):
+    servers = 3
+
+    def test_a_queue_is_not_said_to_be_empty(self):
+        self.server.put("/v1/queue/q", "work")
+        for follower in self.cluster.followers():
+            follower.kill()
+        self.assertEqual(self.begin(self.server, "queue", "take", "-wait=3s", "q", "cat").wait(120),
+                         125)
+
+
+if __name__ == "__main__":
+    unittest.main()
