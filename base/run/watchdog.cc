@@ -2,49 +2,65 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
 
+#include "base/run/clock.h"
+
 namespace conclave {
 namespace {
 
-constexpr std::chrono::milliseconds group_look_period{20};
+/// Also because the clock of poll() stands still while the host is suspended.
+constexpr int watchdog_look_ms = 50;
 
 /// After fork(), so with nothing but system calls.
-[[noreturn]] void keep_watch(int leash, pid_t group, Nanos grace) {
+[[noreturn]] void keep_watch(const Clock& clock, int leash, pid_t group, Nanos deadline,
+                             Nanos grace) {
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
+  ::prctl(PR_SET_NAME, "lease-watchdog");  // For who kills this program by its name.
   ::dup2(leash, STDIN_FILENO);
   ::closefrom(STDIN_FILENO + 1);
-  char nothing = 0;
-  while (::read(STDIN_FILENO, &nothing, 1) < 0 && errno == EINTR) {
+  pollfd news{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  while (::kill(-group, 0) == 0) {
+    if (::poll(&news, 1, watchdog_look_ms) <= 0) {
+      if (clock.boot_now() < deadline) continue;
+      ::kill(-group, SIGKILL);
+      break;
+    }
+    if (::read(STDIN_FILENO, &deadline, sizeof deadline) > 0) continue;
+    ::kill(-group, SIGTERM);
+    deadline = std::min(deadline, clock.boot_now() + grace);
+    news.fd = -1;
   }
-  bool is_left = ::kill(-group, SIGTERM) == 0;
-  for (; is_left && grace > Nanos{}; grace -= group_look_period) {
-    ::poll(nullptr, 0, group_look_period.count());
-    is_left = ::kill(-group, 0) == 0;
-  }
-  if (is_left) ::kill(-group, SIGKILL);
   ::_exit(0);
 }
 
 }  // namespace
 
-Result<Watchdog> Watchdog::start(pid_t group, Nanos grace) {
+Result<Watchdog> Watchdog::start(pid_t group, Nanos deadline, Nanos grace) {
+  const Clock& clock = system_clock();
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("make", "a pipe for a watchdog", errno);
   const Descriptor theirs(ends[0]);
   Descriptor ours(ends[1]);
   const pid_t pid = ::fork();
   if (pid < 0) return fail_errno("start", "a watchdog", errno);
-  if (pid == 0) keep_watch(theirs.get(), group, grace);
+  if (pid == 0) keep_watch(clock, theirs.get(), group, deadline, grace);
   ::setpgid(pid, pid);  // What kills our whole group leaves it alive.
   return Watchdog(pid, std::move(ours));
+}
+
+void Watchdog::put_off(Nanos deadline) const {
+  // It fails if the group has ended, and the watchdog with it.
+  [[maybe_unused]] const auto written = ::write(leash_.get(), &deadline, sizeof deadline);
 }
 
 Watchdog::~Watchdog() {

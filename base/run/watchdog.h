@@ -1,7 +1,7 @@
 #pragma once
 
-/// Ends a process group if this program dies, even by SIGKILL: a process of its own that waits for
-/// a pipe to close. Any thread.
+/// Ends a process group in time even if this program is killed or suspended: a process of its own,
+/// at the other end of a pipe. Any thread; SIGPIPE must be ignored.
 
 #include <sys/types.h>
 
@@ -15,8 +15,10 @@ namespace conclave {
 
 class Watchdog {
  public:
-  /// The group would get SIGTERM, and SIGKILL after `grace`.
-  static Result<Watchdog> start(pid_t group, Nanos grace);
+  /// The group gets SIGKILL at `deadline`, by Clock::boot_now(). If this program dies before, it
+  /// gets SIGTERM, and SIGKILL after `grace` at the latest.
+  static Result<Watchdog> start(pid_t group, Nanos deadline, Nanos grace);
+  void put_off(Nanos deadline) const;
   /// Leaves the group alone.
   ~Watchdog();
   Watchdog(Watchdog&&) noexcept = default;

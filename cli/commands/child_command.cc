@@ -52,19 +52,24 @@ bool ChildCommand::is_any_left() const {
 }
 
 Task<bool> ChildCommand::end(Nanos grace) {
-  constexpr Nanos look_period = std::chrono::milliseconds(20);
   // Those who lose their parent become our children. In a container nobody else may collect them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  send_signal(SIGTERM);
-  const Nanos deadline = system_clock().boot_now() + grace;
+  const bool was_in_time = co_await signal_and_wait(SIGTERM, grace);
+  if (!was_in_time) co_await signal_and_wait(SIGKILL, std::chrono::seconds(1));
+  while (runs_) co_await changed_.wait_for(child_grace);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 0);
+  co_return was_in_time;
+}
+
+/// True: nobody is left.
+Task<bool> ChildCommand::signal_and_wait(int number, Nanos patience) {
+  constexpr Nanos look_period = std::chrono::milliseconds(20);
+  if (is_any_left()) ::kill(has_group_ ? -pid() : pid(), number);
+  const Nanos deadline = system_clock().boot_now() + patience;
   while (is_any_left() && system_clock().boot_now() < deadline) {
     co_await changed_.wait_for(look_period);
   }
-  const bool needs_kill = is_any_left();
-  if (needs_kill) ::kill(has_group_ ? -pid() : pid(), SIGKILL);
-  while (runs_) co_await changed_.wait_for(look_period);
-  ::prctl(PR_SET_CHILD_SUBREAPER, 0);
-  co_return !needs_kill;
+  co_return !is_any_left();
 }
 
 }  // namespace conclave::cli

@@ -54,6 +54,7 @@ class ChildCommand {
 
  private:
   Task<void> wait();
+  Task<bool> signal_and_wait(int number, Nanos patience);
   bool is_any_left() const;
 
   Loop& loop_;

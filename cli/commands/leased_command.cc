@@ -3,18 +3,19 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
-#include <optional>
 #include <utility>
 
 #include "base/run/sleep.h"
-#include "base/run/watchdog.h"
 
 namespace conclave::cli {
 namespace {
 
+constexpr const char* not_renewed = "it could not be renewed in time";
 constexpr Nanos repeat_after = std::chrono::milliseconds(250);
 /// However short the lease, a request gets so much time.
 constexpr Nanos answer_time_min = std::chrono::seconds(1);
+/// For a signal that has arrived together with the command's end to be seen.
+constexpr Nanos signal_time = std::chrono::milliseconds(1);
 
 }  // namespace
 
@@ -28,56 +29,87 @@ LeasedCommand::LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int>
   loop_.spawn("signals", take_signals());
 }
 
-/// The lease is renewed after a third of its time. The last quarter at most is for ending the
+/// The lease is renewed within a third of its time. The last quarter at most is for ending the
 /// command.
 Task<Result<LeasedCommand::End>> LeasedCommand::run(ProcessOptions process, Lease lease) {
-  // After a long wait it began shortly before the answer came, and is renewed at once.
-  good_until_ = std::max(lease.asked_at, clock_.boot_now() - lease.time / 3) + lease.time;
   const Nanos grace = std::min(child_grace, lease.time / 4);
   lost_because_.clear();
   phase_ = Phase::finishing;
-  if (auto started = child_.start(std::move(process)); !started) {
-    co_return std::unexpected(std::move(started).error());
+  note_granted(lease, lease.asked_at);
+  co_await make_sure_of(&lease);
+  End end = End::lost;
+  if (lost_because_.empty()) {
+    const Result<void> started =
+        stopping_ ? fail(ErrorCode::failed, "interrupted") : child_.start(std::move(process));
+    if (!started) co_return std::unexpected(started.error());
+    phase_ = Phase::running;
+    if (child_.has_group()) {
+      // The command runs already, and is better off without one than ended.
+      auto watchdog = Watchdog::start(child_.pid(), good_until_, grace);
+      if (watchdog) watchdog_.emplace(std::move(*watchdog));
+    }
+    loop_.spawn("renew", keep_renewing(std::move(lease), runs_));
+    end = co_await supervise(grace);
+    watchdog_.reset();
   }
-  phase_ = Phase::running;
-  // The command runs already, and is better off without one than ended.
-  std::optional<Result<Watchdog>> watchdog;
-  if (child_.has_group()) watchdog.emplace(Watchdog::start(child_.pid(), grace));
-  loop_.spawn("renew", renew(std::move(lease), runs_));
-  const End end = co_await supervise(grace);
   ++runs_;
   phase_ = end == End::lost ? Phase::without_lease : Phase::finishing;
   co_return end;
+}
+
+void LeasedCommand::note_granted(const Lease& lease, Nanos asked_at) {
+  // SIGKILL takes a moment, too.
+  good_until_ = asked_at + lease.time - std::min(lease.time / 10, repeat_after * 2);
+  if (watchdog_) watchdog_->put_off(good_until_);
+}
+
+/// After a long wait nobody knows when it began: the answer may have been held up until it is over.
+Task<void> LeasedCommand::make_sure_of(const Lease* lease) {
+  const Nanos over_at = clock_.boot_now() + lease->time;
+  for (Nanos pause{}; clock_.boot_now() + lease->time / 2 > good_until_; pause = repeat_after) {
+    if (clock_.boot_now() >= over_at) lose(not_renewed);
+    if (stopping_ || !lost_because_.empty()) co_return;
+    co_await sleep_for(loop_, pause);
+    co_await renew(lease, runs_);
+  }
 }
 
 Task<LeasedCommand::End> LeasedCommand::supervise(Nanos grace) {
   while (child_.runs() && !stopping_ && lost_because_.empty()) {
     const Nanos left = good_until_ - grace - clock_.boot_now();
     if (left <= Nanos{}) {
-      lose("it could not be renewed in time");
+      lose(not_renewed);
     } else {
       co_await changed_.wait_for(left);
     }
   }
-  if (!child_.runs()) co_return lost_because_.empty() ? End::by_itself : End::lost;
-  co_await child_.end(lost_because_.empty() ? child_grace : grace);
-  co_return lost_because_.empty() ? End::stopped : End::lost;
+  // If a signal has ended a shell, what that has started may go on.
+  if (child_.runs() || !result() || result()->signal != 0) {
+    co_await child_.end(lost_because_.empty() ? child_grace : grace);
+    if (clock_.boot_now() >= good_until_) lose(not_renewed);
+  }
+  co_await sleep_for(loop_, signal_time);
+  if (!lost_because_.empty()) co_return End::lost;
+  co_return stopping_ ? End::stopped : End::by_itself;
 }
 
-Task<void> LeasedCommand::renew(Lease lease, std::uint64_t run) {
-  for (Nanos pause{};; pause = repeat_after) {
+Task<void> LeasedCommand::keep_renewing(Lease lease, std::uint64_t run) {
+  for (Nanos pause{}; run == runs_ && lost_because_.empty(); pause = repeat_after) {
     const Nanos due = good_until_ - lease.time + lease.time / 3;
     co_await sleep_for(loop_, std::max(pause, due - clock_.boot_now()));
-    if (run != runs_) co_return;
-    const Nanos asked_at = clock_.boot_now();
-    const auto renewed = co_await agent_.change("PUT", lease.renewal_path, lease.name, {},
-                                                std::max(answer_time_min, lease.time / 4));
-    if (run != runs_) co_return;
-    if (renewed) {
-      good_until_ = asked_at + lease.time;
-    } else if (!may_pass(renewed.error())) {
-      co_return lose(renewed.error().message);
-    }
+    if (run == runs_) co_await renew(&lease, run);
+  }
+}
+
+Task<void> LeasedCommand::renew(const Lease* lease, std::uint64_t run) {
+  const Nanos asked_at = clock_.boot_now();
+  const auto renewed = co_await agent_.change("PUT", lease->renewal_path, lease->name, {},
+                                              std::max(answer_time_min, lease->time / 4));
+  if (run != runs_) co_return;
+  if (renewed) {
+    note_granted(*lease, asked_at);
+  } else if (!may_pass(renewed.error())) {
+    lose(renewed.error().message);
   }
 }
 

@@ -1,22 +1,23 @@
 #pragma once
 
 /// Runs a command for as long as a lease lasts, that of a lock or of a task, and no longer: if the
-/// lease cannot be renewed, or this program is killed, the command has ended before the servers
-/// give the lease to somebody else. Loop thread only; must outlive its tasks.
+/// lease cannot be renewed, or this program is killed or suspended, the command has ended before
+/// the servers give the lease to somebody else. Loop thread only; must outlive its tasks.
 
 #include <boost/asio/signal_set.hpp>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 
 #include "base/run/clock.h"
 #include "base/run/waiter.h"
+#include "base/run/watchdog.h"
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"
 
 namespace conclave::cli {
 
-/// One that was granted just now.
 struct Lease {
   std::string renewal_path;
   AgentTasks::Query name;  ///< What requests name it by.
@@ -31,7 +32,7 @@ class LeasedCommand {
   LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded);
 
   enum class End : std::uint8_t { by_itself, stopped, lost };
-  /// Fails if the command cannot be started. Unless the lease is lost, finish() has to follow.
+  /// Fails if the command was not started. Unless the lease is lost, finish() has to follow.
   Task<Result<End>> run(ProcessOptions process, Lease lease);
   /// Gives the lease up with this request, which is repeated until the servers have it or the lease
   /// is over. A second signal stops the loop.
@@ -48,8 +49,11 @@ class LeasedCommand {
  private:
   enum class Phase : std::uint8_t { without_lease, running, finishing };
 
+  void note_granted(const Lease& lease, Nanos asked_at);
+  Task<void> make_sure_of(const Lease* lease);
   Task<End> supervise(Nanos grace);
-  Task<void> renew(Lease lease, std::uint64_t run);
+  Task<void> keep_renewing(Lease lease, std::uint64_t run);
+  Task<void> renew(const Lease* lease, std::uint64_t run);
   Task<void> take_signals();
 
   Loop& loop_;
@@ -57,6 +61,7 @@ class LeasedCommand {
   const Clock& clock_ = system_clock();
   Waiter changed_;
   ChildCommand child_;
+  std::optional<Watchdog> watchdog_;
   boost::asio::signal_set signals_;
   Phase phase_ = Phase::without_lease;
   std::uint64_t runs_ = 0;    ///< That have ended.

@@ -19,7 +19,7 @@ namespace {
 
 /// 15 seconds without a renewal, as for the session of other locks, and the command's grace.
 constexpr Nanos fair_ttl = std::chrono::seconds(15) + child_grace;
-/// The place in the queue is kept for longer than this.
+/// If a server fails, the place in the queue is kept for longer than this.
 constexpr Nanos ask_again_after = std::chrono::seconds(1);
 /// After -timeout, for the server's last word.
 constexpr Nanos last_word_time = std::chrono::seconds(5);
@@ -89,7 +89,7 @@ class FairRun {
         co_await command_.run(locked_process(options_, lease.name.front().value, terminal_), lease);
     if (!end) complain("Error starting handler: " + end.error().message);
     if (end == LeasedCommand::End::lost) {
-      complain("Lock lost, and the command was ended: " + command_.lost_because());
+      complain("Lock lost: " + command_.lost_because());
       co_return exit_not_run;
     }
     tell("Child terminated, releasing lock");

@@ -258,13 +258,15 @@ class LockCommand(unittest.TestCase):
     def test_the_lock_is_held_until_all_that_the_shell_has_started_has_ended(self):
         script, journal = self.path("slow.sh"), self.path("journal")
         script.write_text(f"""trap 'sleep 1; echo ended >> {journal}; exit' TERM
+                              trap '' HUP
                               echo began > {journal}
                               while :; do sleep 0.1; done""")
-        for flag in ("-fair", "-pass-stdin"):
+        for flag, number in (("-fair", signal.SIGTERM), ("-fair", signal.SIGHUP),
+                             ("-pass-stdin", signal.SIGTERM)):
             journal.write_text("")
             process = self.begin(flag, "group", f"sh {script}; true")
             wait_until(journal.read_text)
-            process.send_signal(signal.SIGTERM)
+            process.send_signal(number)
             process.wait(timeout=START_DEADLINE_S)
             self.assertEqual(journal.read_text().split(), ["began", "ended"], flag)
 

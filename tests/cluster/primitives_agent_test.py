@@ -55,6 +55,30 @@ class ThroughAnAgent(ClusterTest):
         self.server.put("/v1/queue/q", "work")
         self.take_turns(["queue", "take", "-lease=16s", "-wait=2m", "q"], self.pause)
 
+    def test_the_command_of_a_suspended_worker_is_ended(self):
+        self.server.put("/v1/queue/q", "work")
+        worker = self.begin(self.agent, "queue", "take", "-lease=4s", "q",
+                            "echo $$; exec sleep 1000")
+        state = pathlib.Path(f"/proc/{int(worker.stdout.readline())}/stat")
+        worker.send_signal(signal.SIGSTOP)
+        wait_until(lambda: state.read_text().split()[2] == "Z")
+        worker.send_signal(signal.SIGCONT)
+        self.assertEqual(worker.wait(START_DEADLINE_S), 125)
+
+    def test_a_lock_that_arrives_after_its_time_starts_nothing(self):
+        def look():
+            return self.server.get("/v1/lock/late").json()
+
+        first = int(self.server.put("/v1/lock/late?ttl=1h").text())
+        late = self.begin(self.agent, "lock", "-fair", "late", "echo started")
+        wait_until(lambda: look()["Waiting"] == 1)
+        late.send_signal(signal.SIGSTOP)
+        self.server.delete(f"/v1/lock/late?fence={first}")
+        eventually(lambda: not look()["Holders"], "its time does not end", self.cluster)
+        late.send_signal(signal.SIGCONT)
+        self.assertEqual(late.communicate(timeout=START_DEADLINE_S), ("", None))
+        self.assertEqual(late.returncode, 125)
+
     def test_a_waiting_worker_gets_its_task(self):
         worker = self.begin(self.agent, "queue", "take", "-wait=1m", "q", "cat")
         self.assertEqual(self.server.put("/v1/queue/q", "work").status, 200)
