@@ -7,6 +7,7 @@
 #include "api/codec/reader.h"
 #include "api/model/past.h"
 #include "daemon/access/rights.h"
+#include "daemon/tables/kv.h"
 #include "daemon/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
