@@ -73,9 +73,7 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
   // The request may live on as a shared query.
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_passed_on = true;
   allow_stale_discovery(request, context->discovery_max_stale);
-  if (waits_in_line(request) || (is_blocking(request) && has_condition(request))) {
-    co_return relay_waiting(context->link, std::move(request));
-  }
+  if (waits_in_line(request)) co_return relay_waiting(context->link, std::move(request));
   if (is_blocking(request)) co_return context->queries.park(std::move(request));
   if (Views::serves(request)) co_return co_await context->views.read(std::move(request));
   if (request.path == "/v1/stream") {

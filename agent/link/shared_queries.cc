@@ -30,6 +30,7 @@ struct SharedQueries::State {
   Gauge& upstream;
   Counter& joined;
   std::map<std::string, std::shared_ptr<Query>> queries;
+  std::uint64_t unshared = 0;  ///< Counts the queries that got an identity of their own.
 
   void forget(const std::shared_ptr<Query>& query) {
     const auto at = queries.find(query->identity);
@@ -54,6 +55,8 @@ class SharedQueries::Waiting final : public api::Parked {
 
   void start(Complete complete) override {
     std::string identity = shared_identity(request_);
+    if (has_condition(request_))
+      identity.append(1, '\0').append(std::to_string(++state_->unshared));
     auto& slot = state_->queries[identity];
     const bool is_first = slot == nullptr;
     if (is_first) {
