@@ -56,13 +56,6 @@ void move_headers_to_address(api::Request& request) {
   if (wants_events && !request.has_parameter("format")) add_to_address(request, "format", "sse");
 }
 
-/// Whether somebody who was told this has everything so far. An event of an odd name may look like
-/// it: then he joins the others a little early, which does no harm.
-bool has_caught_up(std::string_view events) {
-  events.remove_suffix(events.size() - events.find_last_not_of('\n') - 1);
-  return events.ends_with(R"("Kind":"bookmark"})") || events.ends_with(" bookmark");
-}
-
 /// The stream of one client: first his own, then one with others who follow the same.
 class RelayedStream final : public api::NewsStream {
  public:

@@ -27,9 +27,12 @@ std::string_view id_of(std::string_view event) {
 
 std::string_view mark_of(bool is_sse) { return is_sse ? "\n\n" : "\n"; }
 
-bool is_bookmark(std::string_view event, std::string_view id) {
-  event.remove_suffix(event.size() - event.find_last_not_of('\n') - 1);
-  return event == std::string(id) + " bookmark" || event.ends_with(R"(","Kind":"bookmark"})");
+/// Of whole events; of Server-Sent Events without its label.
+std::string_view last_line_of(std::string_view events) {
+  events.remove_suffix(events.size() - events.find_last_not_of('\n') - 1);
+  events.remove_prefix(events.rfind('\n') + 1);
+  constexpr std::string_view label = "data: ";
+  return events.substr(events.starts_with(label) ? label.size() : 0);
 }
 
 /// "42", or "42-3" if more of 42 follows after that.
@@ -66,16 +69,19 @@ std::string events_after(std::string_view events, bool is_sse, std::string_view 
     // The order of events is that of their IDs.
     if (!its_id.empty() && !has_come_to(id, its_id)) return news.append(events);
     // While nothing changes, bookmarks have the same ID. They say that the stream is alive.
-    if (its_id.empty() || (its_id == id && is_bookmark(event, id))) news.append(event);
+    if (its_id.empty() || (its_id == id && has_caught_up(event))) news.append(event);
     events.remove_prefix(event.size());
   }
   return news;
 }
 
+bool has_caught_up(std::string_view events) {
+  const std::string_view last = last_line_of(events);
+  return last.ends_with(R"("Kind":"bookmark"})") || last.substr(id_of(last).size()) == " bookmark";
+}
+
 bool tells_of_error(std::string_view events) {
-  events.remove_suffix(events.size() - events.find_last_not_of('\n') - 1);
-  std::string_view last = events.substr(events.rfind('\n') + 1);
-  if (last.starts_with("data: ")) last.remove_prefix(6);
+  const std::string_view last = last_line_of(events);
   return last.starts_with(R"({"Kind":"error")") || last.starts_with("- error ");
 }
 

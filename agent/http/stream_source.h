@@ -22,6 +22,8 @@ std::size_t end_of_events(std::string_view text, bool is_sse, std::string& id);
 std::string events_after(std::string_view events, bool is_sse, std::string_view id);
 /// Whether one who has everything up to `id` has it up to `other`, too.
 bool has_come_to(std::string_view id, std::string_view other);
+/// Whether the last of these is a bookmark: who was told them has everything so far.
+bool has_caught_up(std::string_view events);
 /// Whether the stream ends after these.
 bool tells_of_error(std::string_view events);
 /// The last one of each parameter counts.
