@@ -34,6 +34,7 @@ constexpr std::string_view undo_usage = R"(Usage: conclave kv undo [-dry-run] -t
 
   Takes all keys below a prefix back to what they were, in one transaction, and shows the changes.
   Nothing is done if somebody changes one of them meanwhile. Points are as in `conclave kv diff`.
+  A key that a session holds is not deleted. A key that had a ttl gets it anew.
 
       $ conclave kv undo -dry-run -to -10m app/
       $ conclave kv undo -to 4711 app/)";

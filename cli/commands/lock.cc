@@ -41,7 +41,8 @@ constexpr std::string_view lock_usage = R"(Usage: conclave lock [flags] PREFIX C
   With -fair, waiting programs get the lock in the order in which they asked, the next one at once
   when it is released. These are other locks than those without -fair: the two do not exclude each
   other. The exit code is then that of the command; 124 if the lock was not acquired in time; 125 if
-  anything else went wrong, or the lock was lost.
+  anything else went wrong, or the lock was lost. Such a lock has no session: it lasts 20 seconds,
+  and is renewed. The command is also ended if this program is killed or suspended.
 
       $ conclave lock -fair -timeout=1m deploy/shop ./deploy.sh
       $ conclave lock -fair -text="$(hostname):8080" leaders/shop ./serve)";
