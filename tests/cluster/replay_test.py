@@ -190,8 +190,13 @@ class Replay(unittest.TestCase):
             differences = self.server.get(f"/v1/history/diff/?from={first}&to={second}").json()
             differing = [key for key in before | after if before.get(key) != after.get(key)]
             self.assertEqual([one["Key"] for one in differences], sorted(differing))
+            now = self.server.get(TREE)
+            entries = now.json() if now.status == 200 else []
+            held = {one["Key"] for one in entries if "Session" in one}
+            # A key that a session holds is not deleted; any other is.
+            kept = {key: value for key, value in values_of(now).items() if key in held}
             self.assertEqual(self.server.put(f"/v1/history/undo/?to={first}").status, 200)
-            self.assertEqual(values_of(self.server.get(TREE)), before)
+            self.assertEqual(values_of(self.server.get(TREE)), kept | before)
 
 
 if __name__ == "__main__":
