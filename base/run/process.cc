@@ -111,6 +111,47 @@ void set_attributes(SpawnSettings& settings, const ProcessOptions& options) {
   posix_spawnattr_setflags(&settings.attributes, flags);
 }
 
+/// After fork(), so with nothing but system calls. Does what spawn() has posix_spawn do, and
+/// returns only with an error number.
+int announce_and_exec(const ProcessOptions& options, char** argv, char** environment,
+                      const Descriptor& input, const Descriptor& output, int errors) {
+  for (int number = 1; number < NSIG; ++number) std::signal(number, SIG_DFL);
+  if (options.own_group) ::setpgid(0, 0);
+  const pid_t pid = ::getpid();
+  if (::write(options.announce_to, &pid, sizeof pid) < 0) return errno;
+  if (input) ::dup2(input.get(), STDIN_FILENO);
+  if (output) ::dup2(output.get(), STDOUT_FILENO);
+  if (output) ::dup2(output.get(), STDERR_FILENO);
+  for (int unwanted = STDERR_FILENO + 1; unwanted < errors; ++unwanted) ::close(unwanted);
+  ::closefrom(errors + 1);
+  const std::string& directory = options.working_directory;
+  if (!directory.empty() && ::chdir(directory.c_str()) != 0) return errno;
+  take_default_signals();
+  ::execvpe(argv[0], argv, environment);
+  return errno;
+}
+
+/// Like posix_spawnp(), whose child cannot write anything. This copies our page tables, so it is
+/// not for daemons.
+int spawn_announced(pid_t& pid, const ProcessOptions& options, char** argv, char** environment,
+                    const Descriptor& input, const Descriptor& output) {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return errno;
+  Pipe errors{Descriptor(ends[0]), Descriptor(ends[1])};
+  int error = 0;
+  if ((pid = ::fork()) < 0) return errno;
+  if (pid == 0) {
+    error = announce_and_exec(options, argv, environment, input, output, errors.write.get());
+    ::_exit(static_cast<int>(::write(errors.write.get(), &error, sizeof error)));
+  }
+  errors.write = Descriptor();
+  while (::read(errors.read.get(), &error, sizeof error) < 0 && errno == EINTR) {
+  }
+  while (error != 0 && ::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
+  }
+  return error;
+}
+
 /// Starts the program; `input` and `output` may be absent, then the child has ours.
 Result<pid_t> spawn(ProcessOptions& options, const Descriptor& input, const Descriptor& output) {
   SpawnSettings settings;
@@ -126,9 +167,13 @@ Result<pid_t> spawn(ProcessOptions& options, const Descriptor& input, const Desc
   }
   std::vector<std::string> environment = merged_environment(options.environment);
   pid_t pid = 0;
+  std::vector<char*> argv = pointers_to(options.argv);
+  std::vector<char*> variables = pointers_to(environment);
   const int error =
-      posix_spawnp(&pid, options.argv[0].c_str(), &settings.actions, &settings.attributes,
-                   pointers_to(options.argv).data(), pointers_to(environment).data());
+      options.announce_to >= 0
+          ? spawn_announced(pid, options, argv.data(), variables.data(), input, output)
+          : posix_spawnp(&pid, argv[0], &settings.actions, &settings.attributes, argv.data(),
+                         variables.data());
   if (error == 0) return pid;
   if (options.working_directory.empty()) return fail_errno("start", options.argv[0], error);
   return fail_errno("start", options.argv[0] + " in " + options.working_directory, error);

@@ -34,6 +34,8 @@ struct ProcessOptions {
   /// True: the child leads a process group of its own and signals go to all of it. False: it stays
   /// in ours, which an interactive child needs to read from the terminal.
   bool own_group = true;
+  /// A descriptor to which the child writes its pid_t before the program begins; -1 = none.
+  int announce_to = -1;
   /// Only this many bytes at the end of the output are kept.
   std::size_t output_max = 4096;
   /// After this the whole process group is killed; zero for no limit.

@@ -12,6 +12,7 @@
 #include <csignal>
 
 #include "base/run/clock.h"
+#include "base/run/process_family.h"
 
 namespace conclave {
 namespace {
@@ -19,24 +20,25 @@ namespace {
 /// Also because the clock of poll() stands still while the host is suspended.
 constexpr int watchdog_look_ms = 50;
 
-/// After fork(), so with nothing but system calls.
-[[noreturn]] void keep_watch(const Clock& clock, int leash, pid_t group, Nanos deadline,
-                             Nanos grace) {
+/// After fork(), so with no lock but that of the allocator, which takes care of that.
+[[noreturn]] void keep_watch(const Clock& clock, int leash, Nanos deadline, Nanos grace) {
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   ::prctl(PR_SET_NAME, "lease-watchdog");  // For who kills this program by its name.
   ::dup2(leash, STDIN_FILENO);
   ::closefrom(STDIN_FILENO + 1);
+  pid_t group = 0;
+  if (::read(STDIN_FILENO, &group, sizeof group) != sizeof group) ::_exit(0);
   pollfd news{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-  while (::kill(-group, 0) == 0) {
+  for (ProcessFamily family(group); family.is_any_left();) {
     if (::poll(&news, 1, watchdog_look_ms) <= 0) {
       if (clock.boot_now() < deadline) continue;
-      ::kill(-group, SIGKILL);
+      family.send_signal(SIGKILL);
       break;
     }
     if (::read(STDIN_FILENO, &deadline, sizeof deadline) > 0) continue;
-    ::kill(-group, SIGTERM);
+    family.send_signal(SIGTERM);
     deadline = std::min(deadline, clock.boot_now() + grace);
     news.fd = -1;
   }
@@ -45,7 +47,7 @@ constexpr int watchdog_look_ms = 50;
 
 }  // namespace
 
-Result<Watchdog> Watchdog::start(pid_t group, Nanos deadline, Nanos grace) {
+Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace) {
   const Clock& clock = system_clock();
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("make", "a pipe for a watchdog", errno);
@@ -53,7 +55,7 @@ Result<Watchdog> Watchdog::start(pid_t group, Nanos deadline, Nanos grace) {
   Descriptor ours(ends[1]);
   const pid_t pid = ::fork();
   if (pid < 0) return fail_errno("start", "a watchdog", errno);
-  if (pid == 0) keep_watch(clock, theirs.get(), group, deadline, grace);
+  if (pid == 0) keep_watch(clock, theirs.get(), deadline, grace);
   ::setpgid(pid, pid);  // What kills our whole group leaves it alive.
   return Watchdog(pid, std::move(ours));
 }

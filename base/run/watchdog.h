@@ -1,6 +1,6 @@
 #pragma once
 
-/// Ends a process group in time even if this program is killed or suspended: a process of its own,
+/// Ends a ProcessFamily in time even if this program is killed or suspended: a process of its own,
 /// at the other end of a pipe. Any thread; SIGPIPE must be ignored.
 
 #include <sys/types.h>
@@ -15,9 +15,13 @@ namespace conclave {
 
 class Watchdog {
  public:
-  /// The group gets SIGKILL at `deadline`, by Clock::boot_now(). If this program dies before, it
-  /// gets SIGTERM, and SIGKILL after `grace` at the latest.
-  static Result<Watchdog> start(pid_t group, Nanos deadline, Nanos grace);
+  /// Comes before the group, so that this never runs unwatched: its leader has to be started with
+  /// leash() as ProcessOptions::announce_to. The group gets SIGKILL at `deadline`, by
+  /// Clock::boot_now(). If this program dies before, it gets SIGTERM, and SIGKILL after `grace` at
+  /// the latest.
+  static Result<Watchdog> start(Nanos deadline, Nanos grace);
+  int leash() const { return leash_.get(); }
+  /// Requires: the leader was started.
   void put_off(Nanos deadline) const;
   /// Leaves the group alone.
   ~Watchdog();

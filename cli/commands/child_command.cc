@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 
 #include <chrono>
 #include <cstring>
@@ -30,9 +29,10 @@ std::string describe_end(const Result<ProcessResult>& result) {
 
 Result<void> ChildCommand::start(ProcessOptions options) {
   CONCLAVE_ASSERT(!runs_);
-  has_group_ = options.own_group;
+  const bool has_group = options.own_group;
   CONCLAVE_TRY_ASSIGN(Process process, Process::start(loop_, std::move(options)));
   process_.emplace(std::move(process));
+  family_ = has_group ? std::optional(ProcessFamily(pid())) : std::nullopt;
   runs_ = true;
   loop_.spawn("child", wait());
   return {};
@@ -44,12 +44,7 @@ Task<void> ChildCommand::wait() {
   changed_.notify_all();
 }
 
-bool ChildCommand::is_any_left() const {
-  if (runs_ || !has_group_) return runs_;
-  while (::waitpid(-pid(), nullptr, WNOHANG) > 0) {
-  }
-  return ::kill(-pid(), 0) == 0;
-}
+bool ChildCommand::is_any_left() { return runs_ || (family_ && family_->is_any_left()); }
 
 Task<bool> ChildCommand::end(Nanos grace) {
   // Those who lose their parent become our children. In a container nobody else may collect them.
@@ -64,7 +59,8 @@ Task<bool> ChildCommand::end(Nanos grace) {
 /// True: nobody is left.
 Task<bool> ChildCommand::signal_and_wait(int number, Nanos patience) {
   constexpr Nanos look_period = std::chrono::milliseconds(20);
-  if (is_any_left()) ::kill(has_group_ ? -pid() : pid(), number);
+  if (family_ && is_any_left()) family_->send_signal(number);
+  if (!family_ && runs_) send_signal(number);
   const Nanos deadline = system_clock().boot_now() + patience;
   while (is_any_left() && system_clock().boot_now() < deadline) {
     co_await changed_.wait_for(look_period);

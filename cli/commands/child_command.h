@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/run/process.h"
+#include "base/run/process_family.h"
 #include "base/run/waiter.h"
 #include "cli/commands/command.h"
 
@@ -46,23 +47,22 @@ class ChildCommand {
   /// Of the last one that has ended.
   const Result<ProcessResult>& result() const { return result_; }
   pid_t pid() const { return process_->pid(); }
-  bool has_group() const { return has_group_; }
   void send_signal(int number) { process_->send_signal(number); }
-  /// Sends SIGTERM to its process group, and SIGKILL after `grace`. Waits for the whole group: a
+  /// Sends SIGTERM to it and its family, and SIGKILL after `grace`. Waits for all of them: a
   /// shell ends at once, and what it has started may go on. False: SIGKILL was needed.
   Task<bool> end(Nanos grace);
 
  private:
   Task<void> wait();
   Task<bool> signal_and_wait(int number, Nanos patience);
-  bool is_any_left() const;
+  bool is_any_left();
 
   Loop& loop_;
   Waiter& changed_;
   std::optional<Process> process_;
+  std::optional<ProcessFamily> family_;  ///< None without a group of its own.
   Result<ProcessResult> result_;
   bool runs_ = false;
-  bool has_group_ = false;
 };
 
 }  // namespace conclave::cli

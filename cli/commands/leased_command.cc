@@ -39,15 +39,9 @@ Task<Result<LeasedCommand::End>> LeasedCommand::run(ProcessOptions process, Leas
   co_await make_sure_of(&lease);
   End end = End::lost;
   if (lost_because_.empty()) {
-    const Result<void> started =
-        stopping_ ? fail(ErrorCode::failed, "interrupted") : child_.start(std::move(process));
+    const Result<void> started = start(std::move(process), grace);
     if (!started) co_return std::unexpected(started.error());
     phase_ = Phase::running;
-    if (child_.has_group()) {
-      // The command runs already, and is better off without one than ended.
-      auto watchdog = Watchdog::start(child_.pid(), good_until_, grace);
-      if (watchdog) watchdog_.emplace(std::move(*watchdog));
-    }
     loop_.spawn("renew", keep_renewing(std::move(lease), runs_));
     end = co_await supervise(grace);
     watchdog_.reset();
@@ -55,6 +49,16 @@ Task<Result<LeasedCommand::End>> LeasedCommand::run(ProcessOptions process, Leas
   ++runs_;
   phase_ = end == End::lost ? Phase::without_lease : Phase::finishing;
   co_return end;
+}
+
+Result<void> LeasedCommand::start(ProcessOptions process, Nanos grace) {
+  if (stopping_) return fail(ErrorCode::failed, "interrupted");
+  if (!process.own_group) return child_.start(std::move(process));
+  CONCLAVE_TRY_ASSIGN(Watchdog watchdog, Watchdog::start(good_until_, grace));
+  process.announce_to = watchdog.leash();
+  CONCLAVE_TRY(child_.start(std::move(process)));
+  watchdog_.emplace(std::move(watchdog));
+  return {};
 }
 
 void LeasedCommand::note_granted(const Lease& lease, Nanos asked_at) {

@@ -49,6 +49,7 @@ class LeasedCommand {
  private:
   enum class Phase : std::uint8_t { without_lease, running, finishing };
 
+  Result<void> start(ProcessOptions process, Nanos grace);
   void note_granted(const Lease& lease, Nanos asked_at);
   Task<void> make_sure_of(const Lease* lease);
   Task<End> supervise(Nanos grace);

@@ -113,7 +113,8 @@ class FairRun {
                                  {.name = "consistent", .value = "", .bare = true}};
       const auto found = co_await agent_.get_newer(path_, std::move(query), index, watch_time);
       const auto info = decode_answer<api::LockInfo>(found ? found->body : "");
-      if (info && info->place != 0) co_return command_.lose("another client released it");
+      if (info && info->place != 0)
+        co_return command_.lose("it has ended, or another client released it");
       index = info ? found->index : 0;
       if (!info) co_await sleep_for(loop_, ask_again_after);
     }

@@ -48,7 +48,7 @@ class LockCommand(unittest.TestCase):
             start_new_session=True,  # Without a terminal, wherever the test runs.
             env={**os.environ, "CONSUL_HTTP_ADDR": (server or self.server).address},
         )
-        self.addCleanup(process.communicate)
+        self.addCleanup(process.communicate, timeout=START_DEADLINE_S)
         self.addCleanup(process.kill)
         return process
 

@@ -27,7 +27,7 @@ class ClusterTest(unittest.TestCase):
     def begin(self, member, *words):
         process = subprocess.Popen([binary(), *words], stdout=subprocess.PIPE, text=True,
                                    env={**os.environ, "CONSUL_HTTP_ADDR": member.address})
-        self.addCleanup(process.communicate)
+        self.addCleanup(process.communicate, timeout=START_DEADLINE_S)
         self.addCleanup(process.kill)
         return process
 
@@ -58,9 +58,8 @@ class ThroughAnAgent(ClusterTest):
     def test_the_command_of_a_suspended_worker_is_ended(self):
         self.server.put("/v1/queue/q", "work")
         worker = self.begin(self.agent, "queue", "take", "-lease=4s", "q",
-                            "echo $$; exec sleep 1000")
+                            "kill -STOP $PPID; echo $$; exec sleep 1000")
         state = pathlib.Path(f"/proc/{int(worker.stdout.readline())}/stat")
-        worker.send_signal(signal.SIGSTOP)
         wait_until(lambda: state.read_text().split()[2] == "Z")
         worker.send_signal(signal.SIGCONT)
         self.assertEqual(worker.wait(START_DEADLINE_S), 125)

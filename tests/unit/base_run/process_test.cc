@@ -44,6 +44,26 @@ TEST(Process, gives_exit_code_and_both_outputs) {
   EXPECT_EQ(result.output_size, 8u);
 }
 
+TEST(Process, announces_itself_and_is_started_like_any_other) {
+  int ends[2];
+  ASSERT_EQ(::pipe(ends), 0);
+  const Descriptor ours(ends[0]);
+  const Descriptor theirs(ends[1]);
+  const std::string script =
+      "kill -0 -$$ && cat - /proc/self/status | grep -E '^(input|SigBlk)'; pwd; echo $A >&2; "
+      "ls /proc/self/fd";
+  ProcessOptions options{.environment = {"A=b"}, .working_directory = "/", .input = "input\n"};
+  const std::string usual = shell(script + " | wc -l", options).output;
+  ASSERT_TRUE(usual.starts_with("input\nSigBlk")) << usual;
+  options.announce_to = theirs.get();
+  const std::string announced = shell(script + " | wc -l; echo $$", options).output;
+  pid_t pid = 0;
+  ASSERT_EQ(::read(ours.get(), &pid, sizeof pid), static_cast<ssize_t>(sizeof pid));
+  EXPECT_EQ(announced, usual + std::to_string(pid) + "\n");
+  EXPECT_EQ(run({.argv = {"/no/such"}, .announce_to = theirs.get()}).error().message,
+            run({.argv = {"/no/such"}}).error().message);
+}
+
 TEST(Process, looks_a_name_without_slash_up_in_path) {
   const auto result = run({.argv = {"true"}, .timeout = long_time});
   ASSERT_TRUE(result.has_value());
