@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/core/text.h"
+#include "base/run/clock.h"
+#include "base/run/sleep.h"
 
 namespace conclave::cli {
 namespace {
@@ -80,8 +82,25 @@ Task<Result<std::string>> AgentTasks::change(std::string method, std::string pat
   co_return std::move(response->body);
 }
 
-Task<Result<TaskInHand>> AgentTasks::take_task(std::string path, Query query, Nanos limit) {
-  auto response = co_await call("PUT", std::move(path), std::move(query), std::string(), limit);
+Task<Result<api::ClientResponse>> AgentTasks::put_and_wait(std::string path, Query query,
+                                                           Nanos wait) {
+  constexpr Nanos pause = std::chrono::seconds(1);
+  const Nanos began = system_clock().boot_now();
+  for (Nanos left = wait;;) {
+    Query asked = query;
+    if (left > Nanos{}) asked.push_back({"wait", wait_text(left)});
+    auto response = co_await call("PUT", path, std::move(asked), {}, left + request_limit);
+    const Nanos waited = system_clock().boot_now() - began;
+    left = wait - waited - pause;
+    if (response || !may_pass(response.error()) || waited < pause || left <= Nanos{}) {
+      co_return response;
+    }
+    co_await sleep_for(loop_, pause);
+  }
+}
+
+Task<Result<TaskInHand>> AgentTasks::take_task(std::string path, Query query, Nanos wait) {
+  auto response = co_await put_and_wait(std::move(path), std::move(query), wait);
   if (!response) co_return std::unexpected(response.error());
   if (response->status == 404) co_return fail(ErrorCode::not_found, "there is no task");
   co_return TaskInHand{.name = std::string(response->header("x-conclave-task")),

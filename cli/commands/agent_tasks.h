@@ -63,8 +63,11 @@ class AgentTasks {
   /// PUT or DELETE; returns the body of the answer. A 404 is the error `not_found`.
   Task<Result<std::string>> change(std::string method, std::string path, Query query = {},
                                    std::string body = {}, Nanos limit = request_limit);
-  /// PUT of a queue's `take`; ErrorCode::not_found if there was no task in time.
-  Task<Result<TaskInHand>> take_task(std::string path, Query query, Nanos limit);
+  /// PUT that lets the servers wait for at most `wait`, also if they restart meanwhile. An error
+  /// that comes at once is final: the address may be wrong.
+  Task<Result<api::ClientResponse>> put_and_wait(std::string path, Query query, Nanos wait);
+  /// The same for a queue's `take`; ErrorCode::not_found if there was no task in time.
+  Task<Result<TaskInHand>> take_task(std::string path, Query query, Nanos wait);
   /// PUT of a key with `acquire` among its parameters.
   Task<Result<Acquired>> acquire(std::string path, Query query);
 

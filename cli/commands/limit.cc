@@ -38,6 +38,23 @@ Result<Nanos> refill_time(const std::string& count, const std::string& period) {
   return time / *number;
 }
 
+Task<void> ask(Loop* loop, Task<Result<api::ClientResponse>> request,
+               Result<api::ClientResponse>* answer) {
+  *answer = co_await std::move(request);
+  loop->stop();
+}
+
+Result<api::ClientResponse> wait_for_turn(const Terminal& terminal, const AgentClient& client,
+                                          const std::string& path, const AgentTasks::Query& query,
+                                          Nanos wait) {
+  Loop loop("limit");
+  AgentTasks agent(loop, terminal, client);
+  Result<api::ClientResponse> answer;
+  loop.spawn("limit", ask(&loop, agent.put_and_wait(path, query, wait), &answer));
+  loop.run();
+  return answer;
+}
+
 }  // namespace
 
 int run_limit(Terminal& terminal, const Arguments& arguments) {
@@ -71,19 +88,15 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
     time = std::to_string(refill->count()) + "ns";
   }
 
-  api::ClientRequest request =
-      command.client->request("PUT", "/v1/lock/" + escape_path(words.front()),
-                              {{"limit", burst.value_or(count)},
-                               {burst ? "refill" : "ttl", time},
-                               {"wait", wait_text(wait)}});
-  request.timeout = wait + request_limit;
-  const auto response = command.client->send(request);
-  if (!response) return refuse_run(response.error().message);
-  if (response->status == 409) {
+  const auto turn =
+      wait_for_turn(terminal, *command.client, "/v1/lock/" + escape_path(words.front()),
+                    {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}}, wait);
+  if (!turn && turn.error().code == ErrorCode::exists) {
     terminal.err << "not begun: too many others were first\n";
     return exit_too_late;
   }
-  if (response->status != 200) return refuse_run(unexpected_response(*response).message);
+  if (!turn) return refuse_run(turn.error().message);
+  if (turn->status != 200) return refuse_run(unexpected_response(*turn).message);
 
   // The command takes the place of this program, with its exit code and signals.
   const std::vector<std::string> argv = child_argv(

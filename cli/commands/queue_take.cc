@@ -59,11 +59,9 @@ class TakeRun {
   /// Takes a task and has it done; returns the exit code.
   Task<int> do_one() {
     AgentTasks::Query query = {{"lease", wait_text(options_.lease)}};
-    if (options_.wait > Nanos{}) query.push_back({"wait", wait_text(options_.wait)});
     if (!options_.worker.empty()) query.push_back({"worker", options_.worker});
     const Nanos asked_at = system_clock().boot_now();
-    auto task =
-        co_await agent_.take_task(path_ + "/take", std::move(query), options_.wait + request_limit);
+    auto task = co_await agent_.take_task(path_ + "/take", std::move(query), options_.wait);
     if (task) co_return co_await work_on(std::move(*task), asked_at);
     is_empty_ = task.error().code == ErrorCode::not_found;
     if (is_empty_) co_return exit_too_late;

@@ -22,7 +22,7 @@ class QueueCommands(unittest.TestCase):
     def begin(self, *words):
         process = subprocess.Popen([binary(), *words], stdout=subprocess.PIPE, text=True,
                                    env={**os.environ, "CONSUL_HTTP_ADDR": self.server.address})
-        self.addCleanup(process.communicate)
+        self.addCleanup(process.communicate, timeout=START_DEADLINE_S)
         self.addCleanup(process.kill)
         return process
 
@@ -44,7 +44,9 @@ class QueueCommands(unittest.TestCase):
 
     def test_a_worker_that_is_killed_loses_its_task(self):
         self.run_one("queue", "put", "killed", "task")
-        worker = self.begin("queue", "take", "-lease=4s", "killed", "echo began; sleep 1000")
+        # timeout(1) makes a process group of its own.
+        worker = self.begin("queue", "take", "-lease=4s", "killed",
+                            "timeout 1000 sh -c 'echo began; sleep 1000'; true")
         self.assertEqual(worker.stdout.readline(), "began\n")
         time.sleep(5)  # It is renewed.
         self.assertEqual(self.run_one("queue", "take", "killed", "cat")[0], 124)
@@ -61,6 +63,15 @@ class QueueCommands(unittest.TestCase):
         worker.terminate()
         worker.wait(START_DEADLINE_S)
         self.assertEqual(self.run_one("queue", "take", "stopped", "cat"), (0, "task"))
+
+    def test_a_stopped_worker_ends_what_has_made_a_process_group(self):
+        self.run_one("queue", "put", "group", "task")
+        worker = self.begin("queue", "take", "group",
+                            "timeout 1000 sh -c 'echo began; sleep 1000'; true")
+        worker.stdout.readline()
+        worker.terminate()
+        # The pipe is open for as long as the command runs.
+        self.assertEqual(worker.communicate(timeout=START_DEADLINE_S)[0], "")
 
     def test_a_name_that_is_the_path_of_something_else_is_refused(self):
         self.run_one("queue", "put", "named", "task")
@@ -89,6 +100,19 @@ class QueueCommands(unittest.TestCase):
         self.assertEqual(self.run_one("limit", "-per=1h", "once", "echo ran; exit 5"), (5, "ran\n"))
         self.assertEqual(self.run_one("limit", "-per=1h", "-timeout=100ms", "once", "echo ran"),
                          (124, ""))
+
+    def test_who_waits_goes_on_waiting_when_the_server_restarts(self):
+        fence = self.server.put("/v1/lock/restart?limit=1&ttl=1h").text().strip()
+        worker = self.begin("queue", "take", "-wait=2m", "restart", "cat")
+        limited = self.begin("limit", "-timeout=2m", "restart", "echo ran")
+        wait_until(lambda: self.server.get("/v1/lock/restart").json()["Waiting"] == 1)
+        time.sleep(3)  # An error within the first second is final.
+        self.server.stop()
+        self.server.start()
+        self.run_one("queue", "put", "restart", "task")
+        self.server.delete(f"/v1/lock/restart?fence={fence}")
+        self.assertEqual([one.communicate(timeout=120)[0] for one in (worker, limited)],
+                         ["task", "ran\n"])
 
     def test_a_bucket(self):
         slow = ("limit", "-burst=2", "-per=1h", "-timeout=100ms", "slow", "true")
