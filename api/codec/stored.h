@@ -25,6 +25,10 @@ void write_stored_json(std::string& out, std::string_view bytes);
 template <auto member>
 std::string_view stored_text(std::string_view bytes);
 
+/// The same for a member that is a std::uint64_t.
+template <auto member>
+std::uint64_t stored_unsigned(std::string_view bytes);
+
 /// Calls visit(std::string_view) for each element of a member that is a list of texts.
 template <auto member, class Visit>
 void visit_stored_texts(std::string_view bytes, Visit visit);
@@ -72,6 +76,11 @@ class StoredFields {
         break;
     }
     next();
+  }
+  /// False: there is no such field.
+  bool skip_to(std::uint64_t wanted) {
+    while (number() != 0 && number() < wanted) skip();
+    return number() == wanted;
   }
 
  private:
@@ -190,13 +199,18 @@ std::string_view stored_text(std::string_view bytes) {
   return found;
 }
 
+template <auto member>
+std::uint64_t stored_unsigned(std::string_view bytes) {
+  detail::StoredFields fields(bytes);
+  return fields.skip_to(detail::stored_number<member>()) ? fields.take_number<std::uint64_t>() : 0;
+}
+
 template <auto member, class Visit>
 void visit_stored_texts(std::string_view bytes, Visit visit) {
   constexpr std::uint32_t wanted = detail::stored_number<member>();
   static_assert(wanted != 0);
   detail::StoredFields fields(bytes);
-  while (fields.number() != 0 && fields.number() < wanted) fields.skip();
-  for (; fields.number() == wanted; fields.next()) visit(fields.take_bytes());
+  for (; fields.skip_to(wanted); fields.next()) visit(fields.take_bytes());
 }
 
 }  // namespace conclave::api

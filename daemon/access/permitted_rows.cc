@@ -13,6 +13,7 @@
 #include "api/model/security.h"
 #include "daemon/access/value_rights.h"
 #include "daemon/tables/acl.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/consul_records.h"
@@ -69,6 +70,8 @@ struct RowRules {
   bool may_see(Stored<LockDelay>) const { return false; }
   bool may_see(Stored<ChangeRow>) const { return false; }
   bool may_see(Stored<KeyVersionRow>) const { return false; }
+  bool may_see(Stored<CatalogVersion>) const { return false; }
+  bool may_see(Stored<VersionsSummary>) const { return false; }
   bool may_see(Stored<Shelf>) const { return false; }
   bool may_see(Stored<JobRow>) const { return false; }
   bool may_see(Stored<RequestRow>) const { return false; }

@@ -76,7 +76,7 @@ inline std::uint64_t feature_level_of(const CommandBody& body) {
         }
         if constexpr (std::same_as<T, SetHistory>) {
           if (!command.config.prefixes.empty()) level = shelves_level;
-          if (command == SetHistory::demand()) level = named_nodes_level;
+          if (command == SetHistory::demand()) level = catalog_versions_level;
         }
         if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
         if constexpr (std::same_as<T, Txn>) {

@@ -11,7 +11,7 @@ namespace conclave::daemon {
 inline constexpr std::uint64_t first_feature_level = 1;
 /// The largest feature level that this version can apply; an entry that needs more stops the
 /// server.
-inline constexpr std::uint64_t supported_feature_level = 6;
+inline constexpr std::uint64_t supported_feature_level = 7;
 /// From here on the state may hold what access control consists of, and the cluster's authority.
 inline constexpr std::uint64_t access_control_level = 2;
 /// From here on it may hold locks with a queue (daemon/state/lock.h), and keys may be added to.
@@ -31,5 +31,7 @@ inline constexpr std::uint64_t shelves_level = 5;
 inline constexpr std::uint64_t named_nodes_level = 6;
 /// From here on keys have trails (daemon/tables/trail.h).
 inline constexpr std::uint64_t trails_level = 6;
+/// From here on rows of the catalog leave versions (daemon/tables/catalog_versions.h).
+inline constexpr std::uint64_t catalog_versions_level = 7;
 
 }  // namespace conclave::daemon

@@ -35,7 +35,7 @@ Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
 }
 
 Task<void> begin_history(ServerContext* context) {
-  if (read_meta(whole_state(*context).rows()).feature_level >= named_nodes_level) co_return;
+  if (read_meta(whole_state(*context).rows()).feature_level >= catalog_versions_level) co_return;
   (void)co_await commit_as_server(context, {.body = SetHistory::demand()});
 }
 

@@ -11,13 +11,6 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Rows that ended early (daemon/access/metered_rows.h) show nothing any more.
-bool have_ended(const ReadRows& rows) {
-  bool ended = true;
-  rows.scan_prefix(meta_key(), [&](std::string_view, std::string_view) { return ended = false; });
-  return ended;
-}
-
 /// `name`: as in row keys.
 TagsByName names_of(const ReadRows& rows, std::string_view name) {
   TagsByName names;

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "api/model/member.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
@@ -68,6 +69,7 @@ StateCounts count_state(const ReadRows& rows, std::uint64_t rows_in_all) {
     from = std::move(next);
   }
   for (const Shelf& shelf : read_shelves(rows)) others += shelf.count;
+  if (const auto versions = read_versions_summary(rows)) others += versions->count;
   const Meta meta = read_meta(rows);
   found.kv_entries = rows_in_all - others - meta.changes_count - 2 * meta.requests_count;
   found.nodes = count_of(counts, Table::nodes);

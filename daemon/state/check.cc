@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/core/text.h"
 #include "daemon/state/node.h"
@@ -11,13 +12,16 @@
 namespace conclave::daemon {
 namespace {
 
-void erase_indexes(Step& step, const api::HealthCheck& check) {
-  for (const std::string& key : check_index_keys(check)) step.erase(key);
-}
-
-void put_indexes(Step& step, const api::HealthCheck& check) {
+void reindex(Step& step, const std::optional<api::HealthCheck>& before,
+             const api::HealthCheck& check) {
+  std::vector<std::string> added = check_index_keys(check);
+  for (const std::string& key : before ? check_index_keys(*before) : std::vector<std::string>()) {
+    // Earlier versions write all of them again, and every server must count the same rows.
+    const bool stays = step.keeps_catalog_versions() && std::erase(added, key) > 0;
+    if (!stays) step.erase_index(key);
+  }
   const CheckRef ref{.node = to_lower_ascii(check.node), .id = check.check_id};
-  for (const std::string& key : check_index_keys(check)) step.put_record(key, ref);
+  for (const std::string& key : added) step.put_index(key, ref);
 }
 
 bool same_indexes(const api::HealthCheck& a, const api::HealthCheck& b) {
@@ -61,11 +65,9 @@ std::string ensure_check(Step& step, const api::HealthCheck& wanted) {
   if (before && check == *before) return {};
 
   check.modify_index = step.revision();
-  const bool reindex = !before || !same_indexes(*before, check);
-  if (before && reindex) erase_indexes(step, *before);
+  if (!before || !same_indexes(*before, check)) reindex(step, before, check);
   step.put_object(TopicKind::checks, check.node, check_key(check.node, check.check_id),
                   api::encode_record(check));
-  if (reindex) put_indexes(step, check);
   touch_checks(step, check);
   // Who saw the check on another instance has to see that it is gone from there.
   if (before && !equal_ignoring_case(before->service_id, check.service_id)) {
@@ -81,8 +83,8 @@ std::string ensure_check(Step& step, const api::HealthCheck& wanted) {
 }
 
 void erase_check(Step& step, const api::HealthCheck& check) {
+  for (const std::string& key : check_index_keys(check)) step.erase_index(key);
   step.erase_object(TopicKind::checks, check.node, check_key(check.node, check.check_id));
-  erase_indexes(step, check);
   touch_checks(step, check);
 }
 

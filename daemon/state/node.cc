@@ -55,10 +55,10 @@ std::string ensure_node(Step& step, const api::Node& wanted) {
 
   node.modify_index = step.revision();
   if (holder && !holder->id.empty() && !equal_ignoring_case(holder->id, node.id)) {
-    step.erase(node_id_key(holder->id));
+    step.erase_index(node_id_key(holder->id));
   }
   step.put_object(TopicKind::node, node.node, node_key(node.node), api::encode_record(node));
-  if (!node.id.empty()) step.put_record(node_id_key(node.id), NodeRef{node.node});
+  if (!node.id.empty()) step.put_index(node_id_key(node.id), NodeRef{node.node});
   if (renaming) {
     step.pending().push_back(
         {.kind = RemovalKind::node, .name = known->node, .begun = step.revision()});
@@ -72,7 +72,7 @@ void erase_node(Step& step, const api::Node& node) {
   step.erase_object(TopicKind::node, node.node, node_key(node.node));
   // After a rename the id belongs to another name.
   const auto ref = read_row<NodeRef>(step.rows(), node_id_key(node.id));
-  if (ref && equal_ignoring_case(ref->node, node.node)) step.erase(node_id_key(node.id));
+  if (ref && equal_ignoring_case(ref->node, node.node)) step.erase_index(node_id_key(node.id));
   erase_coordinate(step, node.node);
   step.meta().nodes_index = step.revision();
   step.touch(TopicKind::nodes);

@@ -18,6 +18,7 @@
 #include "daemon/command/command.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/acl.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/consul_records.h"

@@ -20,7 +20,7 @@ void touch_services(Step& step, const std::string& node) {
 
 /// Takes an instance off its name; the last one takes the name's index with it.
 void leave_name(Step& step, const std::string& node, const api::NodeService& service) {
-  step.erase(service_by_name_key(service.service, node, service.id));
+  step.erase_index(service_by_name_key(service.service, node, service.id));
   bool has_instances = false;
   visit_instances(step.rows(), service.service, [&](const ServiceRef&) {
     has_instances = true;
@@ -59,8 +59,8 @@ void ensure_service(Step& step, const std::string& node, const api::NodeService&
                   api::encode_record(service));
   const bool same_name = before && equal_ignoring_case(before->service, service.service);
   if (!same_name) {
-    step.put_record(service_by_name_key(service.service, node, service.id),
-                    ServiceRef{.node = to_lower_ascii(node), .id = service.id});
+    step.put_index(service_by_name_key(service.service, node, service.id),
+                   ServiceRef{.node = to_lower_ascii(node), .id = service.id});
     if (before) leave_name(step, node, *before);
   }
   touch_services(step, node);

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/step.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/row.h"
@@ -44,6 +45,9 @@ Outcome apply(const SetFeatureLevel& command, const ApplyTime& time, Rows& rows,
     // What was changed before does not say what was there.
     if (meta.feature_level < history_level && command.level >= history_level) {
       meta.changes_floor = step.revision();
+    }
+    if (meta.feature_level < catalog_versions_level && command.level >= catalog_versions_level) {
+      step.put_record(versions_summary_key(), VersionsSummary{.since = step.revision()});
     }
     meta.feature_level = command.level;
     step.mark_changed();

@@ -5,6 +5,7 @@
 
 #include "base/core/text.h"
 #include "daemon/state/trimming.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"
@@ -17,11 +18,6 @@ namespace {
 /// The earlier of two times, of which 0 is none.
 std::uint64_t earlier(std::uint64_t a, std::uint64_t b) {
   return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
-}
-
-bool is_of_catalog(const ChangeRow& change) {
-  const auto kind = static_cast<TopicKind>(change.topic);
-  return kind == TopicKind::node || kind == TopicKind::service || kind == TopicKind::checks;
 }
 
 std::string without_value(std::string_view kv_row) {
@@ -66,6 +62,33 @@ void Step::erase(std::string_view key) {
   changed_ = true;
 }
 
+void Step::erase_index(std::string_view key) {
+  end_index(key);
+  erase(key);
+}
+
+void Step::end_index(std::string_view key) {
+  const auto row = keeps_catalog_versions() ? rows_.get(key) : std::nullopt;
+  if (row) keep_version(ChangeOp::erase, key, *row);
+}
+
+/// Of a row that ends now. An object does so with the next change.
+void Step::keep_version(ChangeOp end, std::string_view key, std::string_view row) {
+  CatalogVersion version{.written_at = written_at(key, row)};
+  const std::string version_key = catalog_version_key(end, key, revision());
+  // No revision had a row that this command wrote. But scans must learn that the object is gone.
+  const bool is_removal = is_catalog_object(key) && end == ChangeOp::erase;
+  if (version.written_at == revision() && (!is_removal || rows_.get(version_key))) return;
+  if (is_catalog_object(key)) {
+    version.sub_index = sub_index_;
+  } else {
+    version.index_row = row;
+  }
+  rows_.put(version_key, api::encode_record(version));
+  ++versions_added_;
+  rows_touched_ += 2;
+}
+
 void Step::put_object(TopicKind kind, std::string_view name, std::string_view key,
                       std::string_view row) {
   record_change({.topic = static_cast<std::uint64_t>(kind),
@@ -105,7 +128,7 @@ void Step::record_change(ChangeRow change) {
     change.old_row = rows_.get(change.key).value_or(std::string_view());
     change.by = time_.by;
     change.time_ms = to_unix_ms(time_.wall_time);
-    if (is_of_catalog(change)) change.catalog_before = catalog_before_;
+    if (is_catalog_object(change.key)) change.catalog_before = catalog_before_;
     if (is_of_key(change) && !keeps_values_of(change.name)) {
       change.old_row = old_row = without_value(change.old_row);
       change.row = new_row = without_value(change.row);
@@ -119,6 +142,9 @@ void Step::record_change(ChangeRow change) {
   }
   const std::string key = change_key(revision(), sub_index_);
   const std::string row = api::encode_record(change);
+  if (keeps_catalog_versions() && is_catalog_object(change.key) && !change.old_row.empty()) {
+    keep_version(change.op, change.key, change.old_row);
+  }
   rows_.put(key, row);
   rows_touched_ += 2;  // this one, and sooner or later the one that is trimmed for it
   if (const auto indexed = keeps_history() ? index_row(change, next_change()) : std::nullopt) {
@@ -185,6 +211,12 @@ void Step::keep_job(Outcome& outcome) {
 
 Outcome Step::finish(Outcome outcome, ChangeSet& changes) {
   keep_job(outcome);
+  if (versions_added_ != 0) {
+    // A restore drops it, with all of the past.
+    VersionsSummary summary = read_versions_summary(rows_).value_or(VersionsSummary{});
+    summary.count += versions_added_;
+    put_record(versions_summary_key(), summary);
+  }
   if (changed_) {
     trim_changes(rows_, meta_, history(), {revision(), sub_index_, time_.wall_time});
     ++meta_.revision;

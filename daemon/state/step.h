@@ -49,6 +49,15 @@ class Step {
   void put_record(std::string_view key, const T& value) {
     put(key, api::encode_record(value));
   }
+  /// Rows of the catalog's indexes.
+  template <class Ref>
+  void put_index(std::string_view key, Ref ref) {
+    end_index(key);
+    if (keeps_catalog_versions()) ref.written_at = revision();
+    put_record(key, ref);
+  }
+  void erase_index(std::string_view key);
+  bool keeps_catalog_versions() const { return meta_.feature_level >= catalog_versions_level; }
   /// Rows of objects: each is a row of the changes table as well.
   void put_object(TopicKind kind, std::string_view name, std::string_view key,
                   std::string_view row);
@@ -91,6 +100,8 @@ class Step {
   const api::HistoryConfig& history();
   bool keeps_values_of(std::string_view key);
   void record_change(ChangeRow change);
+  void end_index(std::string_view key);
+  void keep_version(ChangeOp end, std::string_view key, std::string_view row);
   void keep_job(Outcome& outcome);
 
   Rows& rows_;
@@ -102,6 +113,7 @@ class Step {
   std::vector<Removal> pending_;
   std::set<std::string, std::less<>> bumped_;  ///< Index rows that have this revision already.
   std::size_t rows_touched_ = 0;
+  std::uint64_t versions_added_ = 0;
   std::uint32_t sub_index_ = 0;
   bool changed_ = false;
 };

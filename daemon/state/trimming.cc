@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "daemon/command/feature_level.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/past.h"
@@ -20,6 +21,9 @@ namespace {
 constexpr std::uint64_t trim_slack = 64;
 /// And no more than this beyond what the command itself added.
 constexpr std::uint64_t trim_extra_max = 256;
+/// So many versions of the catalog are looked at for each of its changes that is trimmed. Most
+/// leave two, and none more than four, so the sweep keeps ahead.
+constexpr std::uint64_t sweep_per_change = 8;
 
 class Trimming {
  public:
@@ -35,6 +39,7 @@ class Trimming {
     const bool has_old = looks_at_ages && has_old_changes();
     if (is_full || has_old) trim_table(has_old);
     for (Shelf& shelf : shelves_) trim_shelf(shelf);
+    sweep_versions();
     for (const std::string& key : dropped_) rows_.erase(key);
   }
 
@@ -95,6 +100,7 @@ class Trimming {
       meta_.changes_bytes -= key.size() + row.size();
       meta_.changes_floor = std::max(meta_.changes_floor, revision);
       dropped_.emplace_back(key);
+      if (keeps_history() && is_catalog_object(change.key)) sweep_due_ += sweep_per_change;
       if (Shelf* const shelf = shelf_for(change)) {
         ++shelf->count;
         shelf->bytes += key.size() + row.size();
@@ -137,6 +143,28 @@ class Trimming {
     rows_.put(shelf_key(shelf.prefix), api::encode_record(shelf));
   }
 
+  /// Goes round and round the versions of the catalog. To erase each with its change would touch
+  /// another page every time, which writers would feel.
+  void sweep_versions() {
+    auto summary = sweep_due_ == 0 ? std::nullopt : read_versions_summary(rows_);
+    if (!summary) return;
+    std::uint64_t left = std::min(sweep_due_, summary->count);
+    const std::string all = table_key(Table::catalog_versions);
+    const std::string from = std::max(all, summary->sweep_from);
+    const auto sweep = [&](std::string_view key, std::string_view) {
+      if (left == 0) return false;
+      --left;
+      summary->sweep_from.assign(key).push_back('\0');
+      if (parse_catalog_version_key(key).ended_at > meta_.changes_floor) return true;
+      dropped_.emplace_back(key);
+      --summary->count;
+      return true;
+    };
+    rows_.scan_prefix_from(all, from, sweep);
+    if (left > 0) rows_.scan_prefix(all, sweep);
+    rows_.put(versions_summary_key(), api::encode_record(*summary));
+  }
+
   void drop_from_index(const ChangeRow& change, std::uint64_t revision) {
     if (!index_row(change, {revision})) return;
     dropped_.push_back(key_version_key(change.op, change.key, revision));
@@ -150,6 +178,7 @@ class Trimming {
   std::vector<std::string> dropped_;  ///< Keys of rows; nothing is erased during a scan.
   std::uint64_t shelved_ = 0;         ///< Changes that have come to shelves, and gone from them.
   std::uint64_t unshelved_ = 0;
+  std::uint64_t sweep_due_ = 0;
 };
 
 }  // namespace

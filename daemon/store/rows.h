@@ -55,9 +55,7 @@ class ReadRows {
 
   /// Visits exactly the rows whose key begins with `prefix`.
   void scan_prefix(std::string_view prefix, Visitor visit) const {
-    scan(prefix, [&](std::string_view key, std::string_view row) {
-      return key.starts_with(prefix) && visit(key, row);
-    });
+    scan_prefix_from(prefix, prefix, visit);
   }
   /// Those of them from `from` on, which is not before `prefix`.
   virtual void scan_prefix_from(std::string_view prefix, std::string_view from,

@@ -18,9 +18,11 @@ namespace conclave::daemon {
 struct CheckRef {
   std::string node;
   std::string id;
+  std::uint64_t written_at = 0;  ///< Its revision, since catalog_versions_level.
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Node", &CheckRef::node),
-                           api::field(2, "ID", &CheckRef::id)};
+                           api::field(2, "ID", &CheckRef::id),
+                           api::field(3, "WrittenAt", &CheckRef::written_at)};
   }
 };
 

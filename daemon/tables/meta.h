@@ -3,6 +3,9 @@
 /// The one row that nearly every command changes: the revision, the revision of each table's last
 /// change, and the counters by which tables are kept within bounds. One row rather than twenty,
 /// because a KV set then writes three rows and not five.
+///
+/// It gets no more fields: versions up to feature level 6 decode all of it to learn that the level
+/// is too high for them, and would crash instead of saying so.
 
 #include <algorithm>
 #include <cstdint>
@@ -89,6 +92,8 @@ std::string meta_key();
 std::string time_key();
 /// All zero if the state was never initialised.
 Meta read_meta(const ReadRows& rows);
+/// Whether these are rows that end early (daemon/access/metered_rows.h), and they have.
+bool have_ended(const ReadRows& rows);
 /// An index as clients see it: 0 would make their next read return at once.
 inline std::uint64_t not_zero(std::uint64_t index) { return std::max<std::uint64_t>(index, 1); }
 

@@ -15,7 +15,11 @@ namespace conclave::daemon {
 /// What the index by id holds: the node's name.
 struct NodeRef {
   std::string node;
-  static constexpr auto fields() { return api::FieldTable{api::field(1, "Node", &NodeRef::node)}; }
+  std::uint64_t written_at = 0;  ///< Its revision, since catalog_versions_level.
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Node", &NodeRef::node),
+                           api::field(2, "WrittenAt", &NodeRef::written_at)};
+  }
 };
 
 std::string node_key(std::string_view name);

@@ -2,18 +2,14 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
-#include "api/model/catalog.h"
+#include "api/codec/stored.h"
 #include "base/core/bytes.h"
-#include "base/core/text.h"
-#include "daemon/tables/checks.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/key.h"
-#include "daemon/tables/kv.h"
-#include "daemon/tables/meta.h"
-#include "daemon/tables/nodes.h"
+#include "daemon/tables/past_catalog.h"
 #include "daemon/tables/row.h"
-#include "daemon/tables/services.h"
+#include "daemon/tables/undone_catalog.h"
 
 namespace conclave::daemon {
 namespace {
@@ -24,19 +20,8 @@ constexpr std::string_view no_position = "\xff";
 
 Table table_of_key(std::string_view key) { return static_cast<Table>(key.front()); }
 
-bool is_catalog_object(std::string_view key) {
-  const Table table = table_of_key(key);
-  return table == Table::nodes || table == Table::services || table == Table::checks;
-}
-
-/// Nodes, services and checks with all that leads to them.
-bool is_of_catalog(std::string_view key) {
-  return key.front() >= static_cast<char>(Table::nodes) &&
-         key.front() <= static_cast<char>(Table::checks_by_status);
-}
-
 std::uint64_t modified_at(std::string_view kv_row) {
-  return decode_row<KvView>(kv_row).modify_index;
+  return api::stored_unsigned<&KvView::modify_index>(kv_row);
 }
 
 /// The row with the first key from `from` on, if that begins with `prefix`.
@@ -51,30 +36,6 @@ std::optional<Row> first_row(const ReadRows& rows, std::string_view from, std::s
     return false;
   });
   return first;
-}
-
-/// What leads to an object: the index rows of a node, service or check.
-std::vector<std::pair<std::string, std::string>> index_rows(std::string_view key,
-                                                            std::string_view row,
-                                                            std::optional<std::string_view> node) {
-  if (!node) return {};
-  const std::string name = decode_row<api::Node>(*node).node;
-  std::vector<std::pair<std::string, std::string>> index;
-  if (table_of_key(key) == Table::nodes) {
-    const auto id = decode_row<api::Node>(row).id;
-    if (!id.empty()) index.emplace_back(node_id_key(id), api::encode_record(NodeRef{name}));
-  } else if (table_of_key(key) == Table::services) {
-    const auto service = decode_row<api::NodeService>(row);
-    index.emplace_back(service_by_name_key(service.service, name, service.id),
-                       api::encode_record(ServiceRef{to_lower_ascii(name), service.id}));
-  } else {
-    const auto check = decode_row<api::HealthCheck>(row);
-    const std::string ref = api::encode_record(CheckRef{to_lower_ascii(name), check.check_id});
-    for (std::string& index_key : check_index_keys(check)) {
-      index.emplace_back(std::move(index_key), ref);
-    }
-  }
-  return index;
 }
 
 /// The first change of a KV entry at a revision, if it has this place among those of the revision.
@@ -186,24 +147,35 @@ std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_k
 }
 
 std::optional<std::string_view> PastRows::get(std::string_view key) const {
-  if (is_of_catalog(key)) {
-    const auto changed = catalog().find(key);
-    if (changed == catalog().end()) return rows_.get(key);
-    return changed->second;
-  }
+  if (is_of_catalog(key)) return catalog().get(key);
   const auto now = rows_.get(key);
   return table_of_key(key) == Table::kv ? entry_then(key, now.value_or("")) : now;
 }
 
 void PastRows::scan(std::string_view from, Visitor visit) const {
   if (table_of_key(from) == Table::kv) return scan_entries(from, visit);
-  if (is_of_catalog(from)) return scan_catalog(from, visit);
+  if (is_of_catalog(from)) return catalog().scan(from, visit);
   rows_.scan(from, [&](std::string_view key, std::string_view row) {
     return key.front() == from.front() && visit(key, row);
   });
 }
 
-// --- keys
+void PastRows::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                Visitor visit) const {
+  if (is_of_catalog(from)) return catalog().scan_prefix_from(prefix, from, visit);
+  ReadRows::scan_prefix_from(prefix, from, visit);
+}
+
+const ReadRows& PastRows::catalog() const {
+  if (catalog_) return *catalog_;
+  const auto versions = read_versions_summary(rows_);
+  if (versions && revision_ >= versions->since) {
+    catalog_ = std::make_unique<PastCatalog>(rows_, revision_);
+  } else {
+    catalog_ = std::make_unique<UndoneCatalog>(rows_, revision_);
+  }
+  return *catalog_;
+}
 
 /// `now`: its present row, "" = there is none.
 std::optional<std::string_view> PastRows::entry_then(std::string_view key,
@@ -211,11 +183,27 @@ std::optional<std::string_view> PastRows::entry_then(std::string_view key,
   if (!now.empty()) {
     const auto entry = decode_row<KvView>(now);
     if (entry.modify_index <= revision_) return now;
-    if (entry.create_index <= revision_) return entry_before(key, nearest_change(key, entry));
+    if (entry.create_index <= revision_) {
+      if (const auto then = entry_beside_last(key)) return then;
+      return entry_before(key, nearest_change(key, entry));
+    }
   }
   // What there was then has been deleted since.
   const auto deletion = next_indexed(ChangeOp::erase, key);
   return deletion ? entry_before(key, *deletion) : std::nullopt;
+}
+
+/// Keys that were written together are mostly read together, and in the same order. So if the last
+/// key was changed in a transaction, the change behind that one may save a search in the index.
+std::optional<std::string_view> PastRows::entry_beside_last(std::string_view key) const {
+  if (last_found_.sub_index == 0 || guesses_left_ == 0) return std::nullopt;
+  ++last_found_.sub_index;
+  const auto change =
+      read_row<ChangeRow>(rows_, change_key(last_found_.revision, last_found_.sub_index));
+  const bool is_it = change && change->key == key && !change->without_values &&
+                     !change->old_row.empty() && modified_at(change->old_row) <= revision_;
+  guesses_left_ += is_it ? 1 : -1;
+  return is_it ? std::optional(change->old_row) : std::nullopt;
 }
 
 /// Goes back from a change after then. Requires: no deletion between the two.
@@ -229,6 +217,7 @@ std::optional<std::string_view> PastRows::entry_before(std::string_view key,
     if (before.modify_index <= revision_) {
       // A scan may look beyond the keys that were asked for.
       lacks_values_ |= first->without_values && before.key.starts_with(keys_);
+      last_found_ = change;
       return first->old_row;
     }
     // Of such a key, the first changes at this revision may have been trimmed.
@@ -330,102 +319,6 @@ PastRows::Entries PastRows::next_deleted(std::string& position, std::string_view
     shared = key_part.substr(0, cut_at);
   }
   return found;
-}
-
-// --- nodes, services and checks
-
-void PastRows::scan_catalog(std::string_view from, Visitor visit) const {
-  auto change = catalog().lower_bound(from);
-  const auto end = catalog().end();
-  const char table = from.front();
-  bool stopped = false;
-  const auto visit_changed = [&](std::string_view before) {
-    while (!stopped && change != end && change->first.front() == table &&
-           (before.empty() || change->first < before)) {
-      const auto& [key, row] = *change++;
-      if (row) stopped = !visit(key, *row);
-    }
-  };
-  rows_.scan(from, [&](std::string_view key, std::string_view row) {
-    if (key.front() != table) return false;
-    visit_changed(key);
-    const bool is_changed = change != end && change->first == key;
-    if (!is_changed && !stopped) stopped = !visit(key, row);
-    if (is_changed && !stopped) {
-      if (change->second) stopped = !visit(key, *change->second);
-      ++change;
-    }
-    return !stopped;
-  });
-  visit_changed("");
-}
-
-const PastRows::Changed& PastRows::catalog() const {
-  if (!catalog_) {
-    catalog_ = changed_objects();
-    add_indexes(*catalog_);
-  }
-  return *catalog_;
-}
-
-/// Goes back from change to change; the oldest has the last word.
-PastRows::Changed PastRows::changed_objects() const {
-  constexpr int changes_between_looks = 64;
-  Changed objects;
-  const Meta meta = read_meta(rows_);
-  std::uint64_t revision = std::max({meta.nodes_index, meta.services_index, meta.checks_index});
-  for (int i = 1; revision > revision_; ++i) {
-    if (i % changes_between_looks == 0 && rows_have_ended()) break;
-    Changed at_once;  // Of several changes at one revision the first knows what was there before.
-    std::uint64_t before = 0;
-    for (std::uint32_t sub_index = 0;; ++sub_index) {
-      const auto row = rows_.get(change_key(revision, sub_index));
-      if (!row) break;
-      const auto change = decode_row<ChangeRow>(*row);
-      if (!is_catalog_object(change.key)) continue;
-      before = change.catalog_before;
-      std::optional<std::string> old_row;
-      if (!change.old_row.empty()) old_row = change.old_row;
-      at_once.emplace(change.key, std::move(old_row));
-    }
-    for (auto& [key, row] : at_once) objects.insert_or_assign(key, std::move(row));
-    revision = before;
-  }
-  return objects;
-}
-
-bool PastRows::rows_have_ended() const {
-  bool has_row = false;
-  rows_.scan(meta_key(), [&](std::string_view, std::string_view) {
-    has_row = true;
-    return false;
-  });
-  return !has_row;
-}
-
-/// The index rows of the objects as they are now go, and those of the objects of then come.
-void PastRows::add_indexes(Changed& changed) const {
-  Changed indexes;
-  const auto node_then = [&](const std::string& key) -> std::optional<std::string_view> {
-    const auto found = changed.find(key);
-    if (found == changed.end()) return rows_.get(key);
-    return found->second;
-  };
-  for (const auto& [key, then] : changed) {
-    const auto now = rows_.get(key);
-    if (!now) continue;
-    const std::string node = node_key_of(key);
-    for (auto& [index_key, row] : index_rows(key, *now, rows_.get(node))) {
-      indexes.insert_or_assign(index_key, std::nullopt);
-    }
-  }
-  for (const auto& [key, then] : changed) {
-    if (!then) continue;
-    for (auto& [index_key, row] : index_rows(key, *then, node_then(node_key_of(key)))) {
-      indexes.insert_or_assign(index_key, std::move(row));
-    }
-  }
-  changed.merge(indexes);
 }
 
 }  // namespace conclave::daemon

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -73,33 +74,32 @@ class PastRows final : public ReadRows {
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override;
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override;
 
   /// True: a key was read whose value of then was not kept; it is shown empty.
   bool lacks_values() const { return lacks_values_; }
 
  private:
-  /// nullopt = there was no such row.
-  using Changed = std::map<std::string, std::optional<std::string>, std::less<>>;
   using Entries = std::map<std::string, std::string_view, std::less<>>;
 
   std::optional<std::string_view> entry_then(std::string_view key, std::string_view now) const;
+  std::optional<std::string_view> entry_beside_last(std::string_view key) const;
   std::optional<std::string_view> entry_before(std::string_view key, ChangePlace change) const;
   ChangePlace nearest_change(std::string_view key, const KvView& entry) const;
   std::optional<ChangePlace> next_indexed(ChangeOp op, std::string_view key) const;
   void scan_entries(std::string_view from, Visitor visit) const;
   Entries next_deleted(std::string& position, std::string_view end) const;
 
-  const Changed& catalog() const;
-  void scan_catalog(std::string_view from, Visitor visit) const;
-  Changed changed_objects() const;
-  void add_indexes(Changed& changed) const;
-  bool rows_have_ended() const;
+  const ReadRows& catalog() const;
 
   const ReadRows& rows_;
   const std::string_view keys_;
   const std::uint64_t revision_;
   mutable bool lacks_values_ = false;
-  mutable std::optional<Changed> catalog_;  ///< What differs there; made when it is first needed.
+  mutable ChangePlace last_found_;  ///< The change that had the last entry of then.
+  mutable int guesses_left_ = 8;    ///< For entry_beside_last(): one more for each that was right.
+  mutable std::unique_ptr<const ReadRows> catalog_;  ///< Made when it is first needed.
 };
 
 }  // namespace conclave::daemon

@@ -31,6 +31,7 @@ namespace conclave::daemon {
   TABLE(0x04, ca_root,             "ConnectCA",             scan,  stamped, api::CaRoot)          \
   TABLE(0x05, security,            "ClusterSecurity",       scan,  present, api::ClusterSecurity) \
   TABLE(0x06, history,             "History",               scan,  stamped, api::HistoryConfig)   \
+  TABLE(0x07, versions_summary,    "History",               scan,  dropped, VersionsSummary)      \
   TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \
@@ -60,6 +61,7 @@ namespace conclave::daemon {
   TABLE(0x61, key_versions,        "Index",                 scan,  dropped, KeyVersionRow)        \
   TABLE(0x62, shelves,             "History",               scan,  dropped, Shelf)                \
   TABLE(0x63, shelved_changes,     "Change",                known, dropped, ChangeRow)            \
+  TABLE(0x64, catalog_versions,    "Index",                 known, dropped, CatalogVersion)       \
   TABLE(0x70, jobs,                "Job",                   scan,  stamped, JobRow)               \
   TABLE(0x71, requests,            "Request",               known, kept,    RequestRow)           \
   TABLE(0x72, request_order,       "Index",                 known, kept,    RequestOrderRow)      \
@@ -94,7 +96,7 @@ enum class Table : std::uint8_t {
 #undef CONCLAVE_TABLE_TAG
 };
 
-/// `known`: Meta or a Shelf keeps the number, or (kv) it is what the other tables leave of all
+/// `known`: Meta or another row keeps the number, or (kv) it is what the other tables leave of all
 /// rows.
 enum class RowCount : std::uint8_t { scan, known };
 enum class AtRestore : std::uint8_t { stamped, kept, dropped, present };

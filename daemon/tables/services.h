@@ -17,9 +17,11 @@ namespace conclave::daemon {
 struct ServiceRef {
   std::string node;
   std::string id;
+  std::uint64_t written_at = 0;  ///< Its revision, since catalog_versions_level.
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Node", &ServiceRef::node),
-                           api::field(2, "ID", &ServiceRef::id)};
+                           api::field(2, "ID", &ServiceRef::id),
+                           api::field(3, "WrittenAt", &ServiceRef::written_at)};
   }
 };
 

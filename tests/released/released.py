@@ -7,9 +7,9 @@
     released.py make BINARY NAME PART only a part: `closing` (a cluster that is being closed),
                                       `locks` (locks with a queue), `tasks` (queues of tasks, keys
                                       that end by themselves, and the past), `shelves` (a prefix
-                                      with a longer past, a token bucket, a write with a fence) or
+                                      with a longer past, a token bucket, a write with a fence),
                                       `trails` (keys with trails, the changes of an instance whose
-                                      node is gone)
+                                      node is gone) or `versions` (the past of the catalog)
 
 The archived server was killed with work in its log, so a check also replays a log of that release.
 """
@@ -205,6 +205,21 @@ def leave_trails(server):
     remove_node(server)
 
 
+def leave_versions(server):
+    """Returns reads of the past: only here is it known which revision they are of."""
+    reads = []
+    for status in ("passing", "critical", "warning"):
+        server.change("PUT", "/v1/catalog/register", {
+            "Node": "was", "ID": READER, "Address": "10.1.1.3", "NodeMeta": {"was": status},
+            "Service": {"Service": "once", "Tags": [status]},
+            "Check": {"Name": "up", "ServiceID": "once", "Status": status, "Notes": status}})
+        at = server.get("/v1/catalog/node/was").headers["X-Consul-Index"]
+        reads += [f"/v1/{path}?at={at}" for path in (
+            "health/service/once", "health/state/critical", f"catalog/node/{READER}")]
+    server.change("PUT", "/v1/catalog/deregister", {"Node": "was"})
+    return reads
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
@@ -213,6 +228,7 @@ def fill_all(server):
     put_tasks(server)
     fill_shelf(server)
     leave_trails(server)
+    return leave_versions(server)
 
 
 # What an archive may consist of: who writes it, and what is read of it.
@@ -224,6 +240,7 @@ PARTS = {
     "tasks": (put_tasks, TASK_READS),
     "shelves": (fill_shelf, SHELF_READS),
     "trails": (leave_trails, [HISTORY, f"{HISTORY}?before=12", "/v1/kv/app/color", STREAM]),
+    "versions": (leave_versions, []),
 }
 
 
@@ -232,7 +249,7 @@ def make(name, part):
     with tempfile.TemporaryDirectory() as top:
         config = CLOSED if part == "all" else None
         with Server(config=config, data_dir=pathlib.Path(top, "data")) as server:
-            write(server)
+            paths = paths + (write(server) or [])
             pathlib.Path(top, "snapshot.tgz").write_bytes(server.get("/v1/snapshot").body)
             answers = {path: server.answer(path) for path in paths}
             server.change("PUT", f"/v1/kv/{WRITTEN_LAST}", b"just before the end")
@@ -293,7 +310,7 @@ def check(archive):
             server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
             own = {path: want for path, want in expected.items()
                    if not path.startswith(("/v1/agent/", SECURITY, LOCKS, HISTORY, STREAM))
-                   and not path.endswith(WRITTEN_LAST)}
+                   and not path.endswith(WRITTEN_LAST) and "?at=" not in path}
             differences += compare("snapshot", own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")
     return differences

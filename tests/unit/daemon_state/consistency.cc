@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/core/text.h"
+#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/coordinates.h"
 #include "daemon/tables/deadlines.h"
@@ -254,6 +255,8 @@ void expect_consistent(const ReadRows& rows) {
   expect_sessions_consistent(rows);
   expect_catalog_consistent(rows, meta);
   EXPECT_EQ(count(rows, Table::changes), meta.changes_count);
+  EXPECT_EQ(count(rows, Table::catalog_versions),
+            read_versions_summary(rows).value_or(VersionsSummary{}).count);
   std::uint64_t shelved = 0;
   for (const Shelf& shelf : read_shelves(rows)) shelved += shelf.count;
   EXPECT_EQ(count(rows, Table::shelved_changes), shelved);

@@ -7,9 +7,12 @@
 #include "base/core/text.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/overlay.h"
+#include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/nodes.h"
 #include "daemon/tables/past.h"
 #include "daemon/tables/row.h"
+#include "daemon/tables/services.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/machine.h"
 
@@ -69,6 +72,23 @@ class Author {
       if (rng_.chance(1, 2)) command.checks.back().service_id = name("i", 4);
     }
     return command;
+  }
+
+  /// Mostly several changes of the same few objects.
+  Txn catalog_txn() {
+    Txn txn;
+    const std::string node = name("n", 4);
+    for (std::uint64_t at = 0, count = rng_.between(2, 5); at < count; ++at) {
+      CatalogOp op{.verb = rng_.chance(2, 3) ? CatalogVerb::set : CatalogVerb::remove, .at = at};
+      if (rng_.chance(1, 2)) {
+        op.service_node = node;
+        op.service = api::NodeService{.id = name("i", 2), .service = name("w", 3)};
+      } else {
+        op.check = api::HealthCheck{.node = node, .check_id = name("c", 2), .status = status()};
+      }
+      txn.catalog_ops.push_back(std::move(op));
+    }
+    return txn;
   }
 
   WriteQuery query() {
@@ -161,8 +181,9 @@ class Author {
         return SessionEnd{.id = "s" + number(6)};
       case 7:
       case 8:
-      case 9:
         return registration();
+      case 9:
+        return rng_.chance(1, 2) ? CommandBody(catalog_txn()) : registration();
       case 10: {
         Deregister command{.node = name("n", 4)};
         if (rng_.chance(1, 2)) command.service_id = name("i", 4);
@@ -209,10 +230,19 @@ class Author {
   Rng rng_;
 };
 
-/// As far as the past knows it: names in index rows may be written in another case than then, and
-/// when a key was to end is forgotten.
+template <class Ref>
+std::string past_ref(std::string_view row) {
+  auto ref = decode_row<Ref>(row);
+  ref.written_at = 0;
+  return to_lower_ascii(api::encode_record(ref));
+}
+
+/// As far as the past knows it: index rows may have names in another case than then and need not
+/// say when they were written, and when a key was to end is forgotten.
 std::string past_row(const TableInfo& table, std::string_view row) {
-  if (table.type == "Index") return to_lower_ascii(row);
+  if (table.table == Table::node_ids) return past_ref<NodeRef>(row);
+  if (table.table == Table::services_by_name) return past_ref<ServiceRef>(row);
+  if (table.type == "Index") return past_ref<CheckRef>(row);
   if (table.table != Table::kv) return std::string(row);
   auto entry = decode_row<KvView>(row);
   entry.end_ms = entry.ttl_ms = 0;
@@ -241,6 +271,10 @@ void expect_past(const ReadRows& now, const std::map<std::uint64_t, MemoryRows>&
     ASSERT_TRUE(kept.check(revision));
     const PastRows past(kept, revision);
     ASSERT_EQ(rows_with_a_past(past), rows_with_a_past(rows));
+    // Nor is anything found that was there at another time only.
+    for (const auto& [key, row] : rows_with_a_past(now)) {
+      ASSERT_EQ(past.get(key).has_value(), rows.get(key).has_value());
+    }
   }
 }
 

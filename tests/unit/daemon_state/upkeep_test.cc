@@ -7,6 +7,7 @@
 #include "daemon/tables/requests.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
+#include "tests/unit/daemon_state/counted_rows.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {
@@ -295,26 +296,6 @@ TEST_F(History, is_trimmed_by_bytes_with_its_index) {
   }
 }
 
-/// Counts the rows that are looked at.
-class CountedRows final : public ReadRows {
- public:
-  explicit CountedRows(const ReadRows& rows) : rows_(rows) {}
-  std::optional<std::string_view> get(std::string_view key) const override {
-    ++count;
-    return rows_.get(key);
-  }
-  void scan(std::string_view from, Visitor visit) const override {
-    rows_.scan(from, [&](std::string_view key, std::string_view row) {
-      ++count;
-      return visit(key, row);
-    });
-  }
-  mutable int count = 0;
-
- private:
-  const ReadRows& rows_;
-};
-
 TEST_F(History, any_version_of_a_key_is_found_in_few_steps) {
   run(SetFeatureLevel{trails_level});
   std::vector<std::uint64_t> revisions;
@@ -340,6 +321,31 @@ TEST_F(History, any_version_of_a_key_is_found_in_few_steps) {
   counted.count = 0;
   EXPECT_EQ(find_kv(PastRows(kept, revisions[20]), "7").value_or(KvView{}).value, "20");
   EXPECT_EQ(counted.count, 5);
+}
+
+TEST_F(History, keys_that_were_written_together_are_listed_without_the_index) {
+  run(SetFeatureLevel{trails_level});
+  std::vector<std::uint64_t> revisions;
+  for (int round = 0; round < 30; ++round) {
+    Txn txn;
+    for (int i = 10; i < 60; ++i) {
+      // One is left out every other time, so that its neighbour's change is the wrong one.
+      if (i == 30 && round % 2 == 1) continue;
+      txn.ops.push_back({.key = std::to_string(i), .value = {std::to_string(round)}});
+    }
+    revisions.push_back(run(std::move(txn)).revision);
+  }
+  const CountedRows counted(rows);
+  const KeptPast kept(counted);
+  for (const std::size_t round : {4u, 5u}) {
+    counted.count = 0;
+    visit_kv(PastRows(kept, revisions[round]), "", [&](const KvView& entry) {
+      EXPECT_EQ(entry.value, std::to_string(entry.key == "30" ? 4 : round)) << entry.key;
+      return true;
+    });
+    EXPECT_GE(counted.count, 2 * 50);
+    EXPECT_LE(counted.count, 2 * 50 + 12);
+  }
 }
 
 TEST_F(History, is_trimmed_by_age) {

@@ -1,0 +1,35 @@
+#pragma once
+
+/// What PastCatalog shows, for revisions before catalog_versions_level, whose rows have left no
+/// versions: every change of the catalog since then is taken back, about a million a second.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "daemon/store/rows.h"
+
+namespace conclave::daemon {
+
+class UndoneCatalog final : public ReadRows {
+ public:
+  /// Requires: all changes after `revision` are kept. `rows` outlive this object.
+  UndoneCatalog(const ReadRows& rows, std::uint64_t revision);
+
+  std::optional<std::string_view> get(std::string_view key) const override;
+  void scan(std::string_view from, Visitor visit) const override;
+
+ private:
+  /// nullopt = there was no such row.
+  using Changed = std::map<std::string, std::optional<std::string>, std::less<>>;
+
+  void undo_objects(std::uint64_t then);
+  void undo_indexes();
+
+  const ReadRows& rows_;
+  Changed changed_;
+};
+
+}  // namespace conclave::daemon
