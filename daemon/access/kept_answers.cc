@@ -47,7 +47,8 @@ void KeptAnswers::keep(AnswerKey key, Interest interest, std::shared_ptr<const E
                        std::uint64_t revision) {
   const bool is_whole = !answer->error && answer->body.text != nullptr;
   if (key.text.empty() || revision > told_ || !is_whole) return;
-  if (answer->body.text->size() < body_bytes_min) return;
+  // A revision that is yet to come will come without a change that is of interest.
+  if (answer->form == Form::gone_text || answer->body.text->size() < body_bytes_min) return;
   if (const auto old = places_.find(key.text); old != places_.end()) drop(old->second);
   Kept& kept = recent_.emplace_front(
       Kept{.key = std::move(key), .interest = std::move(interest), .answer = std::move(answer)});

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/http/message.h"
 #include "base/core/result.h"
@@ -42,10 +43,18 @@ Evaluation gone(std::string text, ListOutput& output);
 template <class Query>
 struct PastQuery {
   static constexpr auto style = Query::style;
+  static constexpr bool is_kept = requires { requires Query::is_kept; };
   Query query;
   PointInTime at;
 
+  /// A time like -10m is another revision in a moment.
+  bool may_be_kept() const { return !at.unix_ms; }
   Interest interest() const { return {}; }
+  /// Network coordinates are those of now.
+  std::vector<Topic> unwatched() const {
+    if constexpr (requires { query.unwatched(); }) return query.unwatched();
+    return {};
+  }
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     std::string_view keys;
     if constexpr (requires { query.keys(); }) keys = query.keys();

@@ -27,6 +27,7 @@
 ///                                             (daemon/access/kept_answers.h). For what is about
 ///                                             nodes, services and checks. It may not ask whose
 ///                                             rows they are, only which of them there are.
+///   bool may_be_kept() const;                 False: not this answer.
 ///   std::vector<Topic> unwatched() const;     What changes a kept answer, but wakes nobody.
 ///   api::Filter<T> expression;                It understands ?filter=, and drops from its answer
 ///                                             what that does not accept.
@@ -136,7 +137,9 @@ template <KeptQuery Query>
 api::Response answer_read(ServerContext& context, const Requester& requester,
                           const api::Request& request, const ReadTurn& turn, Query query) {
   std::string identity = query_identity(request);
-  KeptQuestion question = ask_kept(context, requester, identity);
+  bool may_be_kept = true;
+  if constexpr (requires { query.may_be_kept(); }) may_be_kept = query.may_be_kept();
+  KeptQuestion question = may_be_kept ? ask_kept(context, requester, identity) : KeptQuestion();
   if (question.answer && is_answer(*question.answer, turn.options.index)) {
     return make_response(*question.answer, turn, Query::style);
   }
@@ -172,7 +175,7 @@ Task<api::Response> serve_read(ServerContext* context, Requester requester, api:
 
 /// Queries that can be asked of the past: what is kept looks at nodes, services and checks alone.
 template <class T>
-concept HasPast = KeptQuery<T> || requires { requires T::has_past; };
+concept HasPast = (KeptQuery<T> || requires { requires T::has_past; }) && !requires { &T::at; };
 
 /// serve_read() with `?at=`.
 template <HasPast Query>

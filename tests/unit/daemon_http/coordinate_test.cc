@@ -112,6 +112,16 @@ TEST_F(CoordinateTest, an_agent_that_measured_nothing_is_near_itself) {
   EXPECT_EQ(order(get("/v1/catalog/nodes?near=n4")), "n1 n2 n3 n4") << "it is no agent";
 }
 
+TEST_F(CoordinateTest, the_past_is_sorted_by_the_coordinates_of_now) {
+  replica_.apply_now(SetFeatureLevel{supported_feature_level});
+  for (const char* node : {"n2", "n3"}) add_node(node);
+  for (const int n : {1, 2, 3}) place("n" + std::to_string(n), n);
+  const std::string then = "/v1/catalog/nodes?near=n1&at=" + std::to_string(stored_revision(rows_));
+  EXPECT_EQ(order(get(then)), "n1 n2 n3");
+  place("n2", 9);
+  EXPECT_EQ(order(get(then)), "n1 n3 n2");
+}
+
 TEST_F(CoordinateTest, near_sorts_the_lists_of_catalog_and_health) {
   for (const char* node : {"n2", "n3", "n4"}) add_node(node);
   for (const char* node : {"n1", "n2", "n3", "n4"}) {

@@ -64,6 +64,21 @@ TEST_F(HistoryTest, services_are_found_as_they_were) {
   EXPECT_EQ(get("/v1/health/node/n2?at=" + then).body, "[]");
 }
 
+TEST_F(HistoryTest, an_answer_is_kept_for_a_revision_and_not_for_a_time) {
+  const auto has_web1 = [&](const std::string& at) {
+    return get("/v1/health/service/web?at=" + at).body.contains("web1");
+  };
+  register_service("n1", "web1", "web");
+  const std::string then = std::to_string(revision());
+  const std::string next = "/v1/health/service/web?at=" + std::to_string(revision() + 1);
+  EXPECT_TRUE(has_web1(then) && has_web1("2200-01-01T00:00:00Z"));
+  EXPECT_EQ(get(next).status, 410);
+  put("/v1/catalog/deregister", R"({"Node":"n1","ServiceID":"web1"})");
+  EXPECT_TRUE(has_web1(then));
+  EXPECT_FALSE(has_web1("2200-01-01T00:00:00Z"));
+  EXPECT_EQ(get(next).status, 200);
+}
+
 TEST_F(HistoryTest, what_is_not_kept_is_said) {
   const std::string gone = "revision 1 is not kept any more: the oldest that can be read is 3\n";
   EXPECT_EQ(refusal(get("/v1/kv/a?at=1")), "410 " + gone);
