@@ -106,16 +106,18 @@ void run_loop(const Options& options, Driver& driver, Operation::Kind kind) {
   measure(options, driver, next);
 }
 
-/// The target with a random number below --keys in the place of {}.
+/// The target with a random number below --keys in the place of {}, and any in that of {any}.
 void ask(const Options& options, Driver& driver) {
   driver.connect(options.connections);
   Rng rng(options.seed);
-  const std::size_t place = options.target.find("{}");
   const auto next = [&] {
     std::string target = options.target;
-    if (place != std::string::npos) {
-      target.replace(place, 2, std::to_string(rng.below(options.keys)));
-    }
+    const auto fill = [&](std::string_view gap, std::uint64_t bound) {
+      const std::size_t at = target.find(gap);
+      if (at != target.npos) target.replace(at, gap.size(), std::to_string(rng.below(bound)));
+    };
+    fill("{}", options.keys);
+    fill("{any}", UINT64_MAX);
     return Operation{Operation::Kind::ask, std::move(target), {}};
   };
   measure(options, driver, next);
@@ -274,7 +276,7 @@ int main(int argc, char** argv) {
   app.add_flag("--tls", options.tls, "HTTPS");
   app.add_option("--token", options.token, "Sent as X-Consul-Token");
   app.add_option("--target", options.target,
-                 "What `ask` asks for; {} stands for a random number below --keys");
+                 "What `ask` asks for; {} stands for a random number below --keys, {any} for any");
   CLI11_PARSE(app, argc, argv);
   return conclave::bench::run(options);
 }
