@@ -139,7 +139,8 @@ int spawn_announced(pid_t& pid, const ProcessOptions& options, char** argv, char
   if (::pipe2(ends, O_CLOEXEC) != 0) return errno;
   Pipe errors{Descriptor(ends[0]), Descriptor(ends[1])};
   int error = 0;
-  if ((pid = ::fork()) < 0) return errno;
+  pid = ::fork();
+  if (pid < 0) return errno;
   if (pid == 0) {
     error = announce_and_exec(options, argv, environment, input, output, errors.write.get());
     ::_exit(static_cast<int>(::write(errors.write.get(), &error, sizeof error)));
@@ -190,7 +191,7 @@ struct Process::Child : std::enable_shared_from_this<Process::Child> {
   ~Child() {
     if (pid <= 0 || ended) return;
     signal(SIGKILL);
-    static_cast<void>(reap(0));
+    [[maybe_unused]] const auto status = reap(0);
   }
   Child(const Child&) = delete;
   Child& operator=(const Child&) = delete;

@@ -11,7 +11,7 @@ namespace conclave {
 namespace {
 
 Task<void> read_mistaken(Loop* loop, int ends[2], std::optional<char>* first) {
-  co_await mistake_next(*loop);
+  co_await mistake_next(loop);
   StreamSocket socket(loop->executor(), boost::asio::local::stream_protocol(), ends[0]);
   const auto stream = FramedStream::create(*loop, std::move(socket));
   Timer timer(loop->executor());
