@@ -12,6 +12,7 @@
 #include "api/codec/writer.h"
 #include "api/model/field.h"
 #include "api/model/record.h"
+#include "api/model/stored_fields.h"  // IWYU pragma: export
 #include "base/core/assert.h"
 
 namespace conclave::api {
@@ -21,76 +22,7 @@ namespace conclave::api {
 template <Described T>
 void write_stored_json(std::string& out, std::string_view bytes);
 
-/// A member's text in a record of T, "" if it is absent: stored_text<&Node::node>(bytes).
-template <auto member>
-std::string_view stored_text(std::string_view bytes);
-
-/// The same for a member that is a std::uint64_t.
-template <auto member>
-std::uint64_t stored_unsigned(std::string_view bytes);
-
-/// Calls visit(std::string_view) for each element of a member that is a list of texts.
-template <auto member, class Visit>
-void visit_stored_texts(std::string_view bytes, Visit visit);
-
 namespace detail {
-
-/// The fields of a record in their order.
-class StoredFields {
- public:
-  explicit StoredFields(std::string_view bytes) : cursor_(bytes) { next(); }
-
-  /// Of the field at hand; 0 = there are no more.
-  std::uint64_t number() const { return tag_ >> 3; }
-  /// The value must have been taken.
-  void next() {
-    tag_ = 0;
-    if (!cursor_.at_end()) check(cursor_.varint(tag_));
-  }
-  std::string_view take_bytes() {
-    std::string_view bytes;
-    check(cursor_.sized(bytes));
-    return bytes;
-  }
-  template <class M>
-  M take_number() {
-    M value{};
-    if constexpr (std::same_as<M, double>) {
-      check(cursor_.fixed64(value));
-    } else {
-      std::uint64_t number = 0;
-      check(cursor_.varint(number) && record::from_number(number, value));
-    }
-    return value;
-  }
-  void skip() {
-    switch (static_cast<record::Wire>(tag_ & 7)) {
-      case record::Wire::varint:
-        take_number<std::uint64_t>();
-        break;
-      case record::Wire::fixed64:
-        take_number<double>();
-        break;
-      case record::Wire::sized:
-        take_bytes();
-        break;
-    }
-    next();
-  }
-  /// False: there is no such field.
-  bool skip_to(std::uint64_t wanted) {
-    while (number() != 0 && number() < wanted) skip();
-    return number() == wanted;
-  }
-
- private:
-  static void check(bool is_read) {
-    CONCLAVE_ASSERT_WHY(is_read, "a record of the state cannot be decoded");
-  }
-
-  record::Cursor cursor_;
-  std::uint64_t tag_ = 0;
-};
 
 template <class M>
 void write_stored_element(std::string& out, StoredFields& fields) {
@@ -142,22 +74,6 @@ void write_stored_value(std::string& out, StoredFields& fields, std::uint64_t nu
   }
 }
 
-template <class T, class M>
-T owner_of(M T::*);
-
-/// Of the field with that member.
-template <auto member>
-consteval std::uint32_t stored_number() {
-  std::uint32_t number = 0;
-  for_each_field<decltype(owner_of(member))>([&](const auto& entry) {
-    if constexpr (std::same_as<std::remove_cvref_t<decltype(entry.member)>,
-                               std::remove_cvref_t<decltype(member)>>) {
-      if (entry.member == member) number = entry.number;
-    }
-  });
-  return number;
-}
-
 }  // namespace detail
 
 template <Described T>
@@ -190,27 +106,6 @@ void write_stored_json(std::string& out, std::string_view bytes) {
   });
   CONCLAVE_ASSERT_WHY(fields.number() == 0, "a record of the state has an unknown field");
   out.append(before == '{' ? "{}" : "}");
-}
-
-template <auto member>
-std::string_view stored_text(std::string_view bytes) {
-  std::string_view found;
-  visit_stored_texts<member>(bytes, [&](std::string_view text) { found = text; });
-  return found;
-}
-
-template <auto member>
-std::uint64_t stored_unsigned(std::string_view bytes) {
-  detail::StoredFields fields(bytes);
-  return fields.skip_to(detail::stored_number<member>()) ? fields.take_number<std::uint64_t>() : 0;
-}
-
-template <auto member, class Visit>
-void visit_stored_texts(std::string_view bytes, Visit visit) {
-  constexpr std::uint32_t wanted = detail::stored_number<member>();
-  static_assert(wanted != 0);
-  detail::StoredFields fields(bytes);
-  for (; fields.skip_to(wanted); fields.next()) visit(fields.take_bytes());
 }
 
 }  // namespace conclave::api

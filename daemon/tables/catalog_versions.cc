@@ -1,7 +1,7 @@
 #include "daemon/tables/catalog_versions.h"
 
-#include "api/codec/stored.h"
 #include "api/model/catalog.h"
+#include "api/model/stored_fields.h"
 #include "base/core/bytes.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"

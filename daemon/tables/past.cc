@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/codec/stored.h"
+#include "api/model/stored_fields.h"
 #include "base/core/bytes.h"
 #include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/key.h"

@@ -3,5 +3,6 @@ conclave_test(
   LABEL unit
   SOURCES
     alarm_test.cc file_test.cc log_test.cc loop_test.cc metrics_test.cc process_test.cc
-    random_test.cc run_apart_test.cc run_together_test.cc seal_test.cc waiter_test.cc watchdog_test.cc
+    random_test.cc run_apart_test.cc run_together_test.cc seal_test.cc waiter_test.cc
+    watchdog_test.cc
   DEPS base_run)
