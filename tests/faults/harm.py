@@ -22,6 +22,8 @@ def needs_all(function):
 def parts(machines, rnd):
     """The leader and the others that run, in random order."""
     running = [server for server in machines.servers if server.is_running()]
+    # In a mixed phase the other thread may have killed them all, for a moment.
+    running = running or list(machines.servers)
     leader = machines.find_leader() or rnd.choice(running)
     others = [server for server in running if server is not leader]
     rnd.shuffle(others)
