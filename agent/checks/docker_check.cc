@@ -96,7 +96,7 @@ Task<Result<std::int64_t>> wait_for_exit_code(Loop& loop, std::string engine, st
   }
 }
 
-CheckResult critical(std::string_view what, const std::string& why) {
+CheckResult docker_failed(std::string_view what, const std::string& why) {
   return {CheckStatus::critical, fmt::format("{}: {}", what, why)};
 }
 
@@ -173,16 +173,17 @@ Task<CheckResult> probe_docker(Loop& loop, api::CheckDefinition check, std::uint
   const std::string container = api::percent_encode(check.docker_container_id);
   auto created = co_await call_engine(loop, engine, "POST", "/containers/" + container + "/exec",
                                       exec_body(check), timeout);
-  if (!created) co_return critical("Unable to create the exec instance", created.error().message);
+  if (!created)
+    co_return docker_failed("Unable to create the exec instance", created.error().message);
   const std::string id = text_member(*created, "Id");
   if (id.empty())
-    co_return critical("Unable to create the exec instance", "the engine returned no Id");
+    co_return docker_failed("Unable to create the exec instance", "the engine returned no Id");
   DockerOutput output(output_max);
   auto ran = co_await call_engine(loop, engine, "POST", "/exec/" + id + "/start",
                                   R"({"Detach":false,"Tty":false})", timeout, &output);
-  if (!ran) co_return critical("Unable to start the exec instance", ran.error().message);
+  if (!ran) co_return docker_failed("Unable to start the exec instance", ran.error().message);
   const auto code = co_await wait_for_exit_code(loop, engine, "/exec/" + id + "/json", timeout);
-  if (!code) co_return critical("Unable to inspect the exec instance", code.error().message);
+  if (!code) co_return docker_failed("Unable to inspect the exec instance", code.error().message);
   co_return CheckResult{status_of(*code), output.text()};
 }
 

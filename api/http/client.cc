@@ -41,7 +41,7 @@ bool is_ours(std::string_view name) {
 
 bool ends_line(std::string_view text) { return text.find_first_of("\r\n") != text.npos; }
 
-void append_header(std::string& head, std::string_view name, std::string_view value) {
+void append_request_header(std::string& head, std::string_view name, std::string_view value) {
   head.append(name).append(": ").append(value).append("\r\n");
 }
 
@@ -53,22 +53,22 @@ Result<std::string> render(const ClientRequest& request, const Url& url) {
   std::string head;
   head.reserve(head_bytes);
   head.append(request.method).append(" ").append(url.target).append(" HTTP/1.1\r\n");
-  if (!names_header(request.headers, "Host")) append_header(head, "Host", url.authority);
+  if (!names_header(request.headers, "Host")) append_request_header(head, "Host", url.authority);
   for (const Header& header : request.headers) {
     if (ends_line(header.name) || ends_line(header.value)) {
       return fail(ErrorCode::bad_request,
                   "net/http: invalid header field value for \"" + header.name + "\"");
     }
     if (is_ours(header.name)) continue;
-    append_header(head, header.name, header.value);
+    append_request_header(head, header.name, header.value);
   }
   if (!url.user_info.empty() && !names_header(request.headers, "Authorization")) {
-    append_header(head, "Authorization", "Basic " + encode_base64(url.user_info));
+    append_request_header(head, "Authorization", "Basic " + encode_base64(url.user_info));
   }
   if (request.body_source) {
-    append_header(head, "Content-Length", std::to_string(request.body_source_bytes));
+    append_request_header(head, "Content-Length", std::to_string(request.body_source_bytes));
   } else if (!request.body.empty() || (request.method != "GET" && request.method != "HEAD")) {
-    append_header(head, "Content-Length", std::to_string(request.body.size()));
+    append_request_header(head, "Content-Length", std::to_string(request.body.size()));
   }
   head += "Connection: close\r\n\r\n";
   return head;

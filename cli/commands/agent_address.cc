@@ -11,27 +11,27 @@ namespace {
 
 constexpr std::string_view default_address = "127.0.0.1:8500";
 
-std::unexpected<Error> refuse(std::string_view address, std::string_view why) {
+std::unexpected<Error> bad_address(std::string_view address, std::string_view why) {
   return fail(ErrorCode::bad_request,
               fmt::format("\"{}\" is not an agent address: {}", address, why));
 }
 
 /// "host", "host:port" or "[v6]:port".
 Result<void> check_authority(std::string_view authority) {
-  if (authority.empty()) return refuse(authority, "write host:port");
+  if (authority.empty()) return bad_address(authority, "write host:port");
   if (authority.starts_with('[')) return {};
   if (std::ranges::count(authority, ':') > 1) {
-    return refuse(authority, "write an IPv6 address in brackets: [::1]:8500");
+    return bad_address(authority, "write an IPv6 address in brackets: [::1]:8500");
   }
   const std::string_view host = authority.substr(0, authority.find(':'));
-  if (parse_u64(host)) return refuse(authority, "write host:port");
+  if (parse_u64(host)) return bad_address(authority, "write host:port");
   // "http:/host" would send the request to a host named "http", which nobody means without a port.
   const bool has_port = host.size() + 1 < authority.size();
   if (!has_port && (equal_ignoring_case(host, "http") || equal_ignoring_case(host, "https"))) {
-    return refuse(authority, "write host:port, https://host:port or unix:///path");
+    return bad_address(authority, "write host:port, https://host:port or unix:///path");
   }
   if (is_misspelt_address(host)) {
-    return refuse(authority, "an IPv4 address is four decimal numbers");
+    return bad_address(authority, "an IPv4 address is four decimal numbers");
   }
   return {};
 }
@@ -46,7 +46,7 @@ Result<std::string> agent_url(std::string_view address, bool ssl) {
     rest.remove_prefix(end + 3);
     if (scheme == "unix") return fmt::format("unix://{}", rest);
     if (scheme != "http" && scheme != "https" && scheme != "tcp") {
-      return refuse(address, "write host:port, https://host:port or unix:///path");
+      return bad_address(address, "write host:port, https://host:port or unix:///path");
     }
     ssl = ssl || scheme == "https";
   }

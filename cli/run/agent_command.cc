@@ -43,7 +43,7 @@ void say(Terminal& terminal, const std::string& sentence, bool json) {
   }
 }
 
-int refuse(Terminal& terminal, const std::string& sentence, bool json = false) {
+int refuse_to_start(Terminal& terminal, const std::string& sentence, bool json = false) {
   say(terminal, sentence, json);
   return exit_failed;
 }
@@ -83,13 +83,13 @@ Result<ClusterPart> read_cluster_part(const std::string& data_dir) {
 int run_agent(Terminal& terminal, const Arguments& arguments) {
   const std::vector<FlagSpec> specs = agent_flag_specs();
   auto flags = parse_flags(specs, arguments);
-  if (!flags) return refuse(terminal, flags.error().message);
+  if (!flags) return refuse_to_start(terminal, flags.error().message);
   if (flags->help()) {
     terminal.out << "Usage: conclave agent [flags]\n\n" << describe_flags(specs);
     return exit_ok;
   }
   if (!flags->positionals().empty()) {
-    return refuse(terminal, "Unexpected extra argument: " + flags->positionals().front());
+    return refuse_to_start(terminal, "Unexpected extra argument: " + flags->positionals().front());
   }
   std::vector<GivenFlag> given;
   for (const FlagValue& value : flags->values()) given.push_back({value.name, value.value});
@@ -101,25 +101,25 @@ int run_agent(Terminal& terminal, const Arguments& arguments) {
     return loaded;
   };
   auto config = load("");
-  if (!config) return refuse(terminal, config.error().message, flags->is_on("log-json"));
+  if (!config) return refuse_to_start(terminal, config.error().message, flags->is_on("log-json"));
   const bool json = config->log_json;
   if (auto unit = check_unit(terminal, *config); !unit) {
-    return refuse(terminal, unit.error().message, json);
+    return refuse_to_start(terminal, unit.error().message, json);
   }
   const auto servers = join_by_token(*config);
-  if (!servers) return refuse(terminal, servers.error().message, json);
+  if (!servers) return refuse_to_start(terminal, servers.error().message, json);
   if (!servers->empty()) {
     // From now on its cluster configures it, too.
     config = load("");
-    if (!config) return refuse(terminal, config.error().message, json);
+    if (!config) return refuse_to_start(terminal, config.error().message, json);
     if (config->retry_join.empty()) config->retry_join = *servers;
   }
   const auto certified = get_first_certificate(
       *config, [&](const std::string& sentence) { say(terminal, sentence, json); });
-  if (!certified) return refuse(terminal, certified.error().message, json);
+  if (!certified) return refuse_to_start(terminal, certified.error().message, json);
   if (*certified) use_own_certificate(*config, config->data_dir);
   auto code = run_agent_process(std::move(*config), load, terminal.out);
-  if (!code) return refuse(terminal, code.error().message, json);
+  if (!code) return refuse_to_start(terminal, code.error().message, json);
   return *code;
 }
 

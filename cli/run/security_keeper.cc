@@ -14,7 +14,7 @@ namespace {
 constexpr Nanos ask_period_min = std::chrono::milliseconds(100);
 constexpr Nanos ask_period_max = std::chrono::hours(1);
 /// After a failure.
-constexpr Nanos retry_period = std::chrono::seconds(2);
+constexpr Nanos ask_again_after = std::chrono::seconds(2);
 constexpr Nanos follow_period = std::chrono::seconds(15);
 constexpr Nanos come_back_period = std::chrono::seconds(10);
 
@@ -110,13 +110,13 @@ Task<void> SecurityKeeper::look() {
   if (reply || is_old) asked_ = server;
   next_ask_ = now + (reply ? reply->ask_again : ask_period_max);
   const bool is_behind = !reply || reply->security.number < number_;
-  rest_until_ = now + (is_behind ? retry_period : ask_period_min);
+  rest_until_ = now + (is_behind ? ask_again_after : ask_period_min);
   if (is_old || stopped_) co_return;
   const auto done =
       reply ? co_await take(std::move(*reply)) : Result<void>(std::unexpected(reply.error()));
   if (step_ != told_.step) next_ask_ = std::min(next_ask_, next_follow_);
   if (done) co_return;
-  next_ask_ = rest_until_ = clock_.boot_now() + retry_period;
+  next_ask_ = rest_until_ = clock_.boot_now() + ask_again_after;
   if (said_.is_new(done.error().message, clock_.boot_now())) {
     log_warn("agent", "cannot follow the security of the cluster yet: {}", done.error().message);
   }

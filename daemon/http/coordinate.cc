@@ -95,13 +95,15 @@ Result<api::NodeCoordinate> parse_update(const ServerContext& context,
 }
 
 /// disable_coordinates.
-api::Response disabled() { return api::text_response(401, "Coordinate support disabled"); }
+api::Response coordinates_disabled() {
+  return api::text_response(401, "Coordinate support disabled");
+}
 
 }  // namespace
 
 Task<api::Response> coordinate::update(ServerContext* context, Requester requester,
                                        api::Request request, std::string) {
-  if (!context->settings->coordinates) return answered(disabled());
+  if (!context->settings->coordinates) return answered(coordinates_disabled());
   auto parsed = parse_update(*context, request);
   if (!parsed.has_value()) return answered(api::error_response(parsed.error()));
   const auto allowed =
@@ -121,7 +123,7 @@ Task<api::Response> coordinate::update(ServerContext* context, Requester request
 
 Task<api::Response> coordinate::nodes(ServerContext* context, Requester requester,
                                       api::Request request, std::string) {
-  if (!context->settings->coordinates) return answered(disabled());
+  if (!context->settings->coordinates) return answered(coordinates_disabled());
   std::optional<std::string> segment;
   if (const auto given = request.parameter("segment")) segment = *given;
   return serve_read(context, std::move(requester), std::move(request),
@@ -130,7 +132,7 @@ Task<api::Response> coordinate::nodes(ServerContext* context, Requester requeste
 
 Task<api::Response> coordinate::node(ServerContext* context, Requester requester,
                                      api::Request request, std::string node) {
-  if (!context->settings->coordinates) return answered(disabled());
+  if (!context->settings->coordinates) return answered(coordinates_disabled());
   if (node.empty()) return refused(ErrorCode::bad_request, "Missing node name");
   return serve_read(context, std::move(requester), std::move(request),
                     GetCoordinate{std::move(node)});
@@ -139,7 +141,7 @@ Task<api::Response> coordinate::node(ServerContext* context, Requester requester
 /// The servers of this datacenter. Nobody measures the ways between datacenters here.
 Task<api::Response> coordinate::datacenters(ServerContext* context, Requester, api::Request,
                                             std::string) {
-  if (!context->settings->coordinates) co_return disabled();
+  if (!context->settings->coordinates) co_return coordinates_disabled();
   const RaftConfigurationView view = co_await context->cluster.raft_configuration();
   const std::string& datacenter = context->settings->datacenter;
   std::vector<api::NodeCoordinate> servers;

@@ -15,7 +15,7 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos look_again = std::chrono::milliseconds(50);
+constexpr Nanos leader_poll_interval = std::chrono::milliseconds(50);
 /// A change of the servers waits for a majority; the leader gives up before this.
 constexpr Nanos call_timeout = std::chrono::seconds(35);
 
@@ -114,7 +114,7 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
       if (!again) co_return api::error_response(error);
     }
     if (system_clock().boot_now() >= deadline) break;
-    co_await sleep_for(loop_, look_again);
+    co_await sleep_for(loop_, leader_poll_interval);
   }
   co_return api::error_response({ErrorCode::no_leader, "No cluster leader"});
 }

@@ -28,12 +28,12 @@ namespace {
 constexpr Nanos every_min = std::chrono::milliseconds(100);
 constexpr Nanos every_max = std::chrono::minutes(1);
 
-struct FormRow {
+struct StreamFormRow {
   std::string_view name;  ///< Of ?format=.
   StreamForm form;
   std::string_view type;
 };
-constexpr FormRow forms[] = {
+constexpr StreamFormRow forms[] = {
     {"json", StreamForm::json, "application/x-ndjson"},
     {"sse", StreamForm::sse, "text/event-stream"},
     {"text", StreamForm::text, "text/plain; charset=utf-8"},
@@ -78,10 +78,10 @@ std::unexpected<Error> invalid(std::string_view parameter, const std::string& wh
 }
 
 /// Browsers and other clients of Server-Sent Events say it in their headers.
-Result<const FormRow*> form_of(const api::Request& request) {
+Result<const StreamFormRow*> form_of(const api::Request& request) {
   const bool wants_events = request.header("accept").contains("text/event-stream");
   const auto name = request.parameter("format").value_or(wants_events ? "sse" : "json");
-  const auto* const found = std::ranges::find(forms, name, &FormRow::name);
+  const auto* const found = std::ranges::find(forms, name, &StreamFormRow::name);
   if (found != std::end(forms)) return found;
   return invalid("format", in_quotes(name) + " is none of json, sse, text");
 }
@@ -109,7 +109,7 @@ Result<Nanos> period_of(const api::Request& request) {
                               format_duration(every_max));
 }
 
-Result<FollowOptions> parse_options(const api::Request& request, const FormRow& form) {
+Result<FollowOptions> parse_options(const api::Request& request, const StreamFormRow& form) {
   std::vector<std::string> on;
   for (const auto& [name, value] : request.query) {
     if (name == "on") on.push_back(value);

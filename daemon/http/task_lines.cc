@@ -19,7 +19,7 @@ namespace conclave::daemon {
 
 namespace {
 
-constexpr Nanos retry_after = std::chrono::milliseconds(500);
+constexpr Nanos take_retry_after = std::chrono::milliseconds(500);
 
 /// What the line waits for: any change of the queue.
 struct QueueChanges {
@@ -133,7 +133,8 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
     ServerContext& context = line->context_;
     const auto outcome = co_await commit(&context, &waiter->requester, {.body = waiter->command});
     const bool has_failed = !outcome.has_value();
-    if (has_failed && will_pass(outcome.error())) co_await sleep_for(context.loop, retry_after);
+    if (has_failed && will_pass(outcome.error()))
+      co_await sleep_for(context.loop, take_retry_after);
     --line->trying_;
     waiter->tries = false;
     const bool is_taken = !has_failed && outcome->done;

@@ -20,7 +20,7 @@ namespace conclave::daemon {
 namespace {
 
 /// Each attempt fails only because somebody else has changed the same token.
-constexpr int attempts_max = 10;
+constexpr int token_attempts_max = 10;
 
 /// The name becomes part of a rule, between quotes.
 bool fits_into_rule(std::string_view name) {
@@ -64,7 +64,7 @@ Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
     co_return fail(ErrorCode::failed, "the name of node " + node + " cannot be part of a rule");
   }
   Seal& seal = *parts_.options.access.seal;
-  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+  for (int attempt = 0; attempt < token_attempts_max; ++attempt) {
     std::optional<std::string> secret;
     api::AclToken token;
     {
@@ -99,7 +99,7 @@ bool NodeTokens::has(const std::string& node) const {
 }
 
 Task<Result<void>> NodeTokens::remove(std::string node) {
-  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+  for (int attempt = 0; attempt < token_attempts_max; ++attempt) {
     if (!has(node)) co_return Result<void>();
     const Result<bool> done = co_await write({}, {{AclKind::token, node_token_id(node)}});
     if (!done) co_return std::unexpected(done.error());
@@ -109,7 +109,7 @@ Task<Result<void>> NodeTokens::remove(std::string node) {
 }
 
 Task<Result<void>> NodeTokens::complete() {
-  for (int failures = 0; failures < attempts_max;) {
+  for (int failures = 0; failures < token_attempts_max;) {
     std::vector<api::AclObject> changed;
     {
       const ReadSnapshot snapshot = parts_.reader.open();

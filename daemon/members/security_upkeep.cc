@@ -24,7 +24,7 @@ namespace {
 
 using Status = api::MemberStatus;
 
-constexpr Nanos list_timeout = std::chrono::seconds(3);
+constexpr Nanos standings_timeout = std::chrono::seconds(3);
 /// Nodes renew their leases several times in this time, and are then with another server.
 constexpr Nanos forget_after = std::chrono::minutes(2);
 constexpr Nanos cleaning_period = std::chrono::seconds(10);
@@ -265,8 +265,8 @@ Task<std::map<std::string, NodeStanding>> SecurityUpkeep::ask_servers() {
 }
 
 Task<Result<NodeStandings>> SecurityUpkeep::ask(std::string address) {
-  const auto reply =
-      co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security, {}, list_timeout);
+  const auto reply = co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security, {},
+                                              standings_timeout);
   if (!reply) co_return std::unexpected(reply.error());
   co_return api::decode_record<NodeStandings>(*reply);
 }

@@ -13,9 +13,10 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t head_bytes = 2;
-constexpr std::size_t revision_bytes = 8;
+constexpr std::size_t version_suffix_bytes = 8;
 // The longest row keys have a tag and three names.
-static_assert(head_bytes + 1 + 3 * (name_bytes_max + 32 + 2) + revision_bytes <= row_key_bytes_max);
+static_assert(head_bytes + 1 + 3 * (name_bytes_max + 32 + 2) + version_suffix_bytes <=
+              row_key_bytes_max);
 
 }  // namespace
 
@@ -48,7 +49,7 @@ std::uint64_t written_at(std::string_view key, std::string_view row) {
 
 std::string catalog_versions_below(ChangeOp end, std::string_view prefix) {
   std::string below;
-  below.reserve(head_bytes + prefix.size() + revision_bytes);
+  below.reserve(head_bytes + prefix.size() + version_suffix_bytes);
   below.push_back(static_cast<char>(Table::catalog_versions));
   below.push_back(static_cast<char>(end));
   below.append(prefix);
@@ -62,7 +63,7 @@ std::string catalog_version_key(ChangeOp end, std::string_view key, std::uint64_
 }
 
 VersionPlace parse_catalog_version_key(std::string_view version_key) {
-  const std::size_t revision_at = version_key.size() - revision_bytes;
+  const std::size_t revision_at = version_key.size() - version_suffix_bytes;
   return {.key = version_key.substr(head_bytes, revision_at - head_bytes),
           .ended_at = load_u64_be(version_key.data() + revision_at)};
 }

@@ -2,7 +2,7 @@
 
 #include "tests/paper/fixture.h"
 
-namespace conclave::raft {
+namespace conclave::raft::transfer_test {
 namespace {
 
 Subject leader() {
@@ -181,4 +181,4 @@ TEST(LeadershipTransfer, the_target_leads_after_one_round_of_votes) {
 }
 
 }  // namespace
-}  // namespace conclave::raft
+}  // namespace conclave::raft::transfer_test

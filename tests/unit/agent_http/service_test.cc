@@ -4,7 +4,7 @@
 
 #include "tests/unit/agent_http/fixture.h"
 
-namespace conclave::agent {
+namespace conclave::agent::service_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -250,4 +250,4 @@ TEST_F(HashBlocking, refuses_a_wait_that_is_no_duration) {
 }
 
 }  // namespace
-}  // namespace conclave::agent
+}  // namespace conclave::agent::service_test

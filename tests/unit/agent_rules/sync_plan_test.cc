@@ -6,7 +6,7 @@
 
 #include "agent/rules/sync_timing.h"
 
-namespace conclave::agent {
+namespace conclave::agent::sync_plan_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -230,4 +230,4 @@ TEST(CheckTiming, runs_are_at_the_nearest_slot_to_come) {
 }
 
 }  // namespace
-}  // namespace conclave::agent
+}  // namespace conclave::agent::sync_plan_test

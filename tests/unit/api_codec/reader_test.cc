@@ -6,7 +6,7 @@
 #include "api/model/catalog.h"
 #include "api/model/kv.h"
 
-namespace conclave::api {
+namespace conclave::api::reader_test {
 namespace {
 
 struct Sample {
@@ -147,4 +147,4 @@ TEST(DecodeBody, reads_lists_and_maps_at_the_top) {
 }
 
 }  // namespace
-}  // namespace conclave::api
+}  // namespace conclave::api::reader_test

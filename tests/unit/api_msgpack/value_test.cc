@@ -6,7 +6,7 @@
 
 #include "api/msgpack/value.h"
 
-namespace conclave::api {
+namespace conclave::api::value_test {
 namespace {
 
 using namespace std::literals;
@@ -99,4 +99,4 @@ TEST(MsgpackValue, what_is_cut_or_no_value_is_not_skipped) {
 }
 
 }  // namespace
-}  // namespace conclave::api
+}  // namespace conclave::api::value_test

@@ -6,7 +6,7 @@
 #include "base/net/connection.h"
 #include "tests/unit/api_rpc/calls_fixture.h"
 
-namespace conclave::api {
+namespace conclave::api::rpc_test {
 namespace {
 
 TEST_F(Calls, are_answered_over_one_connection) {
@@ -247,4 +247,4 @@ TEST_F(Calls, are_protected_by_the_clusters_key) {
 }
 
 }  // namespace
-}  // namespace conclave::api
+}  // namespace conclave::api::rpc_test

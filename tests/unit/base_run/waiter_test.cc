@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace conclave {
+namespace conclave::waiter_test {
 namespace {
 
 constexpr Nanos long_time = std::chrono::hours{1};
@@ -76,4 +76,4 @@ TEST_F(Waiting, a_deadline_in_the_past_does_not_wait_at_all) {
 }
 
 }  // namespace
-}  // namespace conclave
+}  // namespace conclave::waiter_test

@@ -8,7 +8,7 @@
 #include "cli/commands/watch_types.h"
 #include "tests/unit/cli_commands/shell.h"
 
-namespace conclave::cli {
+namespace conclave::cli::lock_watch_test {
 namespace {
 
 using LockWatch = Shell;
@@ -185,4 +185,4 @@ TEST(AgentTasks, what_may_pass_by_itself) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::lock_watch_test

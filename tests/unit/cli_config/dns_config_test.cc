@@ -4,7 +4,7 @@
 
 #include "cli/config/load_config.h"
 
-namespace conclave::cli {
+namespace conclave::cli::dns_config_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -100,4 +100,4 @@ TEST(DnsConfig, that_cannot_be_is_refused_with_its_place) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::dns_config_test

@@ -4,7 +4,7 @@
 
 #include "cli/config/load_config.h"
 
-namespace conclave::cli {
+namespace conclave::cli::quota_config_test {
 namespace {
 
 Result<AgentConfig> load(const std::string& text) {
@@ -43,4 +43,4 @@ TEST(QuotaConfig, needs_a_limit) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::quota_config_test

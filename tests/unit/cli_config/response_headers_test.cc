@@ -4,7 +4,7 @@
 
 #include "cli/config/load_config.h"
 
-namespace conclave::cli {
+namespace conclave::cli::response_headers_test {
 namespace {
 
 Result<AgentConfig> load(const std::string& hcl) {
@@ -53,4 +53,4 @@ TEST(ResponseHeaders, that_each_answer_says_itself_are_left_out) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::response_headers_test

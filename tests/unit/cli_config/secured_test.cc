@@ -8,7 +8,7 @@
 
 #include "cli/config/load_config.h"
 
-namespace conclave::cli {
+namespace conclave::cli::secured_test {
 namespace {
 
 using enum api::SecurityStep;
@@ -92,4 +92,4 @@ TEST(Secured, says_what_keeps_a_node_from_a_step) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::secured_test

@@ -4,7 +4,7 @@
 
 #include "cli/config/load_config.h"
 
-namespace conclave::cli {
+namespace conclave::cli::tls_config_test {
 namespace {
 
 Result<AgentConfig> load(const std::string& text) {
@@ -131,4 +131,4 @@ TEST(TlsConfig, that_cannot_be_is_refused) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::tls_config_test

@@ -6,7 +6,7 @@
 
 #include "cli/config/load_config.h"
 
-namespace conclave::cli {
+namespace conclave::cli::watches_test {
 namespace {
 
 Result<AgentConfig> load(const std::string& hcl) {
@@ -78,4 +78,4 @@ TEST(Watches, mistakes_are_named) {
 }
 
 }  // namespace
-}  // namespace conclave::cli
+}  // namespace conclave::cli::watches_test

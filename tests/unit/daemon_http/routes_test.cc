@@ -6,7 +6,7 @@
 
 #include "tests/unit/daemon_http/server_fixture.h"
 
-namespace conclave::daemon {
+namespace conclave::daemon::routes_test {
 namespace {
 
 using Table = std::map<std::string, std::set<std::string>>;
@@ -75,4 +75,4 @@ class RoutesTest : public ServerTest {
 TEST_F(RoutesTest, are_those_of_the_documented_table) { EXPECT_EQ(routed(), documented()); }
 
 }  // namespace
-}  // namespace conclave::daemon
+}  // namespace conclave::daemon::routes_test

@@ -7,7 +7,7 @@
 #include "daemon/state/session.h"
 #include "tests/unit/daemon_leases/fake_replica.h"
 
-namespace conclave::daemon {
+namespace conclave::daemon::leases_test {
 namespace {
 
 using std::chrono::minutes;
@@ -214,4 +214,4 @@ TEST_F(LeasesTest, lock_delays_are_reaped_after_they_were_armed) {
 }
 
 }  // namespace
-}  // namespace conclave::daemon
+}  // namespace conclave::daemon::leases_test

@@ -5,7 +5,7 @@
 #include "daemon/tables/key.h"
 #include "tests/unit/daemon_state/machine.h"
 
-namespace conclave::daemon {
+namespace conclave::daemon::prepared_query_test {
 namespace {
 
 const std::string id_1 = "11111111-1111-1111-1111-111111111111";
@@ -156,4 +156,4 @@ TEST_F(PreparedQueryTest, a_session_with_very_many_is_removed_in_parts) {
 }
 
 }  // namespace
-}  // namespace conclave::daemon
+}  // namespace conclave::daemon::prepared_query_test
