@@ -15,9 +15,9 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 add_compile_options(-pthread -fPIE)
 add_link_options(-pie)
 
-option(CONCLAVE_PRECOMPILED "Parse the headers of the libraries once; hides a missing #include" OFF)
-if(CONCLAVE_PRECOMPILED AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  # Without its time, so that ccache knows it again (it needs CCACHE_SLOPPINESS, see scripts/test).
+option(CONCLAVE_JOINED "Join sources and precompile headers; hides a missing #include" ON)
+if(CONCLAVE_JOINED AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  # Without its time, so that ccache knows it again.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   # CMake also names the header that it was made of, by a path that ccache does not make relative.
   set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
@@ -26,11 +26,21 @@ endif()
 if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
   find_program(CCACHE ccache)
   if(CCACHE)
-    # A precompiled header holds the path of its checkout. By its checksum (see Targets.cmake)
-    # ccache takes those of all checkouts for the same.
-    set(CMAKE_CXX_COMPILER_LAUNCHER /usr/bin/env CCACHE_PCH_EXTSUM=1 "${CCACHE}")
+    # All checkouts share the cache: ccache makes paths relative, and knows a precompiled header,
+    # which holds the path of its checkout, by a checksum (see Joining.cmake).
+    set(CMAKE_CXX_COMPILER_LAUNCHER /usr/bin/env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}"
+        CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+        "${CCACHE}")
   endif()
 endif()
+
+# Assertions and debug information name files as the repository does, so the program is the same
+# wherever it was built. The compiler gets relative paths from ccache, and absolute ones otherwise.
+file(RELATIVE_PATH relative_source_dir "${CMAKE_BINARY_DIR}" "${CMAKE_SOURCE_DIR}")
+string(REGEX REPLACE "/$" "" relative_source_dir "${relative_source_dir}")
+add_compile_options("-ffile-prefix-map=${relative_source_dir}/="
+                    "-ffile-prefix-map=${CMAKE_SOURCE_DIR}/="
+                    "-ffile-prefix-map=${CMAKE_BINARY_DIR}=.")
 
 find_program(LLD NAMES ld.lld-19 ld.lld)
 if(LLD AND CMAKE_CXX_COMPILER_ID MATCHES "Clang")

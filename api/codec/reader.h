@@ -18,6 +18,7 @@
 #include "api/codec/json_value.h"
 #include "api/codec/writer.h"
 #include "api/model/field.h"
+#include "api/model/shared_structs.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/core/text.h"
@@ -158,6 +159,11 @@ Result<void> read_json(const JsonValue& json, T& out, const ReadRules& rules,
     return detail::read_scalar(json, out, path);
   }
 }
+
+#define CONCLAVE_DEFINE_JSON_READER(T) \
+  template Result<void> read_json(const JsonValue&, T&, const ReadRules&, const JsonPath&);
+#define CONCLAVE_DECLARE_JSON_READER(T) extern CONCLAVE_DEFINE_JSON_READER(T)
+CONCLAVE_FOR_JSON_STRUCTS(CONCLAVE_DECLARE_JSON_READER)
 
 /// Parses `body` and reads it into a T. Errors begin with `Request decode failed: `, as in Consul's
 /// 400 answers.

@@ -13,6 +13,7 @@
 
 #include "api/codec/json_string.h"
 #include "api/model/field.h"
+#include "api/model/shared_structs.h"
 #include "base/core/duration.h"
 
 namespace conclave::api {
@@ -151,6 +152,10 @@ void write_json(std::string& out, const T& value) {
     out.push_back('}');
   }
 }
+
+#define CONCLAVE_DEFINE_JSON_WRITER(T) template void write_json(std::string&, const T&);
+#define CONCLAVE_DECLARE_JSON_WRITER(T) extern CONCLAVE_DEFINE_JSON_WRITER(T)
+CONCLAVE_FOR_JSON_STRUCTS(CONCLAVE_DECLARE_JSON_WRITER)
 
 template <class T>
 std::string to_json(const T& value) {

@@ -1,1 +1,1 @@
-conclave_library(DEPS base_core)
+conclave_library(HOT DEPS base_core)

@@ -22,6 +22,7 @@
 #include <string_view>
 
 #include "api/model/field.h"
+#include "api/model/shared_structs.h"
 #include "base/core/result.h"
 
 namespace conclave::api {
@@ -42,3 +43,15 @@ Result<T> decode_record(std::string_view bytes);
 }  // namespace conclave::api
 
 #include "api/model/record_impl.h"  // IWYU pragma: export
+
+/// For a large struct that many sources encode: DECLARE in its header, DEFINE in one source.
+#define CONCLAVE_DECLARE_RECORD_CODEC(T) CONCLAVE_RECORD_CODEC(extern template, T)
+#define CONCLAVE_DEFINE_RECORD_CODEC(T) CONCLAVE_RECORD_CODEC(template, T)
+#define CONCLAVE_RECORD_CODEC(keywords, T)                             \
+  keywords std::size_t conclave::api::record::struct_size(const T&);   \
+  keywords char* conclave::api::record::write_struct(char*, const T&); \
+  keywords bool conclave::api::record::read_struct(std::string_view, T&);
+
+namespace conclave::api {
+CONCLAVE_FOR_STORED_STRUCTS(CONCLAVE_DECLARE_RECORD_CODEC)
+}  // namespace conclave::api

@@ -35,10 +35,9 @@ template <class T>
 inline constexpr bool is_map = false;
 template <class T>
 inline constexpr bool is_map<std::map<std::string, T>> = true;
+/// A std::variant, or a class derived from one.
 template <class T>
-inline constexpr bool is_variant = false;
-template <class... T>
-inline constexpr bool is_variant<std::variant<T...>> = true;
+concept is_variant = requires(T& value) { []<class... A>(std::variant<A...>&) {}(value); };
 
 template <class T>
 concept Text =
@@ -112,11 +111,11 @@ consteval Wire field_wire() {
   }
 }
 
-template <Described T>
+template <class T>
 std::size_t struct_size(const T& value);
-template <Described T>
+template <class T>
 char* write_struct(char* to, const T& value);
-template <Described T>
+template <class T>
 bool read_struct(std::string_view bytes, T& value);
 
 /// Calls visit.template operator()<number>(member) for every stored field in table order.

@@ -170,7 +170,7 @@ bool read_member(Cursor& cursor, M& member) {
 }
 
 /// One pass over the table and the bytes together: what is unknown or out of order is left over.
-template <Described T>
+template <class T>
 bool read_struct(std::string_view bytes, T& value) {
   static_assert(numbers_ascend<T>());
   Cursor cursor(bytes);

@@ -85,7 +85,7 @@ std::size_t field_size(std::uint32_t number, const M& member) {
   }
 }
 
-template <Described T>
+template <class T>
 std::size_t struct_size(const T& value) {
   static_assert(numbers_ascend<T>(), "field numbers ascend in the table's order");
   std::size_t size = 0;
@@ -162,7 +162,7 @@ char* write_field(char* to, std::uint32_t number, const M& member) {
   }
 }
 
-template <Described T>
+template <class T>
 char* write_struct(char* to, const T& value) {
   for_each_stored<T>(value, [&]<std::uint32_t number>(const auto& member) {
     to = write_field(to, number, member);

@@ -10,9 +10,7 @@ if(TARGET PkgConfig::SYSTEMD)
 endif()
 
 # The program, at the top of the build directory.
-add_executable(conclave main.cc)
-target_compile_options(conclave PRIVATE ${CONCLAVE_WARNINGS})
-target_link_libraries(conclave PRIVATE cli_run)
+conclave_program(NAME conclave SOURCES main.cc DEPS cli_run)
 if(NOT CONCLAVE_SANITIZE)
   # Writes cost about a tenth less CPU than with glibc's allocator, and memory stays smaller.
   target_link_libraries(conclave PRIVATE ${JEMALLOC})

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "api/model/field.h"
+#include "api/model/record.h"
 #include "base/core/boxed.h"
 #include "daemon/command/acl_commands.h"
 #include "daemon/command/catalog_commands.h"
@@ -37,13 +38,27 @@ namespace conclave::daemon {
 /// Alternatives larger than the frequent ones are boxed: a command is in every coroutine frame
 /// between the handler that makes it and the log, and malloc caches no frames of more than 1,032
 /// bytes.
-using CommandBody =
+using CommandVariant =
     std::variant<KvOp, Txn, Boxed<SessionCreate>, SessionEnd, Boxed<Register>, Deregister,
                  Boxed<MemberUpdate>, ReapTombstones, ContinueJob, ReapLockDelays, SetFeatureLevel,
                  Boxed<SetAutopilot>, Boxed<FireEvent>, Restore, Boxed<WriteQuery>,
                  UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
                  Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
                  Boxed<PutTask>, TakeTask, ChangeTask>;
+
+/// The variant, with its copy, move, destruction and comparison compiled once: for this many
+/// alternatives they are thousands of functions.
+struct CommandBody : CommandVariant {
+  using CommandVariant::CommandVariant;
+  CommandBody();
+  CommandBody(const CommandBody& other);
+  CommandBody(CommandBody&& other) noexcept;
+  CommandBody& operator=(const CommandBody& other);
+  CommandBody& operator=(CommandBody&& other) noexcept;
+  ~CommandBody();
+
+  bool operator==(const CommandBody& other) const;
+};
 static_assert(sizeof(CommandBody) <= 128);
 
 /// Calls `visitor` with the alternative, out of its box.
@@ -54,38 +69,25 @@ decltype(auto) visit_body(const Visitor& visitor, const CommandBody& body) {
       body);
 }
 
+template <class T, class Variant>
+inline constexpr bool is_alternative = false;
+template <class T, class... Alternatives>
+inline constexpr bool is_alternative<T, std::variant<Alternatives...>> =
+    (std::same_as<T, Alternatives> || ...);
+
 /// The alternative T, in a box or not; nullptr if the body is another.
 template <class T>
 const T* body_as(const CommandBody& body) {
-  return visit_body(
-      []<class A>(const A& alternative) -> const T* {
-        if constexpr (std::same_as<A, T>) return &alternative;
-        return nullptr;
-      },
-      body);
+  if constexpr (is_alternative<Boxed<T>, CommandVariant>) {
+    const auto* box = std::get_if<Boxed<T>>(&body);
+    return box != nullptr ? &**box : nullptr;
+  } else {
+    return std::get_if<T>(&body);
+  }
 }
 
 /// The least feature level at which every server can decode and apply the command.
-inline std::uint64_t feature_level_of(const CommandBody& body) {
-  return visit_body(
-      []<class T>(const T& command) {
-        std::uint64_t level = first_feature_level;
-        if constexpr (requires { T::feature_level; }) level = T::feature_level;
-        if constexpr (std::same_as<T, TakeLock>) {
-          if (command.refill_us != 0) level = buckets_level;
-        }
-        if constexpr (std::same_as<T, SetHistory>) {
-          if (!command.config.prefixes.empty()) level = shelves_level;
-          if (command == SetHistory::demand()) level = catalog_versions_level;
-        }
-        if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
-        if constexpr (std::same_as<T, Txn>) {
-          for (const KvOp& op : command.ops) level = std::max(level, feature_level_of(op.verb));
-        }
-        return level;
-      },
-      body);
-}
+std::uint64_t feature_level_of(const CommandBody& body);
 
 struct Command {
   CommandBody body;
@@ -146,3 +148,6 @@ inline constexpr std::size_t command_rows_max = 4096;
 inline constexpr std::size_t command_bytes_max = 4 << 20;
 
 }  // namespace conclave::daemon
+
+CONCLAVE_DECLARE_RECORD_CODEC(conclave::daemon::Command)
+CONCLAVE_DECLARE_RECORD_CODEC(conclave::daemon::Outcome)

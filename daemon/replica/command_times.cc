@@ -33,7 +33,7 @@ CommandTimes::CommandTimes(Metrics& metrics)
     : cells_([&]<class... Bodies>(std::type_identity<std::variant<Bodies...>>) {
         return std::array{Cells{cell_of(metrics, Unboxed<Bodies>::metrics.decided),
                                 cell_of(metrics, Unboxed<Bodies>::metrics.applied)}...};
-      }(std::type_identity<CommandBody>{})) {
+      }(std::type_identity<CommandVariant>{})) {
   for (const auto& [verb, name] : written_keys) {
     kvs_applied_[verb] = &metrics.histogram(
         "consul.fsm.kvs", "Time of a write of keys in the state machine", {{"op", name}});

@@ -28,7 +28,7 @@ class CommandTimes {
     Histogram* decided;
     Histogram* applied;
   };
-  std::array<Cells, std::variant_size_v<CommandBody>> cells_;  ///< By index in the variant.
+  std::array<Cells, std::variant_size_v<CommandVariant>> cells_;  ///< By index in the variant.
   std::map<KvVerb, Histogram*> kvs_applied_;
 };
 

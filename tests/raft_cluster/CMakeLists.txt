@@ -1,1 +1,1 @@
-conclave_library(HOT SOURCES cluster.cc describe.cc snapshots.cc DEPS raft_core fmt::fmt)
+conclave_library(HOT DEPS raft_core fmt::fmt)

@@ -63,6 +63,8 @@ template <class T>
 inline constexpr bool is_choice = false;
 template <class... Ts>
 inline constexpr bool is_choice<std::variant<Ts...>> = true;
+template <>
+inline constexpr bool is_choice<daemon::CommandBody> = true;
 
 template <class T>
 T named(std::string_view name) {
@@ -150,7 +152,7 @@ Spoken record_without(M T::* field, std::string name) {
 
 template <std::size_t alternative>
 Spoken command() {
-  using Body = Unboxed<std::variant_alternative_t<alternative, daemon::CommandBody>>;
+  using Body = Unboxed<std::variant_alternative_t<alternative, daemon::CommandVariant>>;
   daemon::Command one;
   one.body.emplace<alternative>();
   return record(fmt::format("command-{}", Body::record_tag), std::move(one));
@@ -271,7 +273,7 @@ std::vector<Spoken> all_that_is_spoken() {
                    return read ? raft::encode_configuration(*read) : "";
                  }});
   all.push_back(record<daemon::EntryPayload>("entry"));
-  add_commands(all, std::make_index_sequence<std::variant_size_v<daemon::CommandBody>>());
+  add_commands(all, std::make_index_sequence<std::variant_size_v<daemon::CommandVariant>>());
   all.push_back(record<daemon::Outcome>("outcome"));
   all.push_back(record<daemon::ProposeCall>("propose"));
   all.push_back(record<daemon::ProposeAnswers>("propose-reply"));

@@ -1,59 +1,20 @@
-set(sources
-    client.cc
-    convergence.cc
-    disk.cc
-    faults.cc
-    gate.cc
-    lock_client.cc
-    model.cc
-    moves.cc
-    mutants_test.cc
-    network.cc
-    number_client.cc
-    observer.cc
-    operator.cc
-    ports.cc
-    queue_client.cc
-    queues.cc
-    replica.cc
-    replica_write.cc
-    seeds.cc
-    server.cc
-    sim_test.cc
-    store.cc
-    task_client.cc
-    tasks.cc
-    truth.cc
-    world.cc)
-list(TRANSFORM sources PREPEND tests/sim/)
 # The core that can make mistakes (raft/core/mutation.h) is compiled into the program. It defines
 # all that the library raft_core does, so the linker takes nothing from there.
-get_target_property(core_sources raft_core CONCLAVE_SOURCES)
-list(TRANSFORM core_sources PREPEND raft/core/)
-conclave_join(sources . ${core_sources} ${sources})
-if(CONCLAVE_JOINED LESS 2)
-  list(TRANSFORM sources PREPEND "${CMAKE_SOURCE_DIR}/")
-else()
-  list(APPEND CONCLAVE_WARNINGS -Wno-shadow)
-endif()
+file(GLOB core_sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
+     "${CMAKE_SOURCE_DIR}/raft/core/*.cc")
 conclave_test(
   NAME sim
   LABEL sim
   HOT
-  SOURCES ${sources}
-  DEPS
-    base_core
-    raft_core
-    raft_host
-    raft_net
-    daemon_leases
-    daemon_read
-    daemon_replica
-    daemon_state
-    tests_raft_cluster
-    fmt::fmt
+  SOURCES ${core_sources}
+          client.cc convergence.cc disk.cc faults.cc gate.cc lock_client.cc model.cc moves.cc
+          mutants_test.cc network.cc number_client.cc observer.cc operator.cc ports.cc
+          queue_client.cc queues.cc replica.cc replica_write.cc seeds.cc server.cc sim_test.cc
+          store.cc task_client.cc tasks.cc truth.cc world.cc
+  DEPS base_core raft_core raft_host raft_net daemon_leases daemon_read daemon_replica daemon_state
+       tests_raft_cluster fmt::fmt
   TIMEOUT 900)
-set_source_files_properties(${sources} PROPERTIES COMPILE_DEFINITIONS CONCLAVE_CORE_MUTATIONS)
+target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)
 # The program is one; its mistakes on purpose are an entry of their own.
 set_property(TEST sim PROPERTY ENVIRONMENT GTEST_FILTER=-*Mutants*)
 add_test(NAME sim_mutants COMMAND sim)

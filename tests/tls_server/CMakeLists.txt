@@ -1,1 +1,1 @@
-conclave_library(SOURCES authority.cc tls_server.cc DEPS OpenSSL::SSL)
+conclave_library(DEPS OpenSSL::SSL)

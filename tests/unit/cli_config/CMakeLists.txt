@@ -7,5 +7,4 @@ conclave_test(
           response_headers_test.cc secured_test.cc tls_config_test.cc watches_test.cc
   DEPS cli_config)
 # The documentation is compared with the tables.
-set_source_files_properties(reference_test.cc PROPERTIES COMPILE_DEFINITIONS
-                            "CONCLAVE_SOURCE_ROOT=\"${CMAKE_SOURCE_DIR}\"")
+target_compile_definitions(unit_cli_config PRIVATE CONCLAVE_SOURCE_ROOT="${CMAKE_SOURCE_DIR}")

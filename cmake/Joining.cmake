@@ -1,0 +1,53 @@
+# What CONCLAVE_JOINED does. Most of the time that a source takes to compile goes to the headers
+# and templates that it shares with its neighbours, so those are compiled as few times as possible.
+
+# A larger unit saves little more, and costs memory and the time to rebuild it after an edit.
+set(CONCLAVE_UNIT_BYTES 200000)
+
+# Adds the sources to `target` as few units of about equal size: files that include them.
+function(conclave_join target)
+  set(total 0)
+  foreach(source ${ARGN})
+    file(SIZE "${CMAKE_CURRENT_SOURCE_DIR}/${source}" size)
+    math(EXPR total "${total} + ${size}")
+  endforeach()
+  math(EXPR last "${total} / ${CONCLAVE_UNIT_BYTES}")
+
+  set(before 0)
+  foreach(source ${ARGN})
+    get_filename_component(path "${source}" ABSOLUTE)
+    file(SIZE "${path}" size)
+    file(RELATIVE_PATH name "${CMAKE_SOURCE_DIR}" "${path}")
+    math(EXPR unit "${before} * (${last} + 1) / ${total}")
+    string(APPEND text_${unit} "#include \"${name}\"\n")
+    math(EXPR before "${before} + ${size}")
+  endforeach()
+
+  foreach(unit RANGE ${last})
+    set(path "${CMAKE_CURRENT_BINARY_DIR}/${target}_${unit}.cc")
+    file(CONFIGURE OUTPUT "${path}" CONTENT "${text_${unit}}" @ONLY)
+    target_sources(${target} PRIVATE "${path}")
+  endforeach()
+  # A name at the top of one file is no concern of the next one's functions.
+  target_compile_options(${target} PRIVATE -Wno-shadow)
+endfunction()
+
+# Gives `target` cmake/precompiled_library.h or cmake/precompiled_test.h, by `kind`. A precompiled
+# header needs the flags of its users, so there is one for each set of `extra_flags`.
+function(conclave_precompile target kind extra_flags)
+  string(MAKE_C_IDENTIFIER "precompiled_${kind}${extra_flags}" maker)
+  if(NOT TARGET ${maker})
+    set(empty "${CMAKE_BINARY_DIR}/empty.cc")
+    file(CONFIGURE OUTPUT "${empty}" CONTENT "")
+    add_library(${maker} STATIC "${empty}")
+    target_include_directories(${maker} PRIVATE "${CMAKE_SOURCE_DIR}")
+    target_compile_options(${maker} PRIVATE ${extra_flags})
+    target_link_libraries(${maker} PUBLIC asio fmt::fmt $<$<STREQUAL:${kind},test>:GTest::gtest>)
+    target_precompile_headers(${maker} PRIVATE "${CMAKE_SOURCE_DIR}/cmake/precompiled_${kind}.h")
+    file(SHA256 "${CMAKE_SOURCE_DIR}/cmake/precompiled_library.h" sum)
+    file(WRITE "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${maker}.dir/cmake_pch.hxx.pch.sum"
+         "${maker} ${sum} ${CMAKE_CXX_COMPILER_VERSION} Boost ${Boost_VERSION}")
+  endif()
+  target_link_libraries(${target} PRIVATE ${maker})
+  target_precompile_headers(${target} REUSE_FROM ${maker})
+endfunction()

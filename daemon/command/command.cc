@@ -1,0 +1,38 @@
+#include "daemon/command/command.h"
+
+namespace conclave::daemon {
+
+CommandBody::CommandBody() = default;
+CommandBody::CommandBody(const CommandBody& other) = default;
+CommandBody::CommandBody(CommandBody&& other) noexcept = default;
+CommandBody& CommandBody::operator=(const CommandBody& other) = default;
+CommandBody& CommandBody::operator=(CommandBody&& other) noexcept = default;
+CommandBody::~CommandBody() = default;
+
+bool CommandBody::operator==(const CommandBody& other) const = default;
+
+std::uint64_t feature_level_of(const CommandBody& body) {
+  return visit_body(
+      []<class T>(const T& command) {
+        std::uint64_t level = first_feature_level;
+        if constexpr (requires { T::feature_level; }) level = T::feature_level;
+        if constexpr (std::same_as<T, TakeLock>) {
+          if (command.refill_us != 0) level = buckets_level;
+        }
+        if constexpr (std::same_as<T, SetHistory>) {
+          if (!command.config.prefixes.empty()) level = shelves_level;
+          if (command == SetHistory::demand()) level = catalog_versions_level;
+        }
+        if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
+        if constexpr (std::same_as<T, Txn>) {
+          for (const KvOp& op : command.ops) level = std::max(level, feature_level_of(op.verb));
+        }
+        return level;
+      },
+      body);
+}
+
+}  // namespace conclave::daemon
+
+CONCLAVE_DEFINE_RECORD_CODEC(conclave::daemon::Command)
+CONCLAVE_DEFINE_RECORD_CODEC(conclave::daemon::Outcome)
