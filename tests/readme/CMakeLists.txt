@@ -5,9 +5,9 @@ set_tests_properties(readme_tour PROPERTIES LABELS cluster TIMEOUT 180)
 set_property(TEST readme_tour PROPERTY ENVIRONMENT
   "CONCLAVE_BINARY=$<TARGET_FILE:conclave>" "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support")
 
-# Its first command, which builds a program of its own: both cores are for it alone.
+# Its first command.
 add_test(NAME readme_first_start
          COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/first_start_test.py" -v)
-set_tests_properties(readme_first_start PROPERTIES LABELS cluster PROCESSORS 2 TIMEOUT 1800)
+set_tests_properties(readme_first_start PROPERTIES LABELS cluster TIMEOUT 300)
 set_property(TEST readme_first_start PROPERTY ENVIRONMENT
   "CONCLAVE_BINARY=$<TARGET_FILE:conclave>" "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support")
