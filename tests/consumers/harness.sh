@@ -1,0 +1,78 @@
+# shellcheck shell=bash
+# What every test of this folder begins with: a network namespace that has only loopback, a scratch
+# folder, nodes of Conclave, and `expect`. All processes in PID are killed at the end.
+
+: "${CONCLAVE_BINARY:?run this through scripts/test-consumers}"
+[[ -n ${IN_OWN_NETWORK-} ]] || IN_OWN_NETWORK=1 exec unshare --net bash "$0" "$@"
+ip link set lo up
+
+SCRATCH=$(mktemp -d)
+chmod 755 "$SCRATCH"
+FAILED=0
+declare -A PID
+# Without the caller's tokens, addresses and proxies.
+CLEAN=(env -i "PATH=$PATH" "HOME=$SCRATCH" CHECKPOINT_DISABLE=1)
+
+descendants() {  # pid
+  local child
+  for child in $(ps -o pid= --ppid "$1"); do
+    descendants "$child"
+    echo "$child"
+  done
+}
+
+finish() {
+  local pid
+  # shellcheck disable=SC2046
+  for pid in "${PID[@]}"; do kill -9 $(descendants "$pid") "$pid"; done 2>/dev/null
+  wait 2>/dev/null
+  if [[ -n ${KEEP-} ]]; then echo "logs: $SCRATCH"; else rm -rf "$SCRATCH"; fi
+}
+trap finish EXIT
+
+# expect WHAT OUTPUT SECONDS COMMAND...: the command prints OUTPUT within that time.
+expect() {
+  local what=$1 wanted=$2 limit=$3 began=$SECONDS got
+  shift 3
+  until got=$("$@" 2>&1); [[ $got == "$wanted" ]]; do
+    if ((SECONDS - began >= limit)); then
+      echo "FAIL $what: '${got:0:400}', not '$wanted'"
+      FAILED=1
+      return 1
+    fi
+    sleep 1
+  done
+  echo "ok   $what ($((SECONDS - began)) s)"
+}
+
+# One server and two agents, with the default ports.
+declare -A ADDRESS=([s1]=127.0.0.11 [c1]=127.0.0.21 [c2]=127.0.0.22)
+
+start_node() {  # name
+  local role=()
+  if [[ $1 == s* ]]; then role=(-server -bootstrap-expect 1); fi
+  "${CLEAN[@]}" "$CONCLAVE_BINARY" agent "${role[@]}" -node "$1" -data-dir "$SCRATCH/$1" \
+    -bind "${ADDRESS[$1]}" -client "${ADDRESS[$1]}" -retry-join "${ADDRESS[s1]}" \
+    -retry-interval 1s >>"$SCRATCH/$1.log" 2>&1 &
+  PID[$1]=$!
+}
+
+stop() {  # name
+  kill "${PID[$1]}"
+  wait "${PID[$1]}" 2>/dev/null
+  unset "PID[$1]"
+}
+
+# These three ask the agent c2, with TOKEN.
+TOKEN=
+api() {  # path [arguments of curl]
+  curl -sS -m 20 --noproxy '*' -H "X-Consul-Token: $TOKEN" "http://${ADDRESS[c2]}:8500/v1/$1" \
+    "${@:2}"
+}
+query() {  # filter path [arguments of curl]
+  api "${@:2}" | jq -rc "$1"
+}
+conclave() {
+  "${CLEAN[@]}" "CONSUL_HTTP_ADDR=${ADDRESS[c2]}:8500" "CONSUL_HTTP_TOKEN=$TOKEN" \
+    "$CONCLAVE_BINARY" "$@"
+}
