@@ -1,3 +1,13 @@
 conclave_library(ALONE acl_settings.cc
   DEPS base_core base_run base_net api_acl api_archive api_model api_codec api_hcl api_http
        cli_config CLI11::CLI11 PkgConfig::RE2 fmt::fmt)
+
+# Looked up at every build: a new commit changes no file that the build knows of.
+set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/commit.cc")
+add_custom_target(commit
+  COMMAND "${CMAKE_COMMAND}" "-DOUTPUT=${commit_source}"
+          -P "${CMAKE_SOURCE_DIR}/cmake/WriteCommit.cmake"
+  BYPRODUCTS "${commit_source}"
+  VERBATIM)
+target_sources(cli_commands PRIVATE "${commit_source}")
+add_dependencies(cli_commands commit)

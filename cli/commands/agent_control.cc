@@ -7,6 +7,7 @@
 #include "base/core/version.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/commit.h"
 
 namespace conclave::cli {
 namespace {
@@ -27,7 +28,8 @@ constexpr std::string_view info_usage = R"(Usage: conclave info [flags]
 
 constexpr std::string_view version_usage = R"(Usage: conclave version [flags]
 
-  Prints the version of Consul whose API is served, and Conclave's own. No agent is needed.)";
+  Prints the version of Consul whose API is served, Conclave's own, and the commit that it was
+  built from. No agent is needed.)";
 
 }  // namespace
 
@@ -91,11 +93,11 @@ int run_version(Terminal& terminal, const Arguments& arguments) {
   const std::string format = flags->value("format").value_or("pretty");
   if (format == "json") {
     terminal.out << fmt::format(
-        "{{\n    \"Version\": \"{}\",\n    \"Revision\": \"\",\n    \"Prerelease\": \"\",\n"
+        "{{\n    \"Version\": \"{}\",\n    \"Revision\": \"{}\",\n    \"Prerelease\": \"\",\n"
         "    \"Conclave\": \"{}\",\n"
         "    \"RPC\": {{\n        \"Default\": 2,\n        \"Min\": 2,\n        \"Max\": 3\n"
         "    }}\n}}\n",
-        compatible_version, conclave_version);
+        compatible_version, source_commit(), conclave_version);
     return exit_ok;
   }
   if (format != "pretty") {
@@ -104,6 +106,7 @@ int run_version(Terminal& terminal, const Arguments& arguments) {
   }
   terminal.out << "Consul v" << compatible_version << "\n"
                << "Conclave v" << conclave_version << "\n";
+  if (!source_commit().empty()) terminal.out << "Revision " << source_commit() << "\n";
   return exit_ok;
 }
 

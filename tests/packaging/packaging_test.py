@@ -1,6 +1,8 @@
 """The units are accepted by systemd and closed enough, the default configuration is valid, the man
-page has every command and flag, and the maintainer scripts are shell."""
+page has every command and flag, the maintainer scripts are shell, and the program says which
+version it is but not where it was built."""
 
+import json
 import os
 import pathlib
 import re
@@ -174,6 +176,29 @@ class ManPage(unittest.TestCase):
             self.skipTest("groff is not installed")
         ran = run("groff", "-man", "-Tutf8", "-ww", "-z", input=self.page)
         self.assertEqual((ran.returncode, ran.stderr), (0, ""))
+
+
+class Program(unittest.TestCase):
+    def test_it_does_not_say_where_it_was_built(self):
+        content = BINARY.read_bytes()
+        for folder in (ROOT, BINARY.resolve().parent):
+            found = re.findall(re.escape(os.fsencode(folder)) + rb"(?:/[\w/.]+|\0)", content)
+            self.assertEqual(found[:5], [])
+
+    def test_it_the_packages_and_the_changelog_have_one_version(self):
+        of_packages = re.search(r"project\(conclave VERSION (\S+)",
+                                (ROOT / "CMakeLists.txt").read_text())[1]
+        newest = re.search(r"(?m)^## (\S+)", (ROOT / "CHANGELOG.md").read_text())[1]
+        self.assertEqual(newest, of_packages)
+        self.assertEqual(run(BINARY, "version").stdout.splitlines()[1], f"Conclave v{newest}")
+
+    def test_it_names_the_commit_that_it_was_built_from(self):
+        if not (ROOT / ".git").exists():
+            self.skipTest("this is no clone")
+        revision = json.loads(run(BINARY, "version", "-format=json").stdout)["Revision"]
+        self.assertRegex(revision, r"^[0-9a-f]{12}(\+modified)?$")
+        self.assertEqual(run("git", "-C", ROOT, "cat-file", "-t", revision[:12]).stdout, "commit\n")
+        self.assertEqual(run(BINARY, "version").stdout.splitlines()[2], f"Revision {revision}")
 
 
 class Scripts(unittest.TestCase):

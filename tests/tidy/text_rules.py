@@ -11,9 +11,10 @@ UNFINISHED = re.compile(r"\b(?:TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.])/(?:ro" + r"ot|ho" + r"me|wo" + r"rk|Us" + r"ers)/\w")
 EMPTY_NAMES = {"util", "utils", "common", "helper", "helpers", "misc", "manager"}
 TOP_LEVEL = {
-    ".ci", ".clang-format", ".clang-tidy", ".gitignore", "ARCHITECTURE.md", "CMakeLists.txt",
-    "CMakePresets.json", "CONTRIBUTING.md", "LICENSE", "README.md", "agent", "api", "base", "cli",
-    "cmake", "daemon", "docs", "packaging", "raft", "scripts", "tests", "web",
+    ".ci", ".clang-format", ".clang-tidy", ".gitignore", "ARCHITECTURE.md", "CHANGELOG.md",
+    "CMakeLists.txt", "CMakePresets.json", "CONTRIBUTING.md", "LICENSE", "README.md", "agent",
+    "api", "base", "cli", "cmake", "daemon", "docs", "packaging", "raft", "scripts", "tests",
+    "web",
 }
 
 
