@@ -27,6 +27,7 @@ constexpr Nanos poll_interval = std::chrono::milliseconds(100);
 
 /// Calls the engine's API. Any status except 2xx is an error with the engine's message. With
 /// `output`, the body of the response goes there.
+// NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<Result<std::string>> call_engine(Loop& loop, std::string engine, std::string method,
                                       std::string target, std::string body, Nanos timeout,
                                       DockerOutput* output = nullptr) {
@@ -82,6 +83,7 @@ std::optional<std::int64_t> exit_code(std::string_view json) {
 }
 
 /// The engine may close the output before it has the exit code.
+// NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<Result<std::int64_t>> wait_for_exit_code(Loop& loop, std::string engine, std::string target,
                                               Nanos timeout) {
   const Nanos deadline = system_clock().boot_now() + timeout;
@@ -106,7 +108,7 @@ bool begins_frame(std::string_view head) {
          std::ranges::all_of(head.substr(1, 3), [](char c) { return c == '\0'; });
 }
 
-CheckStatus status_of(std::int64_t code) {
+CheckStatus status_of_exit_code(std::int64_t code) {
   if (code == 0) return CheckStatus::passing;
   return code == 1 ? CheckStatus::warning : CheckStatus::critical;
 }
@@ -167,6 +169,7 @@ std::string DockerOutput::text() const {
   return script_output(std::move(text), size_ + head_.size());
 }
 
+// NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<CheckResult> probe_docker(Loop& loop, api::CheckDefinition check, std::uint64_t output_max,
                                std::string engine) {
   const Nanos timeout = timeout_of(check, program_timeout);
@@ -184,7 +187,7 @@ Task<CheckResult> probe_docker(Loop& loop, api::CheckDefinition check, std::uint
   if (!ran) co_return docker_failed("Unable to start the exec instance", ran.error().message);
   const auto code = co_await wait_for_exit_code(loop, engine, "/exec/" + id + "/json", timeout);
   if (!code) co_return docker_failed("Unable to inspect the exec instance", code.error().message);
-  co_return CheckResult{status_of(*code), output.text()};
+  co_return CheckResult{status_of_exit_code(*code), output.text()};
 }
 
 }  // namespace conclave::agent

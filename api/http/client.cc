@@ -152,6 +152,7 @@ Task<Result<bool>> write_source(ConnectionPtr connection, const ClientRequest* r
 }
 
 /// `request` and `url` outlive the call: they are the caller's own, who awaits.
+// NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<Result<ClientResponse>> call_once(Loop& loop, const ClientRequest* request, const Url* url,
                                        Nanos deadline) {
   const Result<std::string> head = render(*request, *url);
@@ -196,6 +197,7 @@ void follow(ClientRequest& request, int status) {
   request.body.clear();
 }
 
+// NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<void> call_and_stop(Loop& loop, ClientRequest request,
                          std::optional<Result<ClientResponse>>* result) {
   *result = co_await http_call(loop, std::move(request));
@@ -211,6 +213,7 @@ std::string_view ClientResponse::header(std::string_view name) const {
   return {};
 }
 
+// NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<Result<ClientResponse>> http_call(Loop& loop, ClientRequest request) {
   const Nanos deadline = system_clock().boot_now() + request.timeout;
   const std::string method = request.method;

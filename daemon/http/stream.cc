@@ -88,7 +88,7 @@ Result<const StreamFormRow*> form_of(const api::Request& request) {
 
 /// Who comes back says where he was in the header; the address still has where he began. An agent
 /// adds the header to the address.
-Result<std::optional<StreamPosition>> place_of(const api::Request& request) {
+Result<std::optional<StreamPosition>> resume_position_of(const api::Request& request) {
   std::string_view text = request.header("last-event-id");
   for (const auto& [name, value] : request.query) {
     if (name == "after" && request.header("last-event-id").empty()) text = value;
@@ -117,7 +117,7 @@ Result<FollowOptions> parse_options(const api::Request& request, const StreamFor
   const std::string filter(request.parameter("filter").value_or(""));
   FollowOptions options;
   CONCLAVE_TRY_ASSIGN(options.selection, Selection::parse(on, filter));
-  CONCLAVE_TRY_ASSIGN(options.after, place_of(request));
+  CONCLAVE_TRY_ASSIGN(options.after, resume_position_of(request));
   CONCLAVE_TRY_ASSIGN(options.every, period_of(request));
   options.form = form.form;
   const bool has_old = request.has_parameter("old");

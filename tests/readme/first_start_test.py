@@ -35,7 +35,8 @@ class FirstStartTest(unittest.TestCase):
         """What scripts/run and its server print."""
         tree = ROOT
         if not os.environ.get("CONCLAVE_REAL_BUILD"):
-            tree = self.tree_that_builds_by(f'ln -sf "{os.path.abspath(binary())}" conclave', preset)
+            link = f'ln -sf "{os.path.abspath(binary())}" conclave'
+            tree = self.tree_that_builds_by(link, preset)
         server = ServerProcess(dev=True)
         self.addCleanup(server.close)
         flags = server.command()[3:]  # Behind "conclave agent -dev".

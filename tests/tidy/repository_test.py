@@ -4,6 +4,7 @@ import os
 import subprocess
 import unittest
 
+import joined_names
 import layers
 import references
 import stray
@@ -51,6 +52,9 @@ class Repository(unittest.TestCase):
 
     def test_every_source_is_built(self):
         self.expect_none(stray.unbuilt_sources(self.tree))
+
+    def test_joining_sources_changes_no_call(self):
+        self.expect_none(joined_names.accidental_overloads(self.tree))
 
     def test_every_header_is_included(self):
         self.expect_none(stray.unused_headers(self.tree))

@@ -5,6 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
+import joined_names
 import layers
 import references
 import stray
@@ -46,6 +47,22 @@ class Rules(unittest.TestCase):
         self.assertEqual(len(problems), len(parts), problems)
         for problem, part in zip(problems, parts):
             self.assertIn(part, problem)
+
+
+class JoinedNames(Rules):
+    def problems(self, first, second):
+        source = "namespace a {{\nnamespace {{\n{} {{}}\n}}  // namespace\n}}\n"
+        return joined_names.accidental_overloads(self.tree(files={
+            "a/b/one.cc": source.format(first), "a/b/two.cc": source.format(second)}))
+
+    def test_namesakes_whose_parameters_convert_are_named(self):
+        self.expect(self.problems("Card card(int n, int term = 1)", "Card card(std::uint64_t id)"),
+                    "a/b/one.cc and a/b/two.cc: a call of card()")
+        self.expect(self.problems("bool f(const std::string& a)", "bool f(std::string_view a)"),
+                    "f()")
+
+    def test_namesakes_for_other_types_are_fine(self):
+        self.expect(self.problems("void check(const Key& key)", "void check(const Node& node)"))
 
 
 class LayerRules(Rules):

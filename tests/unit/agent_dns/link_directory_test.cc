@@ -97,7 +97,7 @@ class FakeServers final : public api::LastingRpc, public agent::ServerCalls {
   Loop& loop_;
 };
 
-class HandClock final : public Clock {
+class AheadClock final : public Clock {
  public:
   Nanos boot_now() const override { return system_clock().boot_now() + ahead; }
   Nanos wall_now() const override { return boot_now(); }
@@ -165,7 +165,7 @@ class Asking : public testing::Test {
 
   Metrics metrics;  // Outlives the loop, whose unfinished tasks still update it.
   Loop loop{"test"};
-  HandClock clock;
+  AheadClock clock;
   FakeServers fake{loop};
   agent::ServerList servers{""};
   agent::Link link{loop, clock, fake, fake, servers, link_options(), Rng(7), metrics};

@@ -11,7 +11,7 @@
 #include "base/run/sleep.h"
 #include "tests/unit/agent_dns/sample.h"
 
-namespace conclave::dns::views_test {
+namespace conclave::dns {
 namespace {
 
 using namespace std::chrono_literals;
@@ -233,4 +233,4 @@ TEST_F(Remembering, hears_of_prepared_queries_together) {
 }
 
 }  // namespace
-}  // namespace conclave::dns::views_test
+}  // namespace conclave::dns

@@ -7,7 +7,7 @@
 
 #include "api/model/agent_member.h"
 
-namespace conclave::api {
+namespace conclave::api::filter_test {
 namespace {
 
 template <class T>
@@ -299,4 +299,4 @@ TEST(Filter, lists_and_maps_keep_what_is_accepted_in_order) {
 }
 
 }  // namespace
-}  // namespace conclave::api
+}  // namespace conclave::api::filter_test

@@ -79,6 +79,7 @@ TEST(TlsConfig, takes_the_older_keys_and_says_where_they_are_now) {
           "The 'ca_file' field is deprecated. Use the 'tls.defaults.ca_file' field instead.",
           "The 'cert_file' field is deprecated. Use the 'tls.defaults.cert_file' field instead.",
           "The 'key_file' field is deprecated. Use the 'tls.defaults.key_file' field instead.",
+          // NOLINTNEXTLINE(bugprone-suspicious-missing-comma): one text on two lines.
           "The 'tls_min_version' field is deprecated. Use the 'tls.defaults.tls_min_version' field "
           "instead.",
           "The 'verify_incoming_https' field is deprecated. Use the 'tls.https.verify_incoming' "

@@ -17,7 +17,7 @@
 namespace conclave::daemon {
 namespace {
 
-NodeCard card(int n, std::uint64_t expect = 3) {
+NodeCard founder(int n, std::uint64_t expect = 3) {
   NodeCard made;
   made.node.id = "00000000-0000-0000-0000-00000000000" + std::to_string(n);
   made.node.node = "n" + std::to_string(n);
@@ -31,13 +31,13 @@ NodeCard card(int n, std::uint64_t expect = 3) {
 constexpr UuidBytes fresh{9, 9};
 
 BootstrapProposal proposal_of_three() {
-  return *proposal_due(card(1), std::nullopt, std::vector{card(3), card(2)}, fresh);
+  return *proposal_due(founder(1), std::nullopt, std::vector{founder(3), founder(2)}, fresh);
 }
 
 TEST(Bootstrap, lowest_id_proposes_exactly_the_expected) {
   const BootstrapProposal proposal = proposal_of_three();
   ASSERT_EQ(proposal.members.size(), 3u);
-  EXPECT_EQ(proposal.members[0].id, card(1).node.id);
+  EXPECT_EQ(proposal.members[0].id, founder(1).node.id);
   EXPECT_EQ(proposal.members[2].address, "10.0.0.3:8300");
   EXPECT_EQ(proposal.cluster_id, id_bytes(fresh));
   const raft::Configuration first = first_configuration(proposal);
@@ -51,27 +51,27 @@ TEST(Bootstrap, nobody_else_proposes) {
     NodeCard self;
     std::vector<NodeCard> heard;
   };
-  NodeCard initialised = card(2);
+  NodeCard initialised = founder(2);
   initialised.cluster_id = id_bytes({7});
-  NodeCard promised = card(2);
+  NodeCard promised = founder(2);
   promised.accepted = id_bytes({7});
-  NodeCard elsewhere = card(2);
+  NodeCard elsewhere = founder(2);
   elsewhere.node.datacenter = "dc2";
-  NodeCard client = card(2);
+  NodeCard client = founder(2);
   client.server = false;
-  NodeCard has_log = card(1);
+  NodeCard has_log = founder(1);
   has_log.cluster_id = id_bytes({7});
   const Case cases[] = {
-      {"not the lowest", card(2), {card(1), card(3)}},
-      {"too few", card(1), {card(2)}},
-      {"too many", card(1), {card(2), card(3), card(4)}},
-      {"another expectation", card(1), {card(2, 5), card(3)}},
-      {"a cluster within reach", card(1), {initialised, card(3)}},
-      {"one has promised", card(1), {promised, card(3)}},
-      {"another datacenter", card(1), {elsewhere, card(3)}},
-      {"a client", card(1), {client, card(3)}},
-      {"has a log", has_log, {card(2), card(3)}},
-      {"does not expect", card(1, 0), {card(2, 0), card(3, 0)}},
+      {"not the lowest", founder(2), {founder(1), founder(3)}},
+      {"too few", founder(1), {founder(2)}},
+      {"too many", founder(1), {founder(2), founder(3), founder(4)}},
+      {"another expectation", founder(1), {founder(2, 5), founder(3)}},
+      {"a cluster within reach", founder(1), {initialised, founder(3)}},
+      {"one has promised", founder(1), {promised, founder(3)}},
+      {"another datacenter", founder(1), {elsewhere, founder(3)}},
+      {"a client", founder(1), {client, founder(3)}},
+      {"has a log", has_log, {founder(2), founder(3)}},
+      {"does not expect", founder(1, 0), {founder(2, 0), founder(3, 0)}},
   };
   for (const Case& one : cases) {
     EXPECT_FALSE(proposal_due(one.self, std::nullopt, one.heard, fresh)) << one.what;
@@ -80,17 +80,17 @@ TEST(Bootstrap, nobody_else_proposes) {
 
 TEST(Bootstrap, proposer_repeats_what_it_proposed_whoever_is_heard) {
   const BootstrapProposal own = proposal_of_three();
-  EXPECT_EQ(proposal_due(card(1), own, {}, {1}), own);
-  EXPECT_FALSE(proposal_due(card(2), own, {}, {1}));
+  EXPECT_EQ(proposal_due(founder(1), own, {}, {1}), own);
+  EXPECT_FALSE(proposal_due(founder(2), own, {}, {1}));
 }
 
 TEST(Bootstrap, each_accepts_one_proposal) {
   const BootstrapProposal first = proposal_of_three();
   BootstrapProposal second = first;
   second.cluster_id = id_bytes({8});
-  EXPECT_TRUE(judge_proposal(card(2), std::nullopt, first));
-  EXPECT_TRUE(judge_proposal(card(2), first, first));
-  const auto refused = judge_proposal(card(2), first, second);
+  EXPECT_TRUE(judge_proposal(founder(2), std::nullopt, first));
+  EXPECT_TRUE(judge_proposal(founder(2), first, first));
+  const auto refused = judge_proposal(founder(2), first, second);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::exists);
   EXPECT_TRUE(refused.error().message.contains(id_text(first.cluster_id)));
@@ -98,29 +98,29 @@ TEST(Bootstrap, each_accepts_one_proposal) {
 
 TEST(Bootstrap, proposals_that_do_not_fit_are_refused) {
   const BootstrapProposal proposal = proposal_of_three();
-  NodeCard wiped = card(2);
+  NodeCard wiped = founder(2);
   wiped.incarnation = id_bytes({4, 4});
-  NodeCard other_place = card(2);
+  NodeCard other_place = founder(2);
   other_place.node.datacenter = "dc2";
-  NodeCard other_cluster = card(2);
+  NodeCard other_cluster = founder(2);
   other_cluster.cluster_id = id_bytes({7});
-  NodeCard member = card(2);
+  NodeCard member = founder(2);
   member.cluster_id = proposal.cluster_id;
   EXPECT_FALSE(judge_proposal(wiped, std::nullopt, proposal));
-  EXPECT_FALSE(judge_proposal(card(4), std::nullopt, proposal));
-  EXPECT_FALSE(judge_proposal(card(2, 5), std::nullopt, proposal));
+  EXPECT_FALSE(judge_proposal(founder(4), std::nullopt, proposal));
+  EXPECT_FALSE(judge_proposal(founder(2, 5), std::nullopt, proposal));
   EXPECT_FALSE(judge_proposal(other_place, std::nullopt, proposal));
   EXPECT_FALSE(judge_proposal(other_cluster, std::nullopt, proposal));
   EXPECT_TRUE(judge_proposal(member, std::nullopt, proposal));
-  EXPECT_FALSE(judge_proposal(card(2), std::nullopt, BootstrapProposal{}));
+  EXPECT_FALSE(judge_proposal(founder(2), std::nullopt, BootstrapProposal{}));
 }
 
 TEST(Bootstrap, disagreement_names_both) {
-  const auto conflict = expectation_conflict(card(1, 3), card(2, 5));
+  const auto conflict = expectation_conflict(founder(1, 3), founder(2, 5));
   ASSERT_TRUE(conflict);
   EXPECT_TRUE(conflict->contains("n1") && conflict->contains("n2"));
-  EXPECT_FALSE(expectation_conflict(card(1, 3), card(2, 3)));
-  EXPECT_FALSE(expectation_conflict(card(1, 3), card(2, 0)));
+  EXPECT_FALSE(expectation_conflict(founder(1, 3), founder(2, 3)));
+  EXPECT_FALSE(expectation_conflict(founder(1, 3), founder(2, 0)));
 }
 
 TEST(BootstrapFile, comes_back_and_no_damage_goes_unnoticed) {
@@ -147,7 +147,7 @@ class Founders {
   Founders(std::size_t count, Rng rng) : rng_(rng) {
     for (std::size_t n = 0; n < count; ++n) {
       Server server;
-      server.card = card(static_cast<int>(n + 1), count);
+      server.card = founder(static_cast<int>(n + 1), count);
       servers_.push_back(server);
     }
   }
