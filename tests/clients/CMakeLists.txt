@@ -19,7 +19,7 @@ conclave_client_test(clients_postgres_guard postgres_guard_test.py)
 conclave_client_test(clients_prometheus prometheus_test.py)
 conclave_client_test(clients_dashboards dashboard_test.py)
 # The first run compiles what it needs of Prometheus.
-set_tests_properties(clients_prometheus PROPERTIES TIMEOUT 1200)
+set_tests_properties(clients_prometheus PROPERTIES TIMEOUT 1200 COST 100)
 # The run itself is scripts/test-go-client.
 conclave_client_test(clients_official_suite_rules go/official_suite_test.py)
 # Starts lock_contender.py as its contenders.

@@ -76,3 +76,6 @@ conclave_cluster_test(cluster_stream stream_test.py 300)
 conclave_cluster_test(cluster_closing closing_test.py 900
                       "${CMAKE_SOURCE_DIR}/tests/support/loopback_only")
 set_tests_properties(cluster_closing PROPERTIES SKIP_RETURN_CODE 77)
+# They take minutes, mostly waiting for leases and certificates to end.
+set_tests_properties(cluster_agent cluster_agent_hosts cluster_certificates cluster_large_lists
+                     cluster_primitives_agent cluster_quorum_membership PROPERTIES COST 200)

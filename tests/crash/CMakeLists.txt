@@ -7,3 +7,4 @@ set_property(TEST crash_explorer PROPERTY ENVIRONMENT GTEST_FILTER=-*stay_good*)
 add_test(NAME crash_seeds COMMAND crash_explorer)
 set_tests_properties(
   crash_seeds PROPERTIES LABELS crash TIMEOUT 1200 ENVIRONMENT GTEST_FILTER=*stay_good*)
+set_tests_properties(crash_explorer crash_seeds PROPERTIES COST 100)

@@ -20,3 +20,4 @@ set_property(TEST sim PROPERTY ENVIRONMENT GTEST_FILTER=-*Mutants*)
 add_test(NAME sim_mutants COMMAND sim)
 set_tests_properties(
   sim_mutants PROPERTIES LABELS sim TIMEOUT 900 ENVIRONMENT GTEST_FILTER=*Mutants*)
+set_tests_properties(sim PROPERTIES COST 300)
