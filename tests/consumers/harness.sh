@@ -1,34 +1,31 @@
 # shellcheck shell=bash
 # What every test of this folder begins with: a network namespace that has only loopback, a scratch
-# folder, nodes of Conclave, and `expect`. All processes in PID are killed at the end.
+# folder, nodes of Conclave, and `expect`. A PID namespace ends all that the test has started.
 
 : "${CONCLAVE_BINARY:?run this through scripts/test-consumers}"
-[[ -n ${IN_OWN_NETWORK-} ]] || IN_OWN_NETWORK=1 exec unshare --net bash "$0" "$@"
+[[ -n ${IN_OWN_NETWORK-} ]] || IN_OWN_NETWORK=1 exec setpriv --pdeathsig KILL \
+  unshare --net --pid --mount-proc --kill-child=TERM bash "$0" "$@"
 ip link set lo up
 
 SCRATCH=$(mktemp -d)
 chmod 755 "$SCRATCH"
-FAILED=0
+FAILED=()
 declare -A PID
 # Without the caller's tokens, addresses and proxies.
 CLEAN=(env -i "PATH=$PATH" "HOME=$SCRATCH" CHECKPOINT_DISABLE=1)
 
-descendants() {  # pid
-  local child
-  for child in $(ps -o pid= --ppid "$1"); do
-    descendants "$child"
-    echo "$child"
-  done
-}
-
 finish() {
-  local pid
-  # shellcheck disable=SC2046
-  for pid in "${PID[@]}"; do kill -9 $(descendants "$pid") "$pid"; done 2>/dev/null
+  kill -9 "${PID[@]}" 2>/dev/null
   wait 2>/dev/null
+  if [[ ${#FAILED[@]} -gt 0 ]]; then
+    tail -n 3 "$SCRATCH"/[sc][0-9].log
+    printf 'FAILED: %s\n' "${FAILED[@]}"
+    [[ -n ${KEEP-} ]] || echo "KEEP=1 keeps the logs."
+  fi
   if [[ -n ${KEEP-} ]]; then echo "logs: $SCRATCH"; else rm -rf "$SCRATCH"; fi
 }
 trap finish EXIT
+trap 'exit 1' INT TERM
 
 # expect WHAT OUTPUT SECONDS COMMAND...: the command prints OUTPUT within that time.
 expect() {
@@ -37,7 +34,7 @@ expect() {
   until got=$("$@" 2>&1); [[ $got == "$wanted" ]]; do
     if ((SECONDS - began >= limit)); then
       echo "FAIL $what: '${got:0:400}', not '$wanted'"
-      FAILED=1
+      FAILED+=("$what")
       return 1
     fi
     sleep 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Two Nomad servers and a client find each other through Conclave and run a job: first on an open
-# cluster, then on a secured one with workload identities. About 7 minutes.
+# cluster, then on a secured one with workload identities. About 5 minutes.
 #
 # Nomad runs as the user nobody, so it leaves the host's cgroups alone. Its only driver is raw_exec,
 # and it asks no cloud and no update service.
@@ -161,6 +161,8 @@ start_all_of_nomad
 life_of_a_job
 
 echo "== secured, with workload identities"
+# Without a token it could not deregister its services later.
+for name in w n1 n2; do stop $name; done
 succeeds "cluster secure" conclave cluster secure -yes -token-sink-file "$SCRATCH/token"
 TOKEN=$(cat "$SCRATCH/token")
 succeeds "a policy for Nomad" conclave acl policy create -name nomad -rules '
@@ -168,18 +170,17 @@ succeeds "a policy for Nomad" conclave acl policy create -name nomad -rules '
   node_prefix "" { policy = "write" }
   service_prefix "" { policy = "write" }'
 nomad_token=$(query .SecretID acl/token -X PUT -d '{"Policies": [{"Name": "nomad"}]}')
+start_all_of_nomad "token = \"$nomad_token\"
+$(identity service)
+$(identity task)"
 for round in first second; do
   succeeds "nomad setup consul, the $round time" \
     nomad_command setup consul -y -jwks-url "$NOMAD_URL/.well-known/jwks.json"
 done
-for name in w n1 n2; do stop $name; done
-start_all_of_nomad "token = \"$nomad_token\"
-$(identity service)
-$(identity task)"
 life_of_a_job 'consul {}'
 succeeds "nomad setup consul -destroy" nomad_command setup consul -y -destroy
 
 echo "== Nomad's warnings and errors"
 grep -hE '\[(WARN|ERROR)\]' "$SCRATCH"/{w,n1,n2}.log | grep -iE 'consul|template|view|check' |
   cut -c30-330 | sort | uniq -c | sort -rn | head -n 20
-exit "$FAILED"
+[[ ${#FAILED[@]} -eq 0 ]]
