@@ -12,6 +12,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/core/pem.h"
 #include "base/net/x509_build.h"
 #include "base/net/x509_error.h"
 
@@ -130,14 +131,8 @@ BioPtr reading(const std::string& pem) {
   return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
 }
 
-CertificatePtr first_certificate(const std::string& pem) {
-  CertificatePtr found(PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, nullptr));
-  ERR_clear_error();
-  return found;
-}
-
 KeyPtr read_public_key(const std::string& pem) {
-  KeyPtr found(PEM_read_bio_PUBKEY(reading(pem).get(), nullptr, nullptr, nullptr));
+  KeyPtr found(PEM_read_bio_PUBKEY(reading(pem).get(), nullptr, refuse_pass_phrase, nullptr));
   ERR_clear_error();
   return found;
 }
@@ -153,15 +148,21 @@ bool is_for_name(X509* certificate, const std::string& name) {
                          nullptr) == 1;
 }
 
+/// Edwards curves hash by themselves, and take no digest.
+const EVP_MD* digest_for(const EVP_PKEY* key) {
+  const bool is_edwards = EVP_PKEY_is_a(key, "ED25519") == 1 || EVP_PKEY_is_a(key, "ED448") == 1;
+  return is_edwards ? nullptr : EVP_sha256();
+}
+
 struct Signer {
   CertificatePtr certificate;
   KeyPtr key;
 };
 
 Result<Signer> read_signer(const CertifiedKey& pem) {
-  Signer signer{
-      .certificate = first_certificate(pem.certificate),
-      .key = KeyPtr(PEM_read_bio_PrivateKey(reading(pem.key).get(), nullptr, nullptr, nullptr))};
+  Signer signer{.certificate = first_certificate(pem.certificate),
+                .key = KeyPtr(PEM_read_bio_PrivateKey(reading(pem.key).get(), nullptr,
+                                                      refuse_pass_phrase, nullptr))};
   ERR_clear_error();
   if (signer.certificate == nullptr) return refuse("the CA's file has no certificate");
   if (signer.key == nullptr) return refuse("the CA's key cannot be read: it must be PEM, unlocked");
@@ -273,8 +274,10 @@ Result<CertifiedKey> make_certificate(const LeafWish& wish, const CertifiedKey& 
       (wish.use == CertificateUse::any || extend(NID_ext_key_usage, usage_of(wish.use))) &&
       extend(NID_basic_constraints, "critical,CA:FALSE") &&
       extend(NID_subject_key_identifier, "hash") &&
-      extend(NID_authority_key_identifier, "keyid:always") && add_alternative_names(raw, wish) &&
-      X509_sign(raw, signer.key.get(), EVP_sha256()) > 0;
+      (X509_get0_subject_key_id(issuer) == nullptr ||
+       extend(NID_authority_key_identifier, "keyid:always")) &&
+      add_alternative_names(raw, wish) &&
+      X509_sign(raw, signer.key.get(), digest_for(signer.key.get())) > 0;
   if (!done) return cannot_make();
   CONCLAVE_TRY(check(raw, issuer, wish, unix_now));
   if (is_given) return CertifiedKey{.certificate = pem_of(raw), .key = {}};
@@ -289,7 +292,8 @@ Result<std::string> make_key() {
 }
 
 Result<std::string> public_key_of(const std::string& key) {
-  const KeyPtr read(PEM_read_bio_PrivateKey(reading(key).get(), nullptr, nullptr, nullptr));
+  const KeyPtr read(
+      PEM_read_bio_PrivateKey(reading(key).get(), nullptr, refuse_pass_phrase, nullptr));
   const BioPtr out(BIO_new(BIO_s_mem()));
   if (read == nullptr || out == nullptr || PEM_write_bio_PUBKEY(out.get(), read.get()) != 1) {
     ERR_clear_error();
@@ -307,7 +311,8 @@ Result<CertificateFacts> read_certificate(const std::string& pem) {
 }
 
 std::string sign(const std::string& key, std::string_view text) {
-  const KeyPtr read(PEM_read_bio_PrivateKey(reading(key).get(), nullptr, nullptr, nullptr));
+  const KeyPtr read(
+      PEM_read_bio_PrivateKey(reading(key).get(), nullptr, refuse_pass_phrase, nullptr));
   const DigestPtr digest(EVP_MD_CTX_new());
   std::string signature(signature_max, '\0');
   std::size_t size = signature.size();
@@ -346,7 +351,7 @@ bool is_issued_by(const std::string& pem, const std::string& authorities,
   const BioPtr all = reading(authorities);
   bool found = false;
   while (!found) {
-    const CertificatePtr issuer(PEM_read_bio_X509(all.get(), nullptr, nullptr, nullptr));
+    const CertificatePtr issuer(PEM_read_bio_X509(all.get(), nullptr, refuse_pass_phrase, nullptr));
     if (issuer == nullptr) break;
     found = X509_verify(leaf.get(), X509_get0_pubkey(issuer.get())) == 1;
   }

@@ -77,8 +77,11 @@ Task<Result<void>> FramedStream::start_tls(NodeTls tls, bool server) {
 }
 
 bool FramedStream::is_revoked() const {
-  return certified_node_ &&
-         conclave::is_revoked(*certified_node_, with_.certificates->options().tls.revoked);
+  if (!with_.certificates) return false;
+  const auto& revoked = with_.certificates->options().tls.revoked;
+  if (certified_node_) return conclave::is_revoked(*certified_node_, revoked);
+  // A connection from before certificates were demanded may be that of any node.
+  return !revoked.empty() && with_.demands_certificate() && !(tls_ && tls_->has_certificate());
 }
 
 Task<std::optional<char>> FramedStream::first_byte() {

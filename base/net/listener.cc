@@ -132,7 +132,8 @@ Task<Greeting> protect(std::shared_ptr<FramedStream> stream, NodeTls tls) {
   if (tls.demands_certificate() && !stream->tls()->has_certificate()) {
     co_return Greeting{.refusal = Refusal{RefusalCode::certificate,
                                           "this cluster has verify_incoming set, and the caller "
-                                          "has shown no certificate"}};
+                                          "has shown no certificate (a new node of a secured "
+                                          "cluster needs a join token)"}};
   }
   if (greeting.hello->purpose != Purpose::rpc && !stream->peer_may_serve()) {
     co_return Greeting{.refusal = Refusal{RefusalCode::certificate, no_server_certificate(tls)}};
@@ -160,7 +161,8 @@ Task<Greeting> greet(std::shared_ptr<FramedStream> stream, NodeTls tls) {
   if (tls.demands_certificate()) {
     co_return Greeting{.refusal = Refusal{RefusalCode::encrypt,
                                           "this cluster has verify_incoming set, and the "
-                                          "connection is in the clear"}};
+                                          "connection is in the clear (a new node of a secured "
+                                          "cluster needs a join token)"}};
   }
   Greeting greeting = co_await read_hello(stream);
   if (greeting.hello && greeting.hello->purpose == Purpose::enrol) {

@@ -2,6 +2,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/x509.h>
@@ -10,6 +11,7 @@
 #include <chrono>
 #include <ctime>
 
+#include "base/net/certificates.h"
 #include "base/net/x509_build.h"
 
 namespace conclave {
@@ -74,6 +76,18 @@ Result<SelfSignedRoot> make_self_signed_root(const std::string& name, const std:
   if (certificate == nullptr || !describe(certificate.get(), key.get(), root, name, uri) ||
       !show(certificate.get(), root)) {
     return failed();
+  }
+  return root;
+}
+
+Result<SelfSignedRoot> describe_root(const std::string& pem) {
+  CONCLAVE_TRY_ASSIGN(const CertificateFacts facts, read_certificate(pem));
+  SelfSignedRoot root{.not_before = rfc3339(facts.from), .not_after = rfc3339(facts.until)};
+  const CertificatePtr certificate = first_certificate(pem);
+  if (!show(certificate.get(), root)) return refuse("the certificate has no key identifier");
+  if (ASN1_INTEGER_get_uint64(&root.serial_number, X509_get0_serialNumber(certificate.get())) !=
+      1) {
+    ERR_clear_error();
   }
   return root;
 }

@@ -25,4 +25,7 @@ struct SelfSignedRoot {
 Result<SelfSignedRoot> make_self_signed_root(const std::string& name, const std::string& uri,
                                              Nanos unix_now);
 
+/// The same facts of the first certificate in `pem`; `serial_number` is 0 if it is too large.
+Result<SelfSignedRoot> describe_root(const std::string& pem);
+
 }  // namespace conclave

@@ -6,13 +6,16 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <openssl/x509v3.h>
 #include <cstring>
 #include <filesystem>
 #include <memory>
 #include <vector>
 
 #include "base/core/bytes.h"
+#include "base/core/pem.h"
 #include "base/net/certified_node.h"
+#include "base/run/file.h"
 
 namespace conclave {
 namespace {
@@ -64,6 +67,16 @@ Fault last_fault() {
   return {reason == nullptr ? "unknown reason" : reason};
 }
 
+/// The same for a file that could not be loaded. OpenSSL's reason for most mistakes is "PEM lib".
+Fault fault_of(const std::string& path, PemKind kind) {
+  constexpr std::size_t pem_bytes_max = 1 << 20;
+  Fault fault = last_fault();
+  const auto content = read_file(path, pem_bytes_max);
+  const std::string_view problem = content ? pem_problem(*content, kind) : "";
+  if (!problem.empty()) fault = {fmt::format("the file {}", problem)};
+  return fault;
+}
+
 std::unexpected<Error> set_up_failed() {
   return fail(ErrorCode::failed, "tls: set-up failed: " + last_fault().reason);
 }
@@ -95,7 +108,7 @@ Result<void> trust_text(SSL_CTX* context, const std::string& pem) {
   std::size_t added = 0;
   while (text != nullptr) {
     const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-        PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr), &X509_free);
+        PEM_read_bio_X509(text.get(), nullptr, refuse_pass_phrase, nullptr), &X509_free);
     if (certificate == nullptr) break;
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate.get());
     ++added;
@@ -144,13 +157,15 @@ Result<void> identify_client(SSL_CTX* context, const TlsOptions& options) {
   }
   if (options.certificate_file.empty()) return {};
   if (SSL_CTX_use_certificate_chain_file(context, options.certificate_file.c_str()) != 1) {
-    return fail(ErrorCode::bad_request, fmt::format("Error loading client cert {}: {}",
-                                                    options.certificate_file, last_fault().reason));
+    return fail(ErrorCode::bad_request,
+                fmt::format("Error loading client cert {}: {}", options.certificate_file,
+                            fault_of(options.certificate_file, PemKind::certificate).reason));
   }
   if (SSL_CTX_use_PrivateKey_file(context, options.key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(context) != 1) {
-    return fail(ErrorCode::bad_request, fmt::format("Error loading client key {}: {}",
-                                                    options.key_file, last_fault().reason));
+    return fail(ErrorCode::bad_request,
+                fmt::format("Error loading client key {}: {}", options.key_file,
+                            fault_of(options.key_file, PemKind::private_key).reason));
   }
   return {};
 }
@@ -169,7 +184,7 @@ Result<void> identify_server(SSL_CTX* context, const TlsOptions& options) {
     return refuse("Failed to load cert/key pair: " + why);
   };
   if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
-    return cannot_load(go_words(certificate, last_fault()));
+    return cannot_load(go_words(certificate, fault_of(certificate, PemKind::certificate)));
   }
   if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) == 1 &&
       SSL_CTX_check_private_key(context) == 1) {
@@ -182,7 +197,7 @@ Result<void> identify_server(SSL_CTX* context, const TlsOptions& options) {
     return cannot_load(fmt::format(
         "tls: private key does not match public key: {} is not the key of {}", key, certificate));
   }
-  return cannot_load(go_words(key, last_fault()));
+  return cannot_load(go_words(key, fault_of(key, PemKind::private_key)));
 }
 
 Result<void> offer(SSL_CTX* context, const std::vector<std::string>& protocols) {
@@ -199,15 +214,33 @@ Result<void> offer(SSL_CTX* context, const std::vector<std::string>& protocols) 
   return set_up_failed();
 }
 
-/// Verification as usual, and then whether the cluster has revoked what was found to be good.
-int verify_unrevoked(X509_STORE_CTX* chain, void* list) {
+/// Go's rule: of the usages only the extended ones count, in every certificate that lists some.
+bool allows_use(X509_STORE_CTX* chain) {
+  const auto* session = static_cast<const SSL*>(
+      X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const std::uint32_t wanted = SSL_is_server(session) == 1 ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+  const STACK_OF(X509)* certificates = X509_STORE_CTX_get0_chain(chain);
+  for (int i = 0; i < sk_X509_num(certificates); ++i) {
+    // All bits are set if it lists none.
+    const std::uint32_t usages = X509_get_extended_key_usage(sk_X509_value(certificates, i));
+    if ((usages & (wanted | XKU_ANYEKU)) == 0) return false;
+  }
+  return true;
+}
+
+/// Verification as usual, then the usages, and whether the cluster has revoked the certificate.
+int verify_chain(X509_STORE_CTX* chain, void* list) {
   const int good = X509_verify_cert(chain);
   if (good != 1) return good;
-  const auto node = certified_node(X509_STORE_CTX_get0_cert(chain));
+  const auto reject = [chain](int error) {
+    X509_STORE_CTX_set_error(chain, error);
+    return X509_STORE_CTX_get_verify_cb(chain)(0, chain);
+  };
+  if (!allows_use(chain)) return reject(X509_V_ERR_INVALID_PURPOSE);
   const auto& revoked = *static_cast<const std::vector<RevokedCertificates>*>(list);
-  if (!node || !is_revoked(*node, revoked)) return 1;
-  X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
-  return X509_STORE_CTX_get_verify_cb(chain)(0, chain);
+  if (revoked.empty()) return 1;
+  const auto node = certified_node(X509_STORE_CTX_get0_cert(chain));
+  return node && is_revoked(*node, revoked) ? reject(X509_V_ERR_CERT_REVOKED) : 1;
 }
 
 void free_revoked(void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
@@ -215,13 +248,14 @@ void free_revoked(void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
 }
 
 /// The list lives as long as the context, which connections share.
-bool refuse_revoked(SSL_CTX* context, const std::vector<RevokedCertificates>& revoked) {
+bool verify_as_go_does(SSL_CTX* context, const std::vector<RevokedCertificates>& revoked) {
   static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_revoked);
-  if (revoked.empty()) return true;
   auto list = std::make_unique<std::vector<RevokedCertificates>>(revoked);
   if (SSL_CTX_set_ex_data(context, index, list.get()) != 1) return false;
-  SSL_CTX_set_cert_verify_callback(context, verify_unrevoked, list.release());
-  return true;
+  SSL_CTX_set_cert_verify_callback(context, verify_chain, list.release());
+  // Every trusted certificate is an anchor, also an intermediate CA without its root.
+  return X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
+         SSL_CTX_set_purpose(context, X509_PURPOSE_ANY) == 1;
 }
 
 /// The file may come later than the process.
@@ -263,7 +297,8 @@ Result<TlsContextPtr> build_tls_context(const TlsOptions& options, TlsSide side)
                             SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_verify_depth(raw, chain_depth_max);
   SSL_CTX_set_verify(raw, verify_mode(options, side), nullptr);
-  if (!refuse_revoked(raw, options.revoked)) return set_up_failed();
+  SSL_CTX_set_default_passwd_cb(raw, refuse_pass_phrase);
+  if (!verify_as_go_does(raw, options.revoked)) return set_up_failed();
   CONCLAVE_TRY(offer(raw, options.protocols));
   CONCLAVE_TRY(trust(raw, options, side));
   CONCLAVE_TRY(trust_more(raw, options, side));

@@ -3,8 +3,11 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include <openssl/err.h>
 #include <chrono>
 #include <ctime>
+
+#include "base/core/pem.h"
 
 namespace conclave {
 namespace {
@@ -59,6 +62,13 @@ std::string pem_of(X509* certificate) {
   const BioPtr out(BIO_new(BIO_s_mem()));
   const bool done = out != nullptr && PEM_write_bio_X509(out.get(), certificate) == 1;
   return done ? bytes_of(out.get()) : "";
+}
+
+CertificatePtr first_certificate(const std::string& pem) {
+  const BioPtr text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  CertificatePtr found(PEM_read_bio_X509(text.get(), nullptr, refuse_pass_phrase, nullptr));
+  ERR_clear_error();
+  return found;
 }
 
 }  // namespace conclave

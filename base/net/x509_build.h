@@ -27,6 +27,9 @@ using BioPtr = std::unique_ptr<BIO, OpensslRelease<BIO_free>>;
 Nanos unix_time(const ASN1_TIME* time);
 /// A version 3 certificate for `key` with its times; nullptr if OpenSSL fails.
 CertificatePtr begin_certificate(EVP_PKEY* key, Nanos from, Nanos until);
+
+/// nullptr if `pem` has none.
+CertificatePtr first_certificate(const std::string& pem);
 /// Adds the subject's common name.
 bool add_common_name(X509* certificate, const std::string& name);
 /// `value` as in OpenSSL's configuration files; only for words of our own, because it has commas
