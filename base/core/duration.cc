@@ -183,4 +183,18 @@ std::string format_duration(Nanos duration) {
   return negative ? "-" + out : out;
 }
 
+Result<Nanos> parse_duration_with_days(std::string_view text) {
+  constexpr std::uint64_t days_max = 36'500;
+  constexpr std::chrono::days rest_max(36'500);
+  const std::size_t begin = text.starts_with('-') ? 1 : 0;
+  const std::size_t unit = text.find('d');
+  const auto days = unit == text.npos ? std::nullopt : parse_u64(text.substr(begin, unit - begin));
+  if (!days || *days > days_max) return parse_duration(text);
+  const std::string_view after = text.substr(unit + 1);
+  const Result<Nanos> rest = after.empty() ? Nanos{} : parse_duration(after);
+  if (!rest || *rest < Nanos{} || *rest > rest_max) return parse_duration(text);
+  const Nanos length = std::chrono::days(static_cast<std::int64_t>(*days)) + *rest;
+  return begin == 0 ? length : -length;
+}
+
 }  // namespace conclave

@@ -22,6 +22,12 @@ class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
 
+  /// Two digits, up to `max`.
+  std::int64_t part(std::int64_t max) {
+    const std::int64_t value = number(2);
+    ok_ = ok_ && value <= max;
+    return value;
+  }
   std::int64_t number(std::size_t digits) {
     const std::string_view text = rest_.substr(0, digits);
     ok_ = ok_ && text.size() == digits && is_decimal(text);
@@ -86,16 +92,16 @@ Result<Nanos> parse_utc(std::string_view text) {
   scanner.mark("-");
   const auto day = static_cast<unsigned>(scanner.number(2));
   scanner.mark("Tt");
-  Nanos time = std::chrono::hours(scanner.number(2));
+  Nanos time = std::chrono::hours(scanner.part(23));
   scanner.mark(":");
-  time += std::chrono::minutes(scanner.number(2));
+  time += std::chrono::minutes(scanner.part(59));
   scanner.mark(":");
-  time += std::chrono::seconds(scanner.number(2));
+  time += std::chrono::seconds(scanner.part(60));
   time += scanner.fraction();
   if (const char sign = scanner.mark("Zz+-"); sign == '+' || sign == '-') {
-    Nanos offset = std::chrono::hours(scanner.number(2));
+    Nanos offset = std::chrono::hours(scanner.part(23));
     scanner.mark(":");
-    offset += std::chrono::minutes(scanner.number(2));
+    offset += std::chrono::minutes(scanner.part(59));
     time += sign == '+' ? -offset : offset;
   }
   const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),

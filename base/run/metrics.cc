@@ -1,5 +1,6 @@
 #include "base/run/metrics.h"
 
+#include <dlfcn.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <malloc.h>
@@ -111,6 +112,17 @@ struct Family {
 };
 
 double allocated_bytes() {
+  // jemalloc, where the program is linked with it, leaves glibc's heap empty.
+  using Control = int (*)(const char*, void*, std::size_t*, void*, std::size_t);
+  static const auto control = reinterpret_cast<Control>(::dlsym(RTLD_DEFAULT, "mallctl"));
+  if (control != nullptr) {
+    std::uint64_t epoch = 1;  // Writing it refreshes the statistics.
+    std::size_t allocated = 0;
+    std::size_t size = sizeof allocated;
+    control("epoch", nullptr, nullptr, &epoch, sizeof epoch);
+    control("stats.allocated", &allocated, &size, nullptr, 0);
+    return static_cast<double>(allocated);
+  }
   const struct mallinfo2 info = mallinfo2();
   return static_cast<double>(info.uordblks + info.hblkhd);
 }

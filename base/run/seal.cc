@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/core/assert.h"
+#include "base/core/bytes.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
@@ -140,6 +141,17 @@ std::vector<std::string> Seal::keys() const {
 Result<void> Seal::ensure_key() {
   const std::lock_guard lock(mutex_);
   return keys_.empty() ? add({random_bytes(key_bytes)}) : Result<void>();
+}
+
+Result<void> Seal::replace_key() {
+  const std::lock_guard lock(mutex_);
+  if (keys_.empty()) return add({random_bytes(key_bytes)});
+  // The lowest key seals. Eight bytes see to that, and the other 192 bits are random.
+  std::string key;
+  append_u64_be(key, ByteReader(keys_.front()).u64_be() - 1);
+  key += random_bytes(key_bytes - key.size());
+  CONCLAVE_ASSERT(key < keys_.front());
+  return add({std::move(key)});
 }
 
 Result<void> Seal::adopt(const std::vector<std::string>& keys) {

@@ -41,6 +41,9 @@ class Seal {
   /// Raw, ascending; there is one after ensure_key().
   std::vector<std::string> keys() const;
   Result<void> ensure_key();
+  /// Adds a key that seals from now on, also at the servers that adopt it. The earlier ones stay,
+  /// to open what they have sealed.
+  Result<void> replace_key();
   /// Adds those that are missing here, durably.
   Result<void> adopt(const std::vector<std::string>& keys);
 
