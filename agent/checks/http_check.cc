@@ -3,6 +3,7 @@
 
 #include "agent/checks/probes.h"
 #include "api/http/client.h"
+#include "api/http/url.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -57,8 +58,9 @@ Task<CheckResult> probe_http(Loop& loop, std::shared_ptr<const api::CheckDefinit
   if (body.size() > output_max) body.erase(0, body.size() - output_max);
   std::string status = std::to_string(response->status);
   if (!response->reason.empty()) status += " " + response->reason;
-  co_return CheckResult{status_of(response->status),
-                        "HTTP " + method + " " + check->http + ": " + status + " Output: " + body};
+  co_return CheckResult{status_of(response->status), "HTTP " + method + " " +
+                                                         api::without_password(check->http) + ": " +
+                                                         status + " Output: " + body};
 }
 
 }  // namespace conclave::agent

@@ -8,7 +8,9 @@
 
 #include "api/http/response_parser.h"
 #include "api/http/url.h"
+#include "base/core/host_port.h"
 #include "base/core/text.h"
+#include "base/core/version.h"
 #include "base/net/connection.h"
 #include "base/run/clock.h"
 
@@ -45,14 +47,24 @@ void append_request_header(std::string& head, std::string_view name, std::string
   head.append(name).append(": ").append(value).append("\r\n");
 }
 
+void append_proxy_login(std::string& head, const Url& proxy) {
+  if (proxy.user_info.empty()) return;
+  append_request_header(head, "Proxy-Authorization", "Basic " + encode_base64(proxy.user_info));
+}
+
 /// Request line and headers. Line ends inside values would begin headers of their own: refused.
-Result<std::string> render(const ClientRequest& request, const Url& url) {
+Result<std::string> render(const ClientRequest& request, const Url& url,
+                           const std::optional<Url>& proxy) {
   if (request.method.find_first_of(" \t\r\n") != request.method.npos) {
     return fail(ErrorCode::bad_request, "net/http: invalid method \"" + request.method + "\"");
   }
   std::string head;
   head.reserve(head_bytes);
-  head.append(request.method).append(" ").append(url.target).append(" HTTP/1.1\r\n");
+  const bool is_for_proxy = proxy && url.scheme == "http";  // Otherwise it goes through a tunnel.
+  head.append(request.method).append(" ");
+  if (is_for_proxy) head.append("http://").append(url.authority);
+  head.append(url.target).append(" HTTP/1.1\r\n");
+  if (is_for_proxy) append_proxy_login(head, *proxy);
   if (!names_header(request.headers, "Host")) append_request_header(head, "Host", url.authority);
   for (const Header& header : request.headers) {
     if (ends_line(header.name) || ends_line(header.value)) {
@@ -141,6 +153,24 @@ Task<Result<void>> protect(ConnectionPtr connection, const ClientRequest* reques
   co_return done;
 }
 
+/// Connects to the proxy, and for https asks it for a tunnel (RFC 9110, 9.3.6).
+Task<Result<void>> dial_proxy(ConnectionPtr connection, const Url* proxy, const Url* url) {
+  const Result<void> dialled = co_await connection->dial_tcp(proxy->host, proxy->port);
+  if (!dialled) co_return fail("proxyconnect tcp", dialled.error());
+  if (url->scheme == "http") co_return dialled;
+  std::string head =
+      fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\n", join_host_port(url->host, url->port));
+  append_proxy_login(head, *proxy);
+  head += "\r\n";
+  co_await connection->write(head);
+  const ClientRequest without_body{.method = "HEAD"};
+  const auto answer = co_await read_response(connection, &without_body);
+  if (!answer) co_return fail("proxyconnect tcp", answer.error());
+  if (answer->status / 100 == 2) co_return dialled;
+  co_return fail(ErrorCode::io, fmt::format("proxyconnect tcp: the proxy {} answers {} {}",
+                                            proxy->authority, answer->status, answer->reason));
+}
+
 /// False: the server takes no more; its answer counts.
 Task<Result<bool>> write_source(ConnectionPtr connection, const ClientRequest* request) {
   for (;;) {
@@ -155,12 +185,20 @@ Task<Result<bool>> write_source(ConnectionPtr connection, const ClientRequest* r
 // NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<Result<ClientResponse>> call_once(Loop& loop, const ClientRequest* request, const Url* url,
                                        Nanos deadline) {
-  const Result<std::string> head = render(*request, *url);
+  const auto proxy = proxy_for(request->proxies, *url);
+  if (!proxy) co_return std::unexpected(proxy.error());
+  const Result<std::string> head = render(*request, *url, *proxy);
   if (!head) co_return std::unexpected(head.error());
   const ConnectionPtr connection = Connection::create(loop, deadline, request->reach);
   if (request->patient) connection->be_patient();
-  Result<void> ready = url->scheme == "unix" ? co_await connection->dial_unix(url->host)
-                                             : co_await connection->dial_tcp(url->host, url->port);
+  Result<void> ready;
+  if (*proxy) {
+    ready = co_await dial_proxy(connection, &**proxy, url);
+  } else if (url->scheme == "unix") {
+    ready = co_await connection->dial_unix(url->host);
+  } else {
+    ready = co_await connection->dial_tcp(url->host, url->port);
+  }
   if (ready && url->scheme == "https") ready = co_await protect(connection, request, url->host);
   if (!ready) co_return std::unexpected(ready.error());
   // A server may answer and close before it has read everything: its answer counts.
@@ -186,7 +224,7 @@ bool is_for_one_host(const Header& header) {
 
 /// How the error of a request begins.
 std::string doing(const std::string& method, const std::string& url) {
-  return fmt::format("{} \"{}\"", verb_of(method), url);
+  return fmt::format("{} \"{}\"", verb_of(method), without_password(url));
 }
 
 /// The next request after a redirect: 301 to 303 become a GET without a body, as browsers and Go
@@ -212,6 +250,8 @@ std::string_view ClientResponse::header(std::string_view name) const {
   }
   return {};
 }
+
+Header user_agent() { return {"User-Agent", "Conclave/" + std::string(conclave_version)}; }
 
 // NOLINTNEXTLINE(*-coroutine-parameters): a loop outlives its tasks.
 Task<Result<ClientResponse>> http_call(Loop& loop, ClientRequest request) {
@@ -241,6 +281,10 @@ Task<Result<ClientResponse>> http_call(Loop& loop, ClientRequest request) {
     if (next && !request.redirects_leave_host && !equal_ignoring_case(next->host, url->host)) {
       co_return fail(doing(request.method, request.url),
                      Error{ErrorCode::denied, "redirects to other hosts are not allowed"});
+    }
+    if (next && !request.redirects_leave_tls && url->scheme == "https" && next->scheme != "https") {
+      co_return fail(doing(request.method, request.url),
+                     Error{ErrorCode::denied, "redirects from https to http are not allowed"});
     }
     if (next && (next->authority != url->authority || next->scheme != url->scheme)) {
       std::erase_if(request.headers, is_for_one_host);

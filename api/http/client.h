@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "api/http/message.h"
+#include "api/http/proxy.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/net/connection.h"
@@ -37,6 +38,8 @@ struct ClientRequest {
   std::uint64_t body_bytes_max = 64ull << 20;  ///< The rest is dropped, and `truncated` set.
   std::uint32_t redirects_max = 0;
   bool redirects_leave_host = true;  ///< False: one to another host is an error (ports may differ).
+  bool redirects_leave_tls = true;   ///< False: one from https to http is an error.
+  ProxySettings proxies = {};        ///< By default, none.
   /// For https; null = the system's authorities. Share one between requests: creating it reads
   /// files.
   std::shared_ptr<TlsContext> tls;
@@ -56,6 +59,9 @@ struct ClientResponse {
   bool truncated = false;
   std::string_view header(std::string_view name) const;
 };
+
+/// The User-Agent header for servers of others.
+Header user_agent();
 
 /// Runs on `loop`, resumes there. Errors read as Go's: `Get "http://...": dial tcp 127.0.0.1:1:
 /// connect: connection refused`, `Get "https://...": tls: failed to verify certificate: x509:

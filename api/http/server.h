@@ -18,7 +18,7 @@
 namespace conclave::api {
 
 struct HttpLimits {
-  std::uint32_t header_bytes_max = 16 * 1024;  ///< Else 431.
+  std::uint32_t header_bytes_max = 64 * 1024;  ///< Else 431.
   std::uint64_t body_bytes_max = 64ull
                                  << 20;  ///< Of bodies in memory; each route has a lower limit.
   std::uint32_t connections_per_client_max =

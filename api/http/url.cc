@@ -143,6 +143,16 @@ Result<Url> parse_url(std::string_view text) {
   return url;
 }
 
+std::string without_password(std::string_view url) {
+  const std::size_t slashes = url.find("//");
+  if (slashes == url.npos) return std::string(url);
+  const std::string_view before_path = url.substr(0, url.find_first_of("/?#", slashes + 2));
+  const std::size_t colon = before_path.find(':', slashes);
+  const std::size_t at = before_path.rfind('@');
+  if (at == url.npos || colon > at) return std::string(url);
+  return std::string(url.substr(0, colon)) + ":***" + std::string(url.substr(at));
+}
+
 std::string resolve_location(const Url& base, std::string_view location) {
   std::string text(location.substr(0, location.find('#')));
   if (text.empty()) return base.scheme + "://" + base.authority + base.target;

@@ -24,6 +24,9 @@ struct Url {
 /// port "x" after host`.
 Result<Url> parse_url(std::string_view text);
 
+/// For messages: `http://user:***@host/`, as Go writes it.
+std::string without_password(std::string_view url);
+
 /// Where a Location header leads, seen from `base` (RFC 3986 section 5.2).
 std::string resolve_location(const Url& base, std::string_view location);
 

@@ -304,13 +304,13 @@ INSTANTIATE_TEST_SUITE_P(
                   "PUT /echo HTTP/1.1\r\nHost: t\r\nTransfer-Encoding: gzip, chunked\r\n\r\n", 501},
         Malformed{"other_version", "GET / HTTP/2.0\r\nHost: t\r\n\r\n", 505},
         Malformed{"bad_escape", get("/a%2"), 400}, Malformed{"no_path", get("elsewhere"), 400},
-        Malformed{"large_header", get("/", "X-Big: " + std::string(17 * 1024, 'x') + "\r\n"), 431},
+        Malformed{"large_header", get("/", "X-Big: " + std::string(65 * 1024, 'x') + "\r\n"), 431},
         Malformed{"large_headers_in_sum",
-                  get("/", "X-A: " + std::string(9 * 1024, 'x') +
-                               "\r\nX-B: " + std::string(9 * 1024, 'x') + "\r\n"),
+                  get("/", "X-A: " + std::string(33 * 1024, 'x') +
+                               "\r\nX-B: " + std::string(33 * 1024, 'x') + "\r\n"),
                   431},
         Malformed{"many_headers", get("/", many_headers(101)), 431},
-        Malformed{"long_target", get("/" + std::string(20 * 1024, 'x')), 431},
+        Malformed{"long_target", get("/" + std::string(68 * 1024, 'x')), 431},
         Malformed{"large_body", put("/echo", std::string(1025, 'x')), 413},
         Malformed{"large_chunked_body",
                   "PUT /echo HTTP/1.1\r\nHost: t\r\nTransfer-Encoding: chunked\r\n\r\n300\r\n" +
@@ -322,7 +322,7 @@ INSTANTIATE_TEST_SUITE_P(
                   413},
         Malformed{"endless_chunk_header",
                   "PUT /echo HTTP/1.1\r\nHost: t\r\nTransfer-Encoding: chunked\r\n\r\n1;" +
-                      std::string(20 * 1024, 'x'),
+                      std::string(68 * 1024, 'x'),
                   400}),
     [](const auto& test) { return std::string(test.param.name); });
 
@@ -332,8 +332,8 @@ TEST(Requests, with_too_large_a_head_are_told_the_limit) {
     return TestClient(server.port()).ask(get("/", headers)).body;
   };
   EXPECT_EQ(refusal(many_headers(101)), "request head too large: more than 100 fields");
-  EXPECT_EQ(refusal("X-Big: " + std::string(17 * 1024, 'x') + "\r\n"),
-            "request head too large: more than 16384 bytes (http_config.max_header_bytes)");
+  EXPECT_EQ(refusal("X-Big: " + std::string(65 * 1024, 'x') + "\r\n"),
+            "request head too large: more than 65536 bytes (http_config.max_header_bytes)");
 }
 
 TEST(Requests, with_a_body_of_exactly_the_limit_are_accepted) {

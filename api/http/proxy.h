@@ -1,0 +1,27 @@
+#pragma once
+
+/// Which proxy a request goes through, by the variables and rules of Go's HTTP client.
+
+#include <optional>
+#include <string>
+
+#include "api/http/url.h"
+#include "base/core/result.h"
+
+namespace conclave::api {
+
+struct ProxySettings {
+  std::string http;   ///< The proxy for http URLs: `[http://][user:password@]host[:port]`.
+  std::string https;  ///< The same for https URLs.
+  /// What is reached directly, separated by commas: `*`, addresses, CIDR ranges, `example.com`
+  /// (with its subdomains) or `.example.com` (only those). Addresses and names may have a port.
+  std::string except;
+};
+
+/// HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or else the same names in lower case.
+ProxySettings proxies_of_environment();
+
+/// nullopt: `target` is reached directly, as localhost and loopback addresses always are.
+Result<std::optional<Url>> proxy_for(const ProxySettings& settings, const Url& target);
+
+}  // namespace conclave::api
