@@ -4,35 +4,22 @@
 /// another web site makes a browser send. Most agents have no access control, so without this any
 /// page that a user opens could change the cluster.
 
-#include <array>
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "api/http/hosts.h"
 #include "api/http/message.h"
-#include "base/core/result.h"
 
 namespace conclave::api {
-
-/// An IPv4 or IPv6 address range, "10.0.0.0/8" or "fd00::/8".
-struct AddressRange {
-  std::array<std::uint8_t, 16> network{};
-  std::uint32_t prefix_bits = 0;
-  bool v6 = false;
-
-  /// False for text that is not an address.
-  bool contains(const std::string& address) const;
-};
-
-Result<AddressRange> parse_address_range(const std::string& text);
 
 /// True for a write that a browser sent for another site's page. The signs are `Sec-Fetch-Site:
 /// cross-site`, or an Origin other than the requested host: from neighbours (`same-site`: other
 /// ports and subdomains) and from browsers that do not send the first header. Programs send
 /// neither. Browsers send neither with a GET to a plain-HTTP address, so GET must never change
-/// anything.
-bool is_cross_site_write(const Request& request);
+/// anything. Behind a proxy the host differs, so over plain HTTP an Origin below `own_sites` is
+/// ours.
+bool is_cross_site_write(const Request& request, std::span<const std::string> own_sites = {});
 
 /// True if a browser sends the request because somebody let a name of his lead here (DNS
 /// rebinding): then his page would be one of ours to the browser, and may read and write

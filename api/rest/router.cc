@@ -13,6 +13,7 @@
 #include "api/http/response_head.h"
 #include "api/http/target.h"
 #include "api/rest/forms.h"
+#include "api/rest/parameters.h"
 #include "api/rest/path_rules.h"
 #include "api/rest/respond.h"
 #include "api/rest/urgency.h"
@@ -121,6 +122,14 @@ class FinishedParked final : public Parked {
   Router::Form form_;
 };
 
+Task<Response> with_warning(Task<Response> work, std::string warning) {
+  Response response = co_await std::move(work);
+  if (!has_header(response, "X-Conclave-Warning")) {
+    response.set_header("X-Conclave-Warning", std::move(warning));
+  }
+  co_return response;
+}
+
 }  // namespace
 
 Router::Router(RouterOptions options) { reconfigure(std::move(options)); }
@@ -204,7 +213,10 @@ Task<Response> Router::dispatch(Request request) {
   const Match match = find(request.path, request.method);
   if (auto early = answer_early(request, match)) return answer(std::move(*early), form);
   std::string rest(match.rest);
-  return run(match.route->handler(std::move(request), std::move(rest)), match.route->loop, form);
+  std::string warning = parameter_warning(request);
+  Task<Response> work = match.route->handler(std::move(request), std::move(rest));
+  if (warning.empty()) return run(std::move(work), match.route->loop, form);
+  return run(with_warning(std::move(work), std::move(warning)), match.route->loop, form);
 }
 
 Task<Response> Router::answer(Response response, Form form) {
@@ -307,10 +319,14 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
   if (is_write(request.method) && !may_write(request)) {
     return text_response(403, "Access is restricted");
   }
-  if (!cross_origin_allowed_ && is_cross_site_write(request)) {
+  if (!cross_origin_allowed_ && is_cross_site_write(request, options_.own_sites)) {
     return text_response(403,
-                         "Cross-site writes are refused; allow them with the response header "
+                         "Cross-site writes are refused. Behind a proxy, name its domain in "
+                         "http_config.host_names; to allow every site, set the response header "
                          "Access-Control-Allow-Origin in http_config.response_headers");
+  }
+  if (std::string refusal = parameter_refusal(request); !refusal.empty()) {
+    return text_response(400, std::move(refusal));
   }
   if (is_write(request.method) && !match.route->takes_fence && request.has_parameter("fence")) {
     return text_response(400, "this call cannot depend on a lock: nothing is done with ?fence");

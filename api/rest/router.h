@@ -49,6 +49,7 @@ struct RouterOptions {
   std::vector<std::string> block_endpoints;        ///< Path prefixes answered 403.
   std::vector<std::string> allow_write_http_from;  ///< CIDRs; empty = anybody.
   std::vector<std::string> host_names;  ///< For browsers (access.h); in small letters, no last dot.
+  std::vector<std::string> own_sites;   ///< Those of them that the operator has named.
   std::string ui_path;                  ///< Where "/" leads: to the web interface; "" = it is off.
   bool filter_unprintable = true;       ///< 400 for non-printable characters in the path.
   std::string default_acl_policy = "allow";  ///< X-Consul-Default-ACL-Policy.
