@@ -6,7 +6,6 @@
 #include <chrono>
 #include <cstddef>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "api/acl/public_key.h"
@@ -17,156 +16,9 @@ namespace conclave::api {
 
 namespace {
 
-constexpr std::string_view undecodable = "error decoding config: 1 error(s) decoding:\n\n* ";
-constexpr std::string_view one_source =
-    "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "
-    "\"jwt\"";
-
 std::unexpected<Error> failed(std::string message) {
   return fail(ErrorCode::failed, std::move(message));
 }
-
-// Reading the configuration
-
-Result<void> take(const JsonValue& json, std::string_view name, std::string& out) {
-  const std::string* text = json.if_string();
-  if (text == nullptr) {
-    return failed(
-        fmt::format("{}'{}' expected type 'string', got {}", undecodable, name, json.kind()));
-  }
-  out = *text;
-  return {};
-}
-
-/// One text stands for a list of it.
-Result<void> take(const JsonValue& json, std::string_view name, std::vector<std::string>& out) {
-  const JsonValue::Array alone = {json};
-  const JsonValue::Array& list = json.if_array() == nullptr ? alone : *json.if_array();
-  for (const JsonValue& element : list) CONCLAVE_TRY(take(element, name, out.emplace_back()));
-  return {};
-}
-
-Result<void> take(const JsonValue& json, std::string_view name,
-                  std::map<std::string, std::string>& out) {
-  const auto* object = json.if_object();
-  if (object == nullptr) {
-    return failed(fmt::format("{}'{}' expected a map, got '{}'", undecodable, name, json.kind()));
-  }
-  for (const auto& [claim, value] : *object) CONCLAVE_TRY(take(value, name, out[claim]));
-  return {};
-}
-
-/// Nanoseconds only, unlike elsewhere.
-Result<void> take(const JsonValue& json, std::string_view name, Nanos& out) {
-  std::int64_t count = 0;
-  const std::string* text = json.if_string();
-  const auto parsed = text == nullptr ? std::nullopt : parse_i64(*text);
-  if (text != nullptr && !parsed) {
-    return failed(
-        fmt::format("{}cannot parse '{}' as int: strconv.ParseInt: parsing {}: invalid "
-                    "syntax",
-                    undecodable, name, in_quotes(*text)));
-  }
-  if (text == nullptr && !json.to_i64(count)) {
-    return failed(fmt::format("{}'{}' expected a number, got {}", undecodable, name, json.kind()));
-  }
-  out = Nanos(parsed.value_or(count));
-  return {};
-}
-
-Result<void> take_member(const JsonValue::Member& member, JwtConfig& config) {
-  const auto& [name, value] = member;
-  const auto is = [&](std::string_view known) { return equal_ignoring_case(name, known); };
-  if (is("JWTValidationPubKeys")) return take(value, name, config.public_keys);
-  if (is("JWTSupportedAlgs")) return take(value, name, config.algorithms);
-  if (is("BoundAudiences")) return take(value, name, config.bound_audiences);
-  if (is("BoundIssuer")) return take(value, name, config.bound_issuer);
-  if (is("ClaimMappings")) return take(value, name, config.claims);
-  if (is("ListClaimMappings")) return take(value, name, config.list_claims);
-  if (is("ExpirationLeeway")) return take(value, name, config.expiration_leeway);
-  if (is("NotBeforeLeeway")) return take(value, name, config.not_before_leeway);
-  if (is("ClockSkewLeeway")) return take(value, name, config.clock_skew_leeway);
-  if (is("JWKSURL")) return take(value, name, config.jwks_url);
-  if (is("OIDCDiscoveryURL")) return take(value, name, config.discovery_url);
-  if (is("JWKSCACert") || is("OIDCDiscoveryCACert")) {
-    return take(value, name, config.server_authority);
-  }
-  if (is("JWKS")) {
-    const std::string* text = value.if_string();
-    if (text == nullptr) {
-      value.append_to(config.jwks);
-    } else {
-      config.jwks = *text;
-    }
-    return {};
-  }
-  return failed(fmt::format("{}'' has invalid keys: {}", undecodable, name));
-}
-
-/// What only `oidc` has; false: it is none of that.
-Result<bool> take_oidc_member(const JsonValue::Member& member, JwtConfig& config) {
-  const auto& [name, value] = member;
-  const auto is = [&](std::string_view known) { return equal_ignoring_case(name, known); };
-  Result<void> taken;
-  if (is("OIDCClientID")) {
-    taken = take(value, name, config.client_id);
-  } else if (is("OIDCClientSecret")) {
-    taken = take(value, name, config.client_secret);
-  } else if (is("AllowedRedirectURIs")) {
-    taken = take(value, name, config.redirect_urls);
-  } else if (is("OIDCScopes")) {
-    taken = take(value, name, config.scopes);
-  } else if (is("OIDCACRValues")) {
-    taken = take(value, name, config.acr_values);
-  } else if (!is("VerboseOIDCLogging")) {  // Claims are never logged.
-    return false;
-  }
-  if (!taken) return std::unexpected(taken.error());
-  return true;
-}
-
-Result<void> check_sources(const JwtConfig& config) {
-  const int given = int{!config.public_keys.empty()} + int{!config.jwks_url.empty()} +
-                    int{!config.discovery_url.empty()} + int{!config.jwks.empty()};
-  if (given != 1) return failed(std::string(one_source));
-  return {};
-}
-
-Result<void> check_oidc(const JwtConfig& config) {
-  const std::pair<std::string_view, bool> needed[] = {
-      {"OIDCDiscoveryURL", !config.discovery_url.empty()},
-      {"OIDCClientID", !config.client_id.empty()},
-      {"OIDCClientSecret", !config.client_secret.empty()},
-      {"AllowedRedirectURIs", !config.redirect_urls.empty()}};
-  for (const auto& [name, given] : needed) {
-    if (!given) return failed(fmt::format("'{}' must be set for type \"oidc\"", name));
-  }
-  const bool has_other_keys =
-      !config.public_keys.empty() || !config.jwks_url.empty() || !config.jwks.empty();
-  if (!has_other_keys) return {};
-  return failed("the keys for type \"oidc\" are those that 'OIDCDiscoveryURL' names");
-}
-
-/// Keys come over HTTP. Otherwise every login would fail, and only then would somebody notice.
-Result<void> check_address(std::string_view address, std::string_view member) {
-  const std::string plain = to_lower_ascii(address);
-  if (plain.empty() || plain.starts_with("https://") || plain.starts_with("http://")) return {};
-  return failed(fmt::format("'{}' must begin with https:// or http://, not {}", member,
-                            in_quotes(address.substr(0, address.find("://")))));
-}
-
-/// `what`: the member, for the error.
-Result<void> check_mappings(const std::map<std::string, std::string>& mappings,
-                            std::string_view what) {
-  std::set<std::string> names;
-  for (const auto& [claim, name] : mappings) {
-    if (names.insert(name).second) continue;
-    return failed(fmt::format("{} contains multiple mappings for key {}", what, in_quotes(name)));
-  }
-  return {};
-}
-
-// Verifying
 
 struct Parts {
   std::string_view signed_text;  ///< Header and claims as they were sent.
@@ -191,34 +43,17 @@ Result<Parts> take_apart(std::string_view jwt) {
   if (!header || !claims || !signature) return no_token("illegal base64 data");
   const auto head = parse_json(*header);
   auto body = parse_json(*claims);
-  const JsonValue* algorithm = head ? head->find("alg") : nullptr;
+  const JsonValue* algorithm = head ? head->find_exact("alg") : nullptr;
   if (algorithm == nullptr || algorithm->if_string() == nullptr || !body ||
       body->if_object() == nullptr) {
     return no_token("header or claims are no JSON objects");
   }
+  // It lists extensions that a verifier must understand (RFC 7515, 4.1.11). None is known here.
+  if (head->find_exact("crit") != nullptr) return no_token("unsupported crit header");
   return Parts{.signed_text = jwt.substr(0, second),
                .algorithm = *algorithm->if_string(),
                .claims = std::move(*body),
                .signature = *signature};
-}
-
-Result<std::vector<PublicKey>> keys_of(const JwtConfig& config) {
-  if (!config.jwks.empty()) {
-    CONCLAVE_TRY_ASSIGN(const JsonValue set, parse_json(config.jwks));
-    auto keys = read_key_set(set);
-    if (!keys) return fail("error parsing JWKS", keys.error());
-    return keys;
-  }
-  std::vector<PublicKey> keys;
-  for (const std::string& pem : config.public_keys) {
-    auto key = PublicKey::from_pem(pem);
-    if (!key) {
-      return fail(fmt::format("error parsing public key JWTValidationPubKeys[{}]", keys.size()),
-                  key.error());
-    }
-    keys.push_back(std::move(*key));
-  }
-  return keys;
 }
 
 std::unexpected<Error> invalid(std::string_view why) {
@@ -231,7 +66,7 @@ std::unexpected<Error> invalid_standard(std::string_view why) {
 
 /// Unix time in seconds; 0 = it does not say.
 double time_claim(const JsonValue& claims, std::string_view name) {
-  const JsonValue* claim = claims.find(name);
+  const JsonValue* claim = claims.find_exact(name);
   double seconds = 0;
   if (claim != nullptr) claim->to_double(seconds);
   return seconds;
@@ -264,7 +99,7 @@ Result<void> check_times(const JwtConfig& config, const JsonValue& claims, Nanos
 }
 
 Result<void> check_issuer(const JwtConfig& config, const JsonValue& claims) {
-  const JsonValue* issuer = claims.find("iss");
+  const JsonValue* issuer = claims.find_exact("iss");
   const std::string* name = issuer == nullptr ? nullptr : issuer->if_string();
   if (!config.bound_issuer.empty() && (name == nullptr || *name != config.bound_issuer)) {
     return invalid_standard("invalid issuer claim (iss)");
@@ -294,7 +129,7 @@ std::vector<std::string> texts_of(const JsonValue* claim) {
 }
 
 Result<void> check_audience(const JwtConfig& config, const JsonValue& claims) {
-  const std::vector<std::string> audiences = texts_of(claims.find("aud"));
+  const std::vector<std::string> audiences = texts_of(claims.find_exact("aud"));
   const auto& bound = config.bound_audiences;
   if (!config.client_id.empty()) {
     if (std::ranges::find(audiences, config.client_id) == audiences.end()) {
@@ -302,7 +137,8 @@ Result<void> check_audience(const JwtConfig& config, const JsonValue& claims) {
     }
     if (bound.empty()) return {};
   }
-  if (bound.empty() && !audiences.empty()) {
+  // As in Consul: an ID token always has an audience, so with discovery none has to be bound.
+  if (bound.empty() && !audiences.empty() && config.discovery_url.empty()) {
     return invalid("audience claim found in JWT but no audiences are bound");
   }
   const bool matches = std::ranges::any_of(
@@ -312,7 +148,7 @@ Result<void> check_audience(const JwtConfig& config, const JsonValue& claims) {
 }
 
 Result<void> check_nonce(const JwtConfig& config, const JsonValue& claims) {
-  const JsonValue* nonce = claims.find("nonce");
+  const JsonValue* nonce = claims.find_exact("nonce");
   const std::string* text = nonce == nullptr ? nullptr : nonce->if_string();
   if (config.nonce.empty() || (text != nullptr && *text == config.nonce)) return {};
   return invalid("the token is of another login (nonce)");
@@ -328,11 +164,17 @@ bool is_signed_by_one(const JwtConfig& config, const Parts& parts,
          });
 }
 
-// What it says of its holder
+/// A member of an object by its name, or an element of an array by its index.
+const JsonValue* child_of(const JsonValue& parent, std::string_view name) {
+  const JsonValue::Array* array = parent.if_array();
+  if (array == nullptr) return parent.find_exact(name);
+  const auto index = parse_u64(name);
+  return index && *index < array->size() ? &(*array)[*index] : nullptr;
+}
 
 /// By name, or by the way to it: "/place/room" (RFC 6901).
 const JsonValue* find_claim(const JsonValue& claims, std::string_view path) {
-  if (!path.starts_with('/')) return claims.find(path);
+  if (!path.starts_with('/')) return claims.find_exact(path);
   const JsonValue* at = &claims;
   while (at != nullptr && !path.empty()) {
     path.remove_prefix(1);
@@ -343,43 +185,43 @@ const JsonValue* find_claim(const JsonValue& claims, std::string_view path) {
         name.replace(found, 2, plain);
       }
     }
-    at = at->find(name);
+    at = child_of(*at, name);
     path.remove_prefix(end);
   }
   return at;
+}
+
+Result<LoginClaims> map_claims(const JwtConfig& config, const JsonValue& claims) {
+  LoginClaims mapped;
+  for (const auto& [path, name] : config.claims) {
+    const JsonValue* claim = find_claim(claims, path);
+    if (claim == nullptr || claim->is_null()) {
+      mapped.absent_values.push_back(name);
+    } else if (auto text = text_of(*claim)) {
+      mapped.value[name] = std::move(*text);
+    } else {
+      return failed(fmt::format("error converting claim '{}' to string from unknown type {}", path,
+                                claim->kind()));
+    }
+  }
+  for (const auto& [path, name] : config.list_claims) {
+    const JsonValue* claim = find_claim(claims, path);
+    if (claim == nullptr || claim->is_null()) continue;
+    if (claim->if_object() != nullptr) {
+      return failed(in_quotes(path) + " list claim could not be converted to string list");
+    }
+    mapped.list[name] = texts_of(claim);
+  }
+  return mapped;
 }
 
 }  // namespace
 
 BindVariables LoginClaims::variables() const {
   BindVariables variables;
+  for (const std::string& name : absent_values) variables["value." + name] = "";
   for (const auto& [name, text] : value) variables["value." + name] = text;
   return variables;
-}
-
-Result<JwtConfig> read_jwt_config(const JsonValue& json, std::string_view type) {
-  JwtConfig config;
-  const bool is_oidc = type == "oidc";
-  const JsonValue::Object none;
-  for (const auto& member : json.if_object() == nullptr ? none : *json.if_object()) {
-    if (member.second.is_null()) continue;
-    bool taken = false;
-    if (is_oidc) {
-      CONCLAVE_TRY_ASSIGN(taken, take_oidc_member(member, config));
-    }
-    if (!taken) CONCLAVE_TRY(take_member(member, config));
-  }
-  CONCLAVE_TRY(is_oidc ? check_oidc(config) : check_sources(config));
-  CONCLAVE_TRY(check_address(config.jwks_url, "JWKSURL"));
-  CONCLAVE_TRY(check_address(config.discovery_url, "OIDCDiscoveryURL"));
-  if (!config.fetches_keys()) CONCLAVE_TRY(keys_of(config));
-  for (const std::string& algorithm : config.algorithms) {
-    if (!is_signing_algorithm(algorithm))
-      return failed("Invalid supported algorithm: " + algorithm);
-  }
-  CONCLAVE_TRY(check_mappings(config.claims, "ClaimMappings"));
-  CONCLAVE_TRY(check_mappings(config.list_claims, "ListClaimMappings"));
-  return config;
 }
 
 Result<LoginClaims> verify_jwt(const JwtConfig& config, std::string_view jwt, Nanos now) {
@@ -389,6 +231,11 @@ Result<LoginClaims> verify_jwt(const JwtConfig& config, std::string_view jwt, Na
   if (!is_signed_by_one(config, parts, keys)) {
     return failed("no known key successfully validated the token signature");
   }
+  for (const std::string_view name : {"iat", "exp", "nbf"}) {
+    const JsonValue* time = parts.claims.find_exact(name);
+    if (time == nullptr || time->is_null() || time->is_number()) continue;
+    return invalid(fmt::format("the claim {} is no number", name));
+  }
   const auto says = [&](std::string_view name) { return time_claim(parts.claims, name) != 0; };
   if (!says("iat") && !says("exp") && !says("nbf")) {
     return failed("no issue time, notbefore, or expiration time encoded in token");
@@ -397,15 +244,7 @@ Result<LoginClaims> verify_jwt(const JwtConfig& config, std::string_view jwt, Na
   CONCLAVE_TRY(check_times(config, parts.claims, now));
   CONCLAVE_TRY(check_audience(config, parts.claims));
   CONCLAVE_TRY(check_nonce(config, parts.claims));
-  LoginClaims said;
-  for (const auto& [path, name] : config.claims) {
-    const JsonValue* claim = find_claim(parts.claims, path);
-    said.value[name] = claim == nullptr ? "" : text_of(*claim).value_or("");
-  }
-  for (const auto& [path, name] : config.list_claims) {
-    said.list[name] = texts_of(find_claim(parts.claims, path));
-  }
-  return said;
+  return map_claims(config, parts.claims);
 }
 
 bool is_jwt(std::string_view text) { return take_apart(text).has_value(); }

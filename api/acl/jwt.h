@@ -1,7 +1,7 @@
 #pragma once
 
-/// Logins by JSON Web Token (RFC 7519), signed by somebody whose public keys are known: the auth
-/// methods `jwt` and `oidc`, configured as in Consul.
+/// Logins by JSON Web Token (RFC 7519), signed by an issuer whose public keys are known: the auth
+/// methods `jwt` and `oidc`.
 
 #include <map>
 #include <string>
@@ -9,49 +9,19 @@
 #include <vector>
 
 #include "api/acl/bind_name.h"
-#include "api/codec/json_value.h"
+#include "api/acl/jwt_config.h"
 #include "api/model/field.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
 
 namespace conclave::api {
 
-/// The Config of such an auth method. Keys come from one of the first four.
-struct JwtConfig {
-  std::vector<std::string> public_keys;  ///< PEM: keys or certificates.
-  std::string jwks;                      ///< A JSON Web Key Set instead (RFC 7517). Ours alone.
-  std::string jwks_url;                  ///< Where there is one.
-  std::string discovery_url;             ///< The issuer, who says where (OpenID Connect Discovery).
-  std::string server_authority;          ///< PEM, for these addresses; "" = the system's.
-  std::string bound_issuer;
-  std::vector<std::string> bound_audiences;
-  std::vector<std::string> algorithms;             ///< Empty: whatever a key is good for.
-  std::map<std::string, std::string> claims;       ///< Claim, or "/path/to/it": name in selectors.
-  std::map<std::string, std::string> list_claims;  ///< The same for lists.
-  /// For tokens that do not say when they begin or end, and for clocks that differ. 0 = 150 s, 150
-  /// s and 60 s; negative: none.
-  Nanos expiration_leeway{};
-  Nanos not_before_leeway{};
-  Nanos clock_skew_leeway{};
-
-  // Only for `oidc`, where the issuer sends people back with a code.
-  std::string client_id;
-  std::string client_secret;
-  std::vector<std::string> redirect_urls;  ///< Where to; those of this machine with any port.
-  std::vector<std::string> scopes;         ///< Besides `openid`.
-  std::vector<std::string> acr_values;
-  std::string nonce;  ///< Of one login: its token must repeat it. Not configured.
-
-  bool fetches_keys() const { return !jwks_url.empty() || !discovery_url.empty(); }
-};
-
-/// `type`: "jwt" or "oidc". Errors `failed` with Consul's texts, without `Invalid Auth Method: `.
-Result<JwtConfig> read_jwt_config(const JsonValue& config, std::string_view type = "jwt");
-
-/// What a login said of its holder, for selectors and names in binding rules.
+/// The mapped claims of a token, for selectors and names in binding rules. A claim that the token
+/// lacks, or that is null, is in neither `value` nor `list`.
 struct LoginClaims {
   std::map<std::string, std::string> value;
   std::map<std::string, std::vector<std::string>> list;
+  std::vector<std::string> absent_values;  ///< A bind name may still use these: they are "".
 
   static constexpr auto fields() {
     return FieldTable{field(0, "value", &LoginClaims::value), field(0, "list", &LoginClaims::list)};

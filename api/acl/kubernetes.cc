@@ -26,7 +26,7 @@ bool is_resource_name(std::string_view name) {
 
 /// "" if there is none, or no text.
 std::string text_at(const JsonValue* value, std::string_view member) {
-  const JsonValue* found = value == nullptr ? nullptr : value->find(member);
+  const JsonValue* found = value == nullptr ? nullptr : value->find_exact(member);
   const std::string* text = found == nullptr ? nullptr : found->if_string();
   return text == nullptr ? "" : *text;
 }
@@ -88,12 +88,13 @@ std::string token_review(std::string_view token) {
 }
 
 Result<ServiceAccount> read_token_review(const JsonValue& answer) {
-  const JsonValue* status = answer.find("status");
+  const JsonValue* status = answer.find_exact("status");
   if (const std::string error = text_at(status, "error"); !error.empty()) return no_lookup(error);
-  const JsonValue* authenticated = status == nullptr ? nullptr : status->find("authenticated");
+  const JsonValue* authenticated =
+      status == nullptr ? nullptr : status->find_exact("authenticated");
   const bool* is_authentic = authenticated == nullptr ? nullptr : authenticated->if_bool();
   if (is_authentic == nullptr || !*is_authentic) return no_lookup("service account jwt not valid");
-  const JsonValue* user = status->find("user");
+  const JsonValue* user = status->find_exact("user");
   const std::string name = text_at(user, "username");
   constexpr std::string_view begins = "system:serviceaccount:";
   if (!name.starts_with(begins)) return no_lookup("username returned is not a service account");
@@ -111,8 +112,9 @@ std::string account_path(const ServiceAccount& account) {
 }
 
 void rename_account(ServiceAccount& account, const JsonValue& answer) {
-  const JsonValue* metadata = answer.find("metadata");
-  const JsonValue* annotations = metadata == nullptr ? nullptr : metadata->find("annotations");
+  const JsonValue* metadata = answer.find_exact("metadata");
+  const JsonValue* annotations =
+      metadata == nullptr ? nullptr : metadata->find_exact("annotations");
   std::string name = text_at(annotations, "consul.hashicorp.com/service-name");
   if (!name.empty()) account.name = std::move(name);
 }

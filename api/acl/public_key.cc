@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/pem.h"
 #include "base/core/text.h"
 
 namespace conclave::api {
@@ -97,7 +98,7 @@ KeyPtr make_key(const char* type, OSSL_PARAM_BLD* builder) {
 }
 
 std::string text_member(const JsonValue& jwk, std::string_view name) {
-  const JsonValue* member = jwk.find(name);
+  const JsonValue* member = jwk.find_exact(name);
   const std::string* text = member == nullptr ? nullptr : member->if_string();
   return text == nullptr ? std::string() : *text;
 }
@@ -152,10 +153,10 @@ struct PublicKey::Key {
 };
 
 Result<PublicKey> PublicKey::from_pem(std::string_view pem) {
-  KeyPtr key(PEM_read_bio_PUBKEY(memory(pem).get(), nullptr, nullptr, nullptr));
+  KeyPtr key(PEM_read_bio_PUBKEY(memory(pem).get(), nullptr, refuse_pass_phrase, nullptr));
   if (!key) {
     const CertificatePtr certificate(
-        PEM_read_bio_X509(memory(pem).get(), nullptr, nullptr, nullptr));
+        PEM_read_bio_X509(memory(pem).get(), nullptr, refuse_pass_phrase, nullptr));
     if (certificate) key.reset(X509_get_pubkey(certificate.get()));
   }
   const auto has_type = [&](const Algorithm& one) {
@@ -201,7 +202,7 @@ bool PublicKey::verifies(std::string_view algorithm, std::string_view text,
 bool is_signing_algorithm(std::string_view name) { return find_algorithm(name) != nullptr; }
 
 Result<std::vector<PublicKey>> read_key_set(const JsonValue& jwks) {
-  const JsonValue* member = jwks.find("keys");
+  const JsonValue* member = jwks.find_exact("keys");
   const auto* list = member == nullptr ? nullptr : member->if_array();
   if (list == nullptr) return fail(ErrorCode::failed, "it is no JSON Web Key Set");
   std::vector<PublicKey> keys;

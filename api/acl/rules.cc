@@ -68,6 +68,8 @@ class Reader {
     for (const Resource resource : plain_kinds) CONCLAVE_TRY(read_plain(document, resource));
     return {};
   }
+  /// The word of a prefix rule without a label; "" = there is none.
+  const std::string& nameless() const { return nameless_; }
   std::vector<Rule> take() { return std::move(rules_); }
 
  private:
@@ -107,10 +109,13 @@ class Reader {
     }
     const auto* labels = value.if_object();
     if (labels == nullptr) return unparsable("At -: unknown slice type: *ast.LiteralType");
-    // A block without a label is about the name "".
+    // A block without a label is about the name "". As a prefix that would be every name, but in
+    // Consul it allows none. What it denies stays denied.
     const JsonValue* policy = value.find("policy");
     if (policy != nullptr && policy->if_string() != nullptr) {
-      return add_rule("", value, word, kind, is_prefix);
+      if (is_prefix) nameless_ = word;
+      const bool denies = equal_ignoring_case(*policy->if_string(), "deny");
+      return add_rule("", value, word, kind, is_prefix && denies);
     }
     for (const auto& [label, body] : *labels) {
       const JsonValue::Array alone = {body};
@@ -159,7 +164,42 @@ class Reader {
   }
 
   std::vector<Rule> rules_;
+  std::string nameless_;
 };
+
+/// HCL's reader of JSON, which Consul uses, takes a comma before `}` and `]`.
+std::string without_trailing_commas(std::string_view json) {
+  std::string text(json);
+  bool in_string = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (in_string && text[at] == '\\') {
+      ++at;
+    } else if (text[at] == '"') {
+      in_string = !in_string;
+    } else if (!in_string && text[at] == ',') {
+      const std::size_t next = text.find_first_not_of(" \t\r\n", at + 1);
+      if (next != text.npos && (text[next] == '}' || text[next] == ']')) text[at] = ' ';
+    }
+  }
+  return text;
+}
+
+Result<JsonValue> parse_rule_text(std::string_view text) {
+  const bool is_json = trim_spaces(text).starts_with('{');
+  auto document = hcl::parse_document(is_json ? without_trailing_commas(text) : std::string(text),
+                                      hcl::Format::hcl);
+  if (!document) return unparsable("At " + document.error().message);
+  return document;
+}
+
+/// Those of a service mesh included.
+bool is_rule_word(std::string_view word) {
+  const std::string lower = to_lower_ascii(word);
+  std::string_view name = lower;
+  if (name.ends_with("_prefix")) name.remove_suffix(std::string_view("_prefix").size());
+  return name == "peering" || name == "identity" ||
+         std::ranges::find(resource_names, name) != resource_names.end();
+}
 
 }  // namespace
 
@@ -173,11 +213,36 @@ std::string_view level_name(Level level) {
 }
 
 Result<std::vector<Rule>> parse_rules(std::string_view text) {
-  const auto document = hcl::parse_document(text, hcl::Format::hcl);
-  if (!document) return unparsable("At " + document.error().message);
+  CONCLAVE_TRY_ASSIGN(const JsonValue document, parse_rule_text(text));
   Reader reader;
-  CONCLAVE_TRY(reader.read(*document));
+  CONCLAVE_TRY(reader.read(document));
   return reader.take();
+}
+
+Result<void> check_new_rules(std::string_view text) {
+  CONCLAVE_TRY_ASSIGN(const JsonValue document, parse_rule_text(text));
+  Reader reader;
+  CONCLAVE_TRY(reader.read(document));
+  if (reader.nameless().empty()) return {};
+  return unparsable(
+      fmt::format("{0} needs a name: write {0} \"\" for all names", reader.nameless()));
+}
+
+std::vector<std::string> doubts_about_rules(std::string_view text) {
+  const auto document = parse_rule_text(text);
+  const auto rules = parse_rules(text);
+  std::vector<std::string> doubts;
+  if (!rules || document->if_object() == nullptr) return doubts;
+  for (const auto& [word, body] : *document->if_object()) {
+    if (!is_rule_word(word))
+      doubts.push_back(in_quotes(word) + " is no kind of rule, and has no effect");
+  }
+  for (const Rule& rule : *rules) {
+    if (rule.resource == Resource::intention || !rule.name.ends_with('*')) continue;
+    doubts.push_back(fmt::format("the * in {} is no wildcard: use {}_prefix without it",
+                                 in_quotes(rule.name), resource_name(rule.resource)));
+  }
+  return doubts;
 }
 
 }  // namespace conclave::api

@@ -55,5 +55,9 @@ struct Rule {
 /// ErrorCode::failed with Consul's texts: `Failed to parse ACL rules: ...`, `Invalid key policy:
 /// ...`.
 Result<std::vector<Rule>> parse_rules(std::string_view text);
+/// For a policy that is being written: also refuses a prefix rule without a name.
+Result<void> check_new_rules(std::string_view text);
+/// What is accepted, as in Consul, but is probably a mistake. One sentence each.
+std::vector<std::string> doubts_about_rules(std::string_view text);
 
 }  // namespace conclave::api

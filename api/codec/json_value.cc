@@ -227,6 +227,15 @@ const JsonValue* JsonValue::find(std::string_view name) const {
   return nullptr;
 }
 
+const JsonValue* JsonValue::find_exact(std::string_view name) const {
+  const Object* object = if_object();
+  if (object == nullptr) return nullptr;
+  for (auto member = object->rbegin(); member != object->rend(); ++member) {
+    if (member->first == name) return &member->second;
+  }
+  return nullptr;
+}
+
 std::string_view JsonValue::kind() const {
   constexpr std::string_view kinds[] = {"null",   "bool",   "number", "number",
                                         "number", "string", "array",  "object"};

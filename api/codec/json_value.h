@@ -52,6 +52,8 @@ class JsonValue {
   /// The last member whose name equals `name` ignoring case; nullptr if there is none or this is
   /// not an object.
   const JsonValue* find(std::string_view name) const;
+  /// The same where case matters: in JWTs, key sets and other standards.
+  const JsonValue* find_exact(std::string_view name) const;
 
   /// "null", "bool", "number", "string", "array" or "object", as in Go's error texts.
   std::string_view kind() const;

@@ -41,7 +41,12 @@ Result<JsonValue> parse_document(std::string_view text, Format format) {
   if (const auto fault = encoding_fault(text)) {
     return fail_at(position_of(text, fault->offset), fault->message);
   }
-  if (format == Format::hcl && !looks_like_json(text)) return parse_hcl(text);
+  if (format == Format::hcl && !looks_like_json(text)) {
+    // A comment would swallow all that follows.
+    const std::size_t lone_cr = text.contains('\n') ? text.npos : text.find('\r');
+    if (lone_cr == text.npos || lone_cr + 1 == text.size()) return parse_hcl(text);
+    return fail_at(position_of(text, lone_cr), "lines end with CR alone: save it with LF or CRLF");
+  }
   auto document = parse_json_file(text);
   if (!document) return std::unexpected(with_position(document.error(), text));
   return document;

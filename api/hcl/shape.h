@@ -41,6 +41,15 @@ inline JsonValue whole_number(const JsonValue& json) {
   return static_cast<double>(whole) == number ? JsonValue(whole) : json;
 }
 
+inline JsonValue any_number(const JsonValue& json) {
+  const std::string* text = json.if_string();
+  const auto written = text == nullptr ? Result<JsonValue>(json) : parse_json("[" + *text + "]");
+  const auto* list = written ? written->if_array() : nullptr;
+  const bool is_number =
+      text != nullptr && list != nullptr && list->size() == 1 && list->front().is_number();
+  return is_number ? list->front() : json;
+}
+
 inline JsonValue truth_value(const JsonValue& json) {
   const std::string* text = json.if_string();
   if (text == nullptr) return json;
@@ -65,7 +74,9 @@ JsonValue fitted_member(const JsonValue::Member& member) {
 /// Unknown members and values of the wrong type stay unchanged: reading them later gives the error.
 template <class T>
 JsonValue fitted(const JsonValue& json) {
-  if constexpr (api::detail::is_optional<T>) {
+  if constexpr (std::same_as<T, double>) {
+    return detail::any_number(json);
+  } else if constexpr (api::detail::is_optional<T>) {
     return fitted<typename T::value_type>(json);
   } else if constexpr (api::detail::is_vector<T>) {
     JsonValue::Array list;

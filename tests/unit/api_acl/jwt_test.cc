@@ -97,9 +97,33 @@ TEST_F(Jwt, what_a_token_says_can_be_selected_and_bound) {
   EXPECT_EQ(said->value.at("user"), "Alice");
   EXPECT_EQ(said->value.at("room"), "r7");
   EXPECT_EQ(said->value.at("level"), "3");
-  EXPECT_EQ(said->value.at("none"), "");
+  EXPECT_FALSE(said->value.contains("none"));
   EXPECT_EQ(said->list.at("groups"), (std::vector<std::string>{"a", "b"}));
   EXPECT_EQ(fill_bind_name("x-${value.user}", said->variables()), "x-alice");
+}
+
+TEST_F(Jwt, a_claim_is_found_by_its_exact_name_and_an_absent_one_is_absent) {
+  JwtConfig made = config();
+  made.claims = {{"sub", "user"}, {"admin", "admin"}, {"gone", "gone"}, {"/teams/1", "team"}};
+  made.list_claims = {{"groups", "groups"}};
+  const auto said = verify_jwt(
+      made,
+      issuer.sign(R"({"exp":1700000100,"sub":"alice","Sub":"root","ADMIN":1,"gone":null,)"
+                  R"("teams":["a","b"]})"),
+      now);
+  ASSERT_TRUE(said) << said.error().message;
+  EXPECT_EQ(said->value, (std::map<std::string, std::string>{{"team", "b"}, {"user", "alice"}}));
+  EXPECT_TRUE(said->list.empty());
+  EXPECT_EQ(fill_bind_name("x${value.admin}", said->variables()), "x");
+  EXPECT_TRUE(objection(made, R"({"exp":1600000000,"EXP":1700000100})").contains("expired"));
+  EXPECT_TRUE(objection(made, R"({"iat":1700000000,"exp":"1600000000"})").contains("no number"));
+  EXPECT_TRUE(objection(made, R"({"exp":1700000100,"admin":["a"]})").contains("converting claim"));
+}
+
+TEST_F(Jwt, with_discovery_no_audience_has_to_be_bound) {
+  JwtConfig made = config();
+  made.discovery_url = "https://issuer";
+  EXPECT_EQ(objection(made, R"({"exp":1700000100,"aud":"any"})"), "");
 }
 
 TEST_F(Jwt, only_who_has_the_private_key_can_make_one) {
@@ -196,11 +220,12 @@ TEST_F(Jwt, a_set_may_have_keys_for_other_purposes) {
 }
 
 TEST_F(Jwt, an_issuer_is_asked_for_his_keys) {
-  const auto made = read_jwt_config(
-      parse_json(R"({"OIDCDiscoveryURL":"https://issuer","OIDCDiscoveryCACert":"pem"})").value());
+  const auto made = read_jwt_config(parse_json(R"({"OIDCDiscoveryURL":"https://issuer",
+                     "OIDCDiscoveryCACert":"-----BEGIN CERTIFICATE-----"})")
+                                        .value());
   ASSERT_TRUE(made) << made.error().message;
   EXPECT_TRUE(made->fetches_keys());
-  EXPECT_EQ(made->server_authority, "pem");
+  EXPECT_EQ(made->server_authority, "-----BEGIN CERTIFICATE-----");
   const std::string jwt = issuer.sign(R"({"exp":1700000100})");
   EXPECT_FALSE(is_signed(*made, jwt));
   JwtConfig fetched = *made;

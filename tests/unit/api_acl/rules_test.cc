@@ -76,5 +76,26 @@ TEST(Rules, SayWhatCannotBeParsed) {
   EXPECT_TRUE(error_of(R"({"key": 5})").starts_with("Failed to parse ACL rules: "));
 }
 
+TEST(Rules, APrefixRuleWithoutANameAllowsNoOtherName) {
+  constexpr std::string_view allows = R"(key_prefix { policy = "write" })";
+  EXPECT_EQ(parse_rules(allows), (std::vector<Rule>{{key, false, "", Level::write}}));
+  EXPECT_EQ(parse_rules(R"(key_prefix { policy = "deny" })"),
+            (std::vector<Rule>{{key, true, "", Level::deny}}));
+  EXPECT_FALSE(check_new_rules(allows));
+  EXPECT_TRUE(check_new_rules(R"(key_prefix "" { policy = "write" })"));
+}
+
+TEST(Rules, JsonMayHaveTrailingCommas) {
+  EXPECT_EQ(parse_rules(R"({"key_prefix": {"a\",}": {"policy": "deny"},},})"),
+            (std::vector<Rule>{{key, true, "a\",}", Level::deny}}));
+}
+
+TEST(Rules, WhatHasNoEffectIsDoubted) {
+  EXPECT_EQ(doubts_about_rules(R"(key_prefx "a" { policy = "deny" } key "b/*" { policy = "read" })")
+                .size(),
+            2u);
+  EXPECT_TRUE(doubts_about_rules(R"(key_prefix "a" { policy = "deny" } acl = "read")").empty());
+}
+
 }  // namespace
 }  // namespace conclave::api
