@@ -11,6 +11,12 @@ namespace {
 
 constexpr auto try_again_after = std::chrono::seconds(1);
 
+/// The whole lines at the beginning that fit into `bytes_max`; at least one.
+std::string_view first_lines(std::string_view lines, std::size_t bytes_max) {
+  const std::size_t end = lines.rfind('\n', bytes_max - 1);
+  return lines.substr(0, (end != lines.npos ? end : lines.find('\n')) + 1);
+}
+
 }  // namespace
 
 AuditWriter::AuditWriter(std::string name, bool enforced, std::unique_ptr<AuditSink> sink,
@@ -54,25 +60,40 @@ std::optional<std::string> AuditWriter::obstacle() const {
 
 void AuditWriter::run() {
   std::unique_lock lock(mutex_);
-  std::string lines;
   while (true) {
     more_.wait(lock, [this] { return is_ending_ || !waiting_.empty(); });
     if (waiting_.empty()) return;
-    lines.swap(waiting_);
+    const std::string lines(first_lines(waiting_, batch_bytes_));
     lock.unlock();
-    const Result<void> written = sink_->write(lines);
-    note(written, static_cast<std::uint64_t>(std::ranges::count(lines, '\n')));
+    const Result<std::size_t> settled = deliver(lines);
     lock.lock();
-    if (written) {
-      written_ += lines.size();
-      lines.clear();
+    if (settled) {
+      waiting_.erase(0, *settled);
+      written_ += *settled;
       continue;
     }
-    waiting_.insert(0, lines);
-    lines.clear();
     if (is_ending_) return;
     more_.wait_for(lock, try_again_after, [this] { return is_ending_; });
   }
+}
+
+Result<std::size_t> AuditWriter::deliver(std::string_view lines) {
+  const Result<void> written = sink_->write(lines);
+  const auto count = static_cast<std::uint64_t>(std::ranges::count(lines, '\n'));
+  if (written || written.error().code != ErrorCode::too_large) {
+    note(written, count);
+    if (!written) return std::unexpected(written.error());
+    return lines.size();
+  }
+  if (count > 1) {
+    batch_bytes_ = lines.size() / 2;
+    return 0;
+  }
+  // It can never be delivered, and must not hold up the lines behind it.
+  counters_.lost.add();
+  log_error("audit", "the audit log \"{}\" takes no line of {} bytes ({}), so it stands here: {}",
+            name_, lines.size(), written.error().message, lines.substr(0, lines.size() - 1));
+  return lines.size();
 }
 
 /// The log has the beginning and the end of a failure.

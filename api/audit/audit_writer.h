@@ -20,7 +20,7 @@ namespace conclave::api {
 
 struct AuditCounters {
   Counter& written;  ///< Lines.
-  Counter& lost;     ///< Lines that found the queue full.
+  Counter& lost;     ///< Lines that found the queue full, or that the sink can never take.
   Gauge& is_failing;
 };
 
@@ -46,12 +46,16 @@ class AuditWriter {
 
  private:
   void run();
+  /// How many of the bytes need no further attempt.
+  Result<std::size_t> deliver(std::string_view lines);
   void note(const Result<void>& written, std::uint64_t lines);
 
   const std::string name_;
   const bool enforced_;
   const std::unique_ptr<AuditSink> sink_;
   const AuditCounters counters_;
+  /// Of one write; halved when the sink says that it is too large. The thread's own.
+  std::size_t batch_bytes_ = 256 << 10;
   std::atomic<bool> is_failing_{false};
   std::atomic<std::uint64_t> written_{0};  ///< Bytes.
   mutable std::mutex mutex_;

@@ -21,11 +21,41 @@ constexpr std::string_view signs_of_life[] = {"/v1/session/renew/",        "/v1/
 constexpr std::string_view before_secrets[] = {"/v1/acl/token/", "/v1/acl/info/",
                                                "/v1/acl/destroy/", "/v1/acl/clone/"};
 
+// A client chooses these texts, with or without a token. The limits keep a line below 64 KiB, which
+// journald and every collector take, even if each byte has to be escaped as six.
 constexpr std::size_t reason_bytes_max = 512;
+constexpr std::size_t text_bytes_max = 1024;
+constexpr std::size_t changes_bytes_max = 32 << 10;  ///< As JSON.
+
+std::string shortened(std::string_view text) {
+  if (text.size() <= text_bytes_max) return std::string(text);
+  return std::string(text.substr(0, text_bytes_max)) + "...";
+}
+
+/// The first changes, and how many are left out.
+void add_changes(JsonObject& payload, const std::vector<AuditChange>& changes) {
+  std::string list;
+  std::size_t listed = 0;
+  for (const AuditChange& change : changes) {
+    const std::string one = to_json(AuditChange{change.action, shortened(change.name)});
+    if (list.size() + one.size() > changes_bytes_max) break;
+    list.append(listed++ == 0 ? "" : ",").append(one);
+  }
+  payload.add_raw("changes", "[" + list + "]");
+  if (listed < changes.size()) payload.add("changes_omitted", changes.size() - listed);
+}
 
 bool is_below(std::string_view path, std::span<const std::string_view> prefixes) {
   return std::ranges::any_of(prefixes,
                              [&](std::string_view prefix) { return path.starts_with(prefix); });
+}
+
+/// Renewals of locks and of tasks' leases have the name in the middle of their path.
+bool is_sign_of_life(std::string_view path) {
+  constexpr std::string_view with_leases[] = {"/v1/lock/", "/v1/queue/"};
+  if (!is_below(path, with_leases)) return is_below(path, signs_of_life);
+  const std::string_view rest = path.substr(path.find('/', std::string_view("/v1/").size()) + 1);
+  return rest.ends_with("/renew");
 }
 
 std::string without_secret(std::string_view path) {
@@ -58,7 +88,7 @@ AuditEntry begin_audit_entry(const Request& request, Nanos now) {
           .certificate = request.client_certificate,
           .accessor_id = {},
           .changes = {},
-          .is_decision = !reads && !is_below(request.path, signs_of_life)};
+          .is_decision = !reads && !is_sign_of_life(request.path)};
 }
 
 bool needs_audit_line(const AuditEntry& entry, const Response& response) {
@@ -78,11 +108,11 @@ std::string audit_line(const AuditEntry& entry, const Response& response, std::s
       .add("timestamp", format_utc(entry.received));
   JsonObject auth(payload.begin_member("auth"));
   auth.add("accessor_id", entry.accessor_id);
-  if (!entry.certificate.empty()) auth.add("certificate", entry.certificate);
+  if (!entry.certificate.empty()) auth.add("certificate", shortened(entry.certificate));
   auth.end();
   JsonObject request(payload.begin_member("request"));
-  request.add("operation", entry.method)
-      .add("endpoint", entry.path)
+  request.add("operation", shortened(entry.method))
+      .add("endpoint", shortened(entry.path))
       .add("remote_addr", entry.address);
   request.end();
   JsonObject answer(payload.begin_member("response"));
@@ -90,7 +120,7 @@ std::string audit_line(const AuditEntry& entry, const Response& response, std::s
   answer.end();
   payload.add("stage", std::string_view("OperationComplete")).add("allowed", !is_refused);
   if (is_refused) payload.add("reason", reason_of(response));
-  if (!entry.changes.empty()) payload.add("changes", entry.changes);
+  if (!entry.changes.empty()) add_changes(payload, entry.changes);
   if (entry.revision != 0) payload.add("revision", entry.revision);
   payload.end();
   event.end();

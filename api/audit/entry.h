@@ -48,7 +48,7 @@ struct AuditEntry {
 };
 
 /// Everything that does not only read is a decision, except for signs of life (renewals of
-/// sessions, TTL checks), which come all the time and change nothing.
+/// sessions, locks and tasks, TTL checks), which come all the time and change nothing.
 AuditEntry begin_audit_entry(const Request& request, Nanos now);
 
 bool needs_audit_line(const AuditEntry& entry, const Response& response);

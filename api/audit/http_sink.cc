@@ -1,10 +1,12 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <memory>
 #include <utility>
 
 #include "api/audit/sink.h"
 #include "api/http/client.h"
+#include "api/http/url.h"
 
 namespace conclave::api {
 namespace {
@@ -17,7 +19,9 @@ class HttpSink final : public AuditSink {
   explicit HttpSink(const AuditSinkOptions& options) {
     request_.method = "POST";
     request_.url = options.url;
-    request_.headers = {{"Content-Type", "application/x-ndjson"}};
+    request_.headers = {{"Content-Type", "application/x-ndjson"}, user_agent()};
+    request_.tls = std::make_shared<TlsContext>();
+    request_.proxies = proxies_of_environment();
     if (!options.authorization.empty()) {
       request_.headers.push_back({"Authorization", options.authorization});
     }
@@ -32,7 +36,8 @@ class HttpSink final : public AuditSink {
     request_.body.clear();
     if (!answer) return std::unexpected(answer.error());
     if (answer->status / 100 == 2) return {};
-    return fail(ErrorCode::failed, fmt::format("POST {}: status {}", request_.url, answer->status));
+    return fail(answer->status == 413 ? ErrorCode::too_large : ErrorCode::failed,
+                fmt::format("POST {}: status {}", without_password(request_.url), answer->status));
   }
 
  private:

@@ -15,7 +15,8 @@ namespace conclave::api {
 class AuditSink {
  public:
   virtual ~AuditSink() = default;
-  /// Whole lines: all of them are written, or none and the caller tries again.
+  /// Whole lines: all of them are written, or none and the caller tries again. With
+  /// ErrorCode::too_large it tries fewer.
   virtual Result<void> write(std::string_view lines) = 0;
 };
 

@@ -21,6 +21,7 @@ namespace {
 struct Place {
   std::atomic<bool> is_open{true};
   std::atomic<int> attempts{0};
+  std::atomic<std::size_t> bytes_max{SIZE_MAX};
   std::mutex mutex;
   std::string text;
 
@@ -36,6 +37,7 @@ class PlaceSink final : public AuditSink {
   Result<void> write(std::string_view lines) override {
     ++place_.attempts;
     if (!place_.is_open) return fail(ErrorCode::io, "the disk is full");
+    if (lines.size() > place_.bytes_max) return fail(ErrorCode::too_large, "status 413");
     const std::scoped_lock lock(place_.mutex);
     place_.text += lines;
     return {};
@@ -68,6 +70,21 @@ class AuditWriters : public testing::Test {
   Counter& lost = metrics.counter("b", "b");
   Place place;
 };
+
+TEST_F(AuditWriters, a_backlog_goes_in_pieces_and_a_line_that_never_fits_holds_up_no_other) {
+  place.is_open = false;
+  place.bytes_max = 100;
+  auto writing = writer(true);
+  std::string expected;
+  for (int n = 0; n < 200; ++n) {
+    if (n == 50) writing->add(std::string(500, 'x') + "\n");
+    writing->add(std::to_string(n) + "\n");
+    expected += std::to_string(n) + "\n";
+  }
+  place.is_open = true;
+  EXPECT_TRUE(eventually([&] { return place.written() == expected; }));
+  EXPECT_EQ(lost.value(), 1u);
+}
 
 TEST_F(AuditWriters, the_end_waits_for_what_was_added) {
   auto writing = writer(false);

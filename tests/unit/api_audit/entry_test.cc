@@ -42,12 +42,21 @@ TEST(AuditEntry, writes_and_refusals_have_a_line) {
 }
 
 TEST(AuditEntry, signs_of_life_have_one_only_if_they_are_refused) {
-  for (const char* path :
-       {"/v1/session/renew/x", "/v1/agent/check/pass/x", "/v1/agent/check/warn/x",
-        "/v1/agent/check/fail/x", "/v1/agent/check/update/x"}) {
+  for (const char* path : {"/v1/session/renew/x", "/v1/agent/check/pass/x",
+                           "/v1/agent/check/warn/x", "/v1/agent/check/fail/x",
+                           "/v1/agent/check/update/x", "/v1/lock/a/b/renew", "/v1/queue/q/renew"}) {
     EXPECT_FALSE(has_line(request(Method::put, "PUT", path), 200)) << path;
     EXPECT_TRUE(has_line(request(Method::put, "PUT", path), 403)) << path;
   }
+}
+
+TEST(AuditEntry, a_line_is_bounded_whatever_the_request_has) {
+  AuditEntry entry = begin_audit_entry(request(Method::put, "PUT", "/v1/txn"), Nanos{});
+  entry.path = std::string(60'000, '\x01');
+  entry.changes.assign(128, {.action = "kv.set", .name = std::string(4000, '<')});
+  const std::string line = audit_line(entry, response(403), "id", Nanos{});
+  EXPECT_LT(line.size(), 64u << 10);
+  EXPECT_TRUE(line.contains(R"("changes_omitted":123)")) << line.substr(line.size() - 80);
 }
 
 TEST(AuditEntry, who_decides_has_the_line) {
