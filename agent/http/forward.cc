@@ -110,14 +110,16 @@ void add_forward_routes(api::Router& router, ForwardContext& context) {
   add(router, context, "/v1/kv/", context.kv_value_bytes_max, "kv_max_value_size");
   add(router, context, "/v1/queue/", context.kv_value_bytes_max, "kv_max_value_size");
   add(router, context, "/v1/txn", context.txn_bytes_max, "txn_max_req_len");
-  router.add({.prefix = "/v1/snapshot",
-              .methods = every_method(),
-              .handler = forwarding(context),
-              .body_bytes_max = snapshot_bytes_max,
-              .make_sink = [room = std::make_shared<std::uint64_t>(snapshot_bytes_max)](
-                               const api::Request&) -> std::shared_ptr<api::BodySink> {
-                return std::make_shared<HeldUpload>(room);
-              }});
+  const auto room = std::make_shared<std::uint64_t>(snapshot_bytes_max);
+  for (const char* path : {"/v1/snapshot", "/v1/operator/restore-plan"}) {
+    router.add({.prefix = path,
+                .methods = every_method(),
+                .handler = forwarding(context),
+                .body_bytes_max = snapshot_bytes_max,
+                .make_sink = [room](const api::Request&) -> std::shared_ptr<api::BodySink> {
+                  return std::make_shared<HeldUpload>(room);
+                }});
+  }
 }
 
 }  // namespace conclave::agent

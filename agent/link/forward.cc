@@ -10,6 +10,7 @@
 #include "agent/link/link.h"
 #include "agent/link/repeat.h"
 #include "api/http/body_stream.h"
+#include "api/model/agent_catalog.h"
 #include "api/rpc/forwarded.h"
 #include "base/run/run_on.h"
 
@@ -49,6 +50,10 @@ bool is_leaderless(const api::Response& response) {
 
 bool is_of_the_link(const Error& error) {
   return is_unsent(error) || error.code == ErrorCode::unknown_outcome;
+}
+
+bool is_snapshot_path(std::string_view path) {
+  return path == "/v1/snapshot" || path == "/v1/operator/restore-plan";
 }
 
 }  // namespace
@@ -110,8 +115,15 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
       if (left <= Nanos{} || !co_await wait_for_server(left)) co_return no_servers();
       continue;
     }
+    // Until the leader has admitted it, this process may be a copy of another, with the same id.
+    if (!presented_ && !paused_ && !request.header(api::agent_write_header).empty()) {
+      if (!presenting_) co_await present(server_);
+      while (presenting_ && !stopped_) co_await looked_.wait_for(answer_max);
+      if (!presented_) co_return text_response(500, refusal_);
+      continue;
+    }
     const std::string server = server_;
-    Nanos timeout = request.path == "/v1/snapshot" ? snapshot_max : answer_max;
+    Nanos timeout = is_snapshot_path(request.path) ? snapshot_max : answer_max;
     if (wait) {
       const Nanos rest = std::max(*wait - (now - began), Nanos(std::chrono::milliseconds(1)));
       // The first attempt has the target as the client wrote it.

@@ -202,6 +202,9 @@ Task<void> Link::present(std::string address) {
   presenting_ = true;
   const auto done = co_await calls_.present(address);
   presenting_ = false;
+  refusal_ = done ? "" : done.error().message;
+  is_duplicate_ = !done && done.error().code == ErrorCode::exists;
+  looked_.notify_all();
   if (stopped_) co_return;
   if (!done) {
     if (said_.is_new(done.error().message, clock_.boot_now())) {
@@ -211,7 +214,6 @@ Task<void> Link::present(std::string address) {
   }
   presented_ = true;
   listed_ = true;
-  looked_.notify_all();
   if (reached_) reached_();
 }
 

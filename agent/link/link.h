@@ -92,6 +92,8 @@ class Link final : public api::Upstream {
   /// The number of members when the lease was last renewed.
   std::uint64_t members() const { return members_; }
   bool is_listed() const { return listed_; }
+  /// The leader refuses this node because a living one has its id or its name.
+  bool is_duplicate() const { return is_duplicate_ && !presented_; }
   /// When a server that reaches the leader was last heard from, by the boot-time clock; 0 = never.
   /// Any thread.
   Nanos last_contact() const { return Nanos(contact_.load(std::memory_order_relaxed)); }
@@ -150,6 +152,8 @@ class Link final : public api::Upstream {
   const std::shared_ptr<std::size_t> requests_ = std::make_shared<std::size_t>(0);
   bool presented_ = false;  ///< Since the start of this process.
   bool presenting_ = false;
+  std::string refusal_;  ///< Why the last presentation failed.
+  bool is_duplicate_ = false;
   bool listed_ = false;
   bool paused_ = false;
   bool poked_ = false;

@@ -1,5 +1,6 @@
 #include "agent/sync/syncer.h"
 
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <utility>
 
@@ -14,6 +15,9 @@ namespace {
 constexpr Nanos turn_patience = std::chrono::minutes(1);
 constexpr Nanos refusal_pause = std::chrono::minutes(1);
 
+constexpr std::size_t blocked_named_max = 10;
+/// After so many failed attempts in a row, the failure is reported as a problem.
+constexpr unsigned lasting_failures = 2;
 /// Part of the servers' error when a live node already has the name.
 constexpr std::string_view name_refusal = "is reserved by node";
 
@@ -74,6 +78,27 @@ void Syncer::end_turn(std::uint64_t covers) {
   completed_ = std::max(completed_, covers);
   busy_ = false;
   turns_.notify_all();
+  std::string now = problem();
+  if (now == reported_problem_) return;
+  reported_problem_ = std::move(now);
+  if (options_.on_problem) options_.on_problem(reported_problem_);
+}
+
+std::string Syncer::problem() const {
+  const LocalImage& image = local_.image();
+  if (image.name_is_taken) return "another live node has its name";
+  std::vector<std::string_view> blocked;
+  std::string_view reason;
+  for (const auto& [what, why] : denied_) {
+    const std::string id = what.substr(what.find('=') + 1);
+    const bool is_gone = (what.starts_with("service=") && !image.services.contains(id)) ||
+                         (what.starts_with("check=") && !image.checks.contains(id));
+    if (is_gone) continue;
+    if (blocked.size() < blocked_named_max) blocked.push_back(what);
+    if (reason.empty()) reason = why;
+  }
+  if (blocked.empty()) return failures_ >= lasting_failures ? last_failure_ : "";
+  return fmt::format("access control blocks {} ({})", fmt::join(blocked, ", "), reason);
 }
 
 Task<void> Syncer::push() {
@@ -102,6 +127,7 @@ Task<bool> Syncer::full_sync() {
     local_.reconcile_with(*image);
     done = co_await pass();
   } else {
+    last_failure_ = image.error().code == ErrorCode::no_leader ? "" : image.error().message;
     log_warn("agent", "Failed to read this node from the catalog, will retry: {}",
              image.error().message);
   }
@@ -147,6 +173,7 @@ Task<Syncer::Verdict> Syncer::carry_out_all(std::vector<SyncOperation> operation
     if (done) continue;
     verdict = Verdict::refused;
     log_failure(operation, done.error());
+    last_failure_ = done.error().code == ErrorCode::no_leader ? "" : done.error().message;
     // The others would fail, too, and each would wait for its timeout.
     if (done.error().code == ErrorCode::no_leader) co_return Verdict::hopeless;
     if (local_.image().name_is_taken) co_return Verdict::hopeless;
@@ -240,6 +267,18 @@ Task<Result<void>> Syncer::add(CatalogRegistration body, std::string token) {
   co_return by_own ? by_own : done;
 }
 
+/// The catalog may still show the services of these checks as passing, and the agent may not say
+/// that they fail. It may remove them from its node, though, and so from DNS.
+Task<void> Syncer::withdraw_failing(std::vector<api::HealthCheck> checks) {
+  const api::Node node = local_.image().node;
+  const std::string token = own_token(TokenUse::agent);
+  for (const api::HealthCheck& check : checks) {
+    if (check.status != "critical" || check.service_id.empty() || token.empty()) continue;
+    CatalogDeregistration removal{node.datacenter, node.node, check.service_id, {}};
+    co_await catalog_.deregister(std::move(removal), node.id, token);
+  }
+}
+
 Task<Result<void>> Syncer::send(CatalogRegistration body, std::string token) {
   const api::Node node = local_.image().node;
   const std::optional<api::NodeService> service = body.service;
@@ -257,8 +296,10 @@ Task<Result<void>> Syncer::send(CatalogRegistration body, std::string token) {
     // What ACLs forbid counts as in sync until the next full sync; otherwise it would be retried
     // without end.
     log_denied(what, done.error());
+    co_await withdraw_failing(checks);
   } else {
     denied_.erase(what);
+    for (const api::HealthCheck& check : checks) denied_.erase("check=" + check.check_id);
     if (with_node) local_.node_sent(node);
   }
   if (service) local_.service_sent(*service);

@@ -30,6 +30,8 @@ struct SyncOptions {
   std::function<Task<std::size_t>()> cluster_size = {};
   /// For the node, and for services and checks without a token of their own; nullptr = none.
   const OwnTokens* tokens = nullptr;
+  /// Called when the reason changes why the catalog cannot be updated; "" = it can. May be empty.
+  std::function<void(const std::string& problem)> on_problem = {};
 };
 
 class Syncer {
@@ -74,9 +76,11 @@ class Syncer {
   Task<Result<void>> remove(CatalogDeregistration removal, std::string token);
   std::string own_token(TokenUse use) const;
   std::string token_of(const SyncOperation& operation) const;
+  Task<void> withdraw_failing(std::vector<api::HealthCheck> checks);
   void log_denied(const std::string& what, const Error& error);
   CatalogRegistration registration() const;
   void note_failure();
+  std::string problem() const;
 
   Loop& loop_;
   const Clock& clock_;
@@ -93,6 +97,8 @@ class Syncer {
   Nanos next_refusal_line_{};    ///< Boot time; a refused name is refused again and again.
   /// What the servers refuse to take for want of a right, and the reason that the log has.
   std::map<std::string, std::string> denied_;
+  std::string last_failure_;
+  std::string reported_problem_;
   std::size_t nodes_ = 0;  ///< In the cluster, at the last successful full sync; 0 = never.
   std::shared_ptr<bool> stopped_ = std::make_shared<bool>(false);
 };

@@ -179,6 +179,7 @@ struct AutopilotState {
   std::string leader;                                   ///< Its ID.
   std::vector<std::string> voters;                      ///< Their IDs.
   std::vector<std::string> read_replicas;               ///< None.
+  std::uint64_t feature_level = 0;
 
   static constexpr auto fields() {
     using S = AutopilotState;
@@ -188,7 +189,19 @@ struct AutopilotState {
                       field(0, "Servers", &S::servers),
                       field(0, "Leader", &S::leader),
                       field(0, "Voters", &S::voters),
-                      field(0, "ReadReplicas", &S::read_replicas, Show::null_if_empty)};
+                      field(0, "ReadReplicas", &S::read_replicas, Show::null_if_empty),
+                      field(0, "FeatureLevel", &S::feature_level)};
+  }
+};
+
+/// /v1/operator/feature-level.
+struct FeatureLevelReport {
+  std::uint64_t level = 0;      ///< Of the cluster.
+  std::uint64_t supported = 0;  ///< The highest that the answering server knows.
+
+  static constexpr auto fields() {
+    return FieldTable{field(0, "Level", &FeatureLevelReport::level),
+                      field(0, "Supported", &FeatureLevelReport::supported)};
   }
 };
 

@@ -27,6 +27,17 @@ enum class SecurityStep : std::uint8_t {
 template <>
 inline constexpr std::uint64_t enum_end<SecurityStep> = 6;
 
+/// The phases of replacing the CA (daemon/members/rotation.h), in their order. The numbers are
+/// stored.
+enum class RotationPhase : std::uint8_t {
+  done = 0,     ///< There is one CA.
+  trusted = 1,  ///< A new CA is trusted beside the old one, which still signs.
+  signing = 2,  ///< The new one signs; the old one is still trusted.
+};
+
+template <>
+inline constexpr std::uint64_t enum_end<RotationPhase> = 3;
+
 /// Lets new nodes in: whoever knows the secret gets a certificate for his own name.
 struct JoinPass {
   std::string id;     ///< It may be shown, unlike the secret.
@@ -72,6 +83,13 @@ struct ClusterSecurity {
   std::vector<RevokedNode> revoked;
   std::uint64_t create_index = 0;  ///< Set by apply, like the next.
   std::uint64_t modify_index = 0;
+  // Since feature level 8.
+  RotationPhase rotation = RotationPhase::done;
+  Bytes next_sealed_key;  ///< Of the CA that is trusted and does not sign yet.
+  /// The revision at which the phase began; certificates from before are renewed. 0: the CA was
+  /// never replaced. Apply puts its revision in the place of `rotation_begins_now`.
+  std::uint64_t rotated_at = 0;
+  static constexpr std::uint64_t rotation_begins_now = UINT64_MAX;
 
   friend bool operator==(const ClusterSecurity&, const ClusterSecurity&) = default;
   static constexpr auto fields() {
@@ -83,7 +101,10 @@ struct ClusterSecurity {
                       field(5, "Passes", &S::passes),
                       field(6, "Revoked", &S::revoked),
                       field(7, "CreateIndex", &S::create_index),
-                      field(8, "ModifyIndex", &S::modify_index)};
+                      field(8, "ModifyIndex", &S::modify_index),
+                      field(9, "Rotation", &S::rotation, Show::never),
+                      field(10, "NextSealedKey", &S::next_sealed_key, Show::never),
+                      field(11, "RotatedAt", &S::rotated_at, Show::never)};
   }
 };
 

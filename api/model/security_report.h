@@ -21,6 +21,7 @@ struct NodeSecurityReport {
   std::string version;  ///< Of the program; "" as above.
   std::string certificate_ends;  ///< "" = it has none.
   std::string problem;           ///< Why it goes no further, in its own words; "" = nothing.
+  std::string sync_problem;      ///< Why its agent cannot update the catalog; "" = it can.
 
   friend bool operator==(const NodeSecurityReport&, const NodeSecurityReport&) = default;
   static constexpr auto fields() {
@@ -32,7 +33,8 @@ struct NodeSecurityReport {
                       field(0, "Step", &R::step),
                       field(0, "Version", &R::version),
                       field(0, "CertificateEnds", &R::certificate_ends),
-                      field(0, "Problem", &R::problem)};
+                      field(0, "Problem", &R::problem),
+                      field(0, "SyncProblem", &R::sync_problem, Show::omit_empty)};
   }
 };
 
@@ -62,6 +64,9 @@ struct SecurityReport {
   std::vector<std::string> revoked;  ///< Names of nodes whose earlier certificates are refused.
   std::string certificate_ttl;
   std::uint64_t modify_index = 0;
+  std::string rotation;  ///< "trusted" or "signing" while the CA is being replaced.
+  /// Living nodes that have not followed the last phase of that.
+  std::vector<std::string> rotation_waits_for;
 
   static constexpr auto fields() {
     using R = SecurityReport;
@@ -71,7 +76,9 @@ struct SecurityReport {
                       field(0, "Nodes", &R::nodes),
                       field(0, "Passes", &R::passes),
                       field(0, "Revoked", &R::revoked),
-                      field(0, "ModifyIndex", &R::modify_index)};
+                      field(0, "ModifyIndex", &R::modify_index),
+                      field(0, "Rotation", &R::rotation, Show::omit_empty),
+                      field(0, "RotationWaitsFor", &R::rotation_waits_for, Show::omit_empty)};
   }
 };
 
@@ -79,10 +86,12 @@ struct SecurityReport {
 struct SecurityWish {
   std::string step;               ///< The one after or before the present one.
   std::string certificate_ttl{};  ///< How long the certificates of nodes are good: "72h".
+  std::string rotation{};  ///< The next phase of replacing the CA: "trusted", "signing", "done".
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Step", &SecurityWish::step),
-                      field(0, "CertificateTTL", &SecurityWish::certificate_ttl)};
+                      field(0, "CertificateTTL", &SecurityWish::certificate_ttl),
+                      field(0, "Rotation", &SecurityWish::rotation, Show::omit_empty)};
   }
 };
 

@@ -40,7 +40,7 @@ AgentPart::AgentPart(const AgentConfig& config, const Identity& identity, Loop& 
       syncer_(loop_, clock, local_, catalog_, sync_options(), Rng(random_u64())),
       context_{loop_, clock,   local_,         checks_,           syncer_,
                *this, metrics, http_options(), Rng(random_u64()), &grants_},
-      watches_(loop_, own_http_url(config)) {}
+      watches_(loop_, own_api(config)) {}
 
 AgentPart::~AgentPart() { join(); }
 
@@ -83,6 +83,11 @@ agent::SyncOptions AgentPart::sync_options() {
   agent::SyncOptions options;
   options.cluster_size = [this] { return count_members(); };
   options.tokens = &tokens_;
+  options.on_problem = [this](const std::string& problem) {
+    main_.post([this, problem] {
+      if (on_sync_problem_) on_sync_problem_(problem);
+    });
+  };
   return options;
 }
 

@@ -52,6 +52,10 @@ class AgentPart final : public agent::AgentHost {
   void start();
   /// Call when a leader can be reached again: updates the catalog. Any loop.
   void sync_soon();
+  /// `listener` runs on main with SyncOptions::on_problem's text. Set it before the start.
+  void on_sync_problem(std::function<void(const std::string&)> listener) {
+    on_sync_problem_ = std::move(listener);
+  }
   /// Takes what the cluster has told this node (node_security.h). An error says what keeps it from
   /// that; what is not in the way counts nevertheless. Agent loop.
   Task<Result<void>> follow_cluster();
@@ -92,6 +96,7 @@ class AgentPart final : public agent::AgentHost {
   agent::CatalogClient catalog_;
   agent::Grants grants_;
   agent::CheckRunners checks_;
+  std::function<void(const std::string&)> on_sync_problem_;
   agent::Syncer syncer_;
   agent::AgentContext context_;
   Watches watches_;

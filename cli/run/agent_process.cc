@@ -111,6 +111,22 @@ Result<int> AgentProcess::run() {
   return exit_code_;
 }
 
+/// Conclave does not read Consul's files: a server would begin a new, empty cluster there.
+Result<void> check_not_consuls(const AgentConfig& config) {
+  if (config.server && holds_only_consul_state(config.data_dir)) {
+    return refuse("the data directory " + config.data_dir +
+                  " holds the state of a Consul server, which Conclave cannot open: use another "
+                  "data_dir, and move the state by a snapshot (docs/migration.md)");
+  }
+  if (!config.server && was_used_by_consul(config.data_dir)) {
+    log_warn("agent",
+             "Consul has used {}: services that were registered with it over HTTP are not "
+             "taken over (docs/migration.md)",
+             config.data_dir);
+  }
+  return {};
+}
+
 Result<void> AgentProcess::build() {
   CONCLAVE_TRY_ASSIGN(api::RouterOptions routes, router_options(config_));
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config_));
@@ -120,6 +136,7 @@ Result<void> AgentProcess::build() {
   listeners_.emplace(std::move(listeners));
   CONCLAVE_TRY_ASSIGN(DnsSockets dns_sockets, DnsSockets::open(config_));
   CONCLAVE_TRY_ASSIGN(ClusterPorts ports, ClusterPorts::open(config_));
+  if (!config_.data_dir.empty()) CONCLAVE_TRY(check_not_consuls(config_));
   CONCLAVE_TRY_ASSIGN(DataDir data_dir, config_.data_dir.empty()
                                             ? DataDir::temporary(config_.node_id)
                                             : DataDir::open(config_.data_dir, config_.node_id));

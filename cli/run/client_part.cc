@@ -245,7 +245,8 @@ Task<Result<void>> ClientPart::join(std::string address) {
 
 /// If no server was ever known, there is nothing to leave.
 Task<Result<void>> ClientPart::leave() {
-  if (servers_.addresses().empty()) co_return Result<void>();
+  // A copy would make the original leave.
+  if (servers_.addresses().empty() || link_.is_duplicate()) co_return Result<void>();
   link_.pause();
   auto left = co_await leave_by(clock_.boot_now() + leave_max);
   if (!left) link_.resume();

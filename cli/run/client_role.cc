@@ -88,6 +88,8 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
 
 void ClientRole::connect(AgentPart& agent) {
   client_.security().connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
+  agent.on_sync_problem(
+      [this](const std::string& why) { client_.security().set_sync_problem(why); });
   agent.add_routes(router_);
   client_.link().on_reached([at = &agent] { at->sync_soon(); });
 }

@@ -92,4 +92,14 @@ DataDir::~DataDir() {
   if (remove_at_end_) std::filesystem::remove_all(path_, ignored);
 }
 
+bool holds_only_consul_state(const std::string& path) {
+  const bool has_raft =
+      path_exists(path + "/raft/raft.db") || path_exists(path + "/raft/wal/wal-meta.db");
+  return has_raft && !path_exists(path + "/state");
+}
+
+bool was_used_by_consul(const std::string& path) {
+  return path_exists(path + "/serf/local.snapshot");
+}
+
 }  // namespace conclave::cli

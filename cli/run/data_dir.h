@@ -35,4 +35,9 @@ class DataDir {
   bool remove_at_end_ = false;
 };
 
+/// True if `path` has the Raft data of a Consul server, and no state of ours.
+bool holds_only_consul_state(const std::string& path);
+/// True if a Consul agent has used it.
+bool was_used_by_consul(const std::string& path);
+
 }  // namespace conclave::cli

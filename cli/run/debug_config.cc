@@ -20,6 +20,20 @@ JsonValue text_map(const TextMap& map) {
   return JsonValue(std::move(object));
 }
 
+/// As Consul shows them, and Nomad reads them: "tcp://127.0.0.1:8600".
+TextList listeners(const TextList& addresses, std::int64_t port, const TextList& protocols) {
+  TextList all;
+  for (const std::string& address : addresses) {
+    if (address.starts_with("unix://")) {
+      all.push_back(address);
+    } else if (port > 0) {
+      for (const std::string& protocol : protocols)
+        all.push_back(protocol + "://" + join_host_port(address, port));
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
@@ -40,7 +54,8 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   add("CheckUpdateInterval", duration(config.check_update_interval));
   add("ClientAddrs", text_list(config.http_addresses));
   add("ConclaveVersion", text(std::string(conclave_version)));
-  add("DNSAddrs", text_list(config.dns_addresses));
+  add("ConnectEnabled", JsonValue(false));
+  add("DNSAddrs", text_list(listeners(config.dns_addresses, config.ports.dns, {"tcp", "udp"})));
   add("DNSDomain", text(config.dns.domain));
   add("DNSPort", JsonValue(config.ports.dns));
   add("DataDir", text(config.dev ? "" : config.data_dir));
@@ -50,9 +65,13 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   add("EnableDebug", JsonValue(config.enable_debug));
   add("EnableLocalScriptChecks", JsonValue(config.enable_local_script_checks));
   add("EnableRemoteScriptChecks", JsonValue(config.enable_script_checks));
+  add("GRPCPort", JsonValue(std::int64_t{-1}));
+  add("GRPCTLSPort", JsonValue(std::int64_t{-1}));
+  add("HTTPAddrs", text_list(listeners(config.http_addresses, config.ports.http, {"tcp"})));
   add("HTTPBlockEndpoints", text_list(config.block_endpoints));
   add("HTTPMaxConnsPerClient", JsonValue(config.http_max_conns_per_client));
   add("HTTPPort", JsonValue(config.ports.http));
+  add("HTTPSAddrs", text_list(listeners(config.https_addresses, config.ports.https, {"tcp"})));
   add("HTTPSPort", JsonValue(config.ports.https));
   add("KVMaxValueSize", JsonValue(config.kv_max_value_size));
   add("LeaveOnTerm", JsonValue(config.leave_on_terminate));

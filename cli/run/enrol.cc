@@ -33,6 +33,8 @@ namespace {
 constexpr Nanos dial_timeout = std::chrono::seconds(10);
 constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
 constexpr std::size_t pass_bytes_max = 256;
+/// Longer than it takes until a silent node counts as failed.
+constexpr Nanos former_self_wait_max = std::chrono::seconds(30);
 constexpr Nanos retry_period = std::chrono::seconds(2);
 
 /// With which join token this node has joined.
@@ -123,7 +125,11 @@ Task<Result<void>> enrol(Loop* loop, Enrollee self, Question question,
                          std::vector<std::string> servers) {
   Result<daemon::EnrolReply> reply = fail(ErrorCode::io, "no servers are known");
   for (std::string& address : servers) {
-    reply = co_await ask(loop, self, question, std::move(address));
+    auto answer = co_await ask(loop, self, question, std::move(address));
+    // A refusal says more than a later server that is down.
+    const bool was_refused = !reply && reply.error().code == ErrorCode::denied;
+    if (answer || !was_refused || answer.error().code == ErrorCode::denied)
+      reply = std::move(answer);
     if (reply) break;
   }
   if (!reply) co_return std::unexpected(reply.error());
@@ -159,7 +165,14 @@ Result<Question> question_of(const Enrollee& self, std::string key, std::string 
 
 Task<void> enrol_into(Loop* loop, Enrollee self, Question question,
                       std::vector<std::string> servers, std::optional<Result<void>>* out) {
-  *out = co_await enrol(loop, std::move(self), std::move(question), std::move(servers));
+  const Nanos give_up = system_clock().boot_now() + former_self_wait_max;
+  for (;;) {
+    Result<void> done = co_await enrol(loop, self, question, servers);
+    const bool must_wait = !done && done.error().message.ends_with(daemon::former_self_is_alive);
+    *out = std::move(done);
+    if (!must_wait || system_clock().boot_now() >= give_up) break;
+    co_await sleep_for(*loop, retry_period);
+  }
   loop->stop();
 }
 

@@ -57,6 +57,8 @@ Result<api::RouterOptions> router_options(const AgentConfig& config) {
         TextList{config.dns.domain, config.dns.alt_domain, config.node_name}}) {
     for (const std::string& name : names) options.host_names.push_back(own_host_name(name));
   }
+  for (const std::string& name : config.http_host_names)
+    options.own_sites.push_back(own_host_name(name));
   if (config.ui) options.ui_path = config.ui_path;
   options.filter_unprintable = config.filter_unprintable;
   if (config.acl.enabled && !config.acl.allow_by_default) options.default_acl_policy = "deny";

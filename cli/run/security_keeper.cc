@@ -60,7 +60,16 @@ void SecurityKeeper::stop() {
 void SecurityKeeper::heard(const std::string& server, std::uint64_t number) {
   server_ = server;
   number_ = number;
+  // The server has forgotten this node: it was restarted, or the node's address has changed.
+  const bool has_something_to_tell = told_.number != 0 || !sync_problem_.empty();
+  if (number == 0 && has_something_to_tell) asked_.reset();
   if (has_news() && clock_.boot_now() >= rest_until_) wake_.notify_all();
+}
+
+void SecurityKeeper::set_sync_problem(const std::string& problem) {
+  sync_problem_ = problem.empty() ? "" : std::string(daemon::sync_problem_prefix) + problem;
+  asked_.reset();
+  wake_.notify_all();
 }
 
 Nanos SecurityKeeper::time_left() const {
@@ -101,13 +110,14 @@ Task<void> SecurityKeeper::come_back() {
 
 Task<void> SecurityKeeper::look() {
   const std::string server = *server_;
+  const std::string sync_problem = sync_problem_;
   auto call = make_call();
   auto reply = call ? co_await tell_(server, std::move(*call))
                     : Result<daemon::SecurityReply>(std::unexpected(call.error()));
   const Nanos now = clock_.boot_now();
   // An earlier version has nothing to say.
   const bool is_old = !reply && reply.error().code == ErrorCode::not_found;
-  if (reply || is_old) asked_ = server;
+  if ((reply || is_old) && sync_problem == sync_problem_) asked_ = server;
   next_ask_ = now + (reply ? reply->ask_again : ask_period_max);
   const bool is_behind = !reply || reply->security.number < number_;
   rest_until_ = now + (is_behind ? ask_again_after : ask_period_min);
@@ -135,7 +145,7 @@ Result<daemon::SecurityCall> SecurityKeeper::make_call() {
                               .public_key = std::move(public_key),
                               .certificate = papers_.certificate,
                               .version = std::string(conclave_version),
-                              .problem = problem_};
+                              .problem = problem_.empty() ? sync_problem_ : problem_};
 }
 
 Result<void> SecurityKeeper::take_papers(daemon::SecurityReply& reply) {

@@ -45,6 +45,8 @@ class SecurityKeeper {
   /// That server says that the number of the decision in force is this one; 0: it does not say. To
   /// be called regularly. `server`: "" = this node itself, for servers.
   void heard(const std::string& server, std::uint64_t number);
+  /// Why the agent cannot update the catalog; "" = it can. The server hears of it, for `doctor`.
+  void set_sync_problem(const std::string& problem);
 
  private:
   Task<void> keep();
@@ -73,8 +75,9 @@ class SecurityKeeper {
   NodePapers papers_;                                 ///< Likewise.
   api::SecurityStep step_ = api::SecurityStep::open;  ///< What this node has carried out.
   std::string problem_;                               ///< Why no more; "" = nothing.
-  std::optional<std::string> server_;                 ///< Heard last.
-  std::uint64_t number_ = 0;                          ///< Of that server.
+  std::string sync_problem_;
+  std::optional<std::string> server_;  ///< Heard last.
+  std::uint64_t number_ = 0;           ///< Of that server.
   std::optional<std::string> asked_;
   Nanos next_ask_{};     ///< At the latest.
   Nanos rest_until_{};   ///< Nothing is asked before.

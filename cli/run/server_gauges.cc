@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/run/sleep.h"
+#include "daemon/tables/meta.h"
 
 namespace conclave::cli {
 namespace {
@@ -30,7 +31,9 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
       last_contact_(metrics.histogram("consul.raft.leader.lastContact",
                                       "Time since the leader and a follower last heard each "
                                       "other")),
-      state_bytes_(metrics.gauge("conclave.state.bytes", "Size of the state")) {
+      state_bytes_(metrics.gauge("conclave.state.bytes", "Size of the state")),
+      feature_level_(
+          metrics.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
   metrics.gauge("conclave.state.quota_bytes", "Size that the state may have; 0: any")
       .set(static_cast<double>(config.quota_bytes));
   healthy_.set(unknown);
@@ -67,6 +70,8 @@ Task<void> ServerGauges::look_every_second() {
     co_await look_at_cluster();
     look_at_contact();
     state_bytes_.set(static_cast<double>(subjects_.store.usage().data_bytes));
+    const std::uint64_t level = daemon::read_meta(reader_->open().rows()).feature_level;
+    feature_level_.set(static_cast<double>(level));
     begin_count();
     co_await sleep_for(main_, look_interval);
   }

@@ -54,6 +54,8 @@ class ServerGauges {
   Gauge& peers_;
   Histogram& last_contact_;
   Gauge& state_bytes_;
+  Gauge& feature_level_;
+  const std::unique_ptr<daemon::Reader> reader_ = subjects_.store.make_reader();
   std::map<std::string, Gauge*, std::less<>> counts_;  ///< By the last part of their names.
   std::map<std::string, Gauge*, std::less<>> checks_;  ///< By status.
   bool stopped_ = false;

@@ -117,6 +117,9 @@ void ServerRole::build_fronts(RoleParts& parts) {
 
 std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const AgentConfig& config) {
   auto settings = std::make_shared<daemon::ServerSettings>(server_settings(config));
+  settings->is_recovery_token = [tokens = &tokens_](std::string_view secret) {
+    return tokens->is_recovery(secret);
+  };
   if (!config.key_quotas.empty()) {
     settings->key_quotas =
         std::make_shared<daemon::KeyQuotas>(config.key_quotas, settings->grant_settings());
@@ -129,6 +132,8 @@ std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const Agen
 
 void ServerRole::connect(AgentPart& agent) {
   server_->security().connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
+  agent.on_sync_problem(
+      [this](const std::string& why) { server_->security().set_sync_problem(why); });
   for (const auto& front : fronts_) agent.add_routes(front->router());
   server_->replica().on_changes([this](const std::shared_ptr<const daemon::ChangeSet>& changes) {
     // First: who is told of a change over HTTP may ask DNS next.

@@ -60,29 +60,43 @@ std::string handler_name(const WatchDefinition& watch) {
   return watch.args.empty() ? watch.handler : watch.args.front();
 }
 
-}  // namespace
-
-std::string own_http_url(const AgentConfig& config) {
-  for (const std::string& address : config.http_addresses) {
-    if (address.starts_with("unix://")) return address;
-    if (config.ports.http <= 0) continue;
+/// "" if nothing listens.
+std::string own_url(const std::vector<std::string>& addresses, std::int64_t port,
+                    const std::string& scheme) {
+  for (const std::string& address : addresses) {
+    if (address.starts_with("unix://") && scheme == "http") return address;
+    if (address.starts_with("unix://") || port <= 0) continue;
     std::string host = address;
     if (host == "0.0.0.0") host = "127.0.0.1";
     if (host == "::" || host == "[::]") host = "::1";
-    return "http://" + join_host_port(host, config.ports.http);
+    return scheme + "://" + join_host_port(host, port);
   }
   return "";
 }
 
+}  // namespace
+
+ClientOptions own_api(const AgentConfig& config) {
+  if (std::string url = own_url(config.http_addresses, config.ports.http, "http"); !url.empty()) {
+    return {.base_url = std::move(url)};
+  }
+  // The peer is this process, whatever names its certificate has; verify_incoming wants to see one.
+  return {.base_url = own_url(config.https_addresses, config.ports.https, "https"),
+          .tls = {.certificate_file = config.https_tls.certificate_file,
+                  .key_file = config.https_tls.key_file,
+                  .verify = false}};
+}
+
 class Watches::Watch {
  public:
-  Watch(Loop& loop, const std::string& url, WatchDefinition definition, WatchQuery plan)
+  Watch(Loop& loop, const ClientOptions& api, WatchDefinition definition, WatchQuery plan)
       : definition_(std::move(definition)),
         loop_(loop),
-        client_(terminal_, {.base_url = url,
+        client_(terminal_, {.base_url = api.base_url,
                             .token = definition_.token,
                             .datacenter = definition_.datacenter,
-                            .stale = definition_.stale}),
+                            .stale = definition_.stale,
+                            .tls = api.tls}),
         follower_({loop, terminal_, client_}, std::move(plan), wait_at_once) {}
 
   static Task<void> run(std::shared_ptr<Watch> self) {
@@ -178,11 +192,11 @@ Watches::~Watches() = default;
 void Watches::follow(const std::vector<WatchDefinition>& definitions) {
   std::vector<std::shared_ptr<Watch>> before = std::move(watches_);
   watches_.clear();
-  if (url_.empty() && !definitions.empty()) {
-    log_error("agent", "Watches do not run: they need an HTTP address");
+  if (api_.base_url.empty() && !definitions.empty()) {
+    log_error("agent", "Watches do not run: they need an HTTP or HTTPS address");
   }
   for (const WatchDefinition& definition : definitions) {
-    if (url_.empty()) break;
+    if (api_.base_url.empty()) break;
     const auto same = std::ranges::find_if(
         before, [&](const auto& watch) { return watch->definition() == definition; });
     if (same != before.end()) {
@@ -195,7 +209,7 @@ void Watches::follow(const std::vector<WatchDefinition>& definitions) {
       log_error("agent", "Watch (type: {}) errored: {}", definition.type, plan.error().message);
       continue;
     }
-    watches_.push_back(std::make_shared<Watch>(loop_, url_, definition, std::move(*plan)));
+    watches_.push_back(std::make_shared<Watch>(loop_, api_, definition, std::move(*plan)));
     loop_.spawn("watch", Watch::run(watches_.back()));
   }
   for (const auto& watch : before) watch->stop();

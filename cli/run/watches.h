@@ -9,18 +9,18 @@
 #include <vector>
 
 #include "base/run/loop.h"
+#include "cli/commands/client_flags.h"
 #include "cli/config/agent_config.h"
 #include "cli/config/watches.h"
 
 namespace conclave::cli {
 
-/// The URL at which this agent can reach its own HTTP API: "http://127.0.0.1:8500" or
-/// "unix:///path"; "" if HTTP is turned off.
-std::string own_http_url(const AgentConfig& config);
+/// How this agent reaches its own API; without a `base_url` if HTTP and HTTPS are both off.
+ClientOptions own_api(const AgentConfig& config);
 
 class Watches {
  public:
-  Watches(Loop& loop, std::string url) : loop_(loop), url_(std::move(url)) {}
+  Watches(Loop& loop, ClientOptions api) : loop_(loop), api_(std::move(api)) {}
   ~Watches();
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
@@ -34,7 +34,7 @@ class Watches {
  private:
   class Watch;
   Loop& loop_;
-  const std::string url_;
+  const ClientOptions api_;
   std::vector<std::shared_ptr<Watch>> watches_;
 };
 

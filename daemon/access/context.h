@@ -45,10 +45,12 @@ struct ServerSettings {
   std::map<std::string, std::string> shared;
   std::string data_dir;                   ///< Where an operator puts acl-bootstrap-reset.
   std::shared_ptr<KeyQuotas> key_quotas;  ///< What may be below prefixes; nullptr: anything.
+  std::function<bool(std::string_view secret)> is_recovery_token;
 
   GrantSettings grant_settings() const {
     GrantSettings complete = acl;
     complete.datacenter = datacenter;
+    if (is_recovery_token) complete.is_recovery = &is_recovery_token;
     return complete;
   }
 };

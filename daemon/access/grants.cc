@@ -58,6 +58,17 @@ Result<api::SharedGrant> grant_of_holder(const ReadRows& rows, api::AclToken tok
                  .expires_at = token.expires_at == Nanos{} ? Nanos::max() : token.expires_at});
 }
 
+/// As in Consul, the recovery token may read nodes. The agent can replace the token without a
+/// change of the state, so the grant is looked up again soon.
+api::SharedGrant grant_of_recovery_token(Nanos now) {
+  const std::vector<api::Rule> rules{
+      {.resource = api::Resource::node, .is_prefix = true, .name = "", .level = api::Level::read}};
+  return std::make_shared<const api::Grant>(
+      api::Grant{.accessor_id = "agent-recovery",
+                 .permissions = {rules, api::Level::deny},
+                 .expires_at = now + std::chrono::seconds(30)});
+}
+
 }  // namespace
 
 bool applies_in(const api::AclPolicy& policy, std::string_view datacenter) {
@@ -96,6 +107,9 @@ Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
   }
   auto token = live_token(rows, secret.empty() ? api::anonymous_secret : secret, now);
   if (!token && !secret.empty() && secret != api::anonymous_secret) {
+    if (settings.is_recovery != nullptr && (*settings.is_recovery)(secret)) {
+      return grant_of_recovery_token(now);
+    }
     const bool is_bootstrapped = read_meta(rows).acl_bootstrap_index != 0;
     return fail(ErrorCode::denied, is_bootstrapped
                                        ? "ACL not found"

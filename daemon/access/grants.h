@@ -3,6 +3,7 @@
 /// Whom a secret makes its holder: the one place where tokens are looked up. Everything that a
 /// requester reads or writes is decided by the Grant that comes out of here.
 
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,8 @@ struct GrantSettings {
   api::Level otherwise = api::Level::write;  ///< deny or write: for names without a rule.
   bool key_list_policy = false;              ///< Listing keys needs `list`, not `read`.
   std::string_view datacenter;               ///< Policies may be for some datacenters only.
+  /// Knows the recovery token of this server's own agent; nullptr: there is none.
+  const std::function<bool(std::string_view secret)>* is_recovery = nullptr;
 };
 
 /// What the token with this secret grants, as of `rows`; "" = the anonymous token. Depends on its

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/core/text.h"
+#include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "daemon/access/command_rights.h"
 #include "daemon/access/key_quotas.h"
@@ -17,6 +18,8 @@ namespace conclave::daemon {
 
 namespace {
 
+/// No client's id contains it.
+constexpr char request_id_separator = '\n';
 constexpr Nanos feature_wait_max = std::chrono::seconds(5);
 constexpr Nanos feature_look_interval = std::chrono::milliseconds(50);
 
@@ -76,6 +79,15 @@ std::string author(AccessContext& context, const Requester& requester) {
   return kept && kept->grant ? kept->grant->accessor_id : requester.address;
 }
 
+/// Two tokens that use one id must not get each other's outcomes. Below that level some servers may
+/// still use ids as they are, and a retry there would be carried out twice.
+void scope_request_id(AccessContext& context, Command& command) {
+  if (command.request_id.empty() || command.request_id.contains(request_id_separator)) return;
+  if (!context.settings->acl.enabled) return;
+  if (feature_level(whole_state(context).rows()) < release_0_3_level) return;
+  command.request_id = command.by + request_id_separator + command.request_id;
+}
+
 /// A transaction shows what it has read.
 Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
                          Result<Outcome> outcome) {
@@ -99,6 +111,7 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
     co_return std::move(*refusal);
   }
   command.by = author(*context, *requester);
+  scope_request_id(*context, command);
   co_return shown_to(*context, *requester, co_await propose(context, std::move(command)));
 }
 
@@ -108,6 +121,7 @@ Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* r
     co_return std::move(*refusal);
   }
   command.by = author(*context, *requester);
+  scope_request_id(*context, command);
   auto outcome =
       co_await Guard::open(context->replica).propose_in_order(std::move(command), std::move(place));
   note_outcome(*requester, outcome);
@@ -118,9 +132,21 @@ Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* re
                                      Command command) {
   note_changes(*requester, command.body);
   command.by = author(*context, *requester);
+  scope_request_id(*context, command);
   auto outcome = co_await Guard::open(context->replica).propose(std::move(command));
   note_outcome(*requester, outcome);
   co_return refusal_or(std::move(outcome));
+}
+
+std::string server_request_id() { return request_id_separator + random_uuid(); }
+
+Task<Result<void>> raise_feature_level(AccessContext* context) {
+  const auto outcome = co_await propose(context, {.body = SetHistory::demand(), .request_id = {}});
+  if (outcome) co_return Result<void>();
+  if (outcome.error().code != ErrorCode::failed) co_return std::unexpected(outcome.error());
+  co_return fail(ErrorCode::failed,
+                 "the feature level cannot rise: a server has an earlier version or does not "
+                 "answer. The leader's log names it");
 }
 
 Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) {

@@ -36,4 +36,11 @@ Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command);
 Task<std::string> name_objection(AccessContext* context, const Requester* requester,
                                  std::string name, std::string id);
 
+/// A request id for a command that the server itself may have to repeat without the requester.
+std::string server_request_id();
+
+/// Raises the cluster to the highest feature level, for good. The caller has checked that the
+/// requester may do that.
+Task<Result<void>> raise_feature_level(AccessContext* context);
+
 }  // namespace conclave::daemon

@@ -116,8 +116,8 @@ struct SetHistory {
   bool cas = false;
   std::uint64_t index = 0;
 
-  /// Changes nothing. A leader who has to refuse it raises the feature level, if he can, to where
-  /// changes say all that streams and the past need.
+  /// Changes nothing, and needs the highest feature level: a leader that has to refuse it raises
+  /// the level if it can. Leaders of 0.2.0 understand it too.
   static SetHistory demand() { return {.config = {}, .cas = true, .index = UINT64_MAX}; }
 
   friend bool operator==(const SetHistory&, const SetHistory&) = default;
@@ -152,11 +152,14 @@ struct Restore {
 
   std::string sha256;  ///< 64 lower-case hexadecimal digits.
   std::uint64_t size = 0;
+  /// The restored state's revision, if snapshot and present state are below it; 0 = none.
+  std::uint64_t revision_floor = 0;
 
   friend bool operator==(const Restore&, const Restore&) = default;
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "SHA256", &Restore::sha256),
-                           api::field(2, "Size", &Restore::size)};
+                           api::field(2, "Size", &Restore::size),
+                           api::field(3, "RevisionFloor", &Restore::revision_floor)};
   }
 };
 

@@ -21,7 +21,13 @@ std::uint64_t feature_level_of(const CommandBody& body) {
         }
         if constexpr (std::same_as<T, SetHistory>) {
           if (!command.config.prefixes.empty()) level = shelves_level;
-          if (command == SetHistory::demand()) level = catalog_versions_level;
+          if (command == SetHistory::demand()) level = supported_feature_level;
+        }
+        if constexpr (std::same_as<T, SetSecurity>) {
+          if (command.security.rotated_at != 0) level = release_0_3_level;
+        }
+        if constexpr (std::same_as<T, Restore>) {
+          if (command.revision_floor != 0) level = release_0_3_level;
         }
         if constexpr (std::same_as<T, KvOp>) level = feature_level_of(command.verb);
         if constexpr (std::same_as<T, Txn>) {

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Which kinds of commands and rows there may be. A leader raises the level of the state when
-/// somebody wants more and every server has a version that knows it.
+/// an operator or an authorised write asks for more, and every server has a version that knows it.
 
 #include <cstdint>
 
@@ -11,7 +11,7 @@ namespace conclave::daemon {
 inline constexpr std::uint64_t first_feature_level = 1;
 /// The largest feature level that this version can apply; an entry that needs more stops the
 /// server.
-inline constexpr std::uint64_t supported_feature_level = 7;
+inline constexpr std::uint64_t supported_feature_level = 8;
 /// From here on the state may hold what access control consists of, and the cluster's authority.
 inline constexpr std::uint64_t access_control_level = 2;
 /// From here on it may hold locks with a queue (daemon/state/lock.h), and keys may be added to.
@@ -33,5 +33,8 @@ inline constexpr std::uint64_t named_nodes_level = 6;
 inline constexpr std::uint64_t trails_level = 6;
 /// From here on rows of the catalog leave versions (daemon/tables/catalog_versions.h).
 inline constexpr std::uint64_t catalog_versions_level = 7;
+/// Release 0.3.0. A request id belongs to its token, a restore takes its revision from the clock
+/// (Restore::revision_floor), and the CA may be replaced.
+inline constexpr std::uint64_t release_0_3_level = 8;
 
 }  // namespace conclave::daemon

@@ -58,10 +58,15 @@ Result<api::AclObject> decode_object(std::string_view value) {
   return object;
 }
 
-/// An empty AccessorID: it is none of ours.
+/// A token of the kind before Consul 1.4 comes without an AccessorID, and `description` names it.
+/// A Type alone does not tell: Consul gives its first token one, beside its policy.
 Result<api::AclObject> read_token(std::string_view value, Seal& seal) {
   CONCLAVE_TRY_ASSIGN(ConsulToken token, decode<ConsulToken>(value));
-  if (!token.type.empty()) return api::AclToken{};
+  const bool has_links = !token.policies.empty() || !token.roles.empty() ||
+                         !token.service_identities.empty() || !token.node_identities.empty();
+  if (token.accessor_id.empty() || (!token.type.empty() && !has_links)) {
+    return api::AclToken{.description = token.accessor_id + " \"" + token.description + "\""};
+  }
   CONCLAVE_TRY_ASSIGN(std::string sealed, seal.close(token.secret_id));
   return api::AclToken{.accessor_id = std::move(token.accessor_id),
                        .secret_hash = {hash_of_secret(token.secret_id)},

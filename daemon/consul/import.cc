@@ -47,6 +47,43 @@ Result<T> decode(const ConsulRecord& record) {
   return value;
 }
 
+/// Consul keeps what clients send under the old name beside NodeChecks.
+struct SessionChecks {
+  std::vector<std::string> checks;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Checks", &SessionChecks::checks)};
+  }
+};
+
+/// Since Consul 1.22 a service may have named ports instead of Port.
+struct NamedPort {
+  std::int64_t port = 0;
+  bool is_default = false;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Port", &NamedPort::port),
+                           api::field(0, "Default", &NamedPort::is_default)};
+  }
+};
+struct ServicePorts {
+  std::vector<NamedPort> ports;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Ports", &ServicePorts::ports)};
+  }
+};
+struct RegisteredPorts {
+  ServicePorts service;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Service", &RegisteredPorts::service)};
+  }
+};
+
+Result<std::int64_t> default_port(const ConsulRecord& record) {
+  CONCLAVE_TRY_ASSIGN(const auto registered, decode<RegisteredPorts>(record));
+  const std::vector<NamedPort>& ports = registered.service.ports;
+  const auto found = std::ranges::find(ports, true, &NamedPort::is_default);
+  return found == ports.end() ? 0 : found->port;
+}
+
 api::Node node_of(const ConsulRegistration& registration) {
   return {.id = registration.id,
           .node = registration.node,
@@ -120,7 +157,10 @@ Result<void> ConsulImport::take_registration(const ConsulRecord& record) {
   }
   CONCLAVE_TRY(write(node_rows_, registration.create_index,
                      [&](Step& step) { return ensure_node(step, node_of(registration)); }));
-  if (const auto& service = registration.service) {
+  if (auto service = registration.service) {
+    if (service->port == 0) {
+      CONCLAVE_TRY_ASSIGN(service->port, default_port(record));
+    }
     CONCLAVE_TRY(write(node_rows_, service->create_index, [&](Step& step) {
       ensure_service(step, registration.node, *service);
       return std::string();
@@ -148,7 +188,12 @@ Result<void> ConsulImport::take_kv(const ConsulRecord& record) {
 }
 
 Result<void> ConsulImport::take_session(const ConsulRecord& record) {
-  CONCLAVE_TRY_ASSIGN(const auto session, decode<api::Session>(record));
+  CONCLAVE_TRY_ASSIGN(auto session, decode<api::Session>(record));
+  CONCLAVE_TRY_ASSIGN(const auto legacy, decode<SessionChecks>(record));
+  for (const std::string& check : legacy.checks) {
+    std::vector<std::string>& checks = session.node_checks;
+    if (std::ranges::find(checks, check) == checks.end()) checks.push_back(check);
+  }
   if (session.id.empty()) return refuse("it has no ID");
   if (!session.ttl.empty()) CONCLAVE_TRY(parse_duration(session.ttl));
   CONCLAVE_TRY(remember(sessions_, session.id));
@@ -195,6 +240,8 @@ Result<void> ConsulImport::take_index(const ConsulRecord& record) {
 Result<void> ConsulImport::take_access(const ConsulRecord& record) {
   CONCLAVE_TRY(account_for(2 * record.value.size()));
   CONCLAVE_TRY_ASSIGN(api::AclObject object, read_access_record(record.type, record.value, *seal_));
+  const auto* token = std::get_if<api::AclToken>(&object);
+  if (token != nullptr && token->accessor_id.empty()) dropped_tokens_.push_back(token->description);
   access_.push_back(std::move(object));
   return {};
 }

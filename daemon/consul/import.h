@@ -53,6 +53,8 @@ class ConsulImport {
   std::uint64_t size() const { return output_->size(); }
   /// How many records there are that nothing here uses, by Consul's name of their type.
   const std::map<std::string, std::uint64_t>& unused() const { return unused_; }
+  /// Tokens with rules of their own, as before Consul 1.4.
+  const std::vector<std::string>& dropped_tokens() const { return dropped_tokens_; }
 
  private:
   Result<void> take(const ConsulRecord& record);
@@ -90,6 +92,7 @@ class ConsulImport {
   std::vector<api::AclObject> access_;  ///< In any order: tokens come before what they link to.
   std::uint64_t names_bytes_ = 0;
   std::map<std::string, std::uint64_t> unused_;
+  std::vector<std::string> dropped_tokens_;
   std::unique_ptr<RowSource> rows_;
   std::unique_ptr<SnapshotOutput> output_;
 };

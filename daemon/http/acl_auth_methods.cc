@@ -110,15 +110,33 @@ Result<WriteAcl> put_method(const AclView& view, MethodBody body, bool is_update
   return WriteAcl{.objects = {std::move(method)}};
 }
 
+/// Only for a caller that may write it: no other may make the server call a URL.
+Task<Result<void>> try_method(ServerContext* context, const Requester* requester, MethodBody body,
+                              bool is_update) {
+  const auto checked = co_await change_acl(
+      context, requester, AclNeed::write, [&](const AclView& view) -> Result<WriteAcl> {
+        CONCLAVE_TRY_ASSIGN(const WriteAcl write, put_method(view, body, is_update));
+        body.type = std::get<api::AclAuthMethod>(write.objects.front()).type;
+        return WriteAcl{};
+      });
+  if (!checked) co_return std::unexpected(checked.error());
+  if (body.type != "jwt" && body.type != "oidc") co_return Result<void>();
+  const auto tried = co_await try_issuer(context, *api::read_jwt_config(body.config, body.type));
+  if (!tried) co_return invalid_method(tried.error().message);
+  co_return tried;
+}
+
 Task<api::Response> write_method(ServerContext* context, Requester requester, api::Request request,
                                  std::string name, bool is_update) {
   auto body = read_acl_body<MethodBody>(method_decoding, request.body);
-  if (!body) return answered(api::error_response(body.error()));
+  if (!body) co_return api::error_response(body.error());
   if (is_update && !body->name.empty() && body->name != name) {
-    return refused(ErrorCode::bad_request, "AuthMethod Name in URL and payload do not match");
+    co_return api::text_response(400, "AuthMethod Name in URL and payload do not match");
   }
   if (is_update) body->name = std::move(name);
-  return serve_acl_change(
+  const auto tried = co_await try_method(context, &requester, *body, is_update);
+  if (!tried) co_return api::error_response(tried.error());
+  co_return co_await serve_acl_change(
       context, std::move(requester), std::move(request), AclNeed::write,
       [body = std::move(*body), is_update](const AclView& view) {
         return put_method(view, body, is_update);

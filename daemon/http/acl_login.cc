@@ -170,9 +170,10 @@ Task<api::Response> acl::login(ServerContext* context, Requester requester, api:
   if (type == nullptr) {
     co_return api::text_response(500, "nobody can log in with an auth method of this type here");
   }
-  auto identity = co_await type->identify(
-      context, &*method,
-      {.bearer_token = std::move(body->bearer_token), .certificate = requester.certificate});
+  auto identity =
+      co_await type->identify(context, &*method,
+                              {.bearer_token = std::string(trim_spaces(body->bearer_token)),
+                               .certificate = requester.certificate});
   if (!identity) co_return api::error_response(identity.error());
   co_return co_await give_login_token(context, std::move(requester), std::move(*method),
                                       std::move(*identity), std::move(body->meta));

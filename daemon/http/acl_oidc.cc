@@ -23,7 +23,6 @@ namespace {
 constexpr std::string_view oidc_decoding = "Failed to decode request body";
 /// For the person to log in.
 constexpr std::chrono::minutes login_time(10);
-constexpr Nanos issuer_age_max = std::chrono::hours(1);
 
 struct AuthUrlBody {
   std::string auth_method;
@@ -76,8 +75,8 @@ Task<Result<OidcMethod>> wait_for_oidc_method(ServerContext* context, const Requ
   if (!config) co_return std::unexpected(config.error());
   found.config = std::move(*config);
   const std::string& url = found.config.discovery_url;
-  const auto document = co_await read_auth_document(context, discovery_address(url),
-                                                    found.config.server_authority, issuer_age_max);
+  const auto document =
+      co_await auth_servers(*context).cached(discovery_address(url), found.config.server_authority);
   if (!document) co_return std::unexpected(document.error());
   auto issuer = read_issuer(*document, url);
   if (!issuer) co_return std::unexpected(issuer.error());
@@ -91,17 +90,15 @@ Task<Result<OidcMethod>> wait_for_oidc_method(ServerContext* context, const Requ
 /// The token that the issuer gives for a code; it says who has logged in.
 Task<Result<std::string>> exchange_code(ServerContext* context, const OidcMethod* by,
                                         const CodeLogin* login, std::string code) {
-  const std::string client = by->config.client_id + ":" + by->config.client_secret;
-  api::ClientRequest request{.method = "POST",
-                             .url = by->issuer.token_url,
-                             .headers = {{"Authorization", "Basic " + encode_base64(client)},
-                                         {"Content-Type", "application/x-www-form-urlencoded"},
-                                         {"Accept", "application/json"}},
-                             .body = code_exchange(*login, code)};
-  const auto answer =
-      co_await ask_auth_server(context, std::move(request), by->config.server_authority);
+  // A client is registered for one of two ways to show its secret, and nothing says for which.
+  Result<api::JsonValue> answer;
+  for (const ClientSecretIn place : {ClientSecretIn::header, ClientSecretIn::body}) {
+    answer = co_await auth_servers(*context).ask(
+        code_exchange(by->config, by->issuer, *login, code, place), by->config.server_authority);
+    if (answer) break;
+  }
   if (!answer) co_return std::unexpected(answer.error());
-  const api::JsonValue* token = answer->find("id_token");
+  const api::JsonValue* token = answer->find_exact("id_token");
   if (token == nullptr || token->if_string() == nullptr) {
     co_return fail(ErrorCode::failed, "oidc: the issuer gives no id_token");
   }

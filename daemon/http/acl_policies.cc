@@ -81,7 +81,7 @@ Result<WriteAcl> put_policy(const AclView& view, api::AclPolicy policy, const st
   if (namesake && namesake->id != policy.id) {
     return name_is_taken("Policy", policy.name, id.empty());
   }
-  CONCLAVE_TRY(api::parse_rules(policy.rules));
+  CONCLAVE_TRY(api::check_new_rules(policy.rules));
   api::set_hash(policy);
   return WriteAcl{.objects = {std::move(policy)}};
 }

@@ -77,9 +77,9 @@ bool is_acl_name(std::string_view name, std::size_t bytes_max);
 /// identities.
 bool is_identity_name(std::string_view name);
 
-/// How long tokens that end may live.
+/// How long tokens that end may live. The upper limit only keeps times countable.
 inline constexpr Nanos acl_ttl_min = std::chrono::minutes(1);
-inline constexpr Nanos acl_ttl_max = std::chrono::hours(24);
+inline constexpr Nanos acl_ttl_max = std::chrono::hours(24 * 365 * 100);
 
 /// In place of a secret for those who may not see it, or when it cannot be opened here.
 inline constexpr std::string_view hidden_secret = "<hidden>";

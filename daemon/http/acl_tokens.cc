@@ -101,7 +101,7 @@ Result<Nanos> end_of_new(const TokenBody& body, Nanos now) {
     return fail(ErrorCode::failed,
                 fmt::format("Token Expiration TTL '{}' should be > 0", format_duration(ttl)));
   }
-  if (ttl > Nanos{}) ends = now + ttl;
+  if (ttl > Nanos{}) ends = now + std::min(ttl, 2 * acl_ttl_max);
   if (ends == Nanos{}) return ends;
   const Nanos left = ends - now;
   if (left < Nanos{}) return fail(ErrorCode::failed, "ExpirationTime cannot be before CreateTime");

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "api/acl/kubernetes.h"
@@ -19,11 +19,6 @@ namespace {
 
 using api::JsonValue;
 using api::LoginIdentity;
-
-/// Issuers exchange their keys now and then.
-constexpr Nanos keys_age_max = std::chrono::hours(1);
-/// For a token that no known key has signed: anybody can make one.
-constexpr Nanos unknown_key_age_max = std::chrono::seconds(10);
 
 template <class Identity>
 Result<void> check_selector_of(const std::string& selector) {
@@ -43,19 +38,33 @@ Result<api::BindVariables> check_oidc(const JsonValue& json) {
   return api::variables_of(config);
 }
 
+/// `since`: the boot time from which a fetch counts; nullopt: the cache will do.
+Task<Result<JsonValue>> read_document(ServerContext* context, std::string url, std::string ca,
+                                      std::optional<Nanos> since) {
+  AuthServers& servers = auth_servers(*context);
+  if (since) return servers.fetched_since(std::move(url), std::move(ca), *since);
+  return servers.cached(std::move(url), std::move(ca));
+}
+
+/// The configuration with the issuer's name and `jwks_url`, if it has a discovery URL.
+Task<Result<api::JwtConfig>> discover(ServerContext* context, api::JwtConfig config,
+                                      std::optional<Nanos> since) {
+  if (config.discovery_url.empty()) co_return config;
+  const auto document = co_await read_document(context, discovery_address(config.discovery_url),
+                                               config.server_authority, since);
+  if (!document) co_return std::unexpected(document.error());
+  const auto issuer = read_issuer(*document, config.discovery_url);
+  if (!issuer) co_return std::unexpected(issuer.error());
+  config.bound_issuer = issuer->name;
+  config.jwks_url = issuer->keys_url;
+  co_return config;
+}
+
+/// The configuration with the keys at its `jwks_url`.
 Task<Result<api::JwtConfig>> fetch_keys(ServerContext* context, api::JwtConfig config,
-                                        Nanos age_max) {
-  if (!config.discovery_url.empty()) {
-    const auto document = co_await read_auth_document(
-        context, discovery_address(config.discovery_url), config.server_authority, keys_age_max);
-    if (!document) co_return std::unexpected(document.error());
-    const auto issuer = read_issuer(*document, config.discovery_url);
-    if (!issuer) co_return std::unexpected(issuer.error());
-    config.bound_issuer = issuer->name;
-    config.jwks_url = issuer->keys_url;
-  }
+                                        std::optional<Nanos> since) {
   const auto keys =
-      co_await read_auth_document(context, config.jwks_url, config.server_authority, age_max);
+      co_await read_document(context, config.jwks_url, config.server_authority, since);
   if (!keys) co_return std::unexpected(keys.error());
   config.jwks.clear();
   keys->append_to(config.jwks);
@@ -106,13 +115,13 @@ Task<Result<LoginIdentity>> identify_by_account(ServerContext* context,
                              .headers = {{"Authorization", "Bearer " + config->token},
                                          {"Content-Type", "application/json"}},
                              .body = api::token_review(proof.bearer_token)};
-  const auto review = co_await ask_auth_server(context, std::move(request), config->authority);
+  const auto review = co_await auth_servers(*context).ask(std::move(request), config->authority);
   if (!review) co_return std::unexpected(review.error());
   auto account = api::read_token_review(*review);
   if (!account) co_return std::unexpected(account.error());
   request = {.url = config->url + api::account_path(*account),
              .headers = {{"Authorization", "Bearer " + config->token}}};
-  const auto details = co_await ask_auth_server(context, std::move(request), config->authority);
+  const auto details = co_await auth_servers(*context).ask(std::move(request), config->authority);
   if (!details) co_return fail("annotation lookup failed", details.error());
   api::rename_account(*account, *details);
   co_return api::KubernetesIdentity{std::move(*account)};
@@ -184,9 +193,26 @@ bool selects(const std::string& selector, const LoginIdentity& identity) {
 
 Task<Result<api::JwtConfig>> with_fetched_keys(ServerContext* context, api::JwtConfig config,
                                                std::string jwt) {
-  auto fetched = co_await fetch_keys(context, config, keys_age_max);
-  if (!fetched || api::is_signed(*fetched, jwt)) co_return fetched;
-  co_return co_await fetch_keys(context, std::move(config), unknown_key_age_max);
+  const Nanos began = context->clock.boot_now();
+  auto found = co_await discover(context, std::move(config), std::nullopt);
+  if (found) found = co_await fetch_keys(context, std::move(*found), std::nullopt);
+  if (!found || !api::is_jwt(jwt) || api::is_signed(*found, jwt)) co_return found;
+  co_return co_await fetch_keys(context, std::move(*found), began);
+}
+
+Task<Result<void>> try_issuer(ServerContext* context, api::JwtConfig config) {
+  const Nanos now = context->clock.boot_now();
+  if (!config.discovery_url.empty()) {
+    const auto found = co_await discover(context, std::move(config), now);
+    if (!found) co_return fail("error checking OIDCDiscoveryURL", found.error());
+  } else if (!config.jwks_url.empty()) {
+    const auto found = co_await fetch_keys(context, std::move(config), now);
+    if (!found) co_return fail("error checking JWKSURL", found.error());
+    if (const auto keys = api::keys_of(*found); !keys) {
+      co_return fail("error checking JWKSURL", keys.error());
+    }
+  }
+  co_return Result<void>();
 }
 
 }  // namespace conclave::daemon

@@ -45,9 +45,13 @@ Result<api::JsonValue> config_of(const ServerContext& context, const api::AclAut
 /// A selector that cannot be read accepts nobody.
 bool selects(const std::string& selector, const api::LoginIdentity& identity);
 
-/// The same configuration with the keys that the issuer of `jwt` has now. Keys are kept, and
-/// fetched again for a token that none of them signed.
+/// The same configuration with the keys that the issuer of `jwt` has now. Keys are cached,
+/// and fetched again for a token that none of them signed.
 Task<Result<api::JwtConfig>> with_fetched_keys(ServerContext* context, api::JwtConfig config,
                                                std::string jwt);
+
+/// Fetches what the configuration names, so that a wrong URL shows when the auth method is written
+/// and not at the first login.
+Task<Result<void>> try_issuer(ServerContext* context, api::JwtConfig config);
 
 }  // namespace conclave::daemon

@@ -16,21 +16,32 @@ namespace {
 
 constexpr const char* root_name = "Consul CA Root Cert";
 
+void show_as(api::CaRoot& root, SelfSignedRoot certificate) {
+  root.id = std::move(certificate.fingerprint);
+  root.serial_number = certificate.serial_number;
+  root.signing_key_id = std::move(certificate.key_id);
+  root.not_before = std::move(certificate.not_before);
+  root.not_after = std::move(certificate.not_after);
+  root.root_cert = std::move(certificate.pem);
+}
+
 struct GetRoots {
   static constexpr ReadStyle style{};
   bool as_pem = false;
+  std::string authorities;  ///< PEM of the CAs of the nodes, the signing one first; "" = none.
 
-  Interest interest() const { return {}; }  // It changes in a restore only, which wakes everybody.
+  Interest interest() const { return {}; }
   Evaluation operator()(const ReadRows& rows, ListOutput& output) const {
-    const auto root = read_ca_root(rows);
+    auto root = read_ca_root(rows);
     if (!root) {
       output.text() = R"({"ActiveRootID":"","TrustDomain":"","Roots":[]})";
       return {.found = false};
     }
+    if (auto signing = describe_root(authorities)) show_as(*root, std::move(*signing));
     Evaluation result{.index = root->modify_index};
     if (as_pem) {
       result.form = Form::certificates;
-      output.text() = root->root_cert;
+      output.text() = authorities.empty() ? root->root_cert : authorities;
       return result;
     }
     api::JsonObject(output.text())
@@ -52,14 +63,8 @@ Task<Result<void>> make_root(ServerContext* context) {
   auto made =
       make_self_signed_root(root_name, "spiffe://" + trust_domain, context->clock.wall_now());
   if (!made.has_value()) co_return std::unexpected(std::move(made).error());
-  SetCaRoot body{{.id = std::move(made->fingerprint),
-                  .name = root_name,
-                  .serial_number = made->serial_number,
-                  .signing_key_id = std::move(made->key_id),
-                  .trust_domain = std::move(trust_domain),
-                  .not_before = std::move(made->not_before),
-                  .not_after = std::move(made->not_after),
-                  .root_cert = std::move(made->pem)}};
+  SetCaRoot body{{.name = root_name, .trust_domain = std::move(trust_domain)}};
+  show_as(body.root, std::move(*made));
   auto outcome = co_await commit_as_server(context, {.body = std::move(body), .request_id = {}});
   if (!outcome.has_value()) co_return std::unexpected(std::move(outcome).error());
   co_return Result<void>{};
@@ -75,6 +80,9 @@ Task<api::Response> ca::roots(ServerContext* context, Requester requester, api::
   }
   const auto pem = request.parameter("pem");
   GetRoots query{.as_pem = pem.has_value() && parse_bool(*pem).value_or(false)};
+  if (auto security = read_security(whole_state(*context).rows())) {
+    query.authorities = std::move(security->authorities);
+  }
   co_return co_await serve_read(context, std::move(requester), std::move(request), query);
 }
 

@@ -19,6 +19,7 @@
 
 namespace conclave::daemon {
 
+class AuthServers;
 class ChangeFeed;
 class LeaderForwarder;
 class LockConnections;
@@ -45,7 +46,8 @@ struct ServerContext : AccessContext {
   std::shared_ptr<LockConnections> lock_connections = nullptr;
   /// Made when somebody first follows changes (daemon/stream/feed.h).
   std::shared_ptr<ChangeFeed> change_feed = nullptr;
-  std::shared_ptr<TaskLines> task_lines = nullptr;  ///< The same (task_lines.h).
+  std::shared_ptr<TaskLines> task_lines = nullptr;      ///< The same (task_lines.h).
+  std::shared_ptr<AuthServers> auth_servers = nullptr;  ///< The same (auth_servers.h).
   Counter& streams =
       metrics.counter("conclave.stream.begun", "Clients who began to follow changes.");
   Counter& stream_gaps =

@@ -79,7 +79,10 @@ namespace session {
 Handler create, destroy, renew, info, list, of_node, locks;
 }
 namespace snapshot {
-Handler save, restore;
+Handler save, restore, plan_restore;
+}
+namespace upgrade {
+Handler read_level, raise_level;
 }
 namespace status {
 Handler leader, peers;

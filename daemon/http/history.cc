@@ -237,7 +237,6 @@ Task<api::Response> history::versions(ServerContext* context, Requester requeste
     *value = *number;
   }
   query.limit = std::clamp<std::uint64_t>(query.limit, 1, versions_max);
-  co_await begin_history(context);
   co_return co_await serve_read(context, std::move(requester), std::move(request),
                                 std::move(query));
 }
@@ -249,7 +248,6 @@ Task<api::Response> history::differences(ServerContext* context, Requester reque
   auto to = point_of(*context, request, "to");
   if (!to) co_return api::error_response(to.error());
   if (!*from && !*to) co_return api::text_response(400, "Missing ?from or ?to: a point in time");
-  co_await begin_history(context);
   co_return co_await serve_read(
       context, std::move(requester), std::move(request),
       ListDifferences{.prefix = std::move(prefix),
@@ -269,7 +267,6 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   const auto allowed =
       check_right(*context, requester, api::Resource::key, api::Level::write, prefix);
   if (!allowed) co_return api::error_response(allowed.error());
-  co_await begin_history(context);
   const auto turn = co_await wait_for_turn(context, &requester, {});
   if (!turn) co_return api::error_response(turn.error());
   PlanUndo query{.prefix = std::move(prefix), .to = **to, .seen = *seen};

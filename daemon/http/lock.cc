@@ -171,7 +171,7 @@ Task<Result<Outcome>> commit_connected(ServerContext* context, const Requester* 
     if (wish->waits()) take.waits_by = *session;
     if (!wish->is_lasting()) take.session = *session;
     command.body = std::move(take);
-    command.request_id = random_uuid();
+    command.request_id = server_request_id();
     auto outcome = co_await commit(context, requester, command);
     if (outcome.has_value()) co_return outcome;
     const Error& error = outcome.error();

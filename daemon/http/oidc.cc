@@ -62,7 +62,7 @@ Result<OidcIssuer> read_issuer(const api::JsonValue& document, std::string_view 
       {"authorization_endpoint", &issuer.authorization_url},
       {"token_endpoint", &issuer.token_url}};
   for (const auto& [name, target] : members) {
-    const api::JsonValue* member = document.find(name);
+    const api::JsonValue* member = document.find_exact(name);
     if (member != nullptr && member->if_string() != nullptr) *target = *member->if_string();
   }
   if (issuer.name != url) {
@@ -72,7 +72,7 @@ Result<OidcIssuer> read_issuer(const api::JsonValue& document, std::string_view 
                             in_quotes(url), in_quotes(issuer.name)));
   }
   if (issuer.keys_url.empty()) {
-    return fail(ErrorCode::failed, "oidc: the issuer does not say where his keys are (jwks_uri)");
+    return fail(ErrorCode::failed, "oidc: the issuer does not say where its keys are (jwks_uri)");
   }
   for (const std::string& one : {issuer.keys_url, issuer.authorization_url, issuer.token_url}) {
     if (one.empty() || !url.starts_with("https://") || one.starts_with("https://")) continue;
@@ -123,13 +123,27 @@ std::string authorization_address(const api::JwtConfig& config, const OidcIssuer
   return issuer.authorization_url + separator + form;
 }
 
-std::string code_exchange(const CodeLogin& login, std::string_view code) {
-  std::string form;
+api::ClientRequest code_exchange(const api::JwtConfig& config, const OidcIssuer& issuer,
+                                 const CodeLogin& login, std::string_view code,
+                                 ClientSecretIn place) {
+  api::ClientRequest request{.method = "POST",
+                             .url = issuer.token_url,
+                             .headers = {{"Content-Type", "application/x-www-form-urlencoded"},
+                                         {"Accept", "application/json"}}};
+  std::string& form = request.body;
   add_parameter(form, "grant_type", "authorization_code");
   add_parameter(form, "code", code);
   add_parameter(form, "redirect_uri", login.redirect_url);
   add_parameter(form, "code_verifier", login.verifier);
-  return form;
+  if (place == ClientSecretIn::body) {
+    add_parameter(form, "client_id", config.client_id);
+    add_parameter(form, "client_secret", config.client_secret);
+  } else {
+    const std::string client =
+        api::percent_encode(config.client_id) + ":" + api::percent_encode(config.client_secret);
+    request.headers.push_back({"Authorization", "Basic " + encode_base64(client)});
+  }
+  return request;
 }
 
 }  // namespace conclave::daemon

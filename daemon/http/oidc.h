@@ -4,12 +4,14 @@
 /// himself (OpenID Connect Discovery 1.0), and logins by his web page (authorization code with
 /// PKCE, RFC 7636).
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
 
 #include "api/acl/jwt.h"
 #include "api/codec/json_value.h"
+#include "api/http/client.h"
 #include "api/model/field.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
@@ -61,7 +63,11 @@ bool may_redirect(const api::JwtConfig& config, std::string_view url);
 /// Where the person logs in.
 std::string authorization_address(const api::JwtConfig& config, const OidcIssuer& issuer,
                                   const CodeLogin& login, std::string_view state);
-/// The form that is sent to token_url, with the client's id and secret as Basic authorization.
-std::string code_exchange(const CodeLogin& login, std::string_view code);
+/// The two ways in which a client shows its id and secret (RFC 6749, 2.3.1).
+enum class ClientSecretIn : std::uint8_t { header, body };
+/// The request to the issuer's token_url.
+api::ClientRequest code_exchange(const api::JwtConfig& config, const OidcIssuer& issuer,
+                                 const CodeLogin& login, std::string_view code,
+                                 ClientSecretIn place);
 
 }  // namespace conclave::daemon

@@ -12,6 +12,7 @@
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
+#include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -120,7 +121,8 @@ Task<api::Response> autopilot::state(ServerContext* context, Requester, api::Req
   if (!report) co_return api::error_response(report.error());
   api::AutopilotState state{.healthy = report->healthy,
                             .failure_tolerance = report->failure_tolerance,
-                            .optimistic_failure_tolerance = report->failure_tolerance};
+                            .optimistic_failure_tolerance = report->failure_tolerance,
+                            .feature_level = read_meta(whole_state(*context).rows()).feature_level};
   for (const ServerHealth& server : report->servers) {
     state.servers.emplace(server.id, state_of(server));
     if (server.leader) state.leader = server.id;

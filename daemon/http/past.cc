@@ -1,5 +1,7 @@
 #include "daemon/http/past.h"
 
+#include <re2/re2.h>
+
 #include <string>
 
 #include "base/core/printable.h"
@@ -10,12 +12,30 @@
 
 namespace conclave::daemon {
 
+namespace {
+
+/// RFC 3339 of the other ways in which `date` and people write a time with a zone: a blank for T,
+/// no seconds, an offset without a colon, and a + that a query string has turned into a blank.
+std::string as_rfc_3339(std::string_view text) {
+  static const RE2 spelling(
+      R"((\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(?:[Zz]|([-+ ])(\d\d):?(\d\d)))");
+  std::string date, minute, second, sign, hours, minutes;
+  if (!RE2::FullMatch(std::string(text), spelling, &date, &minute, &second, &sign, &hours,
+                      &minutes)) {
+    return std::string(text);
+  }
+  const std::string zone = sign.empty() ? "Z" : (sign == "-" ? "-" : "+") + hours + ":" + minutes;
+  return date + "T" + minute + (second.empty() ? ":00" : second) + zone;
+}
+
+}  // namespace
+
 Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
   if (const auto revision = parse_u64(text)) return PointInTime{.revision = *revision};
   if (text.starts_with('-')) {
-    const auto ago = parse_duration(text);
+    const auto ago = parse_duration_with_days(text);
     if (ago) return PointInTime{.unix_ms = to_unix_ms(now + *ago)};
-  } else if (const auto time = parse_utc(text)) {
+  } else if (const auto time = parse_utc(as_rfc_3339(text))) {
     return PointInTime{.unix_ms = to_unix_ms(*time)};
   }
   return refuse(in_quotes(text) +
@@ -26,17 +46,12 @@ Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
 Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
   if (kept.meta().feature_level < history_level) {
     return refuse(
-        "nothing of the past was kept so far; from now on it is, if every server has a version "
-        "that can");
+        "history is not enabled yet: when all servers are upgraded, run `conclave operator "
+        "feature-level -raise`");
   }
   if (unix_ms) return kept.revision_at(*unix_ms);
   CONCLAVE_TRY(kept.check(revision));
   return revision;
-}
-
-Task<void> begin_history(ServerContext* context) {
-  if (read_meta(whole_state(*context).rows()).feature_level >= catalog_versions_level) co_return;
-  (void)co_await commit_as_server(context, {.body = SetHistory::demand()});
 }
 
 Evaluation gone(std::string text, ListOutput& output) {

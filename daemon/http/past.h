@@ -28,10 +28,6 @@ struct PointInTime {
   Result<std::uint64_t> find(const KeptPast& kept) const;
 };
 
-/// A cluster that was founded by an earlier version begins to keep the past when somebody asks for
-/// it the first time.
-Task<void> begin_history(ServerContext* context);
-
 inline constexpr const char* values_not_kept = "the values of these keys are not kept";
 
 /// The sentence that says why there is no answer, as what was found, instead of all that was

@@ -190,7 +190,6 @@ Task<api::Response> serve_past(ServerContext* context, Requester requester, api:
   }
   if (auto taken = take_filter(request, query); !taken)
     co_return api::error_response(taken.error());
-  co_await begin_history(context);
   co_return co_await serve_read(context, std::move(requester), std::move(request),
                                 past_query(std::move(query), *at));
 }

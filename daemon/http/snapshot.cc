@@ -1,18 +1,25 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <map>
 #include <string>
 #include <utility>
 
 #include "api/archive/archive_writer.h"
+#include "api/codec/writer.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
+#include "daemon/access/guarded.h"
+#include "daemon/access/write.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/snapshot_upload.h"
 #include "daemon/members/operations.h"
 #include "daemon/replica/snapshot_service.h"
+#include "daemon/snapshot/access_rows.h"
+#include "daemon/state/restore.h"
+#include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
 
@@ -73,6 +80,49 @@ std::string list(const std::map<std::string, std::uint64_t>& counts) {
   return out;
 }
 
+/// The uploaded snapshot, fitted to the cluster as it is now.
+Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
+                                                       const Requester* requester,
+                                                       const api::Request* request,
+                                                       bool is_dry_run) {
+  const auto upload = std::dynamic_pointer_cast<SnapshotUpload>(request->sink);
+  // It was refused when it began, whatever the token grants by now.
+  if (upload == nullptr) co_return fail(ErrorCode::denied, "Permission denied");
+  const auto turn = co_await wait_for_turn(context, requester, api::ReadOptions{});
+  if (!turn) co_return std::unexpected(turn.error());
+  RestoreTarget target{.has_access_control = context->settings->acl.enabled,
+                       .operator_token = requester->token,
+                       .now = context->clock.wall_now()};
+  {
+    const ReadSnapshot state = whole_state(*context);
+    target.rows = access_rows_of(state.rows());
+    if (auto security = read_security(state.rows())) target.revoked = std::move(security->revoked);
+  }
+  auto arrived = co_await upload->finish(std::move(target), is_dry_run);
+  if (arrived && !arrived->unused.empty()) {
+    arrived->plan.notes.push_back(
+        "Stored without effect, for a later version or for the way back to Consul: " +
+        list(arrived->unused));
+  }
+  co_return arrived;
+}
+
+/// A server of an earlier release would stop at a snapshot that it cannot read.
+Task<Result<Outcome>> restore_snapshot(ServerContext* context, SnapshotUpload::Arrived arrived) {
+  std::uint64_t level = read_meta(whole_state(*context).rows()).feature_level;
+  if (arrived.feature_level >= release_0_3_level && level < arrived.feature_level) {
+    if (const auto raised = co_await raise_feature_level(context); !raised) {
+      ::unlink(arrived.path.c_str());
+      co_return fail("the snapshot needs a higher feature level", raised.error());
+    }
+    level = supported_feature_level;
+  }
+  Restore what{.sha256 = std::move(arrived.id), .size = arrived.size};
+  if (level >= release_0_3_level)
+    what.revision_floor = revision_floor_at(context->clock.wall_now());
+  co_return co_await context->snapshots->restore(std::move(arrived.path), std::move(what));
+}
+
 }  // namespace
 
 Task<api::Response> snapshot::save(ServerContext* context, Requester requester,
@@ -103,20 +153,25 @@ Task<api::Response> snapshot::save(ServerContext* context, Requester requester,
   co_return response;
 }
 
-Task<api::Response> snapshot::restore(ServerContext* context, Requester, api::Request request,
-                                      std::string) {
-  const auto upload = std::dynamic_pointer_cast<SnapshotUpload>(request.sink);
-  // It was refused when it began, whatever the token grants by now.
-  if (upload == nullptr) co_return api::text_response(403, "Permission denied");
-  auto arrived = co_await upload->finish();
+Task<api::Response> snapshot::plan_restore(ServerContext* context, Requester requester,
+                                           api::Request request, std::string) {
+  const auto arrived = co_await receive_snapshot(context, &requester, &request, true);
   if (!arrived) co_return api::error_response(arrived.error());
-  const auto outcome = co_await context->snapshots->restore(std::move(arrived->path),
-                                                            std::move(arrived->id), arrived->size);
+  co_return api::json_response(api::to_json(arrived->plan));
+}
+
+Task<api::Response> snapshot::restore(ServerContext* context, Requester requester,
+                                      api::Request request, std::string) {
+  const auto arrived = co_await receive_snapshot(context, &requester, &request, false);
+  if (!arrived) co_return api::error_response(arrived.error());
+  const auto outcome = co_await restore_snapshot(context, *arrived);
   if (!outcome) co_return api::error_response(outcome.error());
   if (!outcome->error.empty()) {
     co_return api::error_response({ErrorCode::failed, outcome->error});
   }
-  api::Response response = api::empty_response();
+  api::Response response = request.has_parameter("plan")
+                               ? api::json_response(api::to_json(arrived->plan))
+                               : api::empty_response();
   if (!arrived->unused.empty()) response.set_header(unused_header, list(arrived->unused));
   co_return response;
 }

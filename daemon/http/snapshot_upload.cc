@@ -10,8 +10,11 @@
 #include "base/core/hash.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
+#include "daemon/consul/access_records.h"
 #include "daemon/consul/import.h"
+#include "daemon/snapshot/access_rows.h"
 #include "daemon/store/write_out.h"
+#include "daemon/tables/acl.h"
 
 namespace conclave::daemon {
 namespace {
@@ -19,7 +22,7 @@ namespace {
 constexpr Nanos drain_max = std::chrono::minutes(10);
 /// Written so far and not handed to the disk yet, at most.
 constexpr std::uint64_t write_out_bytes = 4 << 20;
-/// The restored state needs about as much again, and a snapshot of it too.
+/// The restored state needs about as much again, and so does a rewritten file or a later snapshot.
 constexpr std::uint64_t space_factor = 3;
 
 api::ArchiveLimits limits_for(const std::string& directory) {
@@ -27,6 +30,24 @@ api::ArchiveLimits limits_for(const std::string& directory) {
   const std::uint64_t free = free_disk_bytes(directory).value_or(0);
   limits.state_bytes_max = std::min(limits.state_bytes_max, free / space_factor);
   return limits;
+}
+
+/// What the snapshot has and a restore does not bring back, or not in working order.
+void note_losses(SnapshotSurvey& survey, const Seal* seal, std::vector<std::string>& notes) {
+  constexpr std::pair<Table, std::string_view> dropped[] = {
+      {Table::claims, "holders and waiters of fair locks"}, {Table::changes, "changes in history"}};
+  for (const auto& [table, what] : dropped) {
+    const std::uint64_t count = survey.row_counts[table];
+    if (count > 0) notes.push_back(fmt::format("Not restored: {} ({}).", what, count));
+  }
+  std::vector<std::string> sealed;
+  visit_acl_auth_methods(survey.access_rows, [&](const api::AclAuthMethod& method) {
+    if (reveal_config(method.config, seal).contains("<hidden>")) sealed.push_back(method.name);
+    return true;
+  });
+  if (sealed.empty()) return;
+  notes.push_back("Auth methods whose secrets this cluster cannot decrypt; write them again: " +
+                  some_of(sealed) + ".");
 }
 
 }  // namespace
@@ -63,6 +84,35 @@ struct SnapshotUpload::Work {
     return write_out(file.get(), from, size, path);
   }
 
+  /// Completes `arrived`, and writes into the file what stays of the target's access control.
+  Result<void> plan(const RestoreTarget& target, bool is_dry_run, const std::string& new_path) {
+    CONCLAVE_TRY_ASSIGN(SnapshotSurvey survey, survey_snapshot(path));
+    RestoredAccess access = restore_access(survey.access_rows, target);
+    auto& counts = survey.row_counts;
+    arrived.feature_level = read_meta(survey.access_rows).feature_level;
+    arrived.plan = {.keys = counts[Table::kv],
+                    .nodes = counts[Table::nodes],
+                    .services = counts[Table::services],
+                    .sessions = counts[Table::sessions],
+                    .tasks = counts[Table::tasks],
+                    .notes = std::move(access.notes)};
+    note_losses(survey, seal.get(), arrived.plan.notes);
+    if (consul && !consul->dropped_tokens().empty()) {
+      arrived.plan.notes.push_back(fmt::format(
+          "Not restored: tokens of the kind before Consul 1.4, with rules of their own ({}): {}.",
+          consul->dropped_tokens().size(), some_of(consul->dropped_tokens())));
+    }
+    if (is_dry_run) return {};
+    if (access.rows != survey.access_rows) {
+      CONCLAVE_TRY_ASSIGN(SnapshotFile merged,
+                          replace_access_rows(path, survey.access_rows, access.rows, new_path));
+      ::unlink(std::exchange(path, new_path).c_str());
+      arrived.id = std::move(merged.id);
+      arrived.size = merged.size;
+    }
+    return {};
+  }
+
   std::string path;
   std::shared_ptr<Seal> seal;
   api::ArchiveReader reader;
@@ -72,6 +122,7 @@ struct SnapshotUpload::Work {
   std::uint64_t written_out = 0;
   std::optional<ConsulImport> consul;
   bool converted = false;
+  Arrived arrived;
   Result<void> result;
 };
 
@@ -110,7 +161,8 @@ Task<void> SnapshotUpload::drain() {
   }
 }
 
-Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish() {
+Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish(RestoreTarget target,
+                                                             bool is_dry_run) {
   const auto self = shared_from_this();
   while (busy_ || !waiting_.empty()) {
     if (!co_await idle_.wait_for(drain_max)) {
@@ -118,10 +170,10 @@ Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish() {
     }
   }
   if (!work_->result) co_return std::unexpected(work_->result.error());
-  Result<api::ArchiveMeta> meta = work_->reader.finish();
+  const Result<api::ArchiveMeta> meta = work_->reader.finish();
   if (!meta) co_return std::unexpected(meta.error());
-  Arrived arrived{
-      .path = {}, .meta = std::move(*meta), .id = {}, .size = work_->size, .unused = {}};
+  Arrived& arrived = work_->arrived;
+  arrived.size = work_->size;
   if (work_->consul) {
     const Result<void> converted = co_await convert();
     if (!converted) co_return std::unexpected(converted.error());
@@ -131,31 +183,39 @@ Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish() {
   } else {
     arrived.id = encode_hex(work_->digest.finish());
   }
-  arrived.path = std::exchange(work_->path, {});
-  co_return arrived;
+  const Result<void> planned =
+      co_await on_worker([target = std::move(target), is_dry_run, new_path = service_.new_path()](
+                             Work& work) { return work.plan(target, is_dry_run, new_path); });
+  if (!planned) co_return std::unexpected(planned.error());
+  if (!is_dry_run) arrived.path = std::exchange(work_->path, {});
+  co_return std::move(arrived);
 }
 
 /// Step by step, so that the snapshot thread serves others in between.
 Task<Result<void>> SnapshotUpload::convert() {
-  const auto self = shared_from_this();
-  for (bool begun = false; work_->result && !work_->converted; begun = true) {
-    busy_ = true;
-    service_.on_worker([self, work = work_, begun] {
-      if (!begun) work->result = work->consul->begin_snapshot();
-      if (work->result) {
-        const Result<bool> whole = work->consul->step();
-        work->converted = whole.value_or(false);
-        if (!whole) work->result = std::unexpected(whole.error());
-      }
-      self->loop_.post([self] {
-        self->busy_ = false;
-        self->idle_.notify_all();
-      });
+  Result<void> done = co_await on_worker([](Work& work) { return work.consul->begin_snapshot(); });
+  while (done && !work_->converted) {
+    done = co_await on_worker([](Work& work) -> Result<void> {
+      CONCLAVE_TRY_ASSIGN(work.converted, work.consul->step());
+      return {};
     });
-    while (busy_) {
-      if (!co_await idle_.wait_for(drain_max)) {
-        co_return fail(ErrorCode::unavailable, "the disk did not take the snapshot in time");
-      }
+  }
+  co_return done;
+}
+
+Task<Result<void>> SnapshotUpload::on_worker(std::function<Result<void>(Work&)> job) {
+  const auto self = shared_from_this();
+  busy_ = true;
+  service_.on_worker([self, work = work_, job = std::move(job)] {
+    work->result = job(*work);
+    self->loop_.post([self] {
+      self->busy_ = false;
+      self->idle_.notify_all();
+    });
+  });
+  while (busy_) {
+    if (!co_await idle_.wait_for(drain_max)) {
+      co_return fail(ErrorCode::unavailable, "the disk did not take the snapshot in time");
     }
   }
   co_return work_->result;

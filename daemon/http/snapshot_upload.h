@@ -4,14 +4,17 @@
 /// the state written to a file. It may be ours or Consul's own (daemon/consul).
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
 #include "api/archive/archive_reader.h"
 #include "api/http/message.h"
+#include "api/model/restore_plan.h"
 #include "base/run/loop.h"
 #include "base/run/waiter.h"
+#include "daemon/access/restored_access.h"
 #include "daemon/replica/snapshot_service.h"
 
 namespace conclave::daemon {
@@ -20,8 +23,9 @@ class SnapshotUpload final : public api::BodySink,
                              public std::enable_shared_from_this<SnapshotUpload> {
  public:
   struct Arrived {
-    std::string path;  ///< The caller's, to be restored or removed.
-    api::ArchiveMeta meta;
+    std::string path;  ///< The caller's, to be restored or removed; "" after a dry run.
+    api::RestorePlan plan;
+    std::uint64_t feature_level = 0;
     std::string id;  ///< SHA-256 of the state, as it was computed here.
     std::uint64_t size = 0;
     /// Of a Consul's snapshot: what of it nothing here uses, how many records of each type.
@@ -35,8 +39,8 @@ class SnapshotUpload final : public api::BodySink,
   void take(std::string_view bytes) override;
   bool is_full() const override { return waiting_.size() >= waiting_bytes_max; }
   Task<void> drain() override;
-  /// After the last bytes: what arrived, or what is wrong with it.
-  Task<Result<Arrived>> finish();
+  /// After the last bytes: the file to restore into `target`, or what is wrong with the snapshot.
+  Task<Result<Arrived>> finish(RestoreTarget target, bool is_dry_run);
 
  private:
   static constexpr std::size_t waiting_bytes_max = 256 << 10;
@@ -44,6 +48,8 @@ class SnapshotUpload final : public api::BodySink,
   void hand_over();
   /// Makes a snapshot of ours of one of Consul's.
   Task<Result<void>> convert();
+  /// Runs `job` on the snapshot thread.
+  Task<Result<void>> on_worker(std::function<Result<void>(Work&)> job);
 
   Loop& loop_;
   SnapshotService& service_;

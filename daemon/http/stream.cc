@@ -153,8 +153,6 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
   if (!form) co_return api::error_response(form.error());
   auto options = parse_options(request, **form);
   if (!options) co_return api::error_response(options.error());
-  // So that changes say what was there before. Without a leader that takes too long to wait for.
-  context->loop.spawn("history for streams", begin_history(context));
   // Who goes on where he was needs no leader, unless this server is behind.
   const std::uint64_t revision = read_meta(whole_state(*context).rows()).revision;
   if (!options->after || options->after->revision > revision) {
@@ -169,6 +167,11 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
   response.content_type = (*form)->type;
   response.set_header("Cache-Control", "no-store");
   response.set_header("X-Accel-Buffering", "no");  // For nginx.
+  if (read_meta(whole_state(*context).rows()).feature_level < named_nodes_level) {
+    response.set_header("X-Conclave-Warning",
+                        "events lack details at this cluster's feature level: run `conclave "
+                        "operator feature-level -raise`");
+  }
   context->streams.add();
   response.body = std::make_unique<FollowedChanges>(
       context->loop, std::make_unique<Follower>(*context, feed_of(*context), context->stream_gaps,

@@ -115,6 +115,7 @@ Result<std::string> certify(const NodeCertificate& wish, const std::string& pres
     // One that is good for much longer was made before the lifetime was shortened.
     const bool is_too_long = facts->until - unix_now > 2 * security.certificate_ttl;
     const bool will_do = is_of(wish.member, *facts, security) && !is_too_long &&
+                         facts->node->revision >= security.rotated_at &&
                          renewal_due(present, security, unix_now) > Nanos{} &&
                          fulfils(present, leaf, authority);
     if (will_do) return std::string();
@@ -135,6 +136,19 @@ Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& se
   const auto facts = read_certificate(certificate);
   if (!facts) return {};
   return std::max(facts->until - security.certificate_ttl / 2 - unix_now, Nanos{});
+}
+
+bool is_shut_out(const api::ClusterSecurity& security, const std::string& node,
+                 const std::string& certificate, const std::string& public_key) {
+  const auto revoked = std::ranges::find_if(security.revoked, [&](const api::RevokedNode& one) {
+    return equal_ignoring_case(one.node, node);
+  });
+  if (revoked == security.revoked.end() || security.step < api::SecurityStep::enclosed)
+    return false;
+  const auto facts = read_certificate(certificate);
+  return !facts || !facts->node || !equal_ignoring_case(facts->node->name, node) ||
+         facts->node->revision < revoked->before ||
+         !is_issued_by(certificate, security.authorities, public_key);
 }
 
 }  // namespace conclave::daemon

@@ -50,4 +50,9 @@ Result<std::string> certify(const NodeCertificate& wish, const std::string& pres
 Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& security,
                   Nanos unix_now);
 
+/// True for a node whose certificates were revoked, and that shows no later one for its key. It
+/// gets another only by a join token. False while the cluster lets in nodes without a certificate.
+bool is_shut_out(const api::ClusterSecurity& security, const std::string& node,
+                 const std::string& certificate, const std::string& public_key);
+
 }  // namespace conclave::daemon

@@ -67,6 +67,36 @@ Result<void> judge_former(const EnrolCall& call, const api::ClusterSecurity& sec
                           is_revoked ? "was revoked" : "ended too long ago, or is not its own"));
 }
 
+/// Enrolling with a join token revokes the certificates of that name, so it must not be in use.
+/// `unavailable`: the living member has the caller's address. Then it is probably the caller's
+/// former self, and counts as failed soon.
+Result<void> check_place(const ReadRows& rows, const EnrolCall& call) {
+  Result<void> free;
+  visit_members(rows, [&](const api::Member& member) {
+    const bool has_name = equal_ignoring_case(member.name, call.name);
+    const bool has_id = member.id == call.id;
+    const bool is_alive = static_cast<api::MemberStatus>(member.status) == api::MemberStatus::alive;
+    const bool is_same_host = member.address == call.address;
+    const bool is_itself = has_id && (is_same_host || call.pass.empty());
+    if (!is_alive || !(has_name || has_id) || is_itself) return true;
+    if (is_same_host) {
+      free = fail(ErrorCode::unavailable, std::string(former_self_is_alive));
+    } else if (has_id) {
+      free = fail(ErrorCode::denied,
+                  fmt::format("node {} is alive at {}, so this is a copy of it: start it with an "
+                              "empty data directory",
+                              member.id, member.address));
+    } else {
+      free = fail(ErrorCode::denied,
+                  fmt::format("the name {} belongs to another node, {}, which is alive: choose "
+                              "another with -node",
+                              call.name, member.id));
+    }
+    return false;
+  });
+  return free;
+}
+
 bool is_sound(const EnrolCall& call) {
   return !call.name.empty() && call.name.size() <= name_bytes_max && !call.id.empty() &&
          call.id.size() <= name_bytes_max;
@@ -152,12 +182,8 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
     const auto allowed = judge(call, security, now);
     if (!allowed) co_return std::unexpected(allowed.error());
     const auto known = find_member(parts_.reader.open().rows(), call.name);
-    const bool is_others = known && known->id != call.id;
-    if (is_others && static_cast<api::MemberStatus>(known->status) == api::MemberStatus::alive) {
-      co_return fail(ErrorCode::denied,
-                     fmt::format("the name {} belongs to another node, {}, which is alive: choose "
-                                 "another with -node",
-                                 call.name, known->id));
+    if (const auto free = check_place(parts_.reader.open().rows(), call); !free) {
+      co_return std::unexpected(free.error());
     }
     // Whoever had the name, or the key, before speaks for it no more.
     if (known && !call.pass.empty()) security_.add_revoked(security, call.name);

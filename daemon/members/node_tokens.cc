@@ -13,6 +13,7 @@
 #include "base/run/random.h"
 #include "daemon/command/command.h"
 #include "daemon/tables/acl.h"
+#include "daemon/tables/members.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/single_rows.h"
 
@@ -25,7 +26,7 @@ constexpr int token_attempts_max = 10;
 /// The name becomes part of a rule, between quotes.
 bool fits_into_rule(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, [](char c) {
-    return c >= ' ' && c != '"' && c != '\\' && c != '$' && c != '\x7f';
+    return static_cast<unsigned char>(c) >= ' ' && c != '"' && c != '\\' && c != '$' && c != '\x7f';
   });
 }
 
@@ -46,18 +47,19 @@ bool is_closed(const ReadRows& rows) {
   return security && security->step == api::SecurityStep::closed;
 }
 
+/// Returns the token's new secret.
+Result<std::string> give_secret(api::AclToken& token, Seal& seal) {
+  std::string secret = random_uuid();
+  CONCLAVE_TRY_ASSIGN(token.sealed_secret.data, seal.close(secret));
+  token.secret_hash = {hash_of_secret(secret)};
+  return secret;
+}
+
 std::unexpected<Error> too_busy() {
   return fail(ErrorCode::unavailable, "the tokens of nodes are being changed by somebody else");
 }
 
 }  // namespace
-
-std::string node_token_id(std::string_view node) {
-  const std::string hash = sha256("token of node " + to_lower_ascii(node));
-  UuidBytes bytes{};
-  std::copy_n(hash.begin(), bytes.size(), bytes.begin());
-  return uuid_from_random(bytes);
-}
 
 Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
   if (!fits_into_rule(node)) {
@@ -81,11 +83,9 @@ Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
       if (secret && token == *before) co_return *secret;
     }
     if (!secret) {
-      secret = random_uuid();
-      auto sealed = seal.close(*secret);
-      if (!sealed) co_return std::unexpected(sealed.error());
-      token.secret_hash = {hash_of_secret(*secret)};
-      token.sealed_secret = {std::move(*sealed)};
+      auto given = give_secret(token, seal);
+      if (!given) co_return std::unexpected(given.error());
+      secret = std::move(*given);
     }
     const Result<bool> done = co_await write({std::move(token)});
     if (!done) co_return std::unexpected(done.error());
@@ -95,12 +95,38 @@ Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
 }
 
 bool NodeTokens::has(const std::string& node) const {
-  return find_acl_token(parts_.reader.open().rows(), node_token_id(node)).has_value();
+  const auto token = find_acl_token(parts_.reader.open().rows(), node_token_id(node));
+  return token && !token->sealed_secret.data.empty();
+}
+
+std::optional<std::string> NodeTokens::known_secret(const std::string& node) const {
+  const auto token = find_acl_token(parts_.reader.open().rows(), node_token_id(node));
+  return token ? parts_.options.access.seal->reveal(token->sealed_secret.data) : std::nullopt;
+}
+
+Task<Result<void>> NodeTokens::replace_secrets() {
+  std::vector<api::AclToken> tokens;
+  visit_acl_tokens(parts_.reader.open().rows(), [&](const api::AclToken& token) {
+    if (node_of_token(token) != nullptr) tokens.push_back(token);
+    return true;
+  });
+  while (!tokens.empty()) {
+    std::vector<api::AclObject> batch;
+    for (; !tokens.empty() && batch.size() < acl_objects_max; tokens.pop_back()) {
+      const auto secret = give_secret(tokens.back(), *parts_.options.access.seal);
+      if (!secret) co_return std::unexpected(secret.error());
+      batch.emplace_back(std::move(tokens.back()));
+    }
+    const Result<bool> done = co_await write(std::move(batch));
+    if (!done) co_return std::unexpected(done.error());
+    if (!*done) co_return too_busy();
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> NodeTokens::remove(std::string node) {
   for (int attempt = 0; attempt < token_attempts_max; ++attempt) {
-    if (!has(node)) co_return Result<void>();
+    if (!find_acl_token(parts_.reader.open().rows(), node_token_id(node))) co_return Result<void>();
     const Result<bool> done = co_await write({}, {{AclKind::token, node_token_id(node)}});
     if (!done) co_return std::unexpected(done.error());
     if (*done) co_return Result<void>();
@@ -109,16 +135,30 @@ Task<Result<void>> NodeTokens::remove(std::string node) {
 }
 
 Task<Result<void>> NodeTokens::complete() {
+  // A member that is away has not asked for one. It will need it for the services that it has now.
+  std::vector<std::string> absent;
+  {
+    const ReadSnapshot snapshot = parts_.reader.open();
+    visit_members(snapshot.rows(), [&](const api::Member& member) {
+      const bool has_failed =
+          static_cast<api::MemberStatus>(member.status) == api::MemberStatus::failed;
+      if (has_failed && fits_into_rule(member.name)) absent.push_back(member.name);
+      return true;
+    });
+  }
+  for (std::string& node : absent) {
+    const auto made = co_await secret_of(std::move(node));
+    if (!made) co_return std::unexpected(made.error());
+  }
   for (int failures = 0; failures < token_attempts_max;) {
     std::vector<api::AclObject> changed;
     {
       const ReadSnapshot snapshot = parts_.reader.open();
       visit_acl_tokens(snapshot.rows(), [&](const api::AclToken& before) {
-        if (before.node_identities.size() != 1) return true;
-        const std::string& node = before.node_identities.front().node_name;
-        if (before.accessor_id != node_token_id(node)) return true;
+        const std::string* node = node_of_token(before);
+        if (node == nullptr) return true;
         api::AclToken token = before;
-        add_services(snapshot.rows(), node, token);
+        add_services(snapshot.rows(), *node, token);
         if (token != before) changed.emplace_back(std::move(token));
         return changed.size() < acl_objects_max;
       });

@@ -4,12 +4,14 @@
 /// that agents go on keeping the catalog up to date: each is for one node, and for the services
 /// that were on it before everybody needed a token. Of the leader. Main thread.
 
+#include <optional>
 #include <string>
 
 #include "api/model/acl.h"
 #include "base/core/result.h"
 #include "daemon/command/command.h"
 #include "daemon/members/membership_parts.h"
+#include "daemon/tables/acl.h"
 
 namespace conclave::daemon {
 
@@ -21,7 +23,12 @@ class NodeTokens {
   Task<Result<std::string>> secret_of(std::string node);
   /// The node's token is good for nothing any more, if there is one.
   Task<Result<void>> remove(std::string node);
+  /// False also for a token that a restore has left without a secret.
   bool has(const std::string& node) const;
+  /// nullopt: the node has no token, or this server cannot open its secret.
+  std::optional<std::string> known_secret(const std::string& node) const;
+  /// Gives every node's token a new secret. The nodes get it with their next answer.
+  Task<Result<void>> replace_secrets();
   /// Adds the services that came since the tokens were made, for the last time before
   /// SecurityStep::closed.
   Task<Result<void>> complete();
@@ -33,8 +40,5 @@ class NodeTokens {
 
   MembershipParts& parts_;
 };
-
-/// The AccessorID of a node's token, the same at every leader.
-std::string node_token_id(std::string_view node);
 
 }  // namespace conclave::daemon

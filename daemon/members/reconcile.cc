@@ -30,7 +30,20 @@ Register health_of(const api::Member& member, bool alive) {
           .checks = {serf_health(member.name, alive)}};
 }
 
+/// A member owns its name. After a restore the catalog may have it for the id of a host that is
+/// gone: that node fails, which ends its sessions and frees the name.
+void take_name_back(const MemberFacts& facts, std::vector<CommandBody>& commands) {
+  if (facts.health == "passing") commands.emplace_back(health_of(facts.member, false));
+  Register registration = health_of(facts.member, true);
+  registration.skip_node_update = false;
+  if (const auto dc = facts.member.tags.find("dc"); dc != facts.member.tags.end()) {
+    registration.node.datacenter = dc->second;
+  }
+  commands.emplace_back(std::move(registration));
+}
+
 void keep_alive(const MemberFacts& facts, std::vector<CommandBody>& commands) {
+  if (facts.has_node && !facts.node_is_its_own) return take_name_back(facts, commands);
   const bool wants_service = is_server(facts.member) && !facts.has_service;
   if (facts.has_node && facts.health == "passing" && !wants_service) return;
   Register registration = health_of(facts.member, true);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/model/field.h"
@@ -42,6 +43,10 @@ struct CertificateNames {
                            api::field(2, "Addresses", &N::addresses)};
   }
 };
+
+/// Begins a SecurityCall::problem that is about the catalog. Servers of 0.2.0 would refuse a call
+/// with a field of its own for that, and show this one as it is.
+inline constexpr std::string_view sync_problem_prefix = "cannot update the catalog: ";
 
 /// "This is how far I am, what is new?": the request of tell_security, and of pass_security.
 struct SecurityCall {
@@ -122,6 +127,11 @@ struct EnrolCall {
   }
 };
 
+/// The sentence of a refusal after which the node should ask again.
+inline constexpr std::string_view former_self_is_alive =
+    "a node of this name and address still counts as alive: stop it, or choose another name with "
+    "-node";
+
 /// Its answer. The node hears the rest when it tells a server how far it is.
 struct EnrolReply {
   std::string certificate;  ///< PEM, followed by its authority's.
@@ -143,6 +153,8 @@ struct NodeStanding {
   std::string problem;
   Nanos certificate_ends{};  ///< Unix time; 0: it has none.
   Nanos silent_for{};        ///< Since this server heard from it.
+  /// When its certificate was made. Only set once the CA was replaced: earlier releases refuse it.
+  std::uint64_t certificate_revision = 0;
 
   static constexpr auto fields() {
     using api::field;
@@ -152,7 +164,8 @@ struct NodeStanding {
                            field(3, "Version", &N::version),
                            field(4, "Problem", &N::problem),
                            field(5, "CertificateEnds", &N::certificate_ends),
-                           field(6, "SilentFor", &N::silent_for)};
+                           field(6, "SilentFor", &N::silent_for),
+                           field(7, "CertificateRevision", &N::certificate_revision)};
   }
 };
 

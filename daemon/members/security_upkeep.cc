@@ -15,6 +15,7 @@
 #include "base/run/run_together.h"
 #include "daemon/members/certification.h"
 #include "daemon/members/reconcile.h"
+#include "daemon/members/rotation.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/single_rows.h"
@@ -88,7 +89,10 @@ api::ClusterSecurity SecurityUpkeep::read() {
 
 void SecurityUpkeep::tick() {
   number_ = read().modify_index;
-  if (parts_.callbacks.security_news) parts_.callbacks.security_news(number_);
+  // A certificate names the address on record, which may change after this server got one.
+  const auto own = find_member(parts_.reader.open().rows(), parts_.card().node.node);
+  const bool has_moved = own && std::exchange(own_address_, own->address) != own->address;
+  if (parts_.callbacks.security_news) parts_.callbacks.security_news(has_moved ? 0 : number_);
   const Nanos now = parts_.clock.boot_now();
   if (const auto self = heard_.find(parts_.card().node.id); self != heard_.end()) {
     self->second.at = now;
@@ -114,6 +118,9 @@ void SecurityUpkeep::note(const SecurityCall& call) {
                                   .problem = call.problem,
                                   .certificate_ends = facts ? facts->until : Nanos{}},
                      .at = parts_.clock.boot_now()};
+  if (facts && facts->node && read().rotated_at != 0) {
+    heard_[call.id].standing.certificate_revision = facts->node->revision;
+  }
 }
 
 Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
@@ -148,6 +155,8 @@ Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
   const Nanos due =
       renewal_due(reply.certificate.empty() ? call.certificate : reply.certificate, *security, now);
   reply.ask_again = std::clamp(due, ask_again_min, ask_again_max);
+  // Its next call shows that it has the new certificate, which a rotation waits for.
+  if (security->rotated_at != 0 && !reply.certificate.empty()) reply.ask_again = ask_again_min;
   return reply;
 }
 
@@ -156,7 +165,12 @@ Task<Result<SecurityReply>> SecurityUpkeep::tell(SecurityCall call) {
   note(call);
   auto reply = answer(call);
   if (!reply || !needs_token(reply->security.step)) co_return reply;
-  // Whoever was sent away and is back has one that was removed.
+  // With every answer, because the secret may have been replaced since the node got it.
+  if (auto secret = access_.node_tokens().known_secret(call.name)) {
+    reply->security.token = std::move(*secret);
+    co_return reply;
+  }
+  // A node that was sent away and is back has one that was removed.
   if (call.has_token && access_.node_tokens().has(call.name)) co_return reply;
   if (!parts_.raft.is_leader()) {
     auto passed = co_await pass_on(std::move(call));
@@ -191,6 +205,13 @@ Task<Result<std::string>> SecurityUpkeep::on_tell(api::RpcPeer peer, std::string
   const auto member = find_member(parts_.reader.open().rows(), call->name);
   if (member && is_server(*member)) {
     co_return fail(ErrorCode::denied, call->name + " is a server, which certifies itself");
+  }
+  // Its connection may be older than the revocation.
+  if (is_shut_out(read(), call->name, call->certificate, call->public_key)) {
+    co_return fail(ErrorCode::denied,
+                   fmt::format("the certificate of {} was revoked: start it with a join token "
+                               "(`conclave cluster join-token`)",
+                               call->name));
   }
   const auto reply = co_await tell(std::move(*call));
   if (!reply) co_return std::unexpected(reply.error());
@@ -278,6 +299,8 @@ api::SecurityReport SecurityUpkeep::report_of(
   api::SecurityReport report{.step = std::string(api::step_text(security.step)),
                              .certificate_ttl = format_duration(security.certificate_ttl),
                              .modify_index = security.modify_index};
+  if (security.rotation != api::RotationPhase::done)
+    report.rotation = phase_text(security.rotation);
   visit_members(snapshot.rows(), [&](const api::Member& member) {
     const auto status = static_cast<Status>(member.status);
     if (status == Status::left) return true;
@@ -289,10 +312,20 @@ api::SecurityReport SecurityUpkeep::report_of(
       const NodeStanding& standing = at->second;
       node.step = api::step_text(standing.step);
       node.version = standing.version;
-      node.problem = standing.problem;
+      if (standing.problem.starts_with(sync_problem_prefix)) {
+        node.sync_problem = standing.problem.substr(sync_problem_prefix.size());
+      } else {
+        node.problem = standing.problem;
+      }
       if (standing.certificate_ends > Nanos{}) {
         node.certificate_ends = format_utc(standing.certificate_ends);
       }
+    }
+    const auto heard = standings.find(member.id);
+    const std::uint64_t certified =
+        heard == standings.end() ? 0 : heard->second.certificate_revision;
+    if (status == Status::alive && certified < security.rotated_at) {
+      report.rotation_waits_for.push_back(member.name);
     }
     if (status == Status::alive && node.step != report.step) report.is_done = false;
     report.nodes.push_back(std::move(node));
@@ -334,6 +367,10 @@ Task<Result<void>> SecurityUpkeep::write(api::ClusterSecurity security) {
 
 Task<Result<void>> SecurityUpkeep::change_on_main(api::SecurityWish wish) {
   if (!parts_.raft.is_leader()) co_return no_leader();
+  if (!wish.rotation.empty()) {
+    if (wish.step.empty() && wish.certificate_ttl.empty()) co_return co_await rotate(wish.rotation);
+    co_return refuse("Rotation cannot be changed together with something else");
+  }
   const api::ClusterSecurity before = read();
   api::ClusterSecurity security = before;
   if (!wish.certificate_ttl.empty()) {

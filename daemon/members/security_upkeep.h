@@ -77,12 +77,15 @@ class SecurityUpkeep final : public SecurityOperations {
 
   Task<Result<api::SecurityReport>> report_on_main();
   Task<Result<void>> change_on_main(api::SecurityWish wish);
+  /// Takes the replacement of the CA to its next phase, which `phase` has to name.
+  Task<Result<void>> rotate(std::string phase);
   Task<Result<api::NewJoinPass>> make_pass_on_main(api::JoinPassWish wish);
   Task<Result<void>> remove_pass_on_main(std::string id);
 
   MembershipParts& parts_;
   AccessUpkeep& access_;
   std::uint64_t number_ = 0;            ///< ClusterSecurity::modify_index.
+  std::string own_address_;             ///< As the member table had it at the last tick.
   std::map<std::string, Heard> heard_;  ///< By id: who has told this server something.
   Nanos next_cleaning_{};
   bool in_round_ = false;

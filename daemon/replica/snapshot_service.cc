@@ -127,14 +127,13 @@ Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul_on_main() 
   co_return saved;
 }
 
-Task<Result<Outcome>> SnapshotService::restore(std::string path, std::string id,
-                                               std::uint64_t size) {
-  if (main_.is_here()) return restore_on_main(std::move(path), std::move(id), size);
-  return run_on(main_, restore_on_main(std::move(path), std::move(id), size));
+Task<Result<Outcome>> SnapshotService::restore(std::string path, Restore what) {
+  if (main_.is_here()) return restore_on_main(std::move(path), std::move(what));
+  return run_on(main_, restore_on_main(std::move(path), std::move(what)));
 }
 
-Task<Result<Outcome>> SnapshotService::restore_on_main(std::string path, std::string id,
-                                                       std::uint64_t size) {
+Task<Result<Outcome>> SnapshotService::restore_on_main(std::string path, Restore what) {
+  const std::string id = what.sha256;
   if (restoring_) {
     ::unlink(path.c_str());
     co_return fail(ErrorCode::unavailable, "another snapshot is being restored");
@@ -146,13 +145,13 @@ Task<Result<Outcome>> SnapshotService::restore_on_main(std::string path, std::st
   if (done) {
     snapshots_.hold(id);
     snapshots_.added(id, 0);
-    done = co_await transfer_.store_on_majority(id, size);
+    done = co_await transfer_.store_on_majority(id, what.size);
   } else {
     ::unlink(path.c_str());
   }
   Result<Outcome> outcome;
   if (done) {
-    Command command{.body = Restore{.sha256 = id, .size = size}, .request_id = {}};
+    Command command{.body = std::move(what), .request_id = {}};
     outcome = co_await replica_.propose(std::move(command));
     snapshots_.release(id);
   } else {
@@ -174,6 +173,7 @@ Task<void> SnapshotService::fetch_and_build(Restore what, AppliedPosition positi
   snapshots_.hold(what.sha256);
   const auto reader = store_.make_reader();
   RestoreBasis basis = restore_basis(reader->open().rows(), cluster_time_ms);
+  basis.revision_floor = what.revision_floor;
   snapshots_.build(
       position,
       [path = snapshots_.path(what.sha256), basis = std::move(basis), position] {

@@ -54,7 +54,7 @@ class SnapshotService final : public Restorer {
   void on_worker(std::function<void()> work) { snapshots_.on_worker(std::move(work)); }
   /// Restores the snapshot in the file at `path`, which becomes this object's: looks at all of it,
   /// stores it on a majority, and proposes the command. Returns when it is carried out. Any loop.
-  Task<Result<Outcome>> restore(std::string path, std::string id, std::uint64_t size);
+  Task<Result<Outcome>> restore(std::string path, Restore what);
 
   // Restorer
   void restore(const Restore& what, AppliedPosition position, std::uint64_t cluster_time_ms,
@@ -64,7 +64,7 @@ class SnapshotService final : public Restorer {
   Task<Result<Saved>> save_on_main();
   Task<Result<Saved>> save_for_consul_on_main();
   Result<void> begin_save();
-  Task<Result<Outcome>> restore_on_main(std::string path, std::string id, std::uint64_t size);
+  Task<Result<Outcome>> restore_on_main(std::string path, Restore what);
   Task<void> fetch_and_build(Restore what, AppliedPosition position, std::uint64_t cluster_time_ms,
                              std::function<void()> done);
 

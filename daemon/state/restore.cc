@@ -1,6 +1,7 @@
 #include "daemon/state/restore.h"
 
 #include <algorithm>
+#include <chrono>
 #include <type_traits>
 
 #include "api/model/acl.h"
@@ -80,6 +81,14 @@ struct Stamp {
 
 }  // namespace
 
+std::uint64_t revision_floor_at(Nanos unix_now) {
+  constexpr std::chrono::seconds year_2026(1'767'225'600);
+  const auto since = std::chrono::duration_cast<std::chrono::microseconds>(unix_now - year_2026);
+  // Never below what a restore gave before there was a floor.
+  return std::max(static_cast<std::uint64_t>(std::max<std::int64_t>(since.count(), 0)),
+                  2 * restore_revision_step);
+}
+
 RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms) {
   const Meta meta = read_meta(present);
   RestoreBasis basis{.revision = meta.revision,
@@ -141,7 +150,9 @@ Restamping::Restored Restamping::stamped(std::string_view row) {
     if (std::max(value.feature_level, basis_.feature_level) > supported_feature_level) {
       return fail(ErrorCode::corrupt, "it needs a later version");
     }
-    revision_ = std::max(value.revision, basis_.revision) + restore_revision_step;
+    const std::uint64_t latest = std::max(value.revision, basis_.revision);
+    revision_ =
+        latest < basis_.revision_floor ? basis_.revision_floor : latest + restore_revision_step;
   }
   Stamp{basis_, revision_}(value);
   changed_ = api::encode_record(value);

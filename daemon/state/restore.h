@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/core/duration.h"
 #include "base/core/result.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/meta.h"
@@ -27,9 +28,15 @@ namespace conclave::daemon {
 /// doubles.
 inline constexpr std::uint64_t restore_revision_step = 1ull << 40;
 
+/// The value for Restore::revision_floor. Two clusters that are restored from one backup know
+/// nothing of each other, so only the clock can give the later one the higher fences. It rises by a
+/// million a second, faster than any cluster writes, and is exact in JSON's doubles until 2300.
+std::uint64_t revision_floor_at(Nanos unix_now);
+
 /// What is kept of the state that is replaced.
 struct RestoreBasis {
   std::uint64_t revision = 0;
+  std::uint64_t revision_floor = 0;  ///< Of the command.
   std::uint64_t feature_level = 0;
   std::uint64_t cluster_time_ms = 0;
   /// Of the tables that stay: key and row, in ascending order of keys.

@@ -16,6 +16,9 @@ Outcome apply(const SetSecurity& command, const ApplyTime& time, Rows& rows, Cha
   for (api::RevokedNode& one : security.revoked) {
     if (one.before == 0) one.before = step.revision();
   }
+  if (security.rotated_at == api::ClusterSecurity::rotation_begins_now) {
+    security.rotated_at = step.revision();
+  }
   step.put_record(security_key(), security);
   step.mark_changed();
   return step.finish(Outcome{.done = true}, changes);

@@ -1,11 +1,13 @@
 #include "daemon/tables/acl.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "base/core/bytes.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
+#include "base/core/uuid.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"
 
@@ -162,6 +164,19 @@ void visit_acl_token_ends(const ReadRows& rows,
                      const Nanos expires_at(static_cast<std::int64_t>(load_u64_be(key.data() + 1)));
                      return visit(expires_at, decode_row<AclTokenRef>(row));
                    });
+}
+
+std::string node_token_id(std::string_view node) {
+  const std::string hash = sha256("token of node " + to_lower_ascii(node));
+  UuidBytes bytes{};
+  std::copy_n(hash.begin(), bytes.size(), bytes.begin());
+  return uuid_from_random(bytes);
+}
+
+const std::string* node_of_token(const api::AclToken& token) {
+  if (token.node_identities.size() != 1) return nullptr;
+  const std::string& node = token.node_identities.front().node_name;
+  return token.accessor_id == node_token_id(node) ? &node : nullptr;
 }
 
 }  // namespace conclave::daemon

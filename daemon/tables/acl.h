@@ -42,6 +42,12 @@ std::string acl_auth_method_key(std::string_view name);
 /// their hash needs no salt.
 std::string hash_of_secret(std::string_view secret);
 
+/// The AccessorID of a node's token, the same at every leader.
+std::string node_token_id(std::string_view node);
+
+/// The node whose own token this is; nullptr: it is another kind of token.
+const std::string* node_of_token(const api::AclToken& token);
+
 std::optional<api::AclToken> find_acl_token(const ReadRows& rows, std::string_view accessor_id);
 std::optional<api::AclToken> find_acl_token_by_secret(const ReadRows& rows,
                                                       std::string_view secret);

@@ -139,6 +139,9 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {delete_it, "/v1/operator/keyring", "/v1/operator/keyring", "---++", R"({"Key":"x"})"},
 
       // Who may is not answered: there is no cluster here to close.
+      {get_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "--+++"},
+      {put_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "---++"},
+      {post_it, "/v1/operator/restore-plan", "/v1/operator/restore-plan", "---- "},
       {get_it, "/v1/operator/security", "/v1/operator/security", "--   "},
       {put_it, "/v1/operator/security", "/v1/operator/security", "---- ", "{}"},
       {post_it, "/v1/operator/security/pass", "/v1/operator/security/pass", "---- ", "{}"},

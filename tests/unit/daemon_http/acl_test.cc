@@ -4,6 +4,8 @@
 #include "daemon/tables/acl.h"
 #include "api/acl/built_in.h"
 #include "api/codec/json_value.h"
+#include "base/core/printable.h"
+#include "base/net/certificates.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {
@@ -149,17 +151,20 @@ TEST_F(AclTest, a_prepared_query_uses_a_token_that_nobody_finds_in_the_state) {
 }
 
 TEST_F(AclTest, the_secrets_of_an_auth_method_are_stored_where_only_this_server_can_read_them) {
+  const std::string ca = make_authority({.valid_for = std::chrono::hours(1)}, {})->certificate;
   const std::string config =
-      R"("Config":{"OIDCDiscoveryURL":"https://issuer","OIDCClientID":"c","OIDCClientSecret":)"
-      R"("very-secret","AllowedRedirectURIs":["http://localhost:8550/oidc/callback"]}})";
-  const Answer made = write("/v1/acl/auth-method", R"({"Name":"people","Type":"oidc",)" + config);
+      R"("Config":{"Host":"127.0.0.1","ServiceAccountJWT":"eyJhbGciOiJSUzI1NiJ9.e30.very-secrets",)"
+      R"("CACert":)" +
+      in_quotes(ca) + "}}";
+  const Answer made =
+      write("/v1/acl/auth-method", R"({"Name":"pods","Type":"kubernetes",)" + config);
   ASSERT_EQ(made.status, 200) << made.body;
   EXPECT_TRUE(made.body.contains("very-secret"));
   rows_.scan({}, [&](std::string_view, std::string_view row) {
     EXPECT_FALSE(row.contains("very-secret"));
     return true;
   });
-  const std::string path = "/v1/acl/auth-method/people";
+  const std::string path = "/v1/acl/auth-method/pods";
   EXPECT_TRUE(ask(manager, api::Method::get, path).body.contains("very-secret"));
   write("/v1/acl/policy", R"({"Name":"reads","Rules":"acl = \"read\""})");
   const std::string reader =

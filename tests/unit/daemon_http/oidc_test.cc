@@ -84,7 +84,8 @@ TEST(Oidc, the_address_to_log_in_has_all_that_the_protocol_wants) {
   EXPECT_TRUE(address.contains("code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM&"));
   EXPECT_TRUE(address.contains("redirect_uri=" + api::percent_encode(login.redirect_url)));
   EXPECT_FALSE(address.contains(login.verifier));
-  EXPECT_TRUE(code_exchange(login, "one&time").contains("code=" + api::percent_encode("one&time")));
+  EXPECT_TRUE(code_exchange({}, {}, login, "one&time", ClientSecretIn::header)
+                  .body.contains("code=" + api::percent_encode("one&time")));
 }
 
 }  // namespace

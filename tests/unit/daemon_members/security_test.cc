@@ -199,7 +199,7 @@ TEST_F(SecurityTest, who_is_sent_away_loses_its_token) {
   close_up_to(known, 1);
   const std::string secret = tell(1, enclosed)->security.token;
   ASSERT_TRUE(find_acl_token_by_secret(node(1).shared->rows, secret));
-  EXPECT_EQ(tell(1, enclosed, "", true)->security.token, "") << "it has one";
+  EXPECT_EQ(tell(1, enclosed, "", true)->security.token, secret) << "it may have been replaced";
   ASSERT_TRUE(finish(security(1).revoke("n1")));
   EXPECT_FALSE(find_acl_token_by_secret(node(1).shared->rows, secret));
   const std::string other = tell(1, enclosed, "", true)->security.token;

@@ -416,7 +416,7 @@ TEST(FeatureLevels, new_fields_of_old_commands_need_a_new_level) {
   EXPECT_EQ(feature_level_of(CommandBody(SetHistory{})), history_level);
   EXPECT_EQ(feature_level_of(CommandBody(SetHistory{.config = {.prefixes = {{.prefix = "a"}}}})),
             shelves_level);
-  EXPECT_EQ(feature_level_of(CommandBody(SetHistory::demand())), catalog_versions_level);
+  EXPECT_EQ(feature_level_of(CommandBody(SetHistory::demand())), supported_feature_level);
   EXPECT_EQ((Command{.body = KvOp{}, .lock = "a"}.feature_level()), fenced_commands_level);
 }
 

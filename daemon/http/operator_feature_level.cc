@@ -1,0 +1,34 @@
+// The cluster's feature level: only an operator, or a write that needs it, ends the way back.
+
+#include <string>
+#include <utility>
+
+#include "api/codec/writer.h"
+#include "api/model/operator.h"
+#include "api/rest/respond.h"
+#include "daemon/access/guarded.h"
+#include "daemon/access/read.h"
+#include "daemon/access/write.h"
+#include "daemon/http/handlers.h"
+#include "daemon/tables/meta.h"
+
+namespace conclave::daemon {
+
+Task<api::Response> upgrade::read_level(ServerContext* context, Requester requester, api::Request,
+                                        std::string) {
+  const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
+  if (!turn) co_return api::error_response(turn.error());
+  const api::FeatureLevelReport report{
+      .level = read_meta(whole_state(*context).rows()).feature_level,
+      .supported = supported_feature_level};
+  co_return api::json_response(api::to_json(report));
+}
+
+Task<api::Response> upgrade::raise_level(ServerContext* context, Requester requester,
+                                         api::Request request, std::string) {
+  const Result<void> raised = co_await raise_feature_level(context);
+  if (!raised) co_return api::error_response(raised.error());
+  co_return co_await read_level(context, std::move(requester), std::move(request), {});
+}
+
+}  // namespace conclave::daemon

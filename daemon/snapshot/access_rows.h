@@ -1,0 +1,34 @@
+#pragma once
+
+/// The part of a snapshot that a restore may exchange: Meta and the tables of access control. They
+/// are small enough for memory. Blocking; one thread.
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/core/result.h"
+#include "daemon/store/memory_rows.h"
+#include "daemon/tables/registry.h"
+
+namespace conclave::daemon {
+
+/// A copy of those rows of a state.
+MemoryRows access_rows_of(const ReadRows& state);
+
+struct SnapshotSurvey {
+  MemoryRows access_rows;
+  std::map<Table, std::uint64_t> row_counts;
+};
+/// Reads the whole file, and fails if it could not be restored.
+Result<SnapshotSurvey> survey_snapshot(const std::string& path);
+
+struct SnapshotFile {
+  std::string id;  ///< SHA-256.
+  std::uint64_t size = 0;
+};
+/// Writes the snapshot at `from`, whose access rows are `before`, to `to` with the rows `after`.
+Result<SnapshotFile> replace_access_rows(const std::string& from, const MemoryRows& before,
+                                         const MemoryRows& after, const std::string& to);
+
+}  // namespace conclave::daemon
