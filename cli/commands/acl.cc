@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include "api/acl/rules.h"
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "cli/commands/acl_objects.h"
@@ -218,6 +219,12 @@ int run_delete(const Call& call) {
 /// Sends an object and prints what became of it. `failed` begins the complaint.
 int write(const Call& call, const std::string& path, const JsonValue::Object& object,
           const std::string& failed) {
+  for (const auto& [name, value] : object) {
+    if (name != "Rules" || value.if_string() == nullptr) continue;
+    for (const std::string& doubt : api::doubts_about_rules(*value.if_string())) {
+      call.terminal.err << "Warning: " << printable(doubt) << "\n";
+    }
+  }
   const auto answer = call.client.expect_ok("PUT", path, {}, api::to_json(JsonValue(object)));
   const auto written = answer ? decode_answer<JsonValue>(*answer)
                               : Result<JsonValue>(std::unexpected(answer.error()));
@@ -316,6 +323,10 @@ int run_acl(AclKind kind, AclAction action, Terminal& terminal, const Arguments&
   auto command =
       begin_client_command(terminal, acl_usage(kind, action), flags_of(kind, action), arguments);
   if (command.exit_code) return *command.exit_code;
+  const bool only_reads = action == AclAction::list || action == AclAction::read;
+  if (const auto alone = refuse_arguments(*command.flags); !alone && !only_reads) {
+    return complain(terminal, alone.error().message);
+  }
   const auto format = read_acl_format(*command.flags);
   if (!format) return complain(terminal, printable(format.error().message));
   const Call call{terminal, acl_objects(kind), *command.client, *command.flags, *format};

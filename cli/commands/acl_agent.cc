@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <ostream>
 
+#include "api/codec/encoding.h"
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
+#include "base/core/text.h"
 #include "cli/commands/acl_objects.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/data_argument.h"
@@ -12,11 +14,13 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view bootstrap_usage = R"(Usage: conclave acl bootstrap [flags]
+constexpr std::string_view bootstrap_usage = R"(Usage: conclave acl bootstrap [flags] [FILE]
 
   Makes the first token. It may do everything, and its secret is shown only now: keep it well. This
   works once. Should the secret be lost, the error of a second attempt has a reset index: write it
   to the file acl-bootstrap-reset in the leader's data directory and try again.
+
+  FILE, or - for standard input, holds the secret that the token should have: a UUID.
 
       $ conclave acl bootstrap)";
 
@@ -42,6 +46,20 @@ constexpr std::pair<std::string_view, std::string_view> agent_tokens[] = {
     {"replication", "replication"},
 };
 
+/// The body of the request; "" for a random secret.
+Result<std::string> bootstrap_body(const ParsedFlags& flags, Terminal& terminal) {
+  const auto& words = flags.positionals();
+  if (words.empty()) return "";
+  if (words.size() > 1)
+    return refuse(fmt::format("Too many arguments (expected 0 or 1, got {})", words.size()));
+  CONCLAVE_TRY_ASSIGN(const std::string content, read_file_or_input(words.front(), terminal));
+  const std::string_view secret = trim_spaces(api::without_byte_order_mark(content));
+  if (secret.empty()) return refuse("No secret found in " + words.front());
+  std::string body;
+  api::JsonObject(body).add("BootstrapSecret", secret).end();
+  return body;
+}
+
 }  // namespace
 
 int run_acl_bootstrap(Terminal& terminal, const Arguments& arguments) {
@@ -50,7 +68,9 @@ int run_acl_bootstrap(Terminal& terminal, const Arguments& arguments) {
   if (command.exit_code) return *command.exit_code;
   const auto format = read_acl_format(*command.flags);
   if (!format) return complain(terminal, printable(format.error().message));
-  const auto answer = command.client->expect_ok("PUT", "/v1/acl/bootstrap");
+  const auto body = bootstrap_body(*command.flags, terminal);
+  if (!body) return complain(terminal, printable(body.error().message));
+  const auto answer = command.client->expect_ok("PUT", "/v1/acl/bootstrap", {}, *body);
   const auto token = answer ? decode_answer<api::JsonValue>(*answer)
                             : Result<api::JsonValue>(std::unexpected(answer.error()));
   if (!token) {

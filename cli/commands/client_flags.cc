@@ -9,6 +9,7 @@
 #include <memory>
 #include <ostream>
 
+#include "api/codec/encoding.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -90,7 +91,10 @@ Result<std::string> read_token(const ParsedFlags& flags, const Terminal& termina
   std::ifstream in(file);
   if (!in) return fail(ErrorCode::io, "cannot read the token file " + file);
   const std::string text(std::istreambuf_iterator<char>(in), {});
-  return std::string(trim_spaces(text));
+  const std::string_view secret = trim_spaces(api::without_byte_order_mark(text));
+  const bool is_of_variable = !flags.value("token-file");
+  if (secret.empty() && is_of_variable) return variable(terminal, "HTTP_TOKEN").value_or("");
+  return std::string(secret);
 }
 
 std::string escape(std::string_view text, std::string_view also_plain) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ostream>
 #include <string>
 #include <utility>
@@ -103,6 +104,12 @@ int run_force_leave(Terminal& terminal, const Arguments& arguments) {
     terminal.err << "Error force leaving: " << body.error().message << "\n";
     return exit_failed;
   }
+  const auto report = read_security_report(*command.client);
+  if (report && std::ranges::find(report->revoked, names[0]) != report->revoked.end()) {
+    terminal.out << fmt::format(
+        "The certificates and the token of {} are revoked. It needs a join token to come back.\n",
+        printable(names[0]));
+  }
   return exit_ok;
 }
 
@@ -116,7 +123,8 @@ int run_cluster_status(Terminal& terminal, const Arguments& arguments) {
       {"Node", "Type", "Status", "Step", "Certificate Ends", "Problem"}};
   for (const api::NodeSecurityReport& node : report->nodes) {
     rows.push_back({node.name, node.server ? "server" : "client", node.status, or_dash(node.step),
-                    or_dash(node.certificate_ends), or_dash(node.problem)});
+                    or_dash(node.certificate_ends),
+                    or_dash(node.problem.empty() ? node.sync_problem : node.problem)});
   }
   terminal.out << "Step: " << printable(report->step) << "\n\n" << align_columns(std::move(rows));
   return report->is_done ? exit_ok : exit_nothing_matched;

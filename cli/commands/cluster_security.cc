@@ -229,14 +229,14 @@ Result<AgentClient> bootstrap(const AgentClient& client, const TokenSink& sink) 
       "change access control");
 }
 
-/// Lets everybody go on finding services, over DNS too, unless the operator has decided about the
-/// anonymous token before.
+/// Lets every client go on finding services, over DNS too. The anonymous token keeps what it has.
 Result<void> show_services_to_all(const AgentClient& client) {
   const std::string path = fmt::format("/v1/acl/token/{}", api::anonymous_token_id);
-  CONCLAVE_TRY_ASSIGN(const auto anonymous, client.get<api::JsonValue>(path));
-  const api::JsonValue* policies = anonymous.find("Policies");
-  const auto* list = policies == nullptr ? nullptr : policies->if_array();
-  if (list != nullptr && !list->empty()) return {};
+  CONCLAVE_TRY_ASSIGN(auto anonymous, client.get<api::AclToken>(path));
+  if (std::ranges::find(anonymous.policies, see_services, &api::AclLink::name) !=
+      anonymous.policies.end()) {
+    return {};
+  }
   std::string policy;
   api::JsonObject(policy)
       .add("Name", see_services)
@@ -247,12 +247,8 @@ Result<void> show_services_to_all(const AgentClient& client) {
   const auto found =
       made ? made : client.expect_ok("GET", fmt::format("/v1/acl/policy/name/{}", see_services));
   if (!found) return std::unexpected(made.error());
-  std::string token;
-  api::JsonObject(token)
-      .add("AccessorID", api::anonymous_token_id)
-      .add("Description", std::string_view("Anonymous Token"))
-      .add("Policies", std::vector{api::AclLink{.id = {}, .name = std::string(see_services)}})
-      .end();
+  anonymous.policies.push_back({.id = {}, .name = std::string(see_services)});
+  std::string token = api::to_json(anonymous);
   CONCLAVE_TRY(client.expect_ok("PUT", path, {}, std::move(token)));
   return {};
 }
@@ -281,7 +277,8 @@ void show_plan(Terminal& terminal, const SecurityReport& report, SecurityStep fr
                            "nothing without one.\n"
                          : "  - Nodes and services are found without one, over DNS too "
                            "(-hide-services ends that).\n")
-                 << "  - Agents go on keeping the services up to date that they have now.\n";
+                 << "  - Agents go on keeping the services up to date that they have now.\n"
+                    "  - /metrics needs a token with `agent_prefix \"\" { policy = \"read\" }`.\n";
   }
   terminal.out << "  - New hosts need a join token: conclave cluster join-token\n"
                   "  - HTTP on port 8500 stays as it is, for who reaches it now.\n"

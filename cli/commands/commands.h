@@ -46,6 +46,7 @@ CommandFunction run_force_leave;
 CommandFunction run_join;
 // cluster_security.cc
 CommandFunction run_cluster_open;
+CommandFunction run_cluster_rotate_ca;
 CommandFunction run_cluster_secure;
 // doctor.cc
 CommandFunction run_doctor;
@@ -84,6 +85,8 @@ CommandFunction run_monitor;
 CommandFunction run_operator_autopilot_get_config;
 CommandFunction run_operator_autopilot_set_config;
 CommandFunction run_operator_autopilot_state;
+// operator_feature_level.cc
+CommandFunction run_operator_feature_level;
 // operator_history.cc
 CommandFunction run_operator_history;
 // operator_raft.cc

@@ -59,6 +59,7 @@ constexpr Command commands_of_this_folder[] = {
     {"cluster join-token", "Make a token with which new hosts join a closed cluster",
      run_cluster_join_token},
     {"cluster open", "Open a closed cluster again", run_cluster_open},
+    {"cluster rotate-ca", "Replace the cluster's CA while it serves", run_cluster_rotate_ca},
     {"cluster secure", "Close a cluster: TLS, certificates and access control, in one go",
      run_cluster_secure},
     {"cluster status", "Show how far the cluster is closed, and each node", run_cluster_status},
@@ -92,6 +93,8 @@ constexpr Command commands_of_this_folder[] = {
     {"operator autopilot set-config", "Change autopilot's configuration",
      run_operator_autopilot_set_config},
     {"operator autopilot state", "Show the health of the servers", run_operator_autopilot_state},
+    {"operator feature-level", "Show the feature level, or raise it after an upgrade",
+     run_operator_feature_level},
     {"operator history", "Show or change how much of the past is kept", run_operator_history},
     {"operator raft list-peers", "List the servers of the quorum", run_operator_raft_list_peers},
     {"operator raft remove-peer", "Remove a server from the quorum", run_operator_raft_remove_peer},
@@ -171,6 +174,12 @@ int dispatch(std::span<const Command> commands, std::string_view program, Termin
     return exit_usage;
   }
   const std::string& first = arguments.front();
+  if (is_help(first) && arguments.size() > 1 && !is_help(arguments[1])) {
+    // `--help members` is `members --help`.
+    Arguments turned(arguments.begin() + 1, arguments.end());
+    turned.emplace_back("-h");
+    return dispatch(commands, program, terminal, turned);
+  }
   if (is_help(first)) {
     print_overview(terminal.out, commands, program, "");
     return exit_ok;

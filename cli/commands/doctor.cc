@@ -12,6 +12,7 @@
 
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
+#include "api/model/catalog.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
@@ -143,6 +144,13 @@ class Examination {
     if (configuration) facts_.differences = configuration->differences;
     facts_.services = read<std::vector<ServiceState>>("/v1/internal/ui/services", "Services")
                           .value_or(std::vector<ServiceState>{});
+    // Earlier releases do not answer the first, and what a token may not see was named above.
+    const auto levels = client_.get<api::FeatureLevelReport>("/v1/operator/feature-level");
+    if (levels) facts_.feature_level = *levels;
+    const auto alive = client_.get<std::vector<api::HealthCheck>>(
+        "/v1/health/state/passing", {{"filter", "CheckID == serfHealth"}});
+    if (!alive) return;
+    for (const api::HealthCheck& check : *alive) facts_.nodes_shown_alive.push_back(check.node);
   }
 
   void look_at_self(const api::JsonValue& self) {

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "api/model/member.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
+#include "base/core/text.h"
 #include "base/core/utc.h"
 #include "cli/commands/plain_words.h"
 
@@ -219,6 +221,34 @@ Cases security_problems(const DoctorFacts& facts) {
   return cases;
 }
 
+Cases blocked_agents(const DoctorFacts& facts) {
+  Cases cases;
+  if (!facts.security) return cases;
+  for (const api::NodeSecurityReport& node : facts.security->nodes) {
+    const bool is_alive = node.status == "alive";
+    if (is_alive && !node.sync_problem.empty()) cases.push_back({node.name, node.sync_problem});
+  }
+  return cases;
+}
+
+/// A restore brings such nodes: nothing checks them any more.
+Cases nodes_without_agents(const DoctorFacts& facts) {
+  if (facts.members.empty()) return {};
+  std::set<std::string> members;
+  for (const api::AgentMember& member : facts.members) members.insert(to_lower_ascii(member.name));
+  std::vector<std::string> names;
+  for (const std::string& name : facts.nodes_shown_alive) {
+    if (!members.contains(to_lower_ascii(name))) names.push_back(name);
+  }
+  return together(names);
+}
+
+Cases low_feature_level(const DoctorFacts& facts) {
+  const auto& levels = facts.feature_level;
+  if (!levels || levels->level >= levels->supported) return {};
+  return {{std::to_string(levels->level), std::to_string(levels->supported)}};
+}
+
 Cases failing_audit_logs(const DoctorFacts& facts) {
   Cases cases;
   for (const NodeState& node : facts.nodes) {
@@ -328,6 +358,12 @@ constexpr Rule rules[] = {
      "conclave operator autopilot state"},
     {true, ended_certificates, "The certificate of {0} has ended: others refuse this node.",
      "conclave cluster status"},
+    {true, failing_audit_logs,
+     "{0} cannot write its audit log. If that is enforced, the node refuses all writes.",
+     "conclave monitor"},
+    {true, blocked_agents,
+     "{0} cannot update the catalog, so its services may be missing or out of date there: {1}",
+     "journalctl -u conclave-agent"},
     {true, services_that_are_gone, "No instance works of {0}.", "conclave why {1}"},
     {false, certificates_not_renewed,
      "The certificate of {0} ends in {1}, and has not been renewed.", "conclave cluster status"},
@@ -343,7 +379,6 @@ constexpr Rule rules[] = {
      "conclave snapshot save state.snap && conclave snapshot inspect state.snap"},
     {false, security_problems, "{0} does not do what the cluster told it about security: {1}",
      "conclave cluster status"},
-    {false, failing_audit_logs, "{0} cannot write its audit log.", "conclave monitor"},
     {false, slow_writes,
      "Some writes take {1} ms, as {0} measures. See what else uses the disk of the leader, then "
      "the "
@@ -351,9 +386,17 @@ constexpr Rule rules[] = {
      "conclave top"},
     {false, wrong_clocks, "The clock of {0} is {1} {2} the one here.", "timedatectl status"},
     {false, failed_agents, "No answer comes from {0}.", "conclave why {1}"},
+    {false, nodes_without_agents,
+     "The catalog shows {0} as alive, but no agent of that name is a member, so the services there "
+     "stay in DNS unchecked. Start an agent there, or deregister the node.",
+     "conclave why {1}"},
     {false, services_in_part, "Some instances do not work of {0}.", "conclave why {1}"},
     {false, several_versions, "The servers have different versions: {0}. Finish the upgrade.",
      "systemctl restart conclave-server && conclave operator wait-healthy"},
+    {false, low_feature_level,
+     "The cluster is at feature level {0} of {1}, so parts of this release are off. Raise it when "
+     "all servers are upgraded; there is no way back afterwards.",
+     "conclave operator feature-level -raise"},
     {false, different_settings,
      "The servers are not configured alike: {0}. Give all of them the same settings.",
      "systemctl reload conclave-server"},

@@ -66,7 +66,9 @@ struct DoctorFacts {
   std::optional<api::AutopilotState> servers;
   std::optional<api::SecurityReport> security;
   std::vector<api::SettingDifference> differences;  ///< Of the servers' configuration.
+  std::optional<api::FeatureLevelReport> feature_level;
   std::vector<ServiceState> services;
+  std::vector<std::string> nodes_shown_alive;  ///< Their serfHealth is passing.
   std::vector<NodeState> nodes;  ///< The agent first, then the servers that were asked.
   LocalFiles files;
   std::vector<Unseen> unseen;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/core/printable.h"
 #include "base/core/similar.h"
 
 namespace conclave::cli {
@@ -135,6 +136,15 @@ std::string describe_flags(std::span<const FlagSpec> specs) {
     text += fmt::format("  {}\n      {}\n", name, spec.help);
   }
   return text;
+}
+
+Result<void> refuse_arguments(const ParsedFlags& flags) {
+  const auto& words = flags.positionals();
+  if (words.empty()) return {};
+  return refuse(
+      fmt::format("Too many arguments (expected 0, got {}), beginning with {}. Put a value with "
+                  "spaces in quotes.",
+                  words.size(), in_quotes(words.front())));
 }
 
 }  // namespace conclave::cli

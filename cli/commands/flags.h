@@ -55,4 +55,8 @@ Result<ParsedFlags> parse_flags(std::span<const FlagSpec> specs,
 /// The list of flags for a help text.
 std::string describe_flags(std::span<const FlagSpec> specs);
 
+/// For commands that take only flags. Parsing ends at the first other word, so without this check
+/// all flags behind it would be dropped in silence.
+Result<void> refuse_arguments(const ParsedFlags& flags);
+
 }  // namespace conclave::cli

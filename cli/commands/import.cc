@@ -17,7 +17,7 @@ constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDR
   Copies the cluster at ADDRESS to this agent's cluster over the HTTP API: keys with their flags,
   prepared queries, and catalog nodes without an agent. It then keeps copying changes until you
   press Ctrl-C, copies what is still missing, compares both clusters and lists every difference.
-  The old cluster is only read.
+  The old cluster is only read; the token for it must be able to read all of that.
 
   Agents bring their services and checks when they join the new cluster. Sessions and locks are not
   copied: clients must acquire them again.
@@ -55,8 +55,9 @@ class Import {
       : terminal_(terminal),
         ends_(std::move(ends)),
         from_(std::move(from)),
-        keys_(ends_, std::move(prefix)),
-        catalog_(ends_) {}
+        prefix_(std::move(prefix)),
+        keys_(ends_, prefix_),
+        catalog_(ends_, prefix_) {}
 
   Result<void> refuse_itself() const {
     const std::string path = "/v1/status/leader";
@@ -68,18 +69,25 @@ class Import {
                             from.body));
   }
 
+  Result<ImportEnds::Sight> check_sight() const { return ends_.check_sight(prefix_); }
+
   Result<std::uint64_t> copy() {
+    CONCLAVE_TRY(check_sight());
     Progress progress(terminal_.err, "Copying");
     CONCLAVE_TRY_ASSIGN(const std::uint64_t keys, keys_.copy(progress));
     CONCLAVE_TRY_ASSIGN(const std::uint64_t others, catalog_.copy());
     return keys + others;
   }
 
-  /// Until Ctrl-C. While either cluster cannot be reached, it keeps trying.
-  void follow() {
+  /// Until Ctrl-C. While either cluster cannot be reached, it keeps trying. It stops when the
+  /// token loses a permission, and before a mass deletion.
+  Result<void> follow() {
     for (unsigned waits = 1; told_to_end == 0; ++waits) {
       const Result<std::uint64_t> changes = follow_once(waits % waits_per_catalog == 0);
       if (!changes) {
+        const ErrorCode code = changes.error().code;
+        if (code == ErrorCode::denied || code == ErrorCode::conflict)
+          return std::unexpected(changes.error());
         terminal_.err << changes.error().message << "; retrying" << std::endl;
         std::this_thread::sleep_for(change_wait);
       } else if (*changes > 0) {
@@ -88,9 +96,18 @@ class Import {
                       << std::endl;
       }
     }
+    return {};
   }
 
-  Result<std::vector<std::string>> compare() const {
+  /// "12 keys, 1 node and 0 prepared queries"
+  std::string compared() const {
+    const CatalogImport::Compared others = catalog_.compared();
+    return fmt::format("{}, {} and {} prepared {}", counted(keys_.compared(), "key"),
+                       counted(others.nodes, "node"), others.queries,
+                       others.queries == 1 ? "query" : "queries");
+  }
+
+  Result<std::vector<std::string>> compare() {
     Progress progress(terminal_.err, "Comparing");
     CONCLAVE_TRY_ASSIGN(std::vector<std::string> differences, keys_.compare(progress));
     CONCLAVE_TRY_ASSIGN(const std::vector<std::string> others, catalog_.compare());
@@ -119,6 +136,7 @@ class Import {
   Terminal& terminal_;
   ImportEnds ends_;
   const std::string from_;
+  const std::string prefix_;
   KeyImport keys_;
   CatalogImport catalog_;
 };
@@ -136,7 +154,7 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
   if (!once) {
     catch_signals();
     terminal.out << "Copying further changes. Press Ctrl-C to finish." << std::endl;
-    job.follow();
+    CONCLAVE_TRY(job.follow());
     CONCLAVE_TRY(job.copy());
   }
   CONCLAVE_TRY_ASSIGN(const std::vector<std::string> differences, job.compare());
@@ -148,6 +166,12 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
     terminal.out << fmt::format("Not copied: {} and all locks. Clients must acquire them again.\n",
                                 counted(sessions, "session"));
   }
+  CONCLAVE_TRY_ASSIGN(const ImportEnds::Sight sight, job.check_sight());
+  if (sight == ImportEnds::Sight::by_rules) {
+    terminal.out << "The token for the old cluster is no management token. Consul before 1.11 "
+                    "does not say if a rule hides single names from it.\n";
+  }
+  terminal.out << fmt::format("Compared {}.\n", job.compared());
   if (differences.empty()) {
     terminal.out << "Nothing differs.\n";
     return exit_ok;
@@ -169,6 +193,7 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
       {{"from-token", false, "token for the old cluster [the value of -token]"},
        {"prefix", false, "copy only keys with this prefix"},
        {"once", true, "copy and compare once, without following changes"},
+       {"allow-mass-deletion", true, "follow even if more than half of what was copied disappears"},
        {"dry-run", true, "only count the changes, write nothing"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
@@ -185,8 +210,11 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
   const auto options = read_client_options(ParsedFlags(from_flags, {}, false), terminal);
   if (!options) return import_failed(terminal, options.error());
   const bool dry_run = flags.is_on("dry-run");
-  Import job(terminal, {AgentClient(terminal, *options), *command.client, dry_run}, from,
-             flags.value("prefix").value_or(""));
+  Import job(terminal,
+             {AgentClient(terminal, *options),
+              *command.client,
+              {.dry_run = dry_run, .allows_mass_deletion = flags.is_on("allow-mass-deletion")}},
+             from, flags.value("prefix").value_or(""));
   const Result<int> code = run(terminal, job, from, flags.is_on("once"), dry_run);
   return code ? *code : import_failed(terminal, code.error());
 }

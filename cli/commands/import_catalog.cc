@@ -110,6 +110,7 @@ Result<void> CatalogImport::write_node(const ExternalNode& wanted, const Externa
   }
   for (const auto& [id, service] : present.services) {
     if (wanted.services.contains(id)) continue;
+    CONCLAVE_TRY(ends_.check_may_read("service", service.service));
     CONCLAVE_TRY(
         ends_.write("PUT", "/v1/catalog/deregister", {}, deregistration(name, "ServiceID", id)));
   }
@@ -126,6 +127,15 @@ Result<void> CatalogImport::write_node(const ExternalNode& wanted, const Externa
 Result<std::uint64_t> CatalogImport::copy_nodes() {
   CONCLAVE_TRY_ASSIGN(Catalog from, read_catalog(Side::from));
   CONCLAVE_TRY_ASSIGN(Catalog to, read_catalog(Side::to));
+  // After the reads, so that it covers a token that lost a permission before or between them.
+  CONCLAVE_TRY(ends_.check_sight(prefix_));
+  std::vector<std::string> gone;
+  for (const auto& [name, node] : copied_) {
+    if (from.external.contains(name) || !to.external.contains(name)) continue;
+    CONCLAVE_TRY(ends_.check_may_read("node", name));
+    gone.push_back(name);
+  }
+  CONCLAVE_TRY(ends_.check_deletion(gone.size(), copied_.size(), "nodes"));
   std::uint64_t changes = 0;
   for (const auto& [name, node] : from.external) {
     // An agent of the new cluster has this name and maintains the node itself.
@@ -135,8 +145,7 @@ Result<std::uint64_t> CatalogImport::copy_nodes() {
     CONCLAVE_TRY(write_node(node, present));
     ++changes;
   }
-  for (const auto& [name, node] : copied_) {
-    if (from.external.contains(name) || !to.external.contains(name)) continue;
+  for (const std::string& name : gone) {
     CONCLAVE_TRY(ends_.write("PUT", "/v1/catalog/deregister", {}, deregistration(name, "", "")));
     ++changes;
   }
@@ -223,7 +232,7 @@ Result<std::vector<std::string>> CatalogImport::compare_agents(const Catalog& fr
   return differences;
 }
 
-Result<std::vector<std::string>> CatalogImport::compare() const {
+Result<std::vector<std::string>> CatalogImport::compare() {
   CONCLAVE_TRY_ASSIGN(const Catalog from, read_catalog(Side::from));
   CONCLAVE_TRY_ASSIGN(const Catalog to, read_catalog(Side::to));
   std::vector<std::string> differences;
@@ -248,8 +257,12 @@ Result<std::vector<std::string>> CatalogImport::compare() const {
       differences.push_back(fmt::format("prepared query \"{}\": not in the new cluster", name));
     } else if (comparable(there->second) != comparable(query)) {
       differences.push_back(fmt::format("prepared query \"{}\": differs", name));
+    } else if (!query.token.empty() && there->second.token.empty()) {
+      differences.push_back(
+          fmt::format("prepared query \"{}\": its token is not copied; set one", name));
     }
   }
+  compared_ = {.nodes = from.external.size() + from.agents.size(), .queries = wanted.size()};
   if (unnamed > 0) {
     differences.push_back(fmt::format(
         "{} prepared queries have no name or are bound to a session; create them again", unnamed));

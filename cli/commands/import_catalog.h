@@ -25,13 +25,20 @@ struct ExternalNode {
 
 class CatalogImport {
  public:
-  explicit CatalogImport(ImportEnds& ends) : ends_(ends) {}
+  /// `prefix`: of the keys that are imported, for checking the token.
+  CatalogImport(ImportEnds& ends, std::string prefix) : ends_(ends), prefix_(std::move(prefix)) {}
 
   /// Writes what is new or has changed, and removes what an earlier call wrote and the old cluster
   /// no longer has. Returns the number of changes.
   Result<std::uint64_t> copy();
   /// One line for each difference between the clusters.
-  Result<std::vector<std::string>> compare() const;
+  Result<std::vector<std::string>> compare();
+  /// What the old cluster had at the last compare().
+  struct Compared {
+    std::size_t nodes = 0;
+    std::size_t queries = 0;
+  };
+  Compared compared() const { return compared_; }
 
  private:
   using Side = ImportEnds::Side;
@@ -54,6 +61,8 @@ class CatalogImport {
   Result<std::uint64_t> copy_queries();
 
   ImportEnds& ends_;
+  const std::string prefix_;
+  Compared compared_;
   std::map<std::string, ExternalNode> copied_;
 };
 

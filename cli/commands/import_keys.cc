@@ -26,7 +26,10 @@ std::size_t common_prefix(std::string_view a, std::string_view b) {
 void split(std::span<const std::string> keys, std::size_t keys_max, std::vector<KeyGroup>& groups) {
   if (keys.empty()) return;
   const std::size_t same = common_prefix(keys.front(), keys.back());
-  if (keys.size() <= keys_max) {
+  // A server redirects a path whose last part is "." or "..".
+  const std::string path = "/" + keys.front().substr(0, same);
+  const bool is_redirected = path.ends_with("/.") || path.ends_with("/..");
+  if (keys.size() <= keys_max && !is_redirected) {
     groups.push_back({.prefix = keys.front().substr(0, same)});
     return;
   }
@@ -109,6 +112,9 @@ Result<std::uint64_t> KeyImport::copy(Progress& progress) {
   }
   std::vector<std::string> gone;
   std::ranges::set_difference(copied_, listed.keys, std::back_inserter(gone));
+  if (!gone.empty()) CONCLAVE_TRY(ends_.check_sight(prefix_));
+  for (const std::string& key : gone) CONCLAVE_TRY(ends_.check_may_read("key", key));
+  CONCLAVE_TRY(ends_.check_deletion(gone.size(), copied_.size(), "keys"));
   for (const std::string& key : gone) CONCLAVE_TRY(ends_.write("DELETE", kv_path(key)));
   copied_ = std::move(listed.keys);
   index_ = listed.index;
@@ -133,13 +139,14 @@ Result<std::uint64_t> KeyImport::write(const Entries& entries, const Entries& pr
                                entry.value.data));
       continue;
     }
-    if (!body.empty()) body += ',';
-    body += R"({"KV":)";
-    api::JsonObject object(body);
+    std::string operation = R"({"KV":)";
+    api::JsonObject object(operation);
     object.add("Verb", "set").add("Key", key).add("Value", entry.value).add("Flags", entry.flags);
     object.end();
-    body += '}';
-    if (++count == batch_keys_max || body.size() > batch_bytes_max) CONCLAVE_TRY(send());
+    operation += '}';
+    if (count == batch_keys_max || body.size() + operation.size() > batch_bytes_max)
+      CONCLAVE_TRY(send());
+    body.append(count++ == 0 ? "" : ",").append(operation);
   }
   CONCLAVE_TRY(send());
   return changes;
@@ -155,9 +162,10 @@ Result<void> KeyImport::wait_for_change(Nanos wait) const {
   return {};
 }
 
-Result<std::vector<std::string>> KeyImport::compare(Progress& progress) const {
+Result<std::vector<std::string>> KeyImport::compare(Progress& progress) {
   CONCLAVE_TRY_ASSIGN(const Listed from, list(Side::from));
   CONCLAVE_TRY_ASSIGN(const Listed to, list(Side::to));
+  compared_ = from.keys.size();
   std::vector<std::string> differences;
   std::vector<std::string> only_here;
   std::ranges::set_difference(to.keys, from.keys, std::back_inserter(only_here));

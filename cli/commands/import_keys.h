@@ -36,7 +36,9 @@ class KeyImport {
   /// Blocks until something below the prefix has changed since copy(), for at most `wait`.
   Result<void> wait_for_change(Nanos wait) const;
   /// Reads both clusters. Returns one line for each difference.
-  Result<std::vector<std::string>> compare(Progress& progress) const;
+  Result<std::vector<std::string>> compare(Progress& progress);
+  /// The keys of the old cluster at the last compare().
+  std::size_t compared() const { return compared_; }
 
  private:
   using Side = ImportEnds::Side;
@@ -57,6 +59,7 @@ class KeyImport {
   ImportEnds& ends_;
   const std::string prefix_;
   std::vector<std::string> copied_;
+  std::size_t compared_ = 0;
   std::uint64_t index_ = 0;                      ///< Index of the whole prefix before copy().
   std::map<std::string, std::uint64_t> groups_;  ///< Index of each group when it was read.
 };

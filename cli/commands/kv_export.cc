@@ -42,7 +42,8 @@ int run_kv_export(Terminal& terminal, const Arguments& arguments) {
     entries = std::unexpected(response.error());
   } else if (response->status == 200) {
     entries = decode_answer<std::vector<api::KvEntry>>(response->body);
-  } else if (response->status != 404) {
+  } else if (response->status != 404 || response->header("x-consul-index").empty()) {
+    // Without an index, a 404 is a proxy's or that of a wrong path.
     entries = std::unexpected(unexpected_response(*response));
   }
   if (!entries) {

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "api/codec/encoding.h"
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -56,7 +57,8 @@ Proof proof_of(const ParsedFlags& flags) {
 
 Result<std::string> read_bearer_token(const ParsedFlags& flags) {
   const std::string file = flags.value("bearer-token-file").value_or("");
-  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(file));
+  CONCLAVE_TRY_ASSIGN(const std::string content, read_file(file));
+  const std::string_view text = api::without_byte_order_mark(content);
   if (trim_spaces(text).empty()) return refuse("No bearer token found in " + file);
   return std::string(trim_spaces(text));
 }

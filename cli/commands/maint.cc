@@ -87,6 +87,9 @@ int run_maint(Terminal& terminal, const Arguments& arguments) {
                             {"service", false, "ID of one service, instead of the whole node"}},
                            arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto alone = refuse_arguments(*command.flags); !alone) {
+    return complain(terminal, alone.error().message);
+  }
   const std::string_view wrong = contradiction_in(*command.flags);
   if (!wrong.empty()) return complain(terminal, wrong);
   const auto node = command.client->node_name();

@@ -19,8 +19,11 @@ constexpr const char* configuration_path = "/v1/operator/autopilot/configuration
 void print_state(std::ostream& out, const api::AutopilotState& state) {
   out << fmt::format(
       "Healthy:                      {}\nFailure Tolerance:            {}\n"
-      "Optimistic Failure Tolerance: {}\nLeader:                       {}\nVoters:\n",
-      state.healthy, state.failure_tolerance, state.optimistic_failure_tolerance, state.leader);
+      "Optimistic Failure Tolerance: {}\nLeader:                       {}\n{}Voters:\n",
+      state.healthy, state.failure_tolerance, state.optimistic_failure_tolerance, state.leader,
+      state.feature_level == 0
+          ? ""
+          : fmt::format("Feature Level:                {}\n", state.feature_level));
   for (const std::string& voter : state.voters) out << "   " << voter << "\n";
   out << "Servers:\n";
   for (const auto& [id, server] : state.servers) {
@@ -124,6 +127,9 @@ int run_operator_autopilot_set_config(Terminal& terminal, const Arguments& argum
        {"upgrade-version-tag", false, "stored without effect"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto alone = refuse_arguments(*command.flags); !alone) {
+    return complain(terminal, alone.error().message);
+  }
   auto config = command.client->get<api::AutopilotConfig>(configuration_path);
   if (!config) {
     terminal.err << "Error querying Autopilot configuration: " << config.error().message << "\n";

@@ -43,7 +43,9 @@ Result<void> apply_limits(const ParsedFlags& flags, auto& limits) {
     limits.bytes = *number;
   }
   if (const auto age = flags.value("age")) {
-    CONCLAVE_TRY_ASSIGN(limits.age, parse_duration(*age));
+    const auto length = parse_duration_with_days(*age);
+    if (!length) return refuse("-age takes a duration such as 12h or 30d, not " + in_quotes(*age));
+    limits.age = *length;
   }
   return {};
 }
@@ -90,6 +92,9 @@ int run_operator_history(Terminal& terminal, const Arguments& arguments) {
        {"without-values", false, "prefixes of keys whose values are not kept, with commas"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto alone = refuse_arguments(*command.flags); !alone) {
+    return complain(terminal, alone.error().message);
+  }
   auto config = command.client->get<api::HistoryConfig>(path);
   if (!config) return complain_of_error(terminal, config.error().message);
   const auto changed = apply_flags(*command.flags, *config);

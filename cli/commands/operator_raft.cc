@@ -71,6 +71,9 @@ int run_operator_raft_remove_peer(Terminal& terminal, const Arguments& arguments
                                        {"address", false, "\"ip:port\" of the server to remove"}},
                                       arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto alone = refuse_arguments(*command.flags); !alone) {
+    return complain(terminal, alone.error().message);
+  }
   const std::string id = command.flags->value("id").value_or("");
   const std::string address = command.flags->value("address").value_or("");
   if (id.empty() == address.empty()) {
@@ -96,6 +99,9 @@ int run_operator_raft_transfer_leader(Terminal& terminal, const Arguments& argum
       terminal, transfer_usage,
       {{"id", false, "id of the new leader [the server that has most of the log]"}}, arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto alone = refuse_arguments(*command.flags); !alone) {
+    return complain(terminal, alone.error().message);
+  }
   std::vector<AgentClient::Query> query;
   if (const auto id = command.flags->value("id")) query.push_back({"id", *id});
   auto body = command.client->expect_ok("POST", "/v1/operator/raft/transfer-leader", query);

@@ -4,8 +4,11 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <ostream>
 
+#include "api/model/restore_plan.h"
+#include "base/core/printable.h"
 #include "base/run/file.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/commands.h"
@@ -16,37 +19,89 @@ namespace {
 
 constexpr std::string_view snapshot_restore_usage = R"(Usage: conclave snapshot restore [flags] FILE
 
-  Replaces the state of the cluster with a snapshot that was saved by `snapshot save` here or by
-  Consul. The list of members does not change.)";
+  Replaces the content of the cluster with a snapshot that was saved by `snapshot save` here or by
+  Consul. FILE may be - for standard input. The cluster keeps its members, its CA and the tokens of
+  its nodes. The command says which tokens count afterwards, and what it could not restore.
+
+      $ conclave snapshot restore -dry-run backup.snap
+      $ conclave snapshot restore backup.snap)";
 constexpr std::size_t piece_bytes = 256 << 10;
 
-/// Returns which parts of the snapshot have no effect here, "" if all have.
-Result<std::string> send(const AgentClient& client, const std::string& path, std::ostream& err) {
-  CONCLAVE_TRY_ASSIGN(const Descriptor file, open_file(path, O_RDONLY));
+/// "" at the end of the file.
+Result<std::string> read_piece(const Descriptor& file, const std::string& path) {
+  std::string piece(piece_bytes, '\0');
+  const ssize_t got = ::read(file.get(), piece.data(), piece.size());
+  if (got < 0) return fail_errno("read", path, errno);
+  piece.resize(static_cast<std::size_t>(got));
+  return piece;
+}
+
+struct SizedFile {
+  Descriptor file;
+  std::uint64_t size = 0;
+};
+
+/// A request names its length first, so a pipe is copied to a temporary file.
+Result<SizedFile> open_snapshot(const std::string& path) {
+  CONCLAVE_TRY_ASSIGN(Descriptor file, path == "-"
+                                           ? Result<Descriptor>(Descriptor(::dup(STDIN_FILENO)))
+                                           : open_file(path, O_RDONLY));
   struct stat status{};
   if (::fstat(file.get(), &status) != 0) return fail_errno("find the size of", path, errno);
-  const auto size = static_cast<std::uint64_t>(status.st_size);
-  Progress progress(err, "Restoring");
-  progress.set_total(size);
-  const auto source = [&]() -> Result<std::string> {
-    std::string piece(piece_bytes, '\0');
-    const ssize_t got = ::read(file.get(), piece.data(), piece.size());
-    if (got < 0) return fail_errno("read", path, errno);
-    piece.resize(static_cast<std::size_t>(got));
-    progress.add(piece.size());
+  if (S_ISREG(status.st_mode))
+    return SizedFile{std::move(file), static_cast<std::uint64_t>(status.st_size)};
+  std::error_code unknown;
+  const std::string folder = std::filesystem::temp_directory_path(unknown).string();
+  SizedFile copy;
+  CONCLAVE_TRY_ASSIGN(copy.file, open_file(folder, O_RDWR | O_TMPFILE));
+  for (;;) {
+    CONCLAVE_TRY_ASSIGN(const std::string piece, read_piece(file, path));
+    if (piece.empty()) break;
+    CONCLAVE_TRY(write_all(copy.file.get(), piece, folder));
+    copy.size += piece.size();
+  }
+  if (::lseek(copy.file.get(), 0, SEEK_SET) != 0)
+    return fail_errno("read a file in", folder, errno);
+  return copy;
+}
+
+/// A dry run has a route of its own: an earlier release would ignore a parameter, and restore.
+Result<api::ClientResponse> upload_snapshot(const AgentClient& client, const std::string& path,
+                                            bool is_dry_run, std::ostream& err) {
+  CONCLAVE_TRY_ASSIGN(const SizedFile snapshot, open_snapshot(path));
+  Progress progress(err, is_dry_run ? "Checking" : "Restoring");
+  progress.set_total(snapshot.size);
+  AgentClient::Transfer upload{.source_bytes = snapshot.size};
+  upload.source = [&] {
+    auto piece = read_piece(snapshot.file, path);
+    if (piece) progress.add(piece->size());
     return piece;
   };
-  CONCLAVE_TRY_ASSIGN(
-      const api::ClientResponse response,
-      client.transfer("PUT", "/v1/snapshot", {.source = source, .source_bytes = size}));
-  if (response.status != 200) return std::unexpected(unexpected_response(response));
-  return std::string(response.header("x-conclave-unused"));
+  if (!is_dry_run) upload.query = {{.name = "plan", .value = {}, .bare = true}};
+  auto response = is_dry_run ? client.transfer("POST", "/v1/operator/restore-plan", upload)
+                             : client.transfer("PUT", "/v1/snapshot", upload);
+  if (response && response->status != 200) return std::unexpected(unexpected_response(*response));
+  return response;
+}
+
+void print_plan(std::ostream& out, const api::ClientResponse& response) {
+  const auto plan = decode_answer<api::RestorePlan>(response.body);
+  if (!plan) {  // An earlier release has answered.
+    const std::string_view unused = response.header("x-conclave-unused");
+    if (!unused.empty()) out << "Stored without effect: " << unused << "\n";
+    return;
+  }
+  out << fmt::format("Keys: {}, nodes: {}, service instances: {}, sessions: {}, tasks: {}\n",
+                     plan->keys, plan->nodes, plan->services, plan->sessions, plan->tasks);
+  for (const std::string& note : plan->notes) out << printable(note) << "\n";
 }
 
 }  // namespace
 
 int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, snapshot_restore_usage, {}, arguments);
+  auto command =
+      begin_client_command(terminal, snapshot_restore_usage,
+                           {{"dry-run", true, "only show what a restore would do"}}, arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& words = command.flags->positionals();
   if (words.size() != 1) {
@@ -55,16 +110,15 @@ int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
                          : fmt::format("Too many arguments (expected 1, got {})\n", words.size()));
     return exit_failed;
   }
-  const Result<std::string> unused = send(*command.client, words.front(), terminal.err);
-  if (!unused) {
-    terminal.err << "Error restoring snapshot: " << unused.error().message << "\n";
+  const bool is_dry_run = command.flags->is_on("dry-run");
+  const auto response = upload_snapshot(*command.client, words.front(), is_dry_run, terminal.err);
+  if (!response) {
+    terminal.err << "Error restoring snapshot: " << response.error().message << "\n";
     return exit_failed;
   }
-  terminal.out << "Restored snapshot\n";
-  if (!unused->empty()) {
-    terminal.out << "Stored without effect, for a later version or for the way back to Consul: "
-                 << *unused << "\n";
-  }
+  terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
+                              : "Restored snapshot\n");
+  print_plan(terminal.out, *response);
   return exit_ok;
 }
 

@@ -36,6 +36,7 @@ constexpr KeyEntry agent_entries[] = {
     {"disable_anonymous_signature", boolean, moot, "false", "no usage data is ever sent"},
     {"disable_coordinates", boolean, implemented, "false",
      "turn off network coordinates; requests for them are answered with 401"},
+    {"disable_kv_key_validation", boolean, moot, "true", "a key may have any characters"},
     {"disable_remote_exec", boolean, moot, "true", "there is no remote execution"},
     {"disable_update_check", boolean, moot, "false", "Conclave never checks for new versions"},
     {"discard_check_output", boolean, implemented, "false", "do not keep the output of checks"},

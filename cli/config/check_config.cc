@@ -237,6 +237,13 @@ Result<void> check_config(const AgentConfig& config, const Settings& settings) {
   CONCLAVE_TRY(check_auto_encrypt(config, settings));
   CONCLAVE_TRY(check_joins(config, settings));
   CONCLAVE_TRY(check_numbers(config, settings));
+  for (const std::string& name : config.http_host_names) {
+    if (name.find_first_of("*:/") == name.npos) continue;
+    return refuse(fmt::format(
+        "{}: \"{}\" would match nothing: write only the domain, such as example.com, which "
+        "includes its subdomains and all ports",
+        settings.place_of("http_config.host_names"), name));
+  }
   if (auto meta = agent::validate_meta(config.node_meta, false); !meta) {
     return fail(settings.place_of("node_meta"), meta.error());
   }

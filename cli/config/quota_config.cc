@@ -29,6 +29,12 @@ Result<void> add_quotas(const Settings& settings, std::string_view path,
     if (quota.keys == 0 && quota.bytes == 0) {
       return refuse(fmt::format("{}[{}]: set keys or bytes to what is allowed", place, name));
     }
+    if (named == &api::KeyQuota::prefix && (name.starts_with('/') || name.ends_with('*'))) {
+      return refuse(
+          fmt::format("{}[{}]: this would match no key: write a prefix without a leading / "
+                      "and without *, such as team/",
+                      place, name));
+    }
     quota.*named = name;
     config.key_quotas.push_back(std::move(quota));
   }

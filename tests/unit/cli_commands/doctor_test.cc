@@ -116,7 +116,7 @@ TEST(Doctor, names_each_fault_and_what_mends_it) {
        "different versions: 1.0.0 (server-2 and server-3) and 1.1.0 (server-1)",
        "systemctl restart conclave-server && conclave operator wait-healthy", false},
       {[](auto& f) { measure(f, "conclave_audit_failing 1"); }, "cannot write its audit log",
-       "conclave monitor", false},
+       "conclave monitor", true},
       {[](auto& f) { measure(f, "consul_raft_commitTime{quantile=\"0.99\"} 700"); },
        "Some writes take 700 ms", "conclave top", false},
       {[](auto& f) { f.nodes[0].clock_ahead = -hours(2); }, "server-1 is 2 hours behind",

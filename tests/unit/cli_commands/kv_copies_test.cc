@@ -29,6 +29,8 @@ TEST_F(KvCopies, export_writes_a_tab_indented_array) {
 
 TEST_F(KvCopies, export_of_nothing_is_an_empty_array) {
   answer(404, "");
+  EXPECT_EQ(run({"kv", "export"}), 1) << "without an index it is a proxy's answer";
+  answer_->headers.push_back({"x-consul-index", "7"});
   EXPECT_EQ(run({"kv", "export"}), 0);
   EXPECT_EQ(out(), "[]\n");
 }
