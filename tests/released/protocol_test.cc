@@ -89,6 +89,12 @@ void unset_later(daemon::Command& command) {
   command.lock.clear();
   command.fence = 0;
 }
+void unset_later(daemon::Restore& restore) { restore.revision_floor = 0; }
+void unset_later(api::ClusterSecurity& security) {
+  security.rotation = {};
+  security.next_sealed_key = {};
+  security.rotated_at = 0;
+}
 void unset_later(daemon::Outcome& outcome) { outcome.lock_is_lost = false; }
 void unset_later(api::KvEntry& entry) { entry.end_ms = entry.ttl_ms = 0; }
 

@@ -289,7 +289,7 @@ def compare(what, expected, server):
 
 
 def names_nodes(server):
-    """Whether the changes that are made now do. A stream asks for that."""
+    """Whether the changes that are made now do."""
     remove_node(server)
     return server.answer(STREAM)[-1]["Node"] == "Web-01"
 
@@ -305,6 +305,7 @@ def check(archive):
             # What came later works at the first attempt: the feature level rises by itself.
             fence = server.change("PUT", f"{LOCKS}later?ttl=1h").json()
             server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
+            server.change("PUT", "/v1/operator/feature-level")
             wait_until(lambda: names_nodes(server))
         with Server(config=config) as server:
             server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
