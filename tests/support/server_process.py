@@ -89,6 +89,7 @@ class ServerProcess:
     """A durable single server. Use as a context manager, or call start() and close()."""
 
     node = "test-node"
+    program = None  # Another binary than the one under test, such as an earlier release.
 
     def __init__(self, config=None, arguments=(), data_dir=None, dev=False):
         self._scratch = tempfile.mkdtemp(prefix="conclave-test-")
@@ -113,7 +114,7 @@ class ServerProcess:
         return f"127.0.0.1:{self.http_port}"
 
     def command(self):
-        words = [binary(), "agent"]
+        words = [self.program or binary(), "agent"]
         if self.dev:
             words += ["-dev"]
         else:
@@ -173,7 +174,7 @@ class ServerProcess:
         raise RuntimeError(f"no leader after {START_DEADLINE_S} s:\n{self.log()}")
 
     def log(self):
-        return self.log_path.read_text(errors="replace")
+        return self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
 
     def request(self, method, target, body=None, headers=None, timeout=60):
         if isinstance(body, (dict, list)):
@@ -203,14 +204,14 @@ class ServerProcess:
     def delete(self, target, **kwargs):
         return self.request("DELETE", target, **kwargs)
 
-    def run(self, *words, input_text=None, environment=None):
+    def run(self, *words, input_text=None, environment=None, timeout=STOP_DEADLINE_S):
         """Runs a command of the program against this server."""
         return subprocess.run(
             [binary(), *words],
             input=input_text,
             capture_output=True,
             text=True,
-            timeout=STOP_DEADLINE_S,
+            timeout=timeout,
             env={**os.environ, "CONSUL_HTTP_ADDR": self.address, **(environment or {})},
             check=False,
         )

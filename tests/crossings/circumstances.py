@@ -1,0 +1,178 @@
+"""The columns: what happens to a cluster while all workloads run. Each is a function of a Run."""
+
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import unittest
+
+from cluster import eventually
+from server_process import free_port
+
+NGINX = """daemon off; master_process off; pid {scratch}/nginx.pid; error_log stderr;
+user root;  # Otherwise a root hands the folders to nobody; others are only warned.
+events {{}}
+http {{
+  access_log off; client_body_temp_path {scratch}; proxy_temp_path {scratch};
+  fastcgi_temp_path {scratch}; uwsgi_temp_path {scratch}; scgi_temp_path {scratch};
+  server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://{agent}; }} }}
+}}
+"""
+# The timeouts are those of Debian's haproxy.cfg.
+HAPROXY = """defaults
+  mode http
+  timeout connect 5s
+  timeout client 50s
+  timeout server 50s
+listen conclave
+  bind 127.0.0.1:{port}
+  server agent {agent}
+"""
+
+
+def directly_at_the_servers(run):
+    run.site.enter_by(*run.site.cluster.members)
+    run.work()
+
+
+def through_an_agent(run):
+    run.work()
+
+
+def behind(run, name, template, *flags):
+    site, port = run.site, free_port()
+    path = site.scratch / f"{name}.conf"
+    path.write_text(template.format(scratch=site.scratch, port=port, agent=site.agent.address))
+    program = shutil.which(name) or shutil.which(name, path="/usr/sbin")
+    site.proxies.append(subprocess.Popen([program, *flags, path]))
+    eventually(lambda: socket.create_connection(("127.0.0.1", port)).close() is None, "no proxy")
+    site.enter_by(site.at_port(port))
+    run.work()
+
+
+def behind_nginx(run):
+    behind(run, "nginx", NGINX, "-e", "stderr", "-c")
+
+
+def behind_haproxy(run):
+    behind(run, "haproxy", HAPROXY, "-db", "-f")
+
+
+def restart_one_by_one(run, program=None):
+    with run.working():
+        for node in run.site.nodes():
+            node.stop()
+            node.program = program
+            node.start(wait=False)
+            eventually(node.known_leader, f"{node.node} does not come back", run.site.cluster)
+            run.site.wait_until_healthy()
+            run.wait_for_progress()
+
+
+def rolling_restart(run):
+    restart_one_by_one(run)
+
+
+def secured_rolling_restart(run):
+    run.secure()
+    restart_one_by_one(run)
+
+
+def leader_cut_off(run):
+    """Suspended, it is silent in both directions, and comes back believing that it leads."""
+    leader = run.site.cluster.leader()
+    with run.working():
+        leader.signal(signal.SIGSTOP)
+        try:
+            run.wait_for_progress()
+        finally:
+            leader.signal(signal.SIGCONT)
+        run.wait_for_progress()
+
+
+def restore(run):
+    run.work()
+    backup = run.back_up()
+    run.work()
+    run.restore(backup)
+    run.work()
+
+
+def secured_restore(run):
+    run.secure()
+    restore(run)
+
+
+def lose_and_restore(run, secure):
+    """Twice from one backup: the second cluster knows nothing of the first."""
+    run.work()
+    backup = run.back_up()
+    for _ in range(2):
+        run.site.lose_everything()
+        run.site.build()
+        if secure:
+            run.site.secure()
+        run.restore(backup)
+        run.work()
+
+
+def total_loss(run):
+    lose_and_restore(run, secure=False)
+
+
+def secured_total_loss(run):
+    run.secure()
+    lose_and_restore(run, secure=True)
+
+
+def open_backup_into_a_secured_cluster(run):
+    run.work()
+    backup = run.back_up()
+    run.secure()
+    run.restore(backup)
+    run.work()
+
+
+def narrow_token_withdrawn(run):
+    token = run.secure()
+    run.work()
+    run.site.operate("acl", "token", "delete", "-id", token["AccessorID"])
+    for workload in run.workloads:
+        workload.soon(lambda one=workload: one.probe(token["SecretID"]) == 403,
+                      f"{type(workload).__name__} works with a deleted token")
+    run.give_narrow_token()
+    run.work()
+
+
+def ca_rotation(run):
+    run.secure()
+    with run.working():
+        run.site.operate("cluster", "rotate-ca")
+        run.wait_for_progress()
+    restart_one_by_one(run)
+
+
+def upgrade(run):
+    """From the release in CONCLAVE_OLD_BINARY, secured, through every mix of the two."""
+    run.secure()
+    restart_one_by_one(run)
+    with run.working():
+        run.site.operate("operator", "feature-level", "-raise")
+        run.wait_for_progress()
+
+
+def first_program(circumstance):
+    """The binary that the cluster begins with; None: the one under test."""
+    if circumstance is not upgrade:
+        return None
+    if not os.environ.get("CONCLAVE_OLD_BINARY"):
+        raise unittest.SkipTest("CONCLAVE_OLD_BINARY names no earlier release")
+    return os.environ["CONCLAVE_OLD_BINARY"]
+
+
+CIRCUMSTANCES = (
+    directly_at_the_servers, through_an_agent, behind_nginx, behind_haproxy, rolling_restart,
+    leader_cut_off, restore, total_loss, secured_rolling_restart, secured_restore,
+    secured_total_loss, open_backup_into_a_secured_cluster, narrow_token_withdrawn, ca_rotation,
+    upgrade)

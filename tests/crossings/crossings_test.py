@@ -1,0 +1,111 @@
+"""Every feature (workloads.py) in every circumstance (circumstances.py).
+
+CONCLAVE_CROSSINGS=all runs all circumstances, and CONCLAVE_CROSSINGS=restore,upgrade these. Without
+it a sample runs, chosen by CONCLAVE_CROSSINGS_SEED."""
+
+import contextlib
+import os
+import random
+import threading
+import unittest
+
+from circumstances import CIRCUMSTANCES, first_program, upgrade
+from cluster import eventually
+from site_under_test import DEADLINE_S, Site
+from workloads import WORKLOADS
+
+SAMPLE_SIZE = 3
+STEP_PAUSE_S = 0.05
+
+
+class Run:
+    """All workloads on one site, for a circumstance to direct."""
+
+    def __init__(self, site):
+        self.site = site
+        self.workloads = [kind(site) for kind in WORKLOADS]
+        self.steps = dict.fromkeys(self.workloads, 0)
+        self.failures = []
+
+    def _repeat(self, workload, ended):
+        try:
+            while not ended.wait(STEP_PAUSE_S):
+                workload.step()
+                self.steps[workload] += 1
+        except Exception as error:  # noqa: BLE001 - The test's own thread raises it.
+            error.add_note(f"in the workload {type(workload).__name__}")
+            self.failures.append(error)
+
+    @contextlib.contextmanager
+    def working(self):
+        """All workloads run meanwhile, and end between two of their steps."""
+        ended = threading.Event()
+        threads = [threading.Thread(target=self._repeat, args=(one, ended), daemon=True)
+                   for one in self.workloads]
+        for thread in threads:
+            thread.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            for thread in threads:
+                thread.join()
+            if self.failures:
+                raise self.failures[0]
+
+    def wait_for_progress(self):
+        """Until every workload has made a whole step from now on."""
+        goal = {one: count + 2 for one, count in self.steps.items()}
+        eventually(lambda: self.failures or all(self.steps[one] >= goal[one] for one in goal),
+                   "a workload makes no progress", self.site.cluster, 2 * DEADLINE_S)
+
+    def work(self):
+        with self.working():
+            self.wait_for_progress()
+
+    def give_narrow_token(self):
+        token = self.site.new_token("\n".join(one.rules for one in self.workloads))
+        self.site.client_token = token["SecretID"]
+        return token
+
+    def secure(self):
+        self.site.secure()
+        return self.give_narrow_token()
+
+    def back_up(self):
+        path = self.site.scratch / "backup.snap"
+        self.site.operate("snapshot", "save", str(path))
+        return path, self.site.client_token, [one.state for one in self.workloads]
+
+    def restore(self, backup):
+        path, client_token, states = backup
+        self.site.operate("snapshot", "restore", str(path))
+        self.site.client_token = client_token or self.site.client_token
+        for workload, state in zip(self.workloads, states, strict=True):
+            workload.state = state
+
+
+def chosen():
+    wanted = os.environ.get("CONCLAVE_CROSSINGS", "")
+    if wanted == "all":
+        return CIRCUMSTANCES
+    if wanted:
+        by_name = {one.__name__: one for one in CIRCUMSTANCES}
+        return [by_name[name] for name in wanted.split(",")]
+    chance = random.Random(int(os.environ.get("CONCLAVE_CROSSINGS_SEED", "1")))
+    return chance.sample([one for one in CIRCUMSTANCES if one is not upgrade], SAMPLE_SIZE)
+
+
+class Crossings(unittest.TestCase):
+    def cross(self, circumstance):
+        site = Site(first_program(circumstance))
+        self.addCleanup(site.close)
+        site.build()
+        circumstance(Run(site))
+
+
+for each in chosen():
+    setattr(Crossings, f"test_{each.__name__}", lambda self, one=each: self.cross(one))
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,129 @@
+"""Where workloads run: three servers and an agent, and the way in which clients reach them."""
+
+import itertools
+import pathlib
+import re
+import shutil
+import tempfile
+import time
+import uuid
+from http.client import HTTPException
+
+from cluster import Cluster, eventually
+from server_process import ServerProcess
+
+DEADLINE_S = 120
+# A machine that runs other tests too is no reason for another leader.
+PATIENT = {"performance": {"raft_multiplier": 3}, "leave_on_terminate": False}
+
+
+class Client:
+    """A careful client: it repeats a request, under one request id, until it has an answer."""
+
+    def __init__(self, site):
+        self.site = site
+
+    def call(self, method, target, body=None, token=None, at=None):
+        headers = {"X-Conclave-Request-Id": str(uuid.uuid4())} if method != "GET" else {}
+        secret = self.site.client_token if token is None else token
+        if secret:
+            headers["X-Consul-Token"] = secret
+        deadline = time.monotonic() + DEADLINE_S
+        while True:
+            try:
+                answer = (at or self.site.entrance()).request(method, target, body, headers, 15)
+                if answer.status < 500:
+                    return answer
+                failure = f"{answer.status} {answer.text()}"
+            except (OSError, HTTPException) as error:
+                failure = repr(error)
+            if time.monotonic() > deadline:
+                raise AssertionError(f"{method} {target}: {failure}")
+            time.sleep(0.1)
+
+    def must(self, method, target, body=None, **options):
+        answer = self.call(method, target, body, **options)
+        if answer.status != 200:
+            raise AssertionError(f"{method} {target}: {answer.status} {answer.text()}")
+        return answer
+
+
+class Site:
+    def __init__(self, program=None):
+        """`program`: the binary that all nodes begin with, if not the one under test."""
+        self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="conclave-crossing-"))
+        self.client = Client(self)
+        self.proxies = []
+        self.cluster = self.agent = self.entrances = None
+        self.manager = self.client_token = ""
+        self.program = program
+
+    def build(self):
+        """A new, open cluster. Hosts have their usual names, and empty disks."""
+        self.cluster = Cluster(3, PATIENT)
+        self.agent = self.cluster.add_agent("agent")
+        for number, node in enumerate(self.nodes()):
+            node.extra = {"addresses": {"https": f"127.0.0.{10 + number}"}}
+            node.program = self.program
+        self.manager = self.client_token = ""
+        self.cluster.start()
+        self.agent.start(wait=False)
+        self.agent.wait_until_listed()
+        self.enter_by(self.agent)
+
+    def lose_everything(self):
+        for node in self.nodes():
+            node.kill()
+        self.cluster.close()
+
+    def close(self):
+        for proxy in self.proxies:
+            proxy.terminate()
+            proxy.wait()
+        try:
+            if self.cluster:
+                self.cluster.close()
+        finally:
+            shutil.rmtree(self.scratch, ignore_errors=True)
+
+    def nodes(self):
+        return [*self.cluster.members, self.agent]
+
+    def enter_by(self, *places):
+        """Clients use these in turn."""
+        self.entrances = itertools.cycle(places)
+
+    def entrance(self):
+        return next(self.entrances)
+
+    def at_port(self, port):
+        """A place to enter by that is no node, such as a proxy."""
+        place = ServerProcess(dev=True)
+        shutil.rmtree(place.log_path.parent)
+        place.http_port = port
+        return place
+
+    def operate(self, *words):
+        """Runs a command as the operator, at the agent. Returns what it prints."""
+        done = self.agent.run(*words, environment={"CONSUL_HTTP_TOKEN": self.manager},
+                              timeout=2 * DEADLINE_S)
+        if done.returncode != 0:
+            raise AssertionError(f"{words}: {done.stdout}{done.stderr}\n{self.cluster.logs()}")
+        return done.stdout
+
+    def secure(self):
+        printed = self.operate("cluster", "secure", "-yes")
+        self.manager = re.search(r"CONSUL_HTTP_TOKEN=(\S+)", printed)[1]
+
+    def new_token(self, rules):
+        """A token with only these rules, as the servers describe it."""
+        policy = self.client.must("PUT", "/v1/acl/policy",
+                                  {"Name": uuid.uuid4().hex, "Rules": rules},
+                                  token=self.manager).json()
+        return self.client.must("PUT", "/v1/acl/token", {"Policies": [{"ID": policy["ID"]}]},
+                                token=self.manager).json()
+
+    def wait_until_healthy(self):
+        self.operate("operator", "wait-healthy")
+        eventually(lambda: self.client.call("GET", "/v1/status/leader").json(), "no leader",
+                   self.cluster)

@@ -1,0 +1,149 @@
+"""The rows: for each feature a small workload that checks its invariants at every step.
+
+`rules` is the narrowest policy that it needs. `state` is what it knows the cluster to hold, and
+goes back with a restore. Other attributes do not: they must hold even across one."""
+
+import uuid
+
+from cluster import eventually
+from dns_tools import dig
+from site_under_test import DEADLINE_S
+
+
+class Workload:
+    rules = ""
+    state = None
+
+    def __init__(self, site):
+        self.site, self.client = site, site.client
+
+    def step(self):
+        raise NotImplementedError
+
+    def probe(self, token):
+        """The status of a write of this feature with that token."""
+        raise NotImplementedError
+
+    def soon(self, condition, complaint):
+        eventually(condition, complaint, self.site.cluster, DEADLINE_S)
+
+
+class Keys(Workload):
+    """A counter by compare-and-set: no write is lost or made twice, and indexes only rise."""
+
+    rules = 'key_prefix "count/" { policy = "write" }'
+    state = 0
+    index = 0
+
+    def step(self):
+        read = self.client.call("GET", "/v1/kv/count/n")
+        assert read.status == (200 if self.state else 404), (read.status, read.text())
+        entry = read.json()[0] if self.state else {"Flags": 0, "ModifyIndex": 0}
+        assert entry["Flags"] == self.state, f"the counter is {entry['Flags']}, not {self.state}"
+        assert read.index() >= self.index, f"the index fell from {self.index} to {read.index()}"
+        self.index = read.index()
+        target = f"/v1/kv/count/n?cas={entry['ModifyIndex']}&flags={self.state + 1}"
+        assert self.client.must("PUT", target, b"").json() is True, "the compare-and-set failed"
+        self.state += 1
+
+    def probe(self, token):
+        return self.client.call("PUT", "/v1/kv/count/probe", b"", token=token).status
+
+
+class Sessions(Workload):
+    """Two sessions want one key: only one gets it, and fencing tokens only rise."""
+
+    rules = 'key "leader" { policy = "write" } session "clients" { policy = "write" }'
+    fence = 0
+
+    def create(self, token=None):
+        body = {"Node": "clients", "NodeChecks": [], "Checks": [], "LockDelay": "1ms"}
+        return self.client.call("PUT", "/v1/session/create", body, token=token)
+
+    def step(self):
+        if not self.state:
+            self.client.must("PUT", "/v1/catalog/register", {"Node": "clients", "Address": "::1"},
+                             token=self.site.manager)
+            self.state = "registered"
+        holder, rival = (self.create().json()["ID"] for _ in range(2))
+        taken = self.client.must("PUT", f"/v1/kv/leader?acquire={holder}", b"")
+        assert taken.json() is True, "a free key was not acquired"
+        fence = int(taken.headers["X-Conclave-Fence"])
+        assert fence > self.fence, f"the fence fell from {self.fence} to {fence}"
+        self.fence = fence
+        assert self.client.must("PUT", f"/v1/kv/leader?acquire={rival}", b"").json() is False
+        assert self.client.must("PUT", f"/v1/kv/leader?release={holder}", b"").json() is True
+        for session in (holder, rival):
+            self.client.must("PUT", f"/v1/session/destroy/{session}", b"")
+
+    def probe(self, token):
+        return self.create(token).status
+
+
+class Services(Workload):
+    """The catalog and DNS follow the check of a service at the agent, in both directions."""
+
+    rules = 'service "web" { policy = "write" } node_prefix "" { policy = "read" }'
+    registered_with = None
+
+    def register(self, token=None):
+        body = {"Name": "web", "Check": {"CheckID": "alive", "TTL": "1h", "Status": "passing"}}
+        return self.client.call("PUT", "/v1/agent/service/register", body, token=token,
+                                at=self.site.agent)
+
+    def is_found(self):
+        """By HTTP and by DNS; None while they differ."""
+        listed = bool(self.client.must("GET", "/v1/health/service/web?passing").json())
+        resolved = bool(dig(self.site.agent.ports["dns"], "web.service.consul").addresses())
+        return listed if listed == resolved else None
+
+    def step(self):
+        # A program registers when it starts: on a new host, or with a new token.
+        if self.registered_with != (self.site.agent, self.site.client_token):
+            assert self.register().status == 200
+            self.registered_with = (self.site.agent, self.site.client_token)
+        for word, passes in (("pass", True), ("fail", False), ("pass", True)):
+            self.client.must("PUT", f"/v1/agent/check/{word}/alive", b"", at=self.site.agent)
+            self.soon(lambda passes=passes: self.is_found() is passes, f"'{word}' is not shown")
+
+    def probe(self, token):
+        """An agent knows a token for a while, and the catalog does not."""
+        body = {"Node": "agent", "SkipNodeUpdate": True, "Service": {"Service": "web", "ID": "x"}}
+        return self.client.call("PUT", "/v1/catalog/register", body, token=token).status
+
+
+class Tokens(Workload):
+    """A token may do what its policy says and no more, and nothing once it is deleted. No request
+    without a token gets one."""
+
+    def step(self):
+        manager = self.site.manager
+        if not manager:
+            assert self.client.call("GET", "/v1/acl/tokens").status == 401
+            return
+        if not self.state:
+            body = {"Name": "own", "Rules": 'key_prefix "own/" { policy = "write" }'}
+            self.site.operate("acl", "policy", "create", "-name", body["Name"], "-rules",
+                              body["Rules"])
+            self.state = "has a policy"
+        accessor, secret = str(uuid.uuid4()), str(uuid.uuid4())
+        body = {"AccessorID": accessor, "SecretID": secret, "Policies": [{"Name": "own"}]}
+        # Tokens take no request id, so a repeated attempt may find the first one's token.
+        self.soon(lambda: self.create(body), "no token is created")
+        assert self.client.call("PUT", "/v1/kv/own/a", b"", token=secret).status == 200
+        assert self.client.call("PUT", "/v1/kv/other", b"", token=secret).status == 403
+        self.client.call("DELETE", f"/v1/acl/token/{accessor}", token=manager)
+        self.soon(lambda: self.client.call("GET", "/v1/kv/own/a", token=secret).status == 403,
+                  "a deleted token works")
+        assert self.client.call("PUT", "/v1/acl/bootstrap", b"", token="").status == 403
+
+    def create(self, body):
+        headers = {"X-Consul-Token": self.site.manager}
+        answer = self.site.entrance().request("PUT", "/v1/acl/token", body, headers, 15)
+        return answer.status == 200 or "already in use" in answer.text()
+
+    def probe(self, token):
+        return self.client.call("GET", "/v1/acl/token/self", token=token).status
+
+
+WORKLOADS = (Keys, Sessions, Services, Tokens)
