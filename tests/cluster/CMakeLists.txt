@@ -75,7 +75,13 @@ conclave_cluster_test(cluster_prepared_query prepared_query_test.py 300)
 conclave_cluster_test(cluster_stream stream_test.py 300)
 conclave_cluster_test(cluster_closing closing_test.py 900
                       "${CMAKE_SOURCE_DIR}/tests/support/loopback_only")
-set_tests_properties(cluster_closing PROPERTIES SKIP_RETURN_CODE 77)
+conclave_cluster_test(cluster_secured_life secured_life_test.py 900
+                      "${CMAKE_SOURCE_DIR}/tests/support/loopback_only")
+conclave_cluster_test(cluster_field_inputs field_inputs_test.py 300)
+conclave_cluster_test(cluster_import_doubts import_doubts_test.py 300)
+conclave_cluster_test(cluster_issuers issuers_test.py 300)
+set_tests_properties(cluster_closing cluster_secured_life PROPERTIES SKIP_RETURN_CODE 77)
 # They take minutes, mostly waiting for leases and certificates to end.
 set_tests_properties(cluster_agent cluster_agent_hosts cluster_certificates cluster_large_lists
-                     cluster_primitives_agent cluster_quorum_membership PROPERTIES COST 200)
+                     cluster_primitives_agent cluster_quorum_membership cluster_secured_life
+                     PROPERTIES COST 200)

@@ -83,6 +83,12 @@ class AccessAtAnAgent(unittest.TestCase):
         self.agent.start(wait=False)
         self.becomes(lambda: self.agent.get(read).status == 200, "the default token is gone")
 
+    def test_the_recovery_token_of_a_server_lists_nodes_there(self):
+        self.server.put("/v1/agent/token/agent_recovery", {"Token": RECOVERY})
+        nodes = self.server.get("/v1/catalog/nodes", **by(RECOVERY)).json()
+        self.assertIn("agent-1", [node["Node"] for node in nodes])
+        self.assertIn("Permission denied", self.server.put("/v1/kv/a", "x", **by(RECOVERY)).text())
+
     def test_dns_sees_what_its_token_may_see(self):
         def answer():
             return dig(self.agent.ports["dns"], "of-file.service.consul").addresses()

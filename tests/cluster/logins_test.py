@@ -175,27 +175,33 @@ class Tokens(Logins):
         self.issue(self.key)
         token = self.key.sign(sub="a")
         port = self.stand_in.server_port
-        # The same server under another name counts as another host.
-        self.stand_in.pages["/moved"] = f"https://localhost:{port}/keys"
+        self.stand_in.pages["/moved"] = f"http://localhost:{port}/keys"
+        self.stand_in.pages["/elsewhere"] = f"https://localhost:{port}/keys"
         self.stand_in.pages["/large"] = {"keys": [], "more": "x" * 2_000_000}
         self.stand_in.pages["/broken"] = 500
         cases = {
-            "moved": ({}, "redirects to other hosts are not allowed"),
+            "moved": ({}, "redirects from https to http are not allowed"),
             "large": ({}, "something else than JSON"),
             "broken": ({}, "answers with status 500"),
             "none": ({}, "answers with status 404"),
             "keys": ({"JWKSCACert": ""}, "certificate signed by unknown authority"),
+            "file": ({"JWKSCACert": "/etc/ca.pem"}, "must be a certificate in PEM"),
         }
         for path, (more, why) in cases.items():
             with self.subTest(path):
                 config = {"JWKSURL": f"{self.url}/{path}", "JWKSCACert": self.authority, **more}
-                self.make_method(path, "jwt", config, BindName="web")
-                answer = self.log_in(path, token)
+                answer = self.ask_as_manager("PUT", "/v1/acl/auth-method",
+                                             {"Name": path, "Type": "jwt", "Config": config})
                 self.assertEqual(answer.status, 500)
-                self.assertIn(why, answer.text())
+                self.assertRegex(answer.text(), "error checking JWKS(URL|CACert): .*" + why)
+                self.assertEqual(self.log_in(path, token).status, 403)
+        config = {"JWKSURL": f"{self.url}/elsewhere", "JWKSCACert": self.authority}
+        self.make_method("elsewhere", "jwt", config, BindName="web")
+        self.assertEqual(self.log_in("elsewhere", token).status, 200)
         self.stand_in.pages["/.well-known/openid-configuration"]["issuer"] = "https://other"
-        self.make_method("liar", "jwt", self.config(), BindName="web")
-        self.assertIn("issuer did not match", self.log_in("liar", token).text())
+        liar = {"Name": "liar", "Type": "jwt", "Config": self.config()}
+        self.assertIn("issuer did not match",
+                      self.ask_as_manager("PUT", "/v1/acl/auth-method", liar).text())
 
 
 class Browsers(Logins):

@@ -186,6 +186,9 @@ class Nodes(unittest.TestCase):
             self.assertLessEqual({"agent.node.dc1.consul", "web.example.com", "192.0.2.7"}, names)
             self.assertNotIn("server.dc1.consul", names)
             self.assertIn('not for "server.dc1.consul"', agent.log())
+            with open(f"{agent.data_dir}/security/authorities.pem") as trusted:
+                self.assertIn(agent.get("/v1/connect/ca/roots").json()["Roots"][0]["RootCert"],
+                              trusted.read())
             # It is renewed while the agent runs, and after it was away for longer.
             cluster.leader().put("/v1/operator/security", {"CertificateTTL": "5s"})
             for _ in range(2):
