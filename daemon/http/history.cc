@@ -127,15 +127,15 @@ void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
   ops.push_back({.verb = KvVerb::touch, .key = one.key, .index = one.to->ttl_ms});
 }
 
-/// Finds the transaction that takes a prefix back, as a record. It looks past the rules: those are
-/// asked when the transaction is committed.
+/// Finds the transaction that takes a prefix back, as a record. Keys that the token may not read
+/// are left alone; the right to write the others is checked when the transaction is committed.
 struct PlanUndo {
   std::string prefix;
   PointInTime to;
   std::uint64_t seen = 0;  ///< The revision that the client knows; 0 = any.
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
-    auto txn = plan(PermittedRows(rows.all()), KeptPast(rows.all(), prefix));
+    auto txn = plan(rows, KeptPast(rows.all(), prefix));
     if (!txn) return Evaluation::refused(std::move(txn).error());
     output.text() = api::encode_record(*txn);
     return {.form = Form::binary};

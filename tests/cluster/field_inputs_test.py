@@ -154,6 +154,17 @@ class Requests(WithFiles):
 
 
 class Commands(WithFiles):
+    def test_an_undo_does_not_tell_of_keys_that_the_token_may_not_read(self):
+        server = self.enterContext(ClosedServer())
+        token = server.token('key_prefix "shop/" { policy = "write" } '
+                             'key_prefix "shop/keys/" { policy = "deny" }')
+        server.put("/v1/kv/shop/a", "1")
+        then = server.get("/v1/kv/shop/a").json()[0]["ModifyIndex"]
+        server.put("/v1/kv/shop/keys/hidden", "1")
+        undone = server.put(f"/v1/history/undo/shop/?to={then}&seen={then}", token=token)
+        self.assertEqual((undone.status, undone.text()), (200, "0"))
+        self.assertEqual(server.get("/v1/kv/shop/keys/hidden").status, 200)
+
     def test_access_control(self):
         server = ServerProcess({"acl": {"enabled": True}})
         self.enterContext(server)
