@@ -118,7 +118,8 @@ int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
   }
   terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
                               : "Restored snapshot\n");
-  print_plan(terminal.out, *response);
+  // Scripts compare the output of a restore with Consul's.
+  print_plan(is_dry_run ? terminal.out : terminal.err, *response);
   return exit_ok;
 }
 

@@ -66,7 +66,8 @@ class Migration(unittest.TestCase):
         # 5. The snapshot also brought the old server's own node.
         once = self.new.run("import", "-once", f"http://{self.old.address}")
         self.assertIn("node old-server: restored from a snapshot, but no agent has joined; "
-                      "deregister it\n1 difference.\n", once.stdout)
+                      "deregister it\nCompared 1 key, 1 node and 0 prepared queries.\n"
+                      "1 difference.\n", once.stdout)
         self.new.put("/v1/catalog/deregister", {"Node": "old-server"})
 
         # 6. Switch.
