@@ -84,7 +84,8 @@ TextMap shared_settings(const Settings& settings) {
           entry.key_class == KeyClass::implemented && entry.type != KeyType::definitions;
       if (!has_effect || is_own(entry.path) || is_secret(entry)) continue;
       std::string text = text_in_force(entry, settings);
-      if (!text.empty()) shared.emplace(entry.path, std::move(text));
+      const bool is_set_by_cluster = text.ends_with("/security/authorities.pem");
+      if (!text.empty() && !is_set_by_cluster) shared.emplace(entry.path, std::move(text));
     }
   }
   return shared;

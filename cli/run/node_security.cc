@@ -60,6 +60,11 @@ Result<NodeSecurity> load_node_security(const std::string& data_dir) {
   KeptSecurity kept;
   const bool is_read = json.has_value() && api::read_json(*json, kept).has_value();
   const auto step = api::parse_step(kept.step);
+  if (is_read && !step && !kept.step.empty()) {
+    return fail(
+        ErrorCode::corrupt,
+        files.state + " has a step that this version does not know: a later version wrote it");
+  }
   if (!is_read || !step) {
     return fail(ErrorCode::corrupt,
                 files.state + " cannot be read: put back a copy of it, or remove " +

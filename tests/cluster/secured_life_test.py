@@ -209,6 +209,14 @@ class Identities(SecuredLife):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
+    def test_the_state_of_a_later_version_is_not_called_damaged(self):
+        self.secure()
+        self.agent.stop()
+        state = pathlib.Path(self.agent.data_dir, "security", "node.json")
+        state.write_text(state.read_text().replace('"closed"', '"sealed"'))
+        self.agent.start(wait=False)
+        self.soon(lambda: "a later version wrote it" in self.agent.log(), "it is not refused")
+
     def test_the_cluster_can_be_opened_after_its_server_restarted(self):
         self.secure()
         self.server.stop()
@@ -219,7 +227,8 @@ class Identities(SecuredLife):
         self.secure()
         policy = self.ask(self.server, "PUT", "/v1/acl/policy", {
             "Name": "db", "Rules": 'service "db" { policy = "write" }'}).json()
-        token = self.ask(self.server, "PUT", "/v1/acl/token", {"Policies": [policy]}).json()
+        token = self.ask(self.server, "PUT", "/v1/acl/token",
+                         {"Policies": [{"ID": policy["ID"]}]}).json()
         body = {"Name": "db", "Check": {"CheckID": "db", "TTL": "1h", "Status": "passing"}}
         self.ask(self.agent, "PUT", "/v1/agent/service/register", body, token["SecretID"])
         passing = "/v1/health/service/db?passing"
