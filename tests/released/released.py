@@ -38,6 +38,7 @@ READS = [
 # Since feature level 2, with access control on. Requests without a token are the manager's.
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"
 READER = "c0ffee00-5555-4666-8777-888888888888"
+READ_ONLY = "builtin/global-read-only"  # a policy that is always there, but came later
 CLOSED = {"acl": {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER, "default": MANAGER}}}
 ACL_READS = [
@@ -279,8 +280,8 @@ def compare(what, expected, server):
         if path.startswith("/v1/kv/?"):
             got = [one for one in got
                    if (one["Key"] if isinstance(one, dict) else one) != WRITTEN_LAST]
-        if path == "/v1/acl/policies":  # One that is always there came later.
-            got = [one for one in got if one["Name"] != "builtin/global-read-only"]
+        if path == "/v1/acl/policies" and READ_ONLY not in (one["Name"] for one in want):
+            got = [one for one in got if one["Name"] != READ_ONLY]
         if not covers(got, want):
             differences += 1
             print(f"{what}: {path}\n  was {json.dumps(want, ensure_ascii=False)[:600]}\n"
@@ -300,6 +301,9 @@ def check(archive):
             files.extractall(top)
         expected = json.loads(pathlib.Path(top, "answers.json").read_text())
         config = CLOSED if ACL_READS[0] in expected else None
+        if (settings := pathlib.Path(top, "settings.json")).exists():
+            config = json.loads(settings.read_text())
+            config["acl"]["tokens"]["default"] = config["acl"]["tokens"]["initial_management"]
         with Server(config=config, data_dir=pathlib.Path(top, "data")) as server:
             differences = compare("data directory", expected, server)
             # What came later works at the first attempt: the feature level rises by itself.
@@ -310,8 +314,9 @@ def check(archive):
         with Server(config=config) as server:
             server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
             own = {path: want for path, want in expected.items()
-                   if not path.startswith(("/v1/agent/", SECURITY, LOCKS, HISTORY, STREAM))
-                   and not path.endswith(WRITTEN_LAST) and "?at=" not in path}
+                   if not path.startswith(("/v1/agent/", SECURITY, "/v1/lock", "/v1/history/",
+                                           STREAM))
+                   and not path.endswith(WRITTEN_LAST) and "at=" not in path}
             differences += compare("snapshot", own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")
     return differences
