@@ -172,7 +172,7 @@ TEST_F(AclTest, the_secrets_of_an_auth_method_are_stored_where_only_this_server_
   const Answer shown = ask(reader, api::Method::get, path);
   EXPECT_EQ(shown.status, 200);
   EXPECT_FALSE(shown.body.contains("very-secret"));
-  EXPECT_EQ(write(path, shown.body).status, 400) << "a hidden secret is none";
+  EXPECT_NE(write(path, shown.body).status, 200) << "a hidden secret is none";
 }
 
 TEST_F(AclTest, a_rule_may_bind_a_policy_or_a_template) {

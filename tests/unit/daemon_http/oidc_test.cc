@@ -24,7 +24,7 @@ TEST(Oidc, an_issuer_says_his_name_and_where_his_keys_are) {
             "oidc: issuer did not match the issuer returned by provider, expected "
             "\"https://issuer\" got \"https://other\"");
   EXPECT_EQ(objection(R"({"issuer":"https://issuer"})"),
-            "oidc: the issuer does not say where his keys are (jwks_uri)");
+            "oidc: the issuer does not say where its keys are (jwks_uri)");
   EXPECT_EQ(objection(R"({"issuer":"https://issuer","jwks_uri":"http://keys/"})"),
             "oidc: the issuer names an address without https: http://keys/");
   EXPECT_EQ(objection(R"({"issuer":"http://issuer","jwks_uri":"http://keys/"})", "http://issuer"),

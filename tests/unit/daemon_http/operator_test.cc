@@ -256,7 +256,7 @@ TEST_F(OperatorTest, autopilot_state_has_servers_by_id) {
   EXPECT_TRUE(body.contains(R"("OptimisticFailureTolerance":0,"Servers":{"id-1":{"ID":"id-1")"));
   EXPECT_TRUE(body.contains(R"("Status":"leader","Meta":{"consul-network-segment":""},"Node)"));
   EXPECT_TRUE(body.contains(R"("NodeType":"voter"}},"Leader":"id-1")"));
-  EXPECT_TRUE(body.ends_with(R"("Voters":["id-1"],"ReadReplicas":null})"));
+  EXPECT_TRUE(body.contains(R"("Voters":["id-1"],"ReadReplicas":null,"FeatureLevel":)"));
 }
 
 // Oracle: the official Go client's TestAPI_OperatorKeyringInstallListPutRemove.
