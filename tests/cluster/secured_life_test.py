@@ -12,7 +12,7 @@ import urllib.request
 
 from cluster import Cluster, eventually
 from dns_tools import dig
-from server_process import binary
+from server_process import binary, free_address
 
 OPERATIONS = pathlib.Path(__file__).resolve().parents[2] / "docs" / "operations.md"
 WEB = {"Name": "web", "Check": {"CheckID": "ttl", "TTL": "1h", "Status": "passing"}}
@@ -32,9 +32,9 @@ class SecuredLife(unittest.TestCase):
         self.cluster = Cluster(1, CONFIG)
         self.addCleanup(self.cluster.close)
         self.server = self.cluster.members[0]
-        self.server.extra = {"addresses": {"https": "127.0.0.10"}}
+        self.server.extra = {"addresses": {"https": free_address()}}
         self.cluster.start()
-        self.agent = self.add_agent(11)
+        self.agent = self.add_agent()
         self.agent.start(wait=False)
         self.agent.wait_until_listed()
         self.agent.put("/v1/agent/service/register", WEB)
@@ -46,8 +46,8 @@ class SecuredLife(unittest.TestCase):
         self.cluster.agents.clear()
         self.build()
 
-    def add_agent(self, host, data_dir=None):
-        config = {"addresses": {"https": f"127.0.0.{host}"}, "advertise_addr": "127.0.0.1"}
+    def add_agent(self, data_dir=None):
+        config = {"addresses": {"https": free_address()}, "advertise_addr": "127.0.0.1"}
         return self.cluster.add_agent("agent", config, data_dir)
 
     def soon(self, condition, complaint):
@@ -157,7 +157,7 @@ class Restores(SecuredLife):
 class Identities(SecuredLife):
     def copy_of_the_agent(self):
         shutil.copytree(self.agent.data_dir, self.scratch / "copy")
-        copy = self.add_agent(12, self.scratch / "copy")
+        copy = self.add_agent(self.scratch / "copy")
         copy.extra.update(advertise_addr="127.0.0.12", leave_on_terminate=True)
         return copy
 
@@ -264,7 +264,8 @@ class Rotation(SecuredLife):
         context = ssl.create_default_context(cadata=authority)
         context.check_hostname = False
         try:
-            with urllib.request.urlopen("https://127.0.0.11:8501/v1/status/leader", timeout=60,
+            address = self.agent.extra["addresses"]["https"]
+            with urllib.request.urlopen(f"https://{address}:8501/v1/status/leader", timeout=60,
                                         context=context):
                 return True
         except OSError:

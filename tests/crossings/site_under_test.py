@@ -10,7 +10,7 @@ import uuid
 from http.client import HTTPException
 
 from cluster import Cluster, eventually
-from server_process import ServerProcess
+from server_process import ServerProcess, free_address
 
 DEADLINE_S = 120
 # A machine that runs other tests too is no reason for another leader.
@@ -62,8 +62,8 @@ class Site:
         """A new, open cluster. Hosts have their usual names, and empty disks."""
         self.cluster = Cluster(3, PATIENT)
         self.agent = self.cluster.add_agent("agent")
-        for number, node in enumerate(self.nodes()):
-            node.extra = {"addresses": {"https": f"127.0.0.{10 + number}"}}
+        for node in self.nodes():
+            node.extra = {"addresses": {"https": free_address()}}
             node.program = self.program
         self.manager = self.client_token = ""
         self.cluster.start()

@@ -54,6 +54,12 @@ def free_port():
         return port
 
 
+def free_address():
+    """A loopback address that no other test has, for a port that cannot be chosen."""
+    claimed = free_port()
+    return f"127.{claimed // 256}.{claimed % 256}.1"
+
+
 def peer_flags(ports=None):
     """Flags with free ports, or these, for other nodes and for DNS."""
     server, serf_lan, dns = ports or (free_port(), free_port(), free_port())
