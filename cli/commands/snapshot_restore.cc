@@ -86,11 +86,7 @@ Result<api::ClientResponse> upload_snapshot(const AgentClient& client, const std
 
 void print_plan(std::ostream& out, const api::ClientResponse& response) {
   const auto plan = decode_answer<api::RestorePlan>(response.body);
-  if (!plan) {  // An earlier release has answered.
-    const std::string_view unused = response.header("x-conclave-unused");
-    if (!unused.empty()) out << "Stored without effect: " << unused << "\n";
-    return;
-  }
+  if (!plan) return;  // An earlier release has answered.
   out << fmt::format("Keys: {}, nodes: {}, service instances: {}, sessions: {}, tasks: {}\n",
                      plan->keys, plan->nodes, plan->services, plan->sessions, plan->tasks);
   for (const std::string& note : plan->notes) out << printable(note) << "\n";
@@ -118,6 +114,10 @@ int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
   }
   terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
                               : "Restored snapshot\n");
+  if (const std::string_view unused = response->header("x-conclave-unused"); !unused.empty()) {
+    terminal.out << "Stored without effect, for a later version or for the way back to Consul: "
+                 << unused << "\n";
+  }
   // Scripts compare the output of a restore with Consul's.
   print_plan(is_dry_run ? terminal.out : terminal.err, *response);
   return exit_ok;

@@ -60,15 +60,13 @@ Result<NodeSecurity> load_node_security(const std::string& data_dir) {
   KeptSecurity kept;
   const bool is_read = json.has_value() && api::read_json(*json, kept).has_value();
   const auto step = api::parse_step(kept.step);
-  if (is_read && !step && !kept.step.empty()) {
-    return fail(
-        ErrorCode::corrupt,
-        files.state + " has a step that this version does not know: a later version wrote it");
-  }
   if (!is_read || !step) {
-    return fail(ErrorCode::corrupt,
-                files.state + " cannot be read: put back a copy of it, or remove " +
-                    files.directory + " and let this node join again with a join token");
+    const char* problem =
+        is_read && !kept.step.empty()
+            ? " has an unknown step, so a later version wrote it: run that version"
+            : " cannot be read: put back a copy of it";
+    return fail(ErrorCode::corrupt, files.state + problem + ", or remove " + files.directory +
+                                        " and let this node join again with a join token");
   }
   return NodeSecurity{.number = kept.number,
                       .step = *step,

@@ -99,7 +99,7 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
     if (auto security = read_security(state.rows())) target.revoked = std::move(security->revoked);
   }
   auto arrived = co_await upload->finish(std::move(target), is_dry_run);
-  if (arrived && !arrived->unused.empty()) {
+  if (is_dry_run && arrived && !arrived->unused.empty()) {
     arrived->plan.notes.push_back(
         "Stored without effect, for a later version or for the way back to Consul: " +
         list(arrived->unused));
