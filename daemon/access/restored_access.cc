@@ -13,6 +13,7 @@
 #include "daemon/state/acl.h"
 #include "daemon/state/commands.h"
 #include "daemon/tables/acl.h"
+#include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/registry.h"
 
@@ -259,7 +260,7 @@ RestoredAccess restore_access(const MemoryRows& snapshot, const RestoreTarget& t
 std::string some_of(const std::vector<std::string>& names) {
   constexpr std::size_t named_max = 20;
   const auto named = std::span(names).first(std::min(names.size(), named_max));
-  const std::string text = fmt::format("{}", fmt::join(named, ", "));
+  std::string text = fmt::format("{}", fmt::join(named, ", "));
   if (named.size() == names.size()) return text;
   return fmt::format("{} and {} more", text, names.size() - named.size());
 }

@@ -23,7 +23,10 @@ void check(std::string_view bytes) {
     CONCLAVE_ASSERT(api::is_jwt(jwt) && api::is_signed(config, jwt));
     CONCLAVE_ASSERT(claims->value.size() + claims->absent_values.size() == config.claims.size());
   }
-  if (const auto json = api::parse_json(bytes)) static_cast<void>(api::read_jwt_config(*json));
+  if (const auto json = api::parse_json(bytes)) {
+    const auto read = api::read_jwt_config(*json);
+    CONCLAVE_ASSERT(read.has_value() || !read.error().message.empty());
+  }
 }
 
 }  // namespace conclave::fuzz
