@@ -5,7 +5,8 @@ import { defineConfig } from 'vite';
 const server = process.env.CONCLAVE_HTTP_ADDR ?? 'http://127.0.0.1:8500';
 
 export default defineConfig({
-  plugins: [svelte()],
+  // By default the names of classes depend on the path of the file, and so on the folder.
+  plugins: [svelte({ compilerOptions: { cssHash: ({ hash, css }) => `svelte-${hash(css)}` } })],
   base: './', // ui_config.content_path is unknown here.
   build: {
     target: 'es2022',
