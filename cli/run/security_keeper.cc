@@ -119,9 +119,10 @@ Task<void> SecurityKeeper::look() {
   const bool is_old = !reply && reply.error().code == ErrorCode::not_found;
   if ((reply || is_old) && sync_problem == sync_problem_) asked_ = server;
   next_ask_ = now + (reply ? reply->ask_again : ask_period_max);
-  const bool is_behind = !reply || reply->security.number < number_;
+  const bool is_behind = !reply || reply->security.number < std::max(number_, told_.number);
   rest_until_ = now + (is_behind ? ask_again_after : ask_period_min);
   if (is_old || stopped_) co_return;
+  if (reply && is_behind) next_ask_ = std::min(next_ask_, rest_until_);
   const auto done =
       reply ? co_await take(std::move(*reply)) : Result<void>(std::unexpected(reply.error()));
   if (step_ != told_.step) next_ask_ = std::min(next_ask_, next_follow_);
@@ -164,8 +165,11 @@ Result<void> SecurityKeeper::take_papers(daemon::SecurityReply& reply) {
 }
 
 Task<Result<void>> SecurityKeeper::take(daemon::SecurityReply reply) {
-  if (auto taken = take_papers(reply); !taken) co_return taken;
   NodeSecurity& told = reply.security;
+  // A server that replays its log may still know only a CA that has been replaced.
+  const bool can_wait = ends_ - clock_.wall_now() > ask_period_max;
+  if (told.number < told_.number && can_wait) co_return Result<void>();
+  if (auto taken = take_papers(reply); !taken) co_return taken;
   if (told.number < std::max<std::uint64_t>(told_.number, 1)) co_return Result<void>();
   if (told.token.empty()) told.token = told_.token;
   if (told != told_) {

@@ -1,6 +1,7 @@
 """The columns: what happens to a cluster while all workloads run. Each is a function of a Run."""
 
 import os
+import functools
 import shutil
 import signal
 import socket
@@ -81,7 +82,7 @@ def secured_rolling_restart(run):
 
 def leader_cut_off(run):
     """Suspended, it is silent in both directions, and comes back believing that it leads."""
-    leader = run.site.cluster.leader()
+    leader = run.site.leader()
     with run.working():
         leader.signal(signal.SIGSTOP)
         try:
@@ -153,9 +154,34 @@ def ca_rotation(run):
     restart_one_by_one(run)
 
 
+def crash_during_ca_rotation(run):
+    """The server replays its log, and so passes through states with the old CA."""
+    run.secure()
+    restart_one_by_one(run)  # So that the state on disk has the old CA.
+    run.site.operate("cluster", "rotate-ca", "-pause")
+    leader = run.site.leader()
+    security = functools.partial(run.site.client.must, target="/v1/operator/security",
+                                 token=run.site.manager)
+    security("PUT", body={"Rotation": "signing"})
+    eventually(lambda: "RotationWaitsFor" not in security("GET").json(), "the nodes do not follow")
+    leader.kill()
+    leader.start(wait=False)
+    run.site.wait_until_healthy()
+    run.site.operate("cluster", "rotate-ca", "-timeout", "40s")
+    run.work()
+
+
 def upgrade(run):
     """From the release in CONCLAVE_OLD_BINARY, secured, through every mix of the two."""
     run.secure()
+    follower = next(one for one in run.site.cluster.members if one is not run.site.leader())
+    follower.stop()
+    follower.program = None
+    follower.start(wait=False)
+    run.site.wait_until_healthy()
+    too_early = follower.run("operator", "feature-level", "-raise",
+                             environment={"CONSUL_HTTP_TOKEN": run.site.manager})
+    assert "cannot rise" in too_early.stderr, too_early
     restart_one_by_one(run)
     with run.working():
         run.site.operate("operator", "feature-level", "-raise")
@@ -175,4 +201,4 @@ CIRCUMSTANCES = (
     directly_at_the_servers, through_an_agent, behind_nginx, behind_haproxy, rolling_restart,
     leader_cut_off, restore, total_loss, secured_rolling_restart, secured_restore,
     secured_total_loss, open_backup_into_a_secured_cluster, narrow_token_withdrawn, ca_rotation,
-    upgrade)
+    crash_during_ca_rotation, upgrade)

@@ -111,6 +111,12 @@ class Site:
             raise AssertionError(f"{words}: {done.stdout}{done.stderr}\n{self.cluster.logs()}")
         return done.stdout
 
+    def leader(self):
+        """Unlike the cluster's own method, this needs no token."""
+        return eventually(lambda: next((one for one in self.cluster.members
+                                        if one.known_leader() == one.rpc_address), None),
+                          "no leader", self.cluster)
+
     def secure(self):
         printed = self.operate("cluster", "secure", "-yes")
         self.manager = re.search(r"CONSUL_HTTP_TOKEN=(\S+)", printed)[1]
