@@ -136,9 +136,11 @@ Task<Result<void>> AgentPart::reload_now() {
     co_return std::unexpected(done.error());
   }
   config_ = std::move(*loaded);
+  const std::string former_token = tokens_.secret_for(agent::TokenUse::agent);
   if (const auto kept = tokens_.reconfigure(config_.acl); !kept) {
     log_error("agent", "The tokens of this agent are not kept: {}", kept.error().message);
   }
+  if (tokens_.secret_for(agent::TokenUse::agent) != former_token) syncer_.sync_soon();
   grants_.reconfigure(grant_options(config_));
   watches_.follow(config_.watches);
   callbacks_.reloaded(config_);

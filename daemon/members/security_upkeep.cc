@@ -133,8 +133,9 @@ Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
       member && member->id == call.id && static_cast<Status>(member->status) != Status::left;
   if (!is_member) {
     return fail(ErrorCode::denied,
-                member ? fmt::format("the name {} belongs to node {}", call.name, member->id)
-                       : fmt::format("{} is not a member of this cluster yet", call.name));
+                member && member->id != call.id
+                    ? fmt::format("the name {} belongs to node {}", call.name, member->id)
+                    : fmt::format("{} is not a member of this cluster yet", call.name));
   }
   reply.security = {.number = security->modify_index,
                     .step = security->step,

@@ -209,6 +209,15 @@ class Identities(SecuredLife):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
+    def test_a_join_token_is_enough_for_an_agent_that_was_forced_to_leave(self):
+        self.secure()
+        self.agent.stop()
+        self.run_command("force-leave", "agent")
+        self.agent.arguments = ["-join-token", self.join_token()]
+        self.agent.start(wait=False)
+        self.soon(lambda: "Synced node info" in self.agent.log().split("Starting Consul")[-1],
+                  "it cannot register its node")
+
     def test_the_state_of_a_later_version_is_not_called_damaged(self):
         self.secure()
         self.agent.stop()
@@ -278,6 +287,8 @@ class Rotation(SecuredLife):
                  next(pathlib.Path(self.server.data_dir).rglob("seal.key")))
         old_ca, old_state, old_seal = (path.read_text() for path in files)
         self.run_command("cluster", "rotate-ca", "-pause")
+        for command in (["cluster", "status"], ["doctor"]):
+            self.assertIn("old CA is still trusted", self.run_command(*command, code=None))
         both = files[0].read_text()
         self.assertEqual(both.count("BEGIN CERTIFICATE"), 2)
         self.assertTrue(self.serves_https_under(old_ca))
