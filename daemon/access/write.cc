@@ -142,11 +142,20 @@ std::string server_request_id() { return request_id_separator + random_uuid(); }
 
 Task<Result<void>> raise_feature_level(AccessContext* context) {
   const auto outcome = co_await propose(context, {.body = SetHistory::demand(), .request_id = {}});
-  if (outcome) co_return Result<void>();
-  if (outcome.error().code != ErrorCode::failed) co_return std::unexpected(outcome.error());
+  if (!outcome && outcome.error().code != ErrorCode::failed) {
+    co_return std::unexpected(outcome.error());
+  }
+  // A leader of an earlier release commits it without reaching this server's level.
+  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
+  while (outcome && context->clock.boot_now() < give_up) {
+    if (feature_level(whole_state(*context).rows()) >= supported_feature_level) {
+      co_return Result<void>();
+    }
+    co_await sleep_for(context->loop, feature_look_interval);
+  }
   co_return fail(ErrorCode::failed,
                  "the feature level cannot rise: a server has an earlier version or does not "
-                 "answer. The leader's log names it");
+                 "answer. `conclave doctor` names it");
 }
 
 Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) {

@@ -240,7 +240,7 @@ TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
 }
 
 TEST_F(AccessTest, no_write_is_made_for_who_has_lost_his_lock) {
-  replica_.apply_now(SetFeatureLevel{fenced_commands_level});
+  replica_.apply_now(SetFeatureLevel{supported_feature_level});
   ask("write", put_it, "/v1/kv/spare", "to be undone");
   const std::uint64_t before = stored_revision(rows_);
   for (const Row& row : rows_of_table(session_, spare_session_)) {
