@@ -127,6 +127,10 @@ int run_cluster_status(Terminal& terminal, const Arguments& arguments) {
                     or_dash(node.problem.empty() ? node.sync_problem : node.problem)});
   }
   terminal.out << "Step: " << printable(report->step) << "\n\n" << align_columns(std::move(rows));
+  if (!report->rotation.empty()) {
+    terminal.out << "\nThe replacement of the CA is in phase \"" << printable(report->rotation)
+                 << "\", and the old CA is still trusted: run `conclave cluster rotate-ca`.\n";
+  }
   return report->is_done ? exit_ok : exit_nothing_matched;
 }
 

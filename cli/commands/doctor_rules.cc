@@ -91,15 +91,6 @@ Cases failed_agents(const DoctorFacts& facts) {
 }
 
 /// Autopilot forgets dead servers, so those that have failed count, too.
-std::size_t count_servers(const DoctorFacts& facts) {
-  return std::max<std::size_t>(
-      facts.servers ? facts.servers->servers.size() : 0,
-      static_cast<std::size_t>(std::ranges::count_if(facts.members, [](const auto& member) {
-        return serves(member) &&
-               member.status != static_cast<std::uint64_t>(api::MemberStatus::left);
-      })));
-}
-
 Cases no_failure_tolerated(const DoctorFacts& facts) {
   if (!facts.servers || facts.servers->failure_tolerance > 0 || count_servers(facts) < 3) return {};
   return {{}};
@@ -243,6 +234,11 @@ Cases nodes_without_agents(const DoctorFacts& facts) {
   return together(names);
 }
 
+Cases unfinished_rotation(const DoctorFacts& facts) {
+  if (!facts.security || facts.security->rotation.empty()) return {};
+  return {{facts.security->rotation}};
+}
+
 Cases low_feature_level(const DoctorFacts& facts) {
   const auto& levels = facts.feature_level;
   if (!levels || levels->level >= levels->supported) return {};
@@ -333,7 +329,9 @@ constexpr Rule rules[] = {
     {true, files_of_another_owner,
      "{0} does not belong to {1}, who owns the data directory, so the program may not write it.",
      "chown -R {1} {2}"},
-    {true, cut_off_agent, "The agent at {0} reaches no server: {1}. Start them, or name one.",
+    {true, cut_off_agent,
+     "The agent at {0} reaches no server: {1}. Start them, or name one. If its log "
+     "says that a certificate is revoked or of an unknown authority, start it with -join-token.",
      "conclave join ADDRESS"},
     {true, missing_leader,
      "The cluster has no leader, so nothing can be written. {0} of its {1} servers have to run and "
@@ -393,6 +391,9 @@ constexpr Rule rules[] = {
     {false, services_in_part, "Some instances do not work of {0}.", "conclave why {1}"},
     {false, several_versions, "The servers have different versions: {0}. Finish the upgrade.",
      "systemctl restart conclave-server && conclave operator wait-healthy"},
+    {false, unfinished_rotation,
+     "The replacement of the CA has stopped in phase {0}, so the old CA is still trusted.",
+     "conclave cluster rotate-ca"},
     {false, low_feature_level,
      "The cluster is at feature level {0} of {1}, so parts of this release are off. Raise it when "
      "all servers are upgraded; there is no way back afterwards.",
@@ -416,11 +417,16 @@ std::string fill_in(std::string_view sentence, const Case& about,
   return fmt::vformat(sentence, values);
 }
 
-std::string number_of(std::size_t count, std::string_view thing) {
-  return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
-}
-
 }  // namespace
+
+std::size_t count_servers(const DoctorFacts& facts) {
+  return std::max<std::size_t>(
+      facts.servers ? facts.servers->servers.size() : 0,
+      static_cast<std::size_t>(std::ranges::count_if(facts.members, [](const auto& member) {
+        return serves(member) &&
+               member.status != static_cast<std::uint64_t>(api::MemberStatus::left);
+      })));
+}
 
 std::vector<Finding> diagnose(const DoctorFacts& facts) {
   std::vector<Finding> findings;
@@ -432,14 +438,6 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
     }
   }
   return findings;
-}
-
-std::string summary_of(const DoctorFacts& facts) {
-  const std::size_t servers = count_servers(facts);
-  const std::int64_t tolerated = facts.servers ? facts.servers->failure_tolerance : 0;
-  const std::size_t agents = facts.members.size() - std::min(servers, facts.members.size());
-  return fmt::format("{} ({} may fail), {}, {}", number_of(servers, "server"), tolerated,
-                     number_of(agents, "agent"), number_of(facts.services.size(), "service"));
 }
 
 }  // namespace conclave::cli

@@ -90,6 +90,8 @@ struct Finding {
 /// What is wrong, the most urgent first.
 std::vector<Finding> diagnose(const DoctorFacts& facts);
 
+std::size_t count_servers(const DoctorFacts& facts);
+
 /// "3 servers (1 may fail), 12 agents, 40 services"
 std::string summary_of(const DoctorFacts& facts);
 
