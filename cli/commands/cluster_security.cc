@@ -19,6 +19,7 @@
 #include "cli/commands/client_flags.h"
 #include "cli/commands/cluster_steps.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/plain_words.h"
 
 namespace conclave::cli {
 namespace {
@@ -270,19 +271,27 @@ void show_plan(Terminal& terminal, const SecurityReport& report, SecurityStep fr
   show_steps(terminal, from, target);
   terminal.out << "\nAfterwards:\n\n";
   if (target == SecurityStep::closed) {
-    terminal.out << "  - Programs need a token to use keys, sessions and locks, and to register "
-                    "services.\n"
-                 << (closing.hides_services
-                         ? "  - Nodes and services are found only with a token, and DNS answers "
-                           "nothing without one.\n"
-                         : "  - Nodes and services are found without one, over DNS too "
-                           "(-hide-services ends that).\n")
-                 << "  - Agents go on keeping the services up to date that they have now.\n"
-                    "  - /metrics needs a token with `agent_prefix \"\" { policy = \"read\" }`.\n";
+    terminal.out
+        << "  - Programs need a token to use keys, sessions and locks, and to register "
+           "services.\n"
+        << (closing.hides_services
+                ? "  - Nodes and services are found only with a token, and DNS answers "
+                  "nothing without one.\n"
+                : "  - Nodes and services are found without one, over DNS too "
+                  "(-hide-services ends that).\n")
+        << "  - Agents go on keeping the services up to date that they have now. Each may write "
+           "those\n    names on any node: check them with `conclave catalog services -node "
+           "NAME`.\n"
+           "  - /metrics needs a token with `agent_prefix \"\" { policy = \"read\" }`.\n";
   }
   terminal.out << "  - New hosts need a join token: conclave cluster join-token\n"
                   "  - HTTP on port 8500 stays as it is, for who reaches it now.\n"
                   "\nTo go back, at any time: conclave cluster open\n";
+  std::vector<std::string> trusted;
+  for (const api::NodeSecurityReport& node : report.nodes) {
+    if (node.status == "alive") trusted.push_back(node.name);
+  }
+  terminal.out << "\nThese nodes will be trusted: " << in_words(trusted, trusted.size()) << "\n";
   show_missing(terminal, report);
 }
 

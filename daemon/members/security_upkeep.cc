@@ -99,6 +99,10 @@ void SecurityUpkeep::tick() {
   }
   if (now < next_cleaning_) return;
   next_cleaning_ = now + cleaning_period;
+  const std::string key = parts_.raft.is_leader() ? read().sealed_key.data : "";
+  if (!key.empty() && !parts_.options.access.seal->reveal(key) && said_.is_new("seal.key", now)) {
+    log_error("server", "seal.key does not open the CA's key: put back a copy of that file");
+  }
   std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > forget_after; });
 }
 

@@ -62,6 +62,7 @@ class SecuredLife(unittest.TestCase):
     def secure(self, *flags):
         printed = self.run_command("cluster", "secure", "-yes", *flags)
         self.token = self.token or re.search(r"CONSUL_HTTP_TOKEN=(\S+)", printed)[1]
+        return printed
 
     def ask(self, node, method, target, body=None, token=None):
         headers = {"X-Consul-Token": self.token if token is None else token}
@@ -217,6 +218,13 @@ class Identities(SecuredLife):
         self.agent.start(wait=False)
         self.soon(lambda: "Synced node info" in self.agent.log().split("Starting Consul")[-1],
                   "it cannot register its node")
+
+    def test_a_server_says_that_it_has_lost_its_seal(self):
+        self.assertIn("will be trusted: agent and server-0", self.secure())
+        self.server.stop()
+        next(pathlib.Path(self.server.data_dir).rglob("seal.key")).unlink()
+        self.server.start(wait=False)
+        self.soon(lambda: "seal.key does not open" in self.server.log(), "it is silent")
 
     def test_the_state_of_a_later_version_is_not_called_damaged(self):
         self.secure()

@@ -208,6 +208,7 @@ bool is_refused(const Answer& answer) {
 
 // CVE-2026-33413, CVE-2026-33343
 TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
+  replica_.apply_now(SetFeatureLevel{supported_feature_level});
   using Route = std::pair<api::Method, std::string>;
   constexpr std::string_view callers[] = {"", "wrong", "read", "write", "management"};
   const std::string query = ask("management", get_it, "/v1/query").body;
@@ -240,7 +241,7 @@ TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
 }
 
 TEST_F(AccessTest, no_write_is_made_for_who_has_lost_his_lock) {
-  replica_.apply_now(SetFeatureLevel{supported_feature_level});
+  replica_.apply_now(SetFeatureLevel{fenced_commands_level});
   ask("write", put_it, "/v1/kv/spare", "to be undone");
   const std::uint64_t before = stored_revision(rows_);
   for (const Row& row : rows_of_table(session_, spare_session_)) {
