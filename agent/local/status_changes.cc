@@ -1,5 +1,6 @@
 #include "agent/local/status_changes.h"
 
+#include "base/core/printable.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
@@ -8,7 +9,8 @@ namespace {
 
 Counter& counter_of(Metrics& metrics, const std::string& name) {
   return metrics.counter("conclave.checks.changes",
-                         "Times a check of this agent got another status", {{"check", name}});
+                         "Times a check of this agent got another status",
+                         {{"check", printable(name)}});
 }
 
 }  // namespace

@@ -35,11 +35,25 @@ void print(std::ostream& out, const api::HistoryConfig& config) {
   }
 }
 
+/// "1048576", "512M", "1GiB". Every unit is a power of 1024.
+std::optional<std::uint64_t> parse_size(std::string_view text) {
+  constexpr std::pair<std::string_view, int> units[] = {
+      {"", 0}, {"K", 10}, {"KiB", 10}, {"M", 20}, {"MiB", 20}, {"G", 30}, {"GiB", 30}};
+  const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const auto number = parse_u64(text.substr(0, digits));
+  for (const auto& [unit, shift] : units) {
+    if (number && unit == text.substr(digits) && *number <= UINT64_MAX >> shift) {
+      return *number << shift;
+    }
+  }
+  return std::nullopt;
+}
+
 /// Of all changes, or of those of a prefix.
 Result<void> apply_limits(const ParsedFlags& flags, auto& limits) {
   if (const auto bytes = flags.value("bytes")) {
-    const auto number = parse_u64(*bytes);
-    if (!number) return refuse("-bytes takes a number");
+    const auto number = parse_size(*bytes);
+    if (!number) return refuse("-bytes takes a number, or a size such as 512MiB or 2GiB");
     limits.bytes = *number;
   }
   if (const auto age = flags.value("age")) {

@@ -80,6 +80,9 @@ Result<api::ClientResponse> upload_snapshot(const AgentClient& client, const std
   if (!is_dry_run) upload.query = {{.name = "plan", .value = {}, .bare = true}};
   auto response = is_dry_run ? client.transfer("POST", "/v1/operator/restore-plan", upload)
                              : client.transfer("PUT", "/v1/snapshot", upload);
+  if (response && is_dry_run && response->status == 404) {
+    return refuse("-dry-run needs servers and agents of release 0.3.0 or later");
+  }
   if (response && response->status != 200) return std::unexpected(unexpected_response(*response));
   return response;
 }

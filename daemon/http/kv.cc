@@ -174,8 +174,11 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
   CONCLAVE_TRY_ASSIGN(op.flags, uint_parameter(request, "flags"));
   CONCLAVE_TRY_ASSIGN(op.index, uint_parameter(request, "cas"));
   if (request.has_parameter("cas")) op.verb = KvVerb::cas;
-  if (const auto more = request.parameter("add")) {
-    if (!parse_i64(*more)) return invalid_value("add", "it must be a whole number of 64 bits");
+  // A plus that was not escaped arrives as a space.
+  std::string_view more = trim_spaces(request.parameter("add").value_or(""));
+  if (more.starts_with('+') && !more.starts_with("+-")) more.remove_prefix(1);
+  if (request.has_parameter("add")) {
+    if (!parse_i64(more)) return invalid_value("add", "it must be a whole number of 64 bits");
     op.verb = KvVerb::add;
   }
   if (request.has_parameter("touch")) op.verb = KvVerb::touch;
@@ -195,8 +198,7 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
                             "config-files#kv_max_value_size.",
                             request.body.size(), size_max));
   }
-  op.value.data = op.verb == KvVerb::add ? std::string(request.parameter("add").value_or(""))
-                                         : std::move(request.body);
+  op.value.data = op.verb == KvVerb::add ? std::string(more) : std::move(request.body);
   CONCLAVE_TRY_ASSIGN(Command command, make_command(request, std::move(op)));
   CONCLAVE_TRY_ASSIGN(command, with_fence(std::move(command)));
   return with_time(request, std::move(command));

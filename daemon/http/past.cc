@@ -50,8 +50,13 @@ Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
         "feature-level -raise`");
   }
   if (unix_ms) return kept.revision_at(*unix_ms);
-  CONCLAVE_TRY(kept.check(revision));
-  return revision;
+  Result<void> is_kept = kept.check(revision);
+  if (is_kept) return revision;
+  const bool looks_like_unix_time = revision >= 1'500'000'000 && revision < 4'000'000'000;
+  if (looks_like_unix_time) {
+    is_kept.error().message += " (a number is a revision; write a time as 2026-03-01T10:00:00Z)";
+  }
+  return std::unexpected(std::move(is_kept).error());
 }
 
 Evaluation gone(std::string text, ListOutput& output) {

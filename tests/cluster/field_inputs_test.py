@@ -138,6 +138,15 @@ class Requests(WithFiles):
         for time, status in (("2200-01-01T00:00:00+00:00", 200), ("2200-01-01%2000:00Z", 200),
                              ("2200-01-01T00:00%2B0100", 200), ("2200-01-01T99:99:99Z", 400)):
             self.assertEqual(server.get(f"/v1/kv/a?at={time}").status, status, time)
+        self.assertIn("a number is a revision", server.get("/v1/kv/a?at=1798265254").text())
+        for more, total in (("%2B5", "5"), ("+2", "7"), ("-1", "6")):
+            server.put(f"/v1/kv/count?add={more}")
+            self.assertEqual(server.get("/v1/kv/count?raw").text(), total)
+        self.assertIn(f"Bytes = {2 << 30}",
+                      server.run("operator", "history", "-bytes", "2GiB").stdout)
+        server.put("/v1/agent/check/register", {"Name": "a\x1b[2J", "ID": "a", "TTL": "1h"})
+        server.put("/v1/agent/check/pass/a")
+        self.assertNotIn("\x1b", server.get("/metrics").text())
         self.assertIn("Age = 720h", server.run("operator", "history", "-age", "30d").stdout)
         addresses = server.get("/v1/agent/self").json()["DebugConfig"]["DNSAddrs"]
         self.assertEqual(addresses, [f"{kind}://127.0.0.1:{server.peer_ports[2]}"
