@@ -191,6 +191,8 @@ void CheckRunners::start_periodic(Entry& entry, Probe probe, Nanos interval) {
 }
 
 Result<void> CheckRunners::report(const std::string& id, CheckStatus status, std::string output) {
+  // A 404 would tell the client that its check is gone.
+  if (*stopped_) return fail(ErrorCode::unavailable, "this agent is stopping");
   const auto entry = entries_.find(id);
   if (entry == entries_.end()) return unknown_check(id);
   auto* runner = std::get_if<std::shared_ptr<TtlRunner>>(&entry->second.runner);

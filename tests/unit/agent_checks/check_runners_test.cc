@@ -58,6 +58,12 @@ TEST_F(Runners, an_http_check_follows_its_target) {
   EXPECT_TRUE(row("service:web").output.contains("connection refused"));
 }
 
+TEST_F(Runners, that_have_stopped_do_not_call_a_check_unknown) {
+  runners.stop();
+  EXPECT_EQ(runners.report("service:web", CheckStatus::passing, "").error().code,
+            ErrorCode::unavailable);
+}
+
 TEST_F(Runners, tcp_and_script_checks_run_too) {
   Target target(loop);
   api::CheckDefinition tcp;
