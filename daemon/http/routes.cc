@@ -264,15 +264,33 @@ Result<void> check(const Endpoint& endpoint, ServerContext& context, const Reque
   return check_whole(endpoint.need.right, context, requester);
 }
 
+Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* context,
+                                     Requester requester, api::Request request, std::string rest) {
+  if (const auto allowed = check(*endpoint, *context, requester, request); !allowed) {
+    return answered(api::error_response(allowed.error()));
+  }
+  return endpoint->handler(context, std::move(requester), std::move(request), std::move(rest));
+}
+
+/// A follower may not have applied the write that made the token. Reads catch up by themselves.
+Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext* context,
+                                        Requester requester, api::Request request,
+                                        std::string rest) {
+  const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
+  if (!turn) co_return api::error_response(turn.error());
+  co_return co_await check_and_handle(endpoint, context, std::move(requester), std::move(request),
+                                      std::move(rest));
+}
+
 api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context) {
   api::HandlerFunction here = [row = &endpoint, at = &context](api::Request request,
                                                                std::string rest) {
     Requester requester = requester_of(request, *at->settings);
     if (row->need.right == none) requester.token.clear();
-    if (const auto allowed = check(*row, *at, requester, request); !allowed) {
-      return answered(api::error_response(allowed.error()));
-    }
-    return row->handler(at, std::move(requester), std::move(request), std::move(rest));
+    const bool writes_with_unknown_token = row->method != get && at->settings->acl.enabled &&
+                                           !requester.token.empty() && !grant_now(*at, requester);
+    const auto handle = writes_with_unknown_token ? catch_up_and_handle : check_and_handle;
+    return handle(row, at, std::move(requester), std::move(request), std::move(rest));
   };
   if (endpoint.by == AnsweredBy::any_server) return here;
   api::HandlerFunction at_leader = context.forwarder.at_leader(here);
