@@ -111,6 +111,9 @@ class Site:
             raise AssertionError(f"{words}: {done.stdout}{done.stderr}\n{self.cluster.logs()}")
         return done.stdout
 
+    def has_earlier_release(self):
+        return any(node.program for node in self.cluster.members)
+
     def leader(self):
         """Unlike the cluster's own method, this needs no token."""
         return eventually(lambda: next((one for one in self.cluster.members

@@ -130,7 +130,11 @@ class Tokens(Workload):
         body = {"AccessorID": accessor, "SecretID": secret, "Policies": [{"Name": "own"}]}
         # Tokens take no request id, so a repeated attempt may find the first one's token.
         self.soon(lambda: self.create(body), "no token is created")
-        assert self.client.call("PUT", "/v1/kv/own/a", b"", token=secret).status == 200
+        if self.site.has_earlier_release():  # Its followers refuse a token until they have it.
+            self.soon(lambda: self.client.call("PUT", "/v1/kv/own/a", b"", token=secret).status
+                      == 200, "a new token does not work")
+        else:
+            self.client.must("PUT", "/v1/kv/own/a", b"", token=secret)
         assert self.client.call("PUT", "/v1/kv/other", b"", token=secret).status == 403
         self.client.call("DELETE", f"/v1/acl/token/{accessor}", token=manager)
         self.soon(lambda: self.client.call("GET", "/v1/kv/own/a", token=secret).status == 403,
@@ -146,4 +150,27 @@ class Tokens(Workload):
         return self.client.call("GET", "/v1/acl/token/self", token=token).status
 
 
-WORKLOADS = (Keys, Sessions, Services, Tokens)
+class History(Workload):
+    """What was overwritten can be read at its revision, is listed once, and can be taken back."""
+
+    rules = 'key_prefix "past/" { policy = "write" }'
+
+    def write(self):
+        value = uuid.uuid4().hex
+        self.client.must("PUT", "/v1/kv/past/a", value)
+        return value, self.client.must("GET", "/v1/kv/past/a").json()[0]["ModifyIndex"]
+
+    def step(self):
+        (value, then), (_, now) = self.write(), self.write()
+        assert self.client.must("GET", f"/v1/kv/past/a?raw&at={then}").text() == value
+        versions = self.client.must("GET", "/v1/history/key/past/a?limit=2").json()
+        assert [one["Revision"] for one in versions] == [now, then], (versions, now, then)
+        self.client.must("PUT", f"/v1/history/undo/past/?to={then}", b"")
+        assert self.client.must("GET", "/v1/kv/past/a?raw").text() == value, "it was not undone"
+
+    def probe(self, token):
+        target = "/v1/history/undo/past/none?to=-1ms"
+        return self.client.call("PUT", target, b"", token=token).status
+
+
+WORKLOADS = (Keys, Sessions, Services, Tokens, History)
