@@ -112,6 +112,8 @@ STEPS = [
     ("GET", "/v1/operator/configuration", None, '"Error":""}],"Differences":[]}'),
     ("GET", "/v1/operator/history", None, '"Bytes":33554432,"Age":"0s"'),
     ("PUT", "/v1/operator/history", {"Bytes": 2097152}, "true"),
+    ("PUT", "/v1/operator/feature-level", None, '{"Level":8,"Supported":8}'),
+    ("GET", "/v1/operator/feature-level", None, '{"Level":8,"Supported":8}'),
     ("GET", "/v1/operator/usage", None, '{"Usage":{"dc1":{"Nodes":1,'),
     ("GET", "/v1/connect/ca/roots", None, '"ActiveRootID":'),
     ("GET", "/v1/agent/connect/ca/roots", None, '"TrustDomain":'),
@@ -133,6 +135,7 @@ ELSEWHERE = {
     "GET /v1/agent/metrics/stream": "the test below",
     "GET /v1/snapshot": "the test below",
     "PUT /v1/snapshot": "the test below",
+    "POST /v1/operator/restore-plan": "the test below",
     "PUT /v1/agent/leave": "the test below",
     "PUT /v1/agent/token/:name": "refusals_test",
     "GET /v1/operator/security": "certificates_test",
@@ -215,6 +218,9 @@ class Endpoints(unittest.TestCase):
         self.assertEqual(saved.headers["X-Consul-KnownLeader"], "true")
         self.assertGreater(saved.index(), 0)
         self.server.put("/v1/kv/snapshot", "after")
+        plan = self.server.request("POST", "/v1/operator/restore-plan", saved.body).json()
+        self.assertGreater(plan["Keys"], 0)
+        self.assertEqual(self.server.get("/v1/kv/snapshot?raw").text(), "after")
         restored = self.server.put("/v1/snapshot", saved.body)
         self.assertEqual((restored.status, restored.body), (200, b""))
         self.assertEqual(self.server.get("/v1/kv/snapshot?raw").text(), "before")
