@@ -55,6 +55,7 @@ CheckRunners::CheckRunners(Loop& loop, const Clock& clock, LocalState& local, No
   local_.set_observer(this);
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): no variant here is ever without a value.
 CheckRunners::~CheckRunners() {
   local_.set_observer(nullptr);
   stop();

@@ -240,14 +240,6 @@ TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
   }
 }
 
-TEST_F(AccessTest, a_server_catches_up_before_it_calls_the_token_of_a_write_unknown) {
-  replica_.asked.clear();
-  EXPECT_EQ(ask("write", put_it, "/v1/kv/spare", "x").status, 200);
-  EXPECT_TRUE(replica_.asked.empty());
-  EXPECT_EQ(ask("wrong", put_it, "/v1/kv/spare", "x").status, 403);
-  EXPECT_EQ(replica_.asked, std::vector{Consistency::standard});
-}
-
 TEST_F(AccessTest, no_write_is_made_for_who_has_lost_his_lock) {
   replica_.apply_now(SetFeatureLevel{fenced_commands_level});
   ask("write", put_it, "/v1/kv/spare", "to be undone");

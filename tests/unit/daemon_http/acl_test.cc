@@ -58,6 +58,13 @@ TEST_F(AclTest, a_secret_is_stored_where_only_this_server_can_read_it) {
   EXPECT_EQ(member(ask(secret, api::Method::get, "/v1/acl/token/self"), "SecretID"), secret);
 }
 
+TEST_F(AclTest, a_server_catches_up_before_it_calls_the_token_of_a_write_unknown) {
+  EXPECT_TRUE(write("/v1/kv/a", "x").body.contains("Permission denied"));
+  EXPECT_TRUE(replica_.asked.empty());
+  EXPECT_TRUE(ask("wrong", api::Method::put, "/v1/kv/a", "x").body.contains("ACL not found"));
+  EXPECT_EQ(replica_.asked, std::vector{Consistency::standard});
+}
+
 TEST_F(AclTest, who_may_only_read_sees_no_secret) {
   write("/v1/acl/policy", R"({"Name":"reads","Rules":"acl = \"read\""})");
   const Answer reader = write("/v1/acl/token", R"({"Policies":[{"Name":"reads"}]})");
