@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/http/claims.h"
 #include "agent/http/held_upload.h"
 #include "agent/http/relay.h"
 #include "agent/link/repeat.h"
@@ -25,11 +26,17 @@ constexpr std::uint64_t body_bytes_max = 512 * 1024;
 
 /// Path prefixes that are forwarded whole, with any method: the servers know which exist.
 constexpr const char* families[] = {
-    "/v1/acl/",         "/v1/catalog/", "/v1/connect/", "/v1/coordinate/",
-    "/v1/event/",       "/v1/health/",  "/v1/history/", "/v1/internal/acl/",
-    "/v1/internal/ui/", "/v1/lock/",    "/v1/locks",    "/v1/operator/",
-    "/v1/pick/",        "/v1/queues",   "/v1/query",    "/v1/query/",
-    "/v1/session/",     "/v1/status/",  "/v1/stream",   "/v1/agent/connect/ca/roots",
+    "/v1/acl/",         "/v1/catalog/",
+    "/v1/connect/",     "/v1/coordinate/",
+    "/v1/event/",       "/v1/health/",
+    "/v1/history/",     "/v1/internal/acl/",
+    "/v1/internal/ui/", "/v1/lock/",
+    "/v1/locks",        "/v1/once",
+    "/v1/once/",        "/v1/operator/",
+    "/v1/pick/",        "/v1/queues",
+    "/v1/query",        "/v1/query/",
+    "/v1/session/",     "/v1/status/",
+    "/v1/stream",       "/v1/agent/connect/ca/roots",
 };
 
 bool is_blocking(const api::Request& request) {
@@ -73,7 +80,8 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
   // The request may live on as a shared query.
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_passed_on = true;
   allow_stale_discovery(request, context->discovery_max_stale);
-  if (waits_in_line(request)) co_return relay_waiting(context->link, std::move(request));
+  if (waits_in_line(request))
+    co_return co_await take_for_client(&context->link, context->carrier.get(), std::move(request));
   if (is_blocking(request)) co_return context->queries.park(std::move(request));
   if (Views::serves(request)) co_return co_await context->views.read(std::move(request));
   if (request.path == "/v1/stream") {

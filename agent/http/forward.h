@@ -4,11 +4,13 @@
 /// (blocked endpoints, indentation, headers) apply to these requests too.
 
 #include <cstdint>
+#include <memory>
 
 #include "agent/http/shared_stream.h"
 #include "agent/link/link.h"
 #include "agent/link/shared_queries.h"
 #include "agent/link/views.h"
+#include "api/claims/carrier.h"
 #include "api/rest/router.h"
 #include "base/core/duration.h"
 
@@ -22,6 +24,7 @@ struct ForwardContext {
   std::uint64_t txn_bytes_max = 512 * 1024;
   /// How old catalog and health reads without a consistency mode may be; 0: the leader answers.
   Nanos discovery_max_stale{};
+  std::unique_ptr<api::ClaimCarrier> carrier;
   SharedStreams streams{};
 };
 

@@ -9,6 +9,7 @@
 #include "agent/http/shared_stream.h"
 #include "agent/http/stream_source.h"
 #include "api/http/body_stream.h"
+#include "api/rest/respond.h"
 #include "api/rpc/lasting_calls.h"
 
 namespace conclave::agent {
@@ -36,6 +37,8 @@ class WaitingRequest final : public api::Parked {
     api::Response response = co_await link->call_until(std::move(request), cancel);
     // Destroying an answer that nobody waits for gives up its body.
     if (waiting->cancel.is_cancelled()) co_return;
+    response.watches_client =
+        std::holds_alternative<std::unique_ptr<api::BodyStream>>(response.body);
     const auto complete = std::move(waiting->complete);
     complete(std::move(response));
   }
@@ -137,12 +140,20 @@ class RelayedStream final : public api::NewsStream {
 api::Response relay_waiting(Link& link, api::Request request) {
   api::Response response;
   response.parked = std::make_unique<WaitingRequest>(link, std::move(request));
+  response.watches_client = true;
   return response;
 }
 
 Task<api::Response> relay_stream(Link* link, SharedStreams* streams, api::Request request) {
   move_headers_to_address(request);
   api::Response response = co_await link->call_until(request, nullptr);
+  const bool wants_events =
+      request.parameter("format").value_or(
+          request.header("accept").contains("text/event-stream") ? "sse" : "") == "sse";
+  const auto* failure = std::get_if<std::string>(&response.body);
+  if (wants_events && failure != nullptr && (response.status >= 500 || response.status == 429)) {
+    co_return api::failure_as_event(*failure);
+  }
   if (auto* body = std::get_if<Body>(&response.body); body != nullptr && response.status == 200) {
     const bool is_sse = response.content_type == "text/event-stream";
     response.body = std::make_unique<RelayedStream>(*link, *streams, std::move(request),

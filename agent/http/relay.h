@@ -10,7 +10,7 @@
 
 namespace conclave::agent {
 
-/// A request that waits on the server, such as one for a lock, as a parked response. Two equal ones
+/// A request that waits on the server, such as one for a task, as a parked response. Two equal ones
 /// are two. On the link's loop; `link` outlives it.
 api::Response relay_waiting(Link& link, api::Request request);
 

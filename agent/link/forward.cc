@@ -104,7 +104,9 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
   const UnderWay counted(requests_, under_way_);
   request.headers.push_back({std::string(api::takes_body_header), "1"});
   const Nanos began = clock_.boot_now();
-  const std::optional<Nanos> wait = wait_of(request, options_.waits);
+  // A request that the agent carries itself is answered at once.
+  const bool is_carried = !request.header(api::carrier_header).empty();
+  const std::optional<Nanos> wait = is_carried ? std::nullopt : wait_of(request, options_.waits);
   const bool repeats = may_be_repeated(request);
   std::optional<Nanos> failing_since;
   while (!stopped_) {

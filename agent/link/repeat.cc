@@ -10,7 +10,8 @@
 namespace conclave::agent {
 
 bool may_be_repeated(const api::Request& request) {
-  return api::is_read(request) || !request.header("x-conclave-request-id").empty();
+  return api::is_read(request) || !request.header("x-conclave-request-id").empty() ||
+         !request.header(api::ticket_header).empty();
 }
 
 bool waits_in_line(const api::Request& request) {

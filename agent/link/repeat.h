@@ -16,7 +16,7 @@
 
 namespace conclave::agent {
 
-/// True for reads, and for writes with a request id.
+/// True for reads, and for writes with a request id or a ticket.
 bool may_be_repeated(const api::Request& request);
 
 /// For a PUT that takes a lock or a task: it may wait for it, and ends with its connection.

@@ -12,10 +12,10 @@
 namespace conclave::api {
 namespace {
 
-constexpr std::string_view signs_of_life[] = {"/v1/session/renew/",        "/v1/agent/check/pass/",
-                                              "/v1/agent/check/warn/",     "/v1/agent/check/fail/",
-                                              "/v1/agent/check/update/",   "/v1/coordinate/update",
-                                              "/v1/internal/acl/authorize"};
+constexpr std::string_view signs_of_life[] = {"/v1/session/renew/",         "/v1/agent/check/pass/",
+                                              "/v1/agent/check/warn/",      "/v1/agent/check/fail/",
+                                              "/v1/agent/check/update/",    "/v1/coordinate/update",
+                                              "/v1/internal/acl/authorize", "/v1/internal/claim/"};
 
 /// What follows may be a secret: older clients of Consul name tokens by it, and others by mistake.
 constexpr std::string_view before_secrets[] = {"/v1/acl/token/", "/v1/acl/info/",

@@ -3,6 +3,7 @@
 
 #include "api/http/body_stream.h"
 #include "api/http/connection.h"
+#include "api/http/listen.h"
 #include "api/http/server_state.h"
 #include "base/run/log.h"
 
@@ -16,6 +17,7 @@ constexpr std::string_view refusal_text =
 /// Copying a body behind its head costs less than sending two pieces.
 constexpr std::size_t joined_body_bytes_max = 4 * 1024;
 constexpr std::size_t kept_bytes_max = 64 * 1024;
+constexpr std::uint64_t never_reached_bytes = 2'000'000'000;
 
 bool has_no_body(int status) { return status == 204 || status == 304 || status < 200; }
 
@@ -43,6 +45,8 @@ Framing Connection::frame(const Response& response) {
   framing.close = response.close || !keep_alive_ || server_->stopping;
   if (const auto* stream = std::get_if<std::unique_ptr<BodyStream>>(&response.body)) {
     framing.length = (*stream)->length();
+    // Otherwise its end could only be told by closing, which looks like success.
+    if (response.watches_client && !http11_) framing.length = never_reached_bytes;
     framing.chunked = !framing.length && http11_;
     if (!framing.length && !http11_) framing.close = true;
   } else if (!has_no_body(response.status)) {
@@ -57,6 +61,7 @@ Connection::Next Connection::next_after(const Framing& framing) const {
 }
 
 Connection::Next Connection::write(Response& response) {
+  if (response.watches_client) watch_peer(transport_.descriptor(), !response.parked);
   if (response.parked) {
     parked_ = std::move(response.parked);
     return Next::parked;

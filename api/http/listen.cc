@@ -86,6 +86,17 @@ void prepare_listener(int descriptor) {
   set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, keep_alive_probes);
 }
 
+void watch_peer(int descriptor, bool sends) {
+  constexpr int idle_s = 4;
+  constexpr int interval_s = 2;
+  constexpr int probes = 3;
+  constexpr int silence_ms = (idle_s + probes * interval_s) * 1000;
+  set_option(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, idle_s);
+  set_option(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, interval_s);
+  set_option(descriptor, IPPROTO_TCP, TCP_KEEPCNT, probes);
+  if (sends) set_option(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, silence_ms);
+}
+
 Result<int> listen_tcp(const std::string& address, std::uint16_t port) {
   if (address.starts_with("unix://")) return listen_unix(address.substr(7));
   addrinfo hints{};

@@ -10,4 +10,8 @@ namespace conclave::api {
 /// descriptors that systemd opened.
 void prepare_listener(int descriptor);
 
+/// From now on a TCP connection fails if its peer is silent for ten seconds. `sends`: also while
+/// data is unacknowledged, when the kernel sends no keep-alive probes.
+void watch_peer(int descriptor, bool sends);
+
 }  // namespace conclave::api

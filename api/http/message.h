@@ -106,6 +106,9 @@ struct Response {
   SharedBody shared_headers;
   std::unique_ptr<Parked> parked;  ///< Set: the rest of this struct is not used.
   bool close = false;              ///< Close the connection afterwards.
+  /// The client holds or awaits something that others want. If its host vanishes, the connection
+  /// ends within seconds; a body that breaks off shows as an error even in HTTP/1.0.
+  bool watches_client = false;
 
   void set_header(std::string name, std::string value) {
     headers.push_back({std::move(name), std::move(value)});

@@ -25,6 +25,7 @@ class Transport {
   /// An accepted non-blocking socket, from now on the transport's. `tls`: nullptr = in the clear.
   Transport(Readiness& readiness, int descriptor, const ListenerTls* tls = nullptr);
 
+  int descriptor() const { return socket_.descriptor(); }
   bool is_encrypted() const { return tls_ != nullptr; }
   /// Subject of the client's certificate, once shake_hands() is done; "" = it has shown none.
   std::string_view client_certificate() const {

@@ -15,6 +15,7 @@ namespace conclave::api {
 struct LockClaim {
   std::uint64_t fence = 0;  ///< While he waits: the token that he is going to have.
   std::string owner;
+  std::string label;
   std::string text;
   std::string since;  ///< Since when he holds it, or waits.
   std::uint64_t limit = 0;
@@ -23,10 +24,12 @@ struct LockClaim {
   std::string ttl;
   std::string refill;       ///< Of a place in a token bucket.
   std::uint64_t times = 0;  ///< How often he has taken it without releasing it.
+  bool revoked = false;     ///< By a restore: it only keeps others out until its time is over.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Fence", &LockClaim::fence),
                       field(0, "Owner", &LockClaim::owner, Show::omit_empty),
+                      field(0, "Label", &LockClaim::label, Show::omit_empty),
                       field(0, "Text", &LockClaim::text, Show::omit_empty),
                       field(0, "Since", &LockClaim::since),
                       field(0, "Limit", &LockClaim::limit),
@@ -34,7 +37,8 @@ struct LockClaim {
                       field(0, "Session", &LockClaim::session, Show::omit_empty),
                       field(0, "TTL", &LockClaim::ttl, Show::omit_empty),
                       field(0, "Refill", &LockClaim::refill, Show::omit_empty),
-                      field(0, "Times", &LockClaim::times)};
+                      field(0, "Times", &LockClaim::times),
+                      field(0, "Revoked", &LockClaim::revoked, Show::omit_empty)};
   }
 };
 

@@ -44,9 +44,11 @@ struct KeyDifference {
   std::optional<KvEntry> from;  ///< nullopt: it did not exist.
   std::optional<KvEntry> to;
 
-  /// A session holds the key, and `to` lacks it. An undo leaves it: its holder would run on beside
-  /// the next one.
-  bool is_new_lock() const { return !to && from && !from->session.empty(); }
+  /// A session holds the key at one of the two times. An undo leaves it: it must not change who
+  /// holds a lock or what a holder has published, nor bring back what ended with a session.
+  bool is_of_session() const {
+    return (from && !from->session.empty()) || (to && !to->session.empty());
+  }
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Key", &KeyDifference::key), field(0, "From", &KeyDifference::from),

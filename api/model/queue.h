@@ -38,12 +38,16 @@ struct QueueSummary {
   std::uint64_t delayed = 0;
   std::uint64_t behind = 0;
   std::uint64_t dead = 0;
+  std::string oldest;  ///< When the oldest task that is ready was put; "" = none is.
 
   static constexpr auto fields() {
-    return FieldTable{
-        field(0, "Queue", &QueueSummary::queue),   field(0, "Ready", &QueueSummary::ready),
-        field(0, "Taken", &QueueSummary::taken),   field(0, "Delayed", &QueueSummary::delayed),
-        field(0, "Behind", &QueueSummary::behind), field(0, "Dead", &QueueSummary::dead)};
+    return FieldTable{field(0, "Queue", &QueueSummary::queue),
+                      field(0, "Ready", &QueueSummary::ready),
+                      field(0, "Taken", &QueueSummary::taken),
+                      field(0, "Delayed", &QueueSummary::delayed),
+                      field(0, "Behind", &QueueSummary::behind),
+                      field(0, "Dead", &QueueSummary::dead),
+                      field(0, "Oldest", &QueueSummary::oldest, Show::omit_empty)};
   }
 };
 
@@ -51,11 +55,14 @@ struct QueueInfo : QueueSummary {
   std::vector<QueueTask> tasks;  ///< The first of each state.
 
   static constexpr auto fields() {
-    return FieldTable{
-        field(0, "Queue", &QueueInfo::queue),   field(0, "Ready", &QueueInfo::ready),
-        field(0, "Taken", &QueueInfo::taken),   field(0, "Delayed", &QueueInfo::delayed),
-        field(0, "Behind", &QueueInfo::behind), field(0, "Dead", &QueueInfo::dead),
-        field(0, "Tasks", &QueueInfo::tasks)};
+    return FieldTable{field(0, "Queue", &QueueInfo::queue),
+                      field(0, "Ready", &QueueInfo::ready),
+                      field(0, "Taken", &QueueInfo::taken),
+                      field(0, "Delayed", &QueueInfo::delayed),
+                      field(0, "Behind", &QueueInfo::behind),
+                      field(0, "Dead", &QueueInfo::dead),
+                      field(0, "Oldest", &QueueInfo::oldest, Show::omit_empty),
+                      field(0, "Tasks", &QueueInfo::tasks)};
   }
 };
 

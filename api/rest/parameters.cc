@@ -1,8 +1,11 @@
 #include "api/rest/parameters.h"
 
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <string_view>
 
+#include "base/core/parse_bool.h"
 #include "base/core/printable.h"
 #include "base/core/similar.h"
 #include "base/core/text.h"
@@ -10,8 +13,19 @@
 namespace conclave::api {
 namespace {
 
-constexpr std::string_view own_routes[] = {"/v1/history/", "/v1/lock", "/v1/pick/", "/v1/queue",
-                                           "/v1/stream"};
+constexpr std::string_view own_routes[] = {"/v1/history/", "/v1/lock",  "/v1/once",
+                                           "/v1/pick/",    "/v1/queue", "/v1/stream"};
+/// Consul lacks these too, but their unknown parameters are not judged.
+constexpr std::string_view own_operator_routes[] = {
+    "/v1/operator/feature-level", "/v1/operator/history", "/v1/operator/restore-plan",
+    "/v1/operator/security"};
+
+/// On our own routes; Consul's take any value for true.
+constexpr std::string_view switches[] = {"all",    "batches",  "consistent", "dead",    "ids",
+                                         "keys",   "old",      "once",       "recurse", "retry",
+                                         "shared", "snapshot", "stale",      "untried"};
+/// Ours on routes of Consul.
+constexpr std::string_view added_switches[] = {"plan", "touch"};
 
 /// Of all routes; docs/openapi.json says which belong to which.
 constexpr std::string_view known_parameters[] = {"access",
@@ -23,6 +37,7 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "at",
                                                  "attempts",
                                                  "authmethod",
+                                                 "batches",
                                                  "before",
                                                  "bound",
                                                  "by",
@@ -35,6 +50,7 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "delay",
                                                  "enable",
                                                  "every",
+                                                 "exit",
                                                  "expanded",
                                                  "fence",
                                                  "filter",
@@ -44,11 +60,14 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "global",
                                                  "hash",
                                                  "holders",
+                                                 "host",
                                                  "id",
+                                                 "ids",
                                                  "index",
                                                  "instances",
                                                  "key",
                                                  "keys",
+                                                 "label",
                                                  "leader",
                                                  "lease",
                                                  "limit",
@@ -62,7 +81,9 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "node",
                                                  "node-meta",
                                                  "note",
+                                                 "now",
                                                  "ns",
+                                                 "offset",
                                                  "old",
                                                  "on",
                                                  "once",
@@ -73,6 +94,7 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "pause",
                                                  "peer",
                                                  "pem",
+                                                 "per",
                                                  "plan",
                                                  "policy",
                                                  "prefix",
@@ -86,6 +108,7 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "release",
                                                  "replace-existing-checks",
                                                  "resource",
+                                                 "retry",
                                                  "role",
                                                  "seen",
                                                  "segment",
@@ -112,9 +135,20 @@ constexpr std::string_view known_parameters[] = {"access",
                                                  "worker"};
 static_assert(std::ranges::is_sorted(known_parameters));
 
+bool is_below_any(std::string_view path, std::span<const std::string_view> routes) {
+  return std::ranges::any_of(routes,
+                             [&](std::string_view route) { return path.starts_with(route); });
+}
+
+std::optional<bool> parse_switch(std::string_view value) {
+  const std::string lower = to_lower_ascii(value);
+  if (lower.empty() || lower == "yes" || lower == "on") return true;
+  if (lower == "no" || lower == "off") return false;
+  return parse_bool(lower);
+}
+
 bool is_unknown(const Request& request, const std::string& name) {
-  const auto is_below = [&](std::string_view route) { return request.path.starts_with(route); };
-  return std::ranges::any_of(own_routes, is_below) && !name.empty() &&
+  return is_below_any(request.path, own_routes) && !name.empty() &&
          !std::ranges::binary_search(known_parameters, std::string_view(name));
 }
 
@@ -137,6 +171,23 @@ std::string_view nearly(const std::string& name) {
 }
 
 }  // namespace
+
+bool is_own_route(std::string_view path) {
+  return is_below_any(path, own_routes) || is_below_any(path, own_operator_routes);
+}
+
+Result<void> read_switches(Request& request) {
+  for (auto at = request.query.begin(); at != request.query.end();) {
+    const bool is_switch =
+        !at->value.empty() &&
+        (std::ranges::count(added_switches, at->name) > 0 ||
+         (std::ranges::count(switches, at->name) > 0 && is_own_route(request.path)));
+    const std::optional<bool> is_on = is_switch ? parse_switch(at->value) : true;
+    if (!is_on) return refuse("Invalid value for ?" + at->name + ": it must be true or false");
+    at = *is_on ? at + 1 : request.query.erase(at);
+  }
+  return {};
+}
 
 std::string parameter_refusal(const Request& request) {
   for (const QueryParameter& parameter : request.query) {

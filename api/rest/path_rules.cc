@@ -49,6 +49,7 @@ std::uint32_t next_code_point(std::string_view text, std::size_t& at) {
 }
 
 constexpr std::string_view keys_path = "/v1/kv/";
+constexpr std::string_view paths_of_names[] = {"/v1/lock/", "/v1/once/", "/v1/queue/"};
 
 /// Whether an empty segment may be in it, or one that begins with a dot.
 bool may_be_unclean(std::string_view path) {
@@ -95,7 +96,8 @@ std::optional<std::string> cleaned_path(std::string_view path) {
   if (!path.starts_with('/')) return std::nullopt;
   auto clean = cleaned(path);
   if (clean && path.starts_with(keys_path) && clean->starts_with(keys_path)) return std::nullopt;
-  return clean;
+  const auto is_below = [&](std::string_view names) { return path.starts_with(names); };
+  return std::ranges::any_of(paths_of_names, is_below) ? std::nullopt : clean;
 }
 
 std::optional<std::string> cleaned_key(std::string_view key) {

@@ -14,7 +14,8 @@ bool is_printable(std::string_view path);
 
 /// The path without "//", "." and ".." segments, to which Go's mux redirects with a 301; nullopt
 /// when it is clean already. Paths below /v1/kv/ are exempt, because some clients do not follow
-/// redirects and others turn the PUT into a GET; their handler calls cleaned_key().
+/// redirects and others turn the PUT into a GET; their handler calls cleaned_key(). So are the
+/// names of locks, queues and jobs (names.h).
 std::optional<std::string> cleaned_path(std::string_view path);
 
 /// The key that such a redirect would lead to: "app/color" for "/app//color" after /v1/kv/. nullopt

@@ -1,4 +1,5 @@
 #include "api/rest/respond.h"
+#include "api/codec/json_string.h"
 
 #include <utility>
 
@@ -26,6 +27,16 @@ Response error_response(const Error& error) {
   const bool denied = error.message.find("Permission denied") != std::string::npos ||
                       error.message.find("ACL not found") != std::string::npos;
   return text_response(denied ? 403 : http_status(error.code), error.message);
+}
+
+Response failure_as_event(std::string_view message) {
+  std::string event = R"(data: {"Kind":"error","Error":)";
+  append_json_string(event, message);
+  Response response;
+  response.content_type = "text/event-stream";
+  response.set_header("Cache-Control", "no-store");
+  response.body = event + "}\n\n";
+  return response;
 }
 
 int http_status(ErrorCode code) {

@@ -22,4 +22,8 @@ Response error_response(const Error& error);
 /// The HTTP status for an error code.
 int http_status(ErrorCode code);
 
+/// A failure that may pass, for a client of Server-Sent Events: status 200 with an `error` event.
+/// EventSource gives up for good at any other status.
+Response failure_as_event(std::string_view message);
+
 }  // namespace conclave::api

@@ -86,6 +86,11 @@ bool has_header(const Response& response, std::string_view name) {
 
 /// Another path with the query as it was asked.
 Response moved_to(std::string_view path, const Request& request) {
+  // `curl -f` takes a redirect for success.
+  if (is_write(request.method) && is_own_route(path)) {
+    return text_response(
+        400, "Nothing was done: a name is missing, or the path has an empty segment, . or ..");
+  }
   Response moved = text_response(301, "");
   const std::size_t query = std::min(request.target.find('?'), request.target.size());
   moved.set_header("Location", percent_encode_path(path) + request.target.substr(query));
@@ -212,6 +217,7 @@ Task<Response> Router::dispatch(Request request) {
   if (auto refusal = answer_too_many(request)) return answer(std::move(*refusal), form);
   const Match match = find(request.path, request.method);
   if (auto early = answer_early(request, match)) return answer(std::move(*early), form);
+  if (auto read = read_switches(request); !read) return answer(error_response(read.error()), form);
   std::string rest(match.rest);
   std::string warning = parameter_warning(request);
   Task<Response> work = match.route->handler(std::move(request), std::move(rest));
@@ -301,6 +307,9 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
   }
   if (match.route == nullptr) return answer_unrouted(request);
   if (!request.query_valid) {
+    if (is_own_route(request.path)) {
+      return text_response(400, "The query cannot be parsed: write % as %25, and ; as %3B");
+    }
     Response unparsable;
     unparsable.status = 500;
     return unparsable;
@@ -309,10 +318,11 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
     return text_response(403, "Endpoint is blocked by agent configuration");
   }
   if (!allows(*match.route, request.method)) {
-    const bool asked = request.method == Method::options;
-    Response response = asked
-                            ? empty_response()
-                            : text_response(405, "method " + request.method_text + " not allowed");
+    std::string text = "method " + request.method_text + " not allowed";
+    const std::string& end = match.route->suffix;
+    if (!end.empty() && is_own_route(request.path)) text += ", and no name may end in " + end;
+    Response response =
+        request.method == Method::options ? empty_response() : text_response(405, text);
     response.set_header("Allow", allowed_methods(*match.route));
     return response;
   }

@@ -22,11 +22,23 @@ bool is_among(std::string_view path, std::span<const std::string_view> prefixes)
                              [&](std::string_view prefix) { return path.starts_with(prefix); });
 }
 
+/// Without it a lock or a task would be lost, or a finished run not be recorded.
+bool keeps_lease(const Request& request) {
+  constexpr std::string_view with_leases[] = {"/v1/lock/", "/v1/queue/"};
+  const std::string_view path = request.path;
+  if (request.method != Method::put) return false;
+  if (path.ends_with("/end"))
+    return path.starts_with("/v1/once/") && request.has_parameter("fence");
+  return path.ends_with("/renew") && is_among(path, with_leases) &&
+         (request.has_parameter("fence") || request.has_parameter("task"));
+}
+
 }  // namespace
 
 Urgency urgency_of(const Request& request) {
   // No address: this host's own agent, or that of another.
   if (request.client_address.empty() || is_among(request.path, vital_paths)) return Urgency::vital;
+  if (keeps_lease(request)) return Urgency::vital;
   if (is_among(request.path, bulk_paths) || request.has_parameter("recurse") ||
       request.has_parameter("keys")) {
     return Urgency::bulk;

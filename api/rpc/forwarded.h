@@ -22,6 +22,12 @@ inline constexpr std::string_view asked_node_id_header = "x-conclave-node-id";
 /// reply. Nodes of version 0.1.0 do not send it and get the whole body in the reply.
 inline constexpr std::string_view takes_body_header = "x-conclave-takes-body";
 
+/// A request id that an agent has made up, so that it can repeat a request for a lock or a task.
+/// Unlike a client's id it is never refused: a server that cannot honour it ignores it.
+inline constexpr std::string_view ticket_header = "x-conclave-ticket";
+/// The agent carries the claim that the request makes: the id of its lease (api/claims/calls.h).
+inline constexpr std::string_view carrier_header = "x-conclave-carrier";
+
 /// What clients are told when nothing was done because there is no leader.
 inline constexpr std::string_view no_cluster_leader = "No cluster leader";
 

@@ -152,9 +152,9 @@ int run_kv_undo(Terminal& terminal, const Arguments& arguments) {
   auto made = compare(*command.client, prefix, {{"to", *to}});
   if (!made) return complain_of_error(terminal, made.error().message);
   for (const api::KeyDifference& one : made->differences) {
-    if (one.is_new_lock()) terminal.err << printable(one.key) << " stays: a session holds it\n";
+    if (one.is_of_session()) terminal.err << printable(one.key) << " stays: a session holds it\n";
   }
-  std::erase_if(made->differences, [](const auto& one) { return one.is_new_lock(); });
+  std::erase_if(made->differences, [](const auto& one) { return one.is_of_session(); });
   print_differences(terminal.out, made->differences);
   if (flags.is_on("dry-run") || made->differences.empty()) return exit_ok;
   const auto done = command.client->expect_ok("PUT", "/v1/history/undo/" + escape_path(prefix),

@@ -4,6 +4,7 @@
 
 #include "agent/access/default_token.h"
 #include "agent/dns/link_directory.h"
+#include "agent/http/claims.h"
 #include "agent/http/forward.h"
 #include "agent/link/shared_queries.h"
 #include "agent/link/views.h"
@@ -72,7 +73,8 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                   views_,
                   static_cast<std::uint64_t>(parts.config.kv_max_value_size),
                   static_cast<std::uint64_t>(parts.config.txn_max_req_len),
-                  parts.config.discovery_max_stale},
+                  parts.config.discovery_max_stale,
+                  agent::make_carrier(client_.link(), parts.clock)},
       router_(std::move(parts.routes)),
       default_token_(parts.tokens, router_),
       server_(parts.main, http_limits(parts.config), default_token_, parts.metrics),
@@ -107,7 +109,9 @@ void ClientRole::add(std::vector<std::vector<HttpSocket>> sockets) {
 
 Task<void> ClientRole::stop_fronts(Nanos grace) {
   co_await dns_.stop();
+  forwarding_.carrier->stop();
   co_await server_.stop(grace);
+  co_await forwarding_.carrier->settle(grace);
 }
 
 void ClientRole::reconfigure(const AgentConfig& config) {

@@ -5,6 +5,8 @@
 #include "base/run/loop_thread.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
+#include "daemon/access/contact.h"
+#include "daemon/http/claims.h"
 #include "daemon/http/routes.h"
 
 namespace conclave::cli {
@@ -51,6 +53,7 @@ void Front::publish(const std::shared_ptr<const daemon::ChangeSet>& changes) {
 
 void Front::start(std::vector<HttpSocket> sockets) {
   for (HttpSocket& socket : sockets) server_.serve(socket.descriptor, std::move(socket.tls));
+  loop_.spawn("contact with the leader", daemon::end_waits_when_cut_off(&context_));
   if (own_loop_) {
     thread_ = run_on_own_thread(loop_);
   }
@@ -75,11 +78,13 @@ void Front::add(std::vector<HttpSocket> sockets) {
 }
 
 Task<void> Front::stop(Nanos grace) {
-  if (loop_.is_here()) {
-    co_await server_.stop(grace);
-  } else {
-    co_await run_on(loop_, server_.stop(grace));
-  }
+  if (loop_.is_here()) co_return co_await stop_here(grace);
+  co_await run_on(loop_, stop_here(grace));
+}
+
+Task<void> Front::stop_here(Nanos grace) {
+  daemon::carrier_of(context_).stop();
+  co_await server_.stop(grace);
 }
 
 void Front::join() {

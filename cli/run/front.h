@@ -74,6 +74,8 @@ class Front {
   void join();
 
  private:
+  Task<void> stop_here(Nanos grace);
+
   std::optional<Loop> own_loop_;
   Loop& loop_;
   std::unique_ptr<daemon::Reader> reader_;

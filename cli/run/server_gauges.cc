@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "base/core/printable.h"
 #include "base/run/sleep.h"
+#include "daemon/tables/changes.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::cli {
@@ -21,6 +24,7 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
                            const AgentConfig& config)
     : main_(main),
       clock_(clock),
+      metrics_(metrics),
       subjects_(subjects),
       healthy_(metrics.gauge("consul.autopilot.healthy",
                              "1: all servers are healthy, 0: not; known to the leader alone")),
@@ -73,6 +77,7 @@ Task<void> ServerGauges::look_every_second() {
     const std::uint64_t level = daemon::read_meta(reader_->open().rows()).feature_level;
     feature_level_.set(static_cast<double>(level));
     begin_count();
+    show_missed_periods();
     co_await sleep_for(main_, look_interval);
   }
 }
@@ -132,6 +137,26 @@ void ServerGauges::show(const daemon::StateCounts& counts) {
   set("clients", counts.clients);
   for (const auto& [status, count] : counts.checks) {
     checks_.at(status)->set(static_cast<double>(count));
+  }
+  once_jobs_ = counts.once_jobs;
+  std::set<std::string_view> names;
+  for (const daemon::OnceRow& job : once_jobs_) names.insert(job.name);
+  for (const auto& [name, gauge] : missed_) {
+    if (!names.contains(name)) gauge->set(0);
+  }
+  show_missed_periods();
+}
+
+void ServerGauges::show_missed_periods() {
+  const std::uint64_t now_ms = daemon::to_unix_ms(clock_.wall_now());
+  for (const daemon::OnceRow& job : once_jobs_) {
+    Gauge*& gauge = missed_[job.name];
+    if (gauge == nullptr) {
+      gauge = &metrics_.gauge("conclave.once.missed_periods",
+                              "Periods in a row that ended without a successful run of the job",
+                              {{"name", printable(job.name)}});
+    }
+    gauge->set(static_cast<double>(job.missed(now_ms)));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -45,9 +46,11 @@ class ServerGauges {
   /// at most a hundredth of the time.
   void begin_count();
   void show(const daemon::StateCounts& counts);
+  void show_missed_periods();
 
   Loop& main_;
   const Clock& clock_;
+  Metrics& metrics_;
   const Subjects subjects_;
   Gauge& healthy_;
   Gauge& failure_tolerance_;
@@ -58,6 +61,8 @@ class ServerGauges {
   const std::unique_ptr<daemon::Reader> reader_ = subjects_.store.make_reader();
   std::map<std::string, Gauge*, std::less<>> counts_;  ///< By the last part of their names.
   std::map<std::string, Gauge*, std::less<>> checks_;  ///< By status.
+  std::vector<daemon::OnceRow> once_jobs_;             ///< As of the last count.
+  std::map<std::string, Gauge*, std::less<>> missed_;  ///< By job; 0 for one that is forgotten.
   bool stopped_ = false;
   bool counting_ = false;
   Nanos next_count_{};

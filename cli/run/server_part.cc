@@ -13,6 +13,7 @@
 #include "cli/offline/rebuild.h"
 #include "cli/run/client_part.h"
 #include "cli/run/rejoin.h"
+#include "daemon/locks/history_upkeep.h"
 #include "daemon/state/session.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/deadlines.h"
@@ -238,6 +239,9 @@ Result<void> ServerPart::start() {
   replica_.begin();
   leases_.start();
   deadline_timer_.start();
+  const auto quota = static_cast<std::uint64_t>(config_.quota_bytes);
+  main_.spawn("history",
+              daemon::keep_history_trimmed(&main_, &clock_, &replica_, &*store_, &*reader_, quota));
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
   if (keyring_changes_) keyring_changes_->start();
   gauges_.start();

@@ -16,6 +16,7 @@
 #include "daemon/access/key_quotas.h"
 #include "daemon/access/large_reads.h"
 #include "daemon/dns/store_directory.h"
+#include "daemon/http/claims.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/routes.h"
 
@@ -105,6 +106,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
   upstream_router_.emplace(api::RouterOptions{});
   daemon::add_server_routes(*upstream_router_, fronts_.front()->context());
   daemon::add_dns_routes(*upstream_router_, fronts_.front()->context());
+  daemon::add_claim_routes(*upstream_router_, fronts_.front()->context());
   upstream_.emplace(fronts_.front()->loop(), *upstream_router_);
   server_->rpc_server().add_lasting(
       api::RpcMethod::http,

@@ -63,6 +63,9 @@ class Changes {
     for (const std::string& lock : command.locks) add("lock.take", lock);
   }
   void note(const ReleaseLock& command) { add("lock.release", command.lock); }
+  void note(const BeginRun& command) { add("once.begin", command.job); }
+  void note(const EndRun& command) { add("once.end", command.job); }
+  void note(const ForgetRuns& command) { add("once.forget", command.job); }
 
   void note(const PutTask& command) { add("queue.put", command.queue); }
   void note(const TakeTask& command) { add("queue.take", command.queue); }
@@ -95,6 +98,9 @@ class Changes {
   }
   void note(const SetAutopilot&) { add("autopilot.configure", ""); }
   void note(const SetHistory&) { add("history.configure", ""); }
+  void note(const PurgeHistory& command) {
+    add("history.purge", command.is_prefix ? command.key + "*" : command.key);
+  }
   void note(const SetSecurity&) { add("security.configure", ""); }
 
   void note(const WriteAcl& command) {
@@ -115,6 +121,8 @@ class Changes {
   void note(const SetFeatureLevel&) {}
   void note(const SetCaRoot&) {}
   void note(const RenewLock&) {}
+  void note(const OpenCarrier&) {}
+  void note(const TrimHistory&) {}
   void note(const EndOverdue&) {}
   void note(const Restore&) {}
 

@@ -77,6 +77,10 @@ class CommandRules {
     visit_in_order(txn, judge, judge);
     return {};
   }
+  Result<void> check(const PurgeHistory& command) {
+    return command.is_prefix ? grant_.check_writing_below(command.key)
+                             : write(Resource::key, command.key);
+  }
   std::vector<TxnError>& errors() { return errors_; }
 
   // --- sessions
@@ -92,6 +96,12 @@ class CommandRules {
   Result<void> check(const TakeLock& command) { return write_locks(command.locks); }
   Result<void> check(const ReleaseLock& command) { return check_claim(command); }
   Result<void> check(const RenewLock& command) { return check_claim(command); }
+  Result<void> check(const BeginRun& command) { return write(Resource::key, command.job); }
+  Result<void> check(const EndRun& command) {
+    return check_claim(ReleaseLock{.lock = command.job, .fence = command.fence});
+  }
+  Result<void> check(const ForgetRuns& command) { return write(Resource::key, command.job); }
+  Result<void> check(const OpenCarrier&) { return not_for_requesters(); }
   Result<void> check(const EndOverdue&) { return not_for_requesters(); }
 
   // --- queues of tasks: the same
@@ -153,6 +163,7 @@ class CommandRules {
 
   Result<void> check(const MemberUpdate&) { return not_for_requesters(); }
   Result<void> check(const ReapTombstones&) { return not_for_requesters(); }
+  Result<void> check(const TrimHistory&) { return not_for_requesters(); }
   Result<void> check(const ContinueJob&) { return not_for_requesters(); }
   Result<void> check(const ReapLockDelays&) { return not_for_requesters(); }
   Result<void> check(const SetFeatureLevel&) { return not_for_requesters(); }

@@ -146,6 +146,7 @@ void Watches::publish(const ChangeSet& changes) {
 
 void Watches::end_waits() {
   ++era;
+  follower();
   for (auto& [identity, query] : queries) {
     for (Subscriber& subscriber : query->waiting) subscriber.is_due_ = true;
     mark(*query);

@@ -24,6 +24,7 @@
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/nodes.h"
+#include "daemon/tables/once.h"
 #include "daemon/tables/prepared_queries.h"
 #include "daemon/tables/queues.h"
 #include "daemon/tables/registry.h"
@@ -72,6 +73,7 @@ struct RowRules {
   bool may_see(Stored<KeyVersionRow>) const { return false; }
   bool may_see(Stored<CatalogVersion>) const { return false; }
   bool may_see(Stored<VersionsSummary>) const { return false; }
+  bool may_see(Stored<HistoryFloor>) const { return false; }
   bool may_see(Stored<Shelf>) const { return false; }
   bool may_see(Stored<JobRow>) const { return false; }
   bool may_see(Stored<RequestRow>) const { return false; }
@@ -160,6 +162,10 @@ struct RowRules {
     return to.allow_all(Resource::key) || sees_row(claim_key(row.read().fence));
   }
   bool may_see(Stored<StakeRef>) const { return false; }
+  bool may_see(Stored<Carrier>) const { return false; }
+  bool may_see(Stored<OnceRow> row) const {
+    return allow_named<&OnceRow::name>(row, Resource::key);
+  }
 
   // So do queues of tasks.
   bool may_see(Stored<QueueRow> row) const {
@@ -174,6 +180,7 @@ struct RowRules {
   bool may_see(Stored<TaskRef> row) const {
     return to.allow_all(Resource::key) || sees_row(task_key(row.read().number));
   }
+  bool may_see(Stored<FinishedTask>) const { return false; }
   bool may_see(Stored<Deadline>) const { return false; }
 
  private:

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/audit/entry.h"
-#include "base/run/waiter.h"
+#include "daemon/access/awaited_evaluation.h"
 #include "daemon/access/command_rights.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/meta.h"
@@ -26,28 +26,6 @@ void add_token(std::string& identity, std::string_view token) {
 
 /// More than the hub is early by.
 constexpr Nanos after_the_end = std::chrono::milliseconds(5);
-
-/// Lets a task wait for one evaluation.
-class AwaitedEvaluation final : public Subscriber {
- public:
-  explicit AwaitedEvaluation(Loop& loop) : arrived_(loop) {}
-
-  Task<std::shared_ptr<const Evaluation>> wait() {
-    await_next();
-    // LargeReads answers in time, if only with an error.
-    while (found_ == nullptr) co_await arrived_.wait_for(std::chrono::minutes(1));
-    co_return found_;
-  }
-
- private:
-  void receive(std::shared_ptr<const Evaluation> found) override {
-    found_ = std::move(found);
-    arrived_.notify_all();
-  }
-
-  Waiter arrived_;
-  std::shared_ptr<const Evaluation> found_;
-};
 
 }  // namespace
 

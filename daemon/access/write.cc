@@ -47,7 +47,7 @@ Task<Result<Outcome>> propose(AccessContext* context, Command&& command) {
 
 Result<Outcome> refusal_or(Result<Outcome> outcome) {
   if (outcome.has_value() && !outcome->error.empty()) {
-    const ErrorCode code = outcome->lock_is_lost ? ErrorCode::conflict : ErrorCode::failed;
+    const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
     return fail(code, std::move(outcome->error));
   }
   return outcome;

@@ -128,6 +128,40 @@ struct SetHistory {
   }
 };
 
+/// Removes the values of a key, or of all keys below a prefix, from the history. Who changed them
+/// and when stays.
+struct PurgeHistory {
+  static constexpr std::uint32_t record_tag = 34;
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  static constexpr CommandMetrics metrics = {};
+  bool adds_to_state() const { return false; }
+
+  std::string key;
+  bool is_prefix = false;
+
+  friend bool operator==(const PurgeHistory&, const PurgeHistory&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Key", &PurgeHistory::key),
+                           api::field(2, "Prefix", &PurgeHistory::is_prefix)};
+  }
+};
+
+/// Removes the changes that are too old, and so many bytes of the oldest besides. Proposed by the
+/// leader. Outcome::done is false if more may have to go.
+struct TrimHistory {
+  static constexpr std::uint32_t record_tag = 35;
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  static constexpr CommandMetrics metrics = {};
+  bool adds_to_state() const { return false; }
+
+  std::uint64_t bytes = 0;
+
+  friend bool operator==(const TrimHistory&, const TrimHistory&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Bytes", &TrimHistory::bytes)};
+  }
+};
+
 /// The root certificate of a service mesh, if there is none yet; its indexes are set in apply.
 struct SetCaRoot {
   static constexpr std::uint32_t record_tag = 19;

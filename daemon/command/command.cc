@@ -18,6 +18,13 @@ std::uint64_t feature_level_of(const CommandBody& body) {
         if constexpr (requires { T::feature_level; }) level = T::feature_level;
         if constexpr (std::same_as<T, TakeLock>) {
           if (command.refill_us != 0) level = buckets_level;
+          if (!command.label.empty() || command.is_provisional) level = release_0_3_level;
+        }
+        if constexpr (std::same_as<T, RenewLock>) {
+          if (command.confirms != 0) level = release_0_3_level;
+        }
+        if constexpr (std::same_as<T, TakeTask>) {
+          if (command.is_waiting) level = release_0_3_level;
         }
         if constexpr (std::same_as<T, SetHistory>) {
           if (!command.config.prefixes.empty()) level = shelves_level;

@@ -29,6 +29,7 @@
 #include "daemon/command/cluster_commands.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/command/lock_commands.h"
+#include "daemon/command/once_commands.h"
 #include "daemon/command/operation.h"
 #include "daemon/command/outcome.h"
 #include "daemon/command/queue_commands.h"
@@ -44,7 +45,8 @@ using CommandVariant =
                  Boxed<SetAutopilot>, Boxed<FireEvent>, Restore, Boxed<WriteQuery>,
                  UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
                  Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
-                 Boxed<PutTask>, TakeTask, ChangeTask>;
+                 Boxed<PutTask>, TakeTask, ChangeTask, OpenCarrier, BeginRun, EndRun, ForgetRuns,
+                 PurgeHistory, TrimHistory>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

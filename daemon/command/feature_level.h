@@ -34,7 +34,8 @@ inline constexpr std::uint64_t trails_level = 6;
 /// From here on rows of the catalog leave versions (daemon/tables/catalog_versions.h).
 inline constexpr std::uint64_t catalog_versions_level = 7;
 /// Release 0.3.0. A request id belongs to its token, a restore takes its revision from the clock
-/// (Restore::revision_floor), and the CA may be replaced.
+/// (Restore::revision_floor), and the CA may be replaced. There are carriers, provisional and
+/// revoked claims, jobs that run once, and commands that purge and trim the history.
 inline constexpr std::uint64_t release_0_3_level = 8;
 
 }  // namespace conclave::daemon

@@ -38,15 +38,25 @@ struct TakeLock {
   /// Instead of session or time: the lock is a token bucket, to which a place comes back so often.
   /// Since buckets_level.
   std::uint64_t refill_us = 0;
+  // Since release_0_3_level.
+  std::string label;  ///< Names the holder like `owner`, and has no other effect.
+  /// If it has to wait, its stake ends with `waits_by` even after the grant, until RenewLock
+  /// confirms it. So a grant that no client has learnt of does not last.
+  bool is_provisional = false;
 
   friend bool operator==(const TakeLock&, const TakeLock&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{
-        field(1, "Locks", &TakeLock::locks),      field(2, "Limit", &TakeLock::limit),
-        field(3, "Owner", &TakeLock::owner),      field(4, "Text", &TakeLock::text),
-        field(5, "Session", &TakeLock::session),  field(6, "TTL", &TakeLock::ttl_ms),
-        field(7, "WaitsBy", &TakeLock::waits_by), field(8, "Refill", &TakeLock::refill_us)};
+    return api::FieldTable{field(1, "Locks", &TakeLock::locks),
+                           field(2, "Limit", &TakeLock::limit),
+                           field(3, "Owner", &TakeLock::owner),
+                           field(4, "Text", &TakeLock::text),
+                           field(5, "Session", &TakeLock::session),
+                           field(6, "TTL", &TakeLock::ttl_ms),
+                           field(7, "WaitsBy", &TakeLock::waits_by),
+                           field(8, "Refill", &TakeLock::refill_us),
+                           field(9, "Label", &TakeLock::label),
+                           field(10, "Provisional", &TakeLock::is_provisional)};
   }
 };
 
@@ -86,12 +96,33 @@ struct RenewLock {
   std::uint64_t fence = 0;
   std::uint64_t ttl_ms = 0;         ///< 0 = as before.
   std::optional<std::string> text;  ///< nullopt = as before.
+  std::uint64_t confirms = 0;  ///< The provisional stake with this number. Since release_0_3_level.
 
   friend bool operator==(const RenewLock&, const RenewLock&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{field(1, "Lock", &RenewLock::lock), field(2, "Fence", &RenewLock::fence),
-                           field(3, "TTL", &RenewLock::ttl_ms), field(4, "Text", &RenewLock::text)};
+                           field(3, "TTL", &RenewLock::ttl_ms), field(4, "Text", &RenewLock::text),
+                           field(5, "Confirms", &RenewLock::confirms)};
+  }
+};
+
+/// Begins a carrier: the lease by which a node keeps the claims of its clients' connections alive
+/// (api/claims/carrier.h). TakeLock names it like a session, and the leader renews and ends it like
+/// one. No client can see, use or destroy it.
+struct OpenCarrier {
+  static constexpr std::uint32_t record_tag = 30;
+  static constexpr CommandMetrics metrics = {};
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  bool adds_to_state() const { return true; }
+
+  std::string id;   ///< Begins with carrier_id_prefix (daemon/tables/locks.h).
+  std::string ttl;  ///< As that of a session.
+
+  friend bool operator==(const OpenCarrier&, const OpenCarrier&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "ID", &OpenCarrier::id),
+                           api::field(2, "TTL", &OpenCarrier::ttl)};
   }
 };
 

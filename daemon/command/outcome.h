@@ -58,7 +58,8 @@ struct Outcome {
   std::vector<TxnError> txn_errors;
   std::string created;  ///< Id of the session, user event or prepared query that was made.
   std::vector<CatalogResult> catalog_results;  ///< Of a transaction; the others go between.
-  bool lock_is_lost = false;  ///< The error is that Command::lock is not held with that token.
+  /// The error is about the present state of a lock, for example that Command::lock is not held.
+  bool is_conflict = false;
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
   static constexpr auto fields() {
@@ -72,7 +73,7 @@ struct Outcome {
                            field(7, "TxnErrors", &Outcome::txn_errors),
                            field(8, "Created", &Outcome::created),
                            field(9, "CatalogResults", &Outcome::catalog_results),
-                           field(10, "LockIsLost", &Outcome::lock_is_lost)};
+                           field(10, "LockIsLost", &Outcome::is_conflict)};
   }
 };
 

@@ -50,13 +50,16 @@ struct TakeTask {
   std::string queue;
   std::uint64_t lease_ms = 0;  ///< Afterwards it comes again, unless the lease is renewed.
   std::string worker;          ///< Who takes it, for those who look.
+  /// One of the attempts of a request that waits. They share a request id, under which only a
+  /// success is kept. Since release_0_3_level.
+  bool is_waiting = false;
 
   friend bool operator==(const TakeTask&, const TakeTask&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Queue", &TakeTask::queue),
-                           field(2, "Lease", &TakeTask::lease_ms),
-                           field(3, "Worker", &TakeTask::worker)};
+    return api::FieldTable{
+        field(1, "Queue", &TakeTask::queue), field(2, "Lease", &TakeTask::lease_ms),
+        field(3, "Worker", &TakeTask::worker), field(4, "Waiting", &TakeTask::is_waiting)};
   }
 };
 

@@ -17,12 +17,15 @@
 #include "daemon/members/operations.h"
 #include "daemon/read/known_services.h"
 
+namespace conclave::api {
+class ClaimCarrier;
+}
+
 namespace conclave::daemon {
 
 class AuthServers;
 class ChangeFeed;
 class LeaderForwarder;
-class LockConnections;
 class SnapshotService;
 class TaskLines;
 
@@ -42,8 +45,8 @@ struct ServerContext : AccessContext {
   PickMemories picks = {};
   std::shared_ptr<KnownServices> services = std::make_shared<KnownServices>();
   std::shared_ptr<Seal> seal = nullptr;  ///< Not null with access control.
-  /// Made when it is first needed (lock_connections.h).
-  std::shared_ptr<LockConnections> lock_connections = nullptr;
+  /// Made when it is first needed (claims.h).
+  std::shared_ptr<api::ClaimCarrier> carrier = nullptr;
   /// Made when somebody first follows changes (daemon/stream/feed.h).
   std::shared_ptr<ChangeFeed> change_feed = nullptr;
   std::shared_ptr<TaskLines> task_lines = nullptr;      ///< The same (task_lines.h).

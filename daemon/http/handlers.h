@@ -46,7 +46,7 @@ namespace health {
 Handler service, checks, node, state;
 }
 namespace history {
-Handler versions, differences, undo, read_configuration, write_configuration;
+Handler versions, differences, undo, purge, read_configuration, write_configuration;
 }
 namespace interface {
 Handler services;
@@ -59,6 +59,9 @@ Handler get, put, remove;
 }
 namespace lock {
 Handler take, release, renew, read, check, list;
+}
+namespace once {
+Handler begin, end, forget, read, list;
 }
 namespace pick {
 Handler instance;

@@ -8,7 +8,6 @@
 #include "api/codec/writer.h"
 #include "api/model/history.h"
 #include "api/model/past.h"
-#include "api/model/record.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "daemon/http/handlers.h"
@@ -17,7 +16,6 @@
 #include "daemon/http/write.h"
 #include "daemon/read/history_read.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -26,8 +24,6 @@ namespace {
 
 constexpr std::uint64_t versions_standard = 100;
 constexpr std::uint64_t versions_max = 1000;
-/// So many keys are written back by one transaction, whose rows are limited (command_rows_max).
-constexpr std::size_t undone_keys_max = 400;
 
 struct ListVersions {
   static constexpr ReadStyle style{};
@@ -62,19 +58,6 @@ struct ListVersions {
   }
 };
 
-/// Visits what differs between two revisions. False: values that it needed are not kept.
-bool compare(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from, std::uint64_t to,
-             FunctionRef<bool(const api::KeyDifference&)> visit) {
-  const PastRows first(kept, from);
-  const PastRows second(kept, to);
-  return rows.ask_of(first, [&](const PermittedRows& before) {
-    return rows.ask_of(second, [&](const PermittedRows& after) {
-      visit_differences(before, after, kept.keys(), visit);
-      return !first.lacks_values() && !second.lacks_values();
-    });
-  });
-}
-
 struct ListDifferences {
   static constexpr ReadStyle style{};
   std::string prefix;
@@ -96,91 +79,14 @@ struct ListDifferences {
     const auto end = to.value_or(now).find(kept);
     if (!end) return gone(end.error().message, output);
     JsonList list(output);
-    const bool has_values = compare(rows, kept, *begin, *end, [&](const api::KeyDifference& one) {
-      list.add(one);
-      return true;
-    });
+    const bool has_values =
+        compare_revisions(rows, kept, *begin, *end, [&](const api::KeyDifference& one) {
+          list.add(one);
+          return true;
+        });
     list.end();
     if (!has_values) return gone(values_not_kept, output);
     return {.index = now.revision};
-  }
-};
-
-Result<std::optional<PointInTime>> point_of(const ServerContext& context,
-                                            const api::Request& request, std::string_view name) {
-  const auto text = request.parameter(name);
-  if (!text) return std::nullopt;
-  return PointInTime::parse(*text, context.clock.wall_now());
-}
-
-/// What takes a key back, and fails if it has changed meanwhile.
-void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
-  const std::uint64_t index = one.from ? one.from->modify_index : 0;
-  if (!one.to) return ops.push_back({.verb = KvVerb::remove_cas, .key = one.key, .index = index});
-  ops.push_back({.verb = KvVerb::cas,
-                 .key = one.key,
-                 .value = one.to->value,
-                 .flags = one.to->flags,
-                 .index = index});
-  // Otherwise a sign of life would last for ever.
-  if (one.to->ttl_ms == 0) return;
-  ops.push_back({.verb = KvVerb::touch, .key = one.key, .index = one.to->ttl_ms});
-}
-
-/// Finds the transaction that takes a prefix back, as a record. Keys that the token may not read
-/// are left alone; the right to write the others is checked when the transaction is committed.
-struct PlanUndo {
-  std::string prefix;
-  PointInTime to;
-  std::uint64_t seen = 0;  ///< The revision that the client knows; 0 = any.
-
-  Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
-    auto txn = plan(rows, KeptPast(rows.all(), prefix));
-    if (!txn) return Evaluation::refused(std::move(txn).error());
-    output.text() = api::encode_record(*txn);
-    return {.form = Form::binary};
-  }
-
-  Result<void> check_unchanged(const PermittedRows& rows, const KeptPast& kept) const {
-    CONCLAVE_TRY(kept.check(seen));
-    std::optional<std::string> changed;
-    const bool has_values =
-        compare(rows, kept, seen, kept.meta().revision, [&](const api::KeyDifference& one) {
-          changed = one.key;
-          return false;
-        });
-    if (changed) {
-      return fail(ErrorCode::conflict, "the key " + in_quotes(*changed) +
-                                           " has changed since revision " + std::to_string(seen) +
-                                           ": look again");
-    }
-    return has_values ? Result<void>() : refuse(values_not_kept);
-  }
-
-  Result<Txn> plan(const PermittedRows& rows, const KeptPast& kept) const {
-    CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
-    if (seen != 0) CONCLAVE_TRY(check_unchanged(rows, kept));
-    Txn txn;
-    std::size_t bytes = 0;
-    const bool has_values =
-        compare(rows, kept, kept.meta().revision, then, [&](const api::KeyDifference& one) {
-          if (one.is_new_lock()) return true;
-          add_undoing(txn.ops, one);
-          if (one.to) bytes += one.to->value.data.size();
-          return txn.ops.size() <= undone_keys_max && bytes <= command_bytes_max;
-        });
-    if (!has_values) return refuse(values_not_kept);
-    if (txn.ops.size() > undone_keys_max) {
-      return refuse("more than " + std::to_string(undone_keys_max) +
-                    " keys differ, and at most so many can be taken back at a time: name a longer "
-                    "prefix");
-    }
-    if (bytes > command_bytes_max) {
-      return fail(ErrorCode::too_large,
-                  "values of more than " + std::to_string(command_bytes_max) +
-                      " bytes cannot be taken back at a time: name a longer prefix");
-    }
-    return txn;
   }
 };
 
@@ -256,33 +162,13 @@ Task<api::Response> history::differences(ServerContext* context, Requester reque
                       .needs_list = context->settings->acl.key_list_policy});
 }
 
-Task<api::Response> history::undo(ServerContext* context, Requester requester, api::Request request,
-                                  std::string prefix) {
-  const auto to = point_of(*context, request, "to");
-  if (!to) co_return api::error_response(to.error());
-  if (!*to) co_return api::text_response(400, "Missing ?to: the point in time to go back to");
-  const auto seen = parse_uint(request.parameter("seen").value_or("0"));
-  if (!seen) co_return api::text_response(400, seen.error().message);
-  // Of each key that changes it is asked later.
-  const auto allowed =
-      check_right(*context, requester, api::Resource::key, api::Level::write, prefix);
-  if (!allowed) co_return api::error_response(allowed.error());
-  const auto turn = co_await wait_for_turn(context, &requester, {});
-  if (!turn) co_return api::error_response(turn.error());
-  PlanUndo query{.prefix = std::move(prefix), .to = **to, .seen = *seen};
-  const auto plan =
-      co_await evaluate_anywhere(context, &requester, query_identity(request), std::move(query));
-  if (plan->error) co_return api::error_response(*plan->error);
-  auto txn = decode_row<Txn>(*plan->body.text);
-  const std::string count = std::to_string(
-      std::ranges::count_if(txn.ops, [](const KvOp& op) { return op.verb != KvVerb::touch; }));
-  if (txn.ops.empty()) co_return api::json_response(count);
-  auto command = make_command(request, std::move(txn));
-  if (!command) co_return api::error_response(command.error());
-  const auto outcome = co_await commit(context, &requester, std::move(*command));
-  if (!outcome) co_return api::error_response(outcome.error());
-  if (outcome->txn_errors.empty()) co_return api::json_response(count);
-  co_return api::error_response({ErrorCode::conflict, outcome->txn_errors.front().what});
+Task<api::Response> history::purge(ServerContext* context, Requester requester,
+                                   api::Request request, std::string key) {
+  const bool is_prefix = request.has_parameter("recurse");
+  if (key.empty() && !is_prefix) return refused(ErrorCode::bad_request, "Missing key name");
+  auto command = make_command(request, PurgeHistory{std::move(key), is_prefix});
+  if (!command) return answered(api::error_response(command.error()));
+  return commit_and_answer(context, std::move(requester), std::move(*command));
 }
 
 Task<api::Response> history::read_configuration(ServerContext* context, Requester, api::Request,

@@ -7,13 +7,15 @@
 #include <utility>
 
 #include "api/codec/writer.h"
+#include "api/model/record.h"
+#include "api/rest/names.h"
 #include "api/rest/respond.h"
+#include "api/rpc/forwarded.h"
 #include "base/core/text.h"
-#include "base/run/random.h"
 #include "daemon/access/rights.h"
+#include "daemon/http/claims.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
-#include "daemon/http/lock_connections.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/lock_read.h"
@@ -73,10 +75,11 @@ Result<Wish> parse_wish(api::Request& request, std::string name) {
   Wish wish;
   wish.take.locks.push_back(std::move(name));
   for (const auto& [parameter, value] : request.query) {
-    if (parameter == "with") wish.take.locks.push_back(value);
+    if (parameter != "with") continue;
+    CONCLAVE_TRY_ASSIGN(std::string other, api::parse_name(value, api::NameOf::lock));
+    wish.take.locks.push_back(std::move(other));
   }
   for (const std::string& lock : wish.take.locks) {
-    if (lock.empty()) return refuse("Missing lock name");
     CONCLAVE_TRY(check_size("The name of the lock", lock.size(), lock_name_bytes_max));
   }
   if (wish.take.locks.size() > claim_locks_max) {
@@ -87,7 +90,13 @@ Result<Wish> parse_wish(api::Request& request, std::string name) {
   CONCLAVE_TRY_ASSIGN(wish.take.refill_us, refill_of(request));
   CONCLAVE_TRY_ASSIGN(wish.wait, duration_of(request, "wait", Nanos{}, wait_max));
   wish.take.session = text_of(request, "session");
+  if (request.parameter("session") == "") return invalid_value("session", "it is empty");
+  if (is_carrier_id(wish.take.session)) {
+    return fail(ErrorCode::failed, invalid_session_text(wish.take.session));
+  }
   wish.take.owner = text_of(request, "owner");
+  wish.take.label = text_of(request, "label");
+  CONCLAVE_TRY(check_size("The label", wish.take.label.size(), lock_name_bytes_max));
   wish.take.text = std::move(request.body);
   CONCLAVE_TRY(check_size("The owner's name", wish.take.owner.size(), lock_name_bytes_max));
   CONCLAVE_TRY(check_size("The holder's text", wish.take.text.size(), lock_text_bytes_max));
@@ -113,6 +122,7 @@ struct ReadLock {
   std::string name;
   std::string owner;
   std::uint64_t holders = 0;  ///< Nothing is found while fewer hold it.
+  bool is_barrier = false;    ///< Unless so many did when the last one arrived.
 
   Interest interest() const { return {.topics = {{TopicKind::lock, name}}, .key_prefixes = {}}; }
 
@@ -121,7 +131,8 @@ struct ReadLock {
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
     const LockRead read = read_lock(rows, name, owner);
     // Index 1 is no news to anybody: who waits for enough holders waits on.
-    if (read.holders < holders) return {.index = 1, .found = false, .form = Form::missing};
+    const std::uint64_t count = std::max(read.holders, is_barrier ? read.gathered : 0);
+    if (count < holders) return {.index = 1, .found = false, .form = Form::missing};
     output.text() = api::to_json(read.info);
     return {.index = read.index};
   }
@@ -158,31 +169,38 @@ struct CheckFence {
   }
 };
 
-/// Commits a claim that waits or lasts as long as the connection. `session` becomes the one that
-/// stands for the connection.
-Task<Result<Outcome>> commit_connected(ServerContext* context, const Requester* requester,
-                                       Command command, const Wish* wish, std::string* session) {
-  const auto connections = LockConnections::of(*context);
-  for (bool is_last = false;; is_last = true) {
-    auto own = co_await connections->session();
-    if (!own.has_value()) co_return std::unexpected(own.error());
-    *session = std::move(*own);
-    TakeLock take = wish->take;
-    if (wish->waits()) take.waits_by = *session;
-    if (!wish->is_lasting()) take.session = *session;
-    command.body = std::move(take);
-    command.request_id = server_request_id();
-    auto outcome = co_await commit(context, requester, command);
-    if (outcome.has_value()) co_return outcome;
-    const Error& error = outcome.error();
-    if (error.code == ErrorCode::unknown_outcome) {
-      connections->take_back(std::move(command));
-      co_return outcome;
-    }
-    // The session has ended since it was last renewed, as by a restore.
-    if (is_last || error.message != invalid_session_text(*session)) co_return outcome;
-    connections->forget(*session);
-  }
+/// A request that neither waits nor depends on its connection.
+Task<api::Response> take_at_once(ServerContext* context, Requester requester, Command command) {
+  const TakeLock take = *body_as<TakeLock>(command.body);
+  const auto outcome = co_await commit(context, &requester, std::move(command));
+  if (!outcome.has_value()) co_return api::error_response(outcome.error());
+  if (outcome->done) co_return api::token_response(outcome->fence);
+  co_return api::text_response(
+      409, refusal_text(whole_state(*context).rows(), take.locks, take.limit, 0));
+}
+
+/// The first of the calls by which an agent carries the claim itself.
+Task<api::Response> take_for_agent(std::shared_ptr<api::ClaimCalls> calls, std::string lease,
+                                   std::string id) {
+  const auto stake = co_await calls->take(std::move(lease), std::move(id));
+  if (stake) co_return api::text_response(200, api::encode_record(*stake));
+  api::Response refusal = api::error_response(stake.error());
+  if (stake.error().code == ErrorCode::failed)
+    refusal.set_header(std::string(api::final_header), "1");
+  co_return refusal;
+}
+
+Task<api::Response> take_and_carry(ServerContext* context, std::shared_ptr<api::ClaimCalls> calls,
+                                   Nanos wait) {
+  auto response = co_await carrier_of(*context).take(std::move(calls), wait);
+  co_return response ? std::move(*response) : api::error_response(response.error());
+}
+
+/// A lock of a session or a connection has no time that a renewal could set.
+bool has_no_time(const ServerContext& context, const std::string& lock, std::uint64_t fence) {
+  const auto claim = find_holder(whole_state(context).rows(), lock, fence);
+  return claim &&
+         std::ranges::all_of(claim->stakes, [](const Stake& one) { return one.ttl_ms == 0; });
 }
 
 /// Release and renewal: 409 if it is not (any more) what the client thinks.
@@ -198,42 +216,29 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
 
 Task<api::Response> lock::take(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
-  auto wish = parse_wish(request, name);
-  if (!wish.has_value()) co_return api::error_response(wish.error());
+  auto wish = parse_wish(request, std::move(name));
+  if (!wish.has_value()) return answered(api::error_response(wish.error()));
   const auto allowed = check_session(*context, requester, wish->take.session);
-  if (!allowed.has_value()) co_return api::error_response(allowed.error());
-
-  const bool is_lasting = wish->is_lasting();
-  auto command = make_command(request, {});
-  if (!command.has_value()) co_return api::error_response(command.error());
+  if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
+  auto command = make_command(request, wish->take);
+  if (!command.has_value()) return answered(api::error_response(command.error()));
   if (wish->waits() && !command->lock.empty()) {
-    co_return api::text_response(400, "?lock and ?wait exclude each other");
+    return refused(ErrorCode::bad_request, "?lock and ?wait exclude each other");
   }
-  std::string session;
-  Result<Outcome> outcome;
-  if (is_lasting && !wish->waits()) {
-    command->body = std::move(wish->take);
-    outcome = co_await commit(context, &requester, std::move(*command));
-  } else if (command->request_id.empty()) {
-    outcome = co_await commit_connected(context, &requester, std::move(*command), &*wish, &session);
-  } else {
-    co_return api::text_response(400,
-                                 "a request id is for locks that do not depend on the connection: "
-                                 "use it with ?ttl or ?session and without ?wait");
+  if (wish->is_lasting() && !wish->waits()) {
+    if (command->request_id.empty()) command->request_id = ticket_of(request);
+    return take_at_once(context, std::move(requester), std::move(*command));
   }
-  if (!outcome.has_value()) co_return api::error_response(outcome.error());
-  if (outcome->fence == 0) co_return refused_response(*context, name);
-  ConnectedClaim claim{.lock = name,
-                       .fence = outcome->fence,
-                       .stake = outcome->revision,
-                       .session = session,
-                       .is_lasting = is_lasting};
-  const auto connections = LockConnections::of(*context);
-  if (!outcome->done) {
-    co_return connections->answer_waiter(requester, std::move(claim), wish->wait);
+  if (!command->request_id.empty()) {
+    return refused(ErrorCode::bad_request,
+                   "a request id is for locks that do not depend on the connection: "
+                   "use it with ?ttl or ?session and without ?wait");
   }
-  if (is_lasting) co_return token_response(claim.fence);
-  co_return connections->answer_holder(std::move(claim));
+  auto calls = claim_calls(*context, std::move(requester), std::move(*command), wish->waits());
+  const std::string_view lease = request.header(api::carrier_header);
+  if (is_carrier_id(lease))
+    return take_for_agent(std::move(calls), std::string(lease), ticket_of(request));
+  return take_and_carry(context, std::move(calls), wish->wait);
 }
 
 Task<api::Response> lock::release(ServerContext* context, Requester requester, api::Request request,
@@ -248,10 +253,18 @@ Task<api::Response> lock::release(ServerContext* context, Requester requester, a
 
 Task<api::Response> lock::renew(ServerContext* context, Requester requester, api::Request request,
                                 std::string name) {
+  if (!request.has_parameter("fence")) {
+    return refused(ErrorCode::bad_request,
+                   "A renewal needs ?fence, and the name of a lock must not end in /renew");
+  }
   const auto fence = fence_of(request);
   if (!fence.has_value()) return refused(fence.error().code, fence.error().message);
   const auto ttl_ms = ttl_of(request);
   if (!ttl_ms.has_value()) return refused(ttl_ms.error().code, ttl_ms.error().message);
+  if (*ttl_ms != 0 && has_no_time(*context, name, *fence)) {
+    return refused(ErrorCode::bad_request,
+                   "Invalid value for ?ttl: this lock was not taken with one");
+  }
   RenewLock renewal{.lock = name, .fence = *fence, .ttl_ms = *ttl_ms, .text = std::nullopt};
   if (!request.body.empty()) renewal.text = std::move(request.body);
   auto command = make_command(request, std::move(renewal));
@@ -261,12 +274,14 @@ Task<api::Response> lock::renew(ServerContext* context, Requester requester, api
 
 Task<api::Response> lock::read(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
-  if (name.empty()) return refused(ErrorCode::bad_request, "Missing lock name");
   const auto holders = parse_u64(request.parameter("holders").value_or("0"));
   if (!holders) {
     return refused(ErrorCode::bad_request, "Invalid value for ?holders: it must be a number");
   }
-  ReadLock query{std::move(name), text_of(request, "owner"), *holders};
+  ReadLock query{std::move(name), text_of(request, "owner"), *holders,
+                 request.has_parameter("index")};
+  // Parameters tell queries apart, but ?index does not count among them.
+  if (query.is_barrier) request.query.push_back({"barrier", ""});
   return serve_read(context, std::move(requester), std::move(request), std::move(query));
 }
 

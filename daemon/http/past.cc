@@ -8,6 +8,7 @@
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "daemon/access/write.h"
+#include "daemon/read/history_read.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
@@ -57,6 +58,25 @@ Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
     is_kept.error().message += " (a number is a revision; write a time as 2026-03-01T10:00:00Z)";
   }
   return std::unexpected(std::move(is_kept).error());
+}
+
+Result<std::optional<PointInTime>> point_of(const ServerContext& context,
+                                            const api::Request& request, std::string_view name) {
+  const auto text = request.parameter(name);
+  if (!text) return std::nullopt;
+  return PointInTime::parse(*text, context.clock.wall_now());
+}
+
+bool compare_revisions(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
+                       std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit) {
+  const PastRows first(kept, from);
+  const PastRows second(kept, to);
+  return rows.ask_of(first, [&](const PermittedRows& before) {
+    return rows.ask_of(second, [&](const PermittedRows& after) {
+      visit_differences(before, after, kept.keys(), visit);
+      return !first.lacks_values() && !second.lacks_values();
+    });
+  });
 }
 
 Evaluation gone(std::string text, ListOutput& output) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/http/message.h"
+#include "api/model/past.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 #include "daemon/access/read.h"
@@ -27,6 +28,14 @@ struct PointInTime {
   /// A revision that is kept. The error says why there is none.
   Result<std::uint64_t> find(const KeptPast& kept) const;
 };
+
+/// That of the parameter; nullopt without it.
+Result<std::optional<PointInTime>> point_of(const ServerContext& context,
+                                            const api::Request& request, std::string_view name);
+
+/// Visits the keys that differ between two revisions. False: values that it needed are not kept.
+bool compare_revisions(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
+                       std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit);
 
 inline constexpr const char* values_not_kept = "the values of these keys are not kept";
 

@@ -11,6 +11,7 @@
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "daemon/access/contact.h"
 #include "daemon/access/rights.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
@@ -48,7 +49,6 @@ Result<TaskToken> token_of(const api::Request& request, bool needs_attempt) {
 }
 
 Result<void> check_name(std::string_view queue) {
-  if (queue.empty()) return refuse("Missing queue name");
   return check_size("The name of the queue", queue.size(), queue_name_bytes_max);
 }
 
@@ -58,7 +58,8 @@ constexpr const char* no_body_wanted =
 
 Result<Command> parse_task(const ServerContext& context, api::Request& request, std::string queue) {
   CONCLAVE_TRY(check_name(queue));
-  if (queue.ends_with('/')) return refuse("The name of a queue must not end in a slash");
+  // The end of the name may have been an empty variable, and no worker would see the task.
+  if (request.path.ends_with('/')) return refuse("The name of a queue must not end in a slash");
   if (request.body.size() > context.settings->kv_value_bytes_max) {
     return fail(ErrorCode::too_large,
                 "The task is too large (" + std::to_string(request.body.size()) + " > " +
@@ -177,19 +178,31 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
 
   auto command = make_command(request, take);
   if (!command.has_value()) co_return api::error_response(command.error());
-  if (*wait > Nanos{}) {
-    if (!command->request_id.empty()) {
-      co_return api::text_response(400, "a request id and ?wait exclude each other");
-    }
-    if (!command->lock.empty()) {
-      co_return api::text_response(400, "?lock and ?wait exclude each other");
-    }
-    co_return TaskLines::of(*context)->answer_waiter(std::move(requester), std::move(take), *wait);
+  const bool waits = *wait > Nanos{};
+  if (waits && !command->lock.empty()) {
+    co_return api::text_response(400, "?lock and ?wait exclude each other");
   }
-  const auto outcome = co_await commit(context, &requester, std::move(*command));
-  if (!outcome.has_value()) co_return api::error_response(outcome.error());
-  if (!outcome->done) co_return no_task(name);
-  co_return co_await answer_taker(context, *outcome);
+  const bool is_clients_id = !command->request_id.empty();
+  const bool honours_ticket =
+      !waits || read_meta(whole_state(*context).rows()).feature_level >= release_0_3_level;
+  if (!is_clients_id && honours_ticket) command->request_id = ticket_of(request);
+  const Nanos deadline = context->clock.boot_now() + *wait;
+  if (!waits || !command->request_id.empty()) {
+    // An earlier attempt with this id may have got a task.
+    take.is_waiting = waits;
+    command->body = take;
+    const auto outcome = co_await commit(context, &requester, *command);
+    if (!outcome.has_value()) co_return api::error_response(outcome.error());
+    api::Response response =
+        outcome->done ? co_await answer_taker(context, *outcome) : no_task(name);
+    if (!waits || (outcome->done && (response.status != 409 || is_clients_id))) co_return response;
+    if (outcome->done) command->request_id.clear();  // That task has been given back.
+  } else if (is_cut_off(context->replica)) {
+    const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
+    if (!turn.has_value()) co_return api::error_response(turn.error());
+  }
+  co_return TaskLines::of(*context)->answer_waiter(std::move(requester), std::move(*command),
+                                                   deadline - context->clock.boot_now());
 }
 
 Task<api::Response> queue::finish(ServerContext* context, Requester requester, api::Request request,
@@ -198,11 +211,6 @@ Task<api::Response> queue::finish(ServerContext* context, Requester requester, a
   const auto is_given = [&](std::string_view what) { return request.has_parameter(what); };
   if (std::ranges::count_if(std::array{"task", "dead", "all"}, is_given) > 1) {
     return refused(ErrorCode::bad_request, "?task, ?dead and ?all exclude each other");
-  }
-  for (const char* which : {"all", "dead"}) {
-    const auto value = request.parameter(which).value_or("");
-    if (value.empty() || parse_bool(value).value_or(false)) continue;
-    return refused(ErrorCode::bad_request, invalid_value(which, "leave it out").error().message);
   }
   if (request.has_parameter("all")) {
     change.verb = TaskVerb::drop_all;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/rest/names.h"
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 #include "daemon/access/rights.h"
@@ -46,6 +47,12 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/lock/*/check", lock::check, parts},
     {get, "/v1/locks", lock::list, parts},
 
+    {get, "/v1/once", once::list, parts},
+    {get, "/v1/once/", once::read, parts},
+    {put, "/v1/once/", once::begin, parts},
+    {del, "/v1/once/", once::forget, parts},
+    {put, "/v1/once/*/end", once::end, parts},
+
     {get, "/v1/queue/", queue::read, parts},
     {put, "/v1/queue/", queue::put, parts, own, any_server, Body::kv_value},
     {del, "/v1/queue/", queue::finish, parts},
@@ -56,6 +63,7 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/queues", queue::list, parts},
 
     {get, "/v1/history/key/", history::versions, parts},
+    {del, "/v1/history/key/", history::purge, parts},
     {get, "/v1/history/diff/", history::differences, parts},
     {put, "/v1/history/undo/", history::undo, parts},
 
@@ -190,13 +198,21 @@ constexpr std::string_view fenced_paths[] = {"/v1/kv/",
                                              "/v1/session/create",
                                              "/v1/session/destroy/",
                                              "/v1/lock/",
+                                             "/v1/once/",
                                              "/v1/queue/",
+                                             "/v1/history/key/",
                                              "/v1/history/undo/",
                                              "/v1/catalog/",
                                              "/v1/event/fire/",
                                              "/v1/query",
                                              "/v1/operator/autopilot/configuration",
                                              "/v1/operator/history"};
+
+/// What follows these is a name by the rule in api/rest/names.h.
+constexpr std::pair<std::string_view, api::NameOf> named_paths[] = {
+    {"/v1/lock/", api::NameOf::lock},
+    {"/v1/once/", api::NameOf::job},
+    {"/v1/queue/", api::NameOf::queue}};
 
 /// What LMDB's map can hold; the space on the disk is looked at besides.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
@@ -268,6 +284,12 @@ Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* co
                                      Requester requester, api::Request request, std::string rest) {
   if (const auto allowed = check(*endpoint, *context, requester, request); !allowed) {
     return answered(api::error_response(allowed.error()));
+  }
+  for (const auto& [path, kind] : named_paths) {
+    if (!std::string_view(endpoint->path).starts_with(path)) continue;
+    auto name = api::parse_name(rest, kind);
+    if (!name) return answered(api::error_response(name.error()));
+    rest = std::move(*name);
   }
   return endpoint->handler(context, std::move(requester), std::move(request), std::move(rest));
 }

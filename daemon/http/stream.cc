@@ -15,6 +15,7 @@
 #include "base/core/printable.h"
 #include "base/run/alarm.h"
 #include "daemon/access/all_changes.h"
+#include "daemon/access/contact.h"
 #include "daemon/access/read.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/past.h"
@@ -120,6 +121,8 @@ Result<FollowOptions> parse_options(const api::Request& request, const StreamFor
   CONCLAVE_TRY_ASSIGN(options.after, resume_position_of(request));
   CONCLAVE_TRY_ASSIGN(options.every, period_of(request));
   options.form = form.form;
+  if (options.form == StreamForm::text && request.has_parameter("ids"))
+    options.form = StreamForm::text_with_ids;
   const bool has_old = request.has_parameter("old");
   if (request.has_parameter("keys")) {
     if (has_old) return refuse("?keys and ?old exclude each other");
@@ -131,7 +134,7 @@ Result<FollowOptions> parse_options(const api::Request& request, const StreamFor
   options.ends = request.has_parameter("once");
   options.identity = "stream";
   on.push_back(filter);
-  on.emplace_back(form.name);
+  on.push_back(std::to_string(static_cast<int>(options.form)));
   on.emplace_back(options.detail == Detail::name ? "keys" : "");
   for (const std::string& part : on) options.identity.append(1, '\0').append(part);
   return options;
@@ -153,10 +156,15 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
   if (!form) co_return api::error_response(form.error());
   auto options = parse_options(request, **form);
   if (!options) co_return api::error_response(options.error());
-  // Who goes on where he was needs no leader, unless this server is behind.
+  options->is_relayed = !requester.node_id.empty();
+  // A client that resumes needs no read index, unless this server may be behind.
   const std::uint64_t revision = read_meta(whole_state(*context).rows()).revision;
-  if (!options->after || options->after->revision > revision) {
+  if (!options->after || options->after->revision > revision || options->ends ||
+      !is_in_contact(context->replica)) {
     const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
+    if (!turn && options->form == StreamForm::sse && !options->is_relayed) {
+      co_return api::failure_as_event(turn.error().message);
+    }
     if (!turn) co_return api::error_response(turn.error());
   }
   const auto allowed = look_as(*context, requester, [](MaySee) {});

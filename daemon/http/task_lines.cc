@@ -10,6 +10,7 @@
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
 #include "daemon/access/command_rights.h"
+#include "daemon/access/contact.h"
 #include "daemon/access/read.h"
 #include "daemon/access/write.h"
 #include "daemon/read/queue_read.h"
@@ -42,11 +43,11 @@ bool will_pass(const Error& error) {
 
 /// A client in the line.
 struct TaskWaiter {
-  TaskWaiter(Loop& loop, Requester who, TakeTask what)
+  TaskWaiter(Loop& loop, Requester who, Command what)
       : requester(std::move(who)), command(std::move(what)), timer(loop.executor()) {}
 
   const Requester requester;
-  const TakeTask command;
+  const Command command;
   Timer timer;
   std::function<void(api::Response)> complete;  ///< Empty: he has his answer, or is gone.
   bool tries = false;                           ///< A TakeTask for him has no outcome yet.
@@ -70,7 +71,8 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
     waiter->timer.async_wait(
         [line = weak_from_this(), waiter](const boost::system::error_code& error) {
           const auto alive = line.lock();
-          if (!error && alive != nullptr) alive->end_wait(waiter);
+          if (!error && alive != nullptr)
+            alive->context_.loop.spawn("end of waiting", end_wait(alive, waiter));
         });
     if (bell_ == nullptr) listen();
     look();
@@ -112,12 +114,26 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
     });
   }
 
+  std::uint64_t ready_tasks() const {
+    const auto row = find_queue(whole_state(context_).rows(), queue_);
+    return row ? row->ready : 0;
+  }
+
+  /// Those who are trying follow when they have their outcome.
+  void send_all_away() {
+    for (const auto& waiter : std::list(waiters_)) {
+      if (waiter->tries) continue;
+      leave(waiter);
+      waiter->answer(api::error_response(cut_off_error()));
+    }
+  }
+
   /// Lets as many try as there are tasks.
   void serve() {
     is_looking_ = false;
+    if (is_cut_off(context_.replica)) return send_all_away();
     std::vector<std::shared_ptr<TaskWaiter>> next;
-    const auto row = find_queue(whole_state(context_).rows(), queue_);
-    const std::uint64_t ready = row ? row->ready : 0;
+    const std::uint64_t ready = ready_tasks();
     for (const auto& waiter : waiters_) {
       if (trying_ >= ready) break;
       if (std::exchange(waiter->tries, true)) continue;
@@ -131,7 +147,7 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
 
   static Task<void> take(std::shared_ptr<TaskLine> line, std::shared_ptr<TaskWaiter> waiter) {
     ServerContext& context = line->context_;
-    const auto outcome = co_await commit(&context, &waiter->requester, {.body = waiter->command});
+    const auto outcome = co_await commit(&context, &waiter->requester, waiter->command);
     const bool has_failed = !outcome.has_value();
     if (has_failed && will_pass(outcome.error()))
       co_await sleep_for(context.loop, take_retry_after);
@@ -145,13 +161,13 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
     line->look();
     if (goes_on) co_return;
     if (!waiter->complete) {
-      if (is_taken) co_await give_back(&context, waiter->command.queue, *outcome);
+      if (is_taken) co_await give_back(&context, line->queue_, *outcome);
     } else if (is_taken) {
       waiter->answer(co_await answer_taker(&context, *outcome));
     } else if (has_failed) {
       waiter->answer(api::error_response(outcome.error()));
     } else {
-      waiter->answer(no_task(waiter->command.queue));
+      waiter->answer(no_task(line->queue_));
     }
   }
 
@@ -164,11 +180,18 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
                                         .request_id = {}});
   }
 
-  void end_wait(const std::shared_ptr<TaskWaiter>& waiter) {
+  /// Only a server that is current may say that there is no task.
+  static Task<void> end_wait(std::shared_ptr<TaskLine> line, std::shared_ptr<TaskWaiter> waiter) {
+    const auto turn = co_await wait_for_turn(&line->context_, nullptr, api::ReadOptions{});
     waiter->is_over = true;
-    if (waiter->tries) return;
-    leave(waiter);
-    waiter->answer(no_task(queue_));
+    if (waiter->tries || !waiter->complete) co_return;
+    if (turn && line->ready_tasks() > line->trying_) {
+      waiter->tries = true;
+      ++line->trying_;
+      co_return co_await take(std::move(line), std::move(waiter));
+    }
+    line->leave(waiter);
+    waiter->answer(turn ? no_task(line->queue_) : api::error_response(turn.error()));
   }
 
   ServerContext& context_;
@@ -220,15 +243,16 @@ std::shared_ptr<TaskLine> TaskLines::line_of(const std::string& queue) {
   return line;
 }
 
-api::Response TaskLines::answer_waiter(Requester requester, TakeTask command, Nanos wait) {
+api::Response TaskLines::answer_waiter(Requester requester, Command command, Nanos wait) {
   // His request may end before an attempt for him does.
-  note_changes(requester, command);
+  note_changes(requester, command.body);
   requester.audit = nullptr;
-  auto line = line_of(command.queue);
+  auto line = line_of(body_as<TakeTask>(command.body)->queue);
   auto waiter =
       std::make_shared<TaskWaiter>(context_.loop, std::move(requester), std::move(command));
   api::Response response;
   response.parked = std::make_unique<ParkedTaker>(std::move(line), std::move(waiter), wait);
+  response.watches_client = true;
   return response;
 }
 
@@ -240,7 +264,7 @@ Task<api::Response> answer_taker(ServerContext* context, Outcome taken) {
   }
   const ReadSnapshot snapshot = whole_state(*context);
   const auto task = find_task(snapshot.rows(), taken.fence);
-  if (!task || task->taken != taken.revision) {
+  if (!task || task->state != TaskState::taken || task->taken != taken.revision) {
     co_return api::text_response(409, "the lease ended before this answer\n");
   }
   api::Response response;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "api/codec/reader.h"
+#include "api/rest/names.h"
 #include "daemon/http/check_body.h"
 
 namespace conclave::daemon {
@@ -122,6 +123,7 @@ std::expected<KvOp, std::string> to_op(KvOpBody body) {
   if (verb == kv_verbs.end()) {
     return std::unexpected(fmt::format("unknown KV verb \"{}\"", body.verb));
   }
+  if (verb->second == KvVerb::check_fence) body.key = api::clean_name(body.key);
   return KvOp{.verb = verb->second,
               .key = std::move(body.key),
               .value = std::move(body.value),

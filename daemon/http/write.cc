@@ -6,7 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "api/rest/names.h"
 #include "api/rest/respond.h"
+#include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
 #include "daemon/http/parameters.h"
@@ -28,15 +30,16 @@ Result<void> take_fence(const api::Request& request, Command& command) {
   const auto text = request.parameter("fence");
   // These name their lock in the path.
   const bool has_own = std::holds_alternative<ReleaseLock>(command.body) ||
-                       std::holds_alternative<RenewLock>(command.body);
+                       std::holds_alternative<RenewLock>(command.body) ||
+                       std::holds_alternative<EndRun>(command.body);
   if (has_own || (!lock && !text)) return {};
   const auto fence = parse_u64(text.value_or(""));
-  if (!fence || !lock || lock->empty()) {
+  command.lock = api::clean_name(lock.value_or(""));
+  if (!fence || command.lock.empty()) {
     return refuse(
         "?lock and ?fence belong together: the name of a lock, and the number that was "
         "the answer when it was taken");
   }
-  command.lock = *lock;
   command.fence = *fence;
   return {};
 }
@@ -57,6 +60,11 @@ Result<Command> make_command(const api::Request& request, CommandBody body) {
   }
   CONCLAVE_TRY(take_fence(request, command));
   return command;
+}
+
+std::string ticket_of(const api::Request& request) {
+  const std::string_view ticket = request.header(api::ticket_header);
+  return std::string(is_request_id(ticket) ? ticket : "");
 }
 
 Task<api::Response> commit_and_answer(ServerContext* context, Requester requester,

@@ -4,6 +4,7 @@
 /// queue and a fencing token (`?lock=` and `?fence=`): then it is carried out only while that claim
 /// holds the lock. A write of a key may give it a time of its own (`?ttl=`).
 
+#include <string>
 #include <string_view>
 
 #include "api/http/message.h"
@@ -22,6 +23,9 @@ inline constexpr std::string_view request_id_header = "X-Conclave-Request-Id";
 /// The command under the request's id and with its lock and token, if it has these;
 /// ErrorCode::bad_request if they are not as above.
 Result<Command> make_command(const api::Request& request, CommandBody body);
+
+/// The id under which an agent may repeat the request (api/rpc/forwarded.h); "" = none.
+std::string ticket_of(const api::Request& request);
 
 /// commit(), answered as the JSON `true` or `false`.
 Task<api::Response> commit_and_answer(ServerContext* context, Requester requester, Command command);

@@ -19,13 +19,17 @@ api::QueueTask shown_task(const QueuedTask& task) {
           .worker = task.worker};
 }
 
-void count_tasks(api::QueueSummary& summary, const QueueRow& row) {
+void count_tasks(const ReadRows& rows, api::QueueSummary& summary, const QueueRow& row) {
   summary.queue = row.name;
   summary.ready = row.ready;
   summary.taken = row.taken;
   summary.delayed = row.delayed;
   summary.behind = row.behind;
   summary.dead = row.dead;
+  visit_tasks(rows, row.name, TaskState::ready, [&](const QueuedTask& task) {
+    summary.oldest = format_utc(task.since);
+    return false;
+  });
 }
 
 }  // namespace
@@ -36,7 +40,7 @@ QueueRead read_queue(const ReadRows& rows, std::string_view queue, std::optional
   const auto row = find_queue(rows, queue);
   read.index = not_zero(row ? row->modify_index : read_meta(rows).queues_index);
   if (!row) return read;
-  count_tasks(read.info, *row);
+  count_tasks(rows, read.info, *row);
   for (std::size_t at = 0; at < task_state_names.size(); ++at) {
     const auto of = static_cast<TaskState>(at);
     if (state && *state != of) continue;
@@ -53,7 +57,7 @@ std::uint64_t list_queues(const ReadRows& rows, std::string_view prefix,
                           FunctionRef<void(const api::QueueSummary&)> take) {
   visit_queues(rows, prefix, [&](const QueueRow& row) {
     api::QueueSummary summary;
-    count_tasks(summary, row);
+    count_tasks(rows, summary, row);
     take(summary);
     return true;
   });

@@ -47,6 +47,10 @@ void count_members(const ReadRows& rows, StateCounts& found) {
 StateCounts count_state(const ReadRows& rows, std::uint64_t rows_in_all) {
   StateCounts found;
   found.checks = {{"passing", 0}, {"warning", 0}, {"critical", 0}};
+  visit_once_jobs(rows, [&](const OnceRow& job) {
+    found.once_jobs.push_back({.name = job.name, .per_ms = job.per_ms, .due_ms = job.due_ms});
+    return true;
+  });
   TableCounts counts{};
   std::uint64_t others = 0;
   for (std::optional<std::string> from = ""; from;) {

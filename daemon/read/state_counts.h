@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "daemon/store/rows.h"
+#include "daemon/tables/once.h"
 
 namespace conclave::daemon {
 
@@ -20,6 +22,7 @@ struct StateCounts {
   std::uint64_t clients = 0;
   /// "passing", "warning", "critical": all three are there.
   std::map<std::string, std::uint64_t, std::less<>> checks;
+  std::vector<OnceRow> once_jobs;  ///< Without their runs.
 
   friend bool operator==(const StateCounts&, const StateCounts&) = default;
 };

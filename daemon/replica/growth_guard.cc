@@ -34,7 +34,8 @@ std::optional<std::string> GrowthGuard::judge() const {
   if (quota_bytes_ != 0 && taken > quota_bytes_) {
     return fmt::format(
         "the state takes {} bytes and its quota is {} (quota_bytes): delete keys, sessions or "
-        "services, which still works, or raise the quota",
+        "services, which still works, keep less history (`conclave operator history`), or raise "
+        "the quota",
         taken, quota_bytes_);
   }
   if (free < free_space_min_bytes_) {

@@ -3,28 +3,33 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <boost/asio/async_result.hpp>
-
 #include "base/run/log.h"
 #include "base/run/run_on.h"
 #include "daemon/consul/export.h"
 #include "daemon/snapshot/restamped_rows.h"
 #include "daemon/snapshot/snapshot_reader.h"
+#include "daemon/snapshot/snapshot_writer.h"
 #include "daemon/state/restore.h"
 
 namespace conclave::daemon {
 namespace {
 
-Task<Result<raft::SnapshotMeta>> make_snapshot(Loop* main, Snapshots* snapshots) {
-  auto initiate = [main, snapshots](auto resume) {
-    auto shared = std::make_shared<decltype(resume)>(std::move(resume));
-    snapshots->make([main, shared](Result<raft::SnapshotMeta> made) {
-      main->post([shared, made = std::move(made)] { (*shared)(made); });
-    });
+/// Step by step, so that the snapshot thread serves others in between. `begin` makes the writer.
+template <class Writer>
+Task<Result<void>> write_whole(Loop* main, Snapshots* snapshots,
+                               std::shared_ptr<std::unique_ptr<Writer>> writer,
+                               std::function<Result<std::unique_ptr<Writer>>()> begin) {
+  const auto is_whole = std::make_shared<bool>(false);
+  const std::function<Result<void>()> step = [writer, is_whole, begin]() -> Result<void> {
+    if (!*writer) {
+      CONCLAVE_TRY_ASSIGN(*writer, begin());
+    }
+    CONCLAVE_TRY_ASSIGN(*is_whole, (*writer)->step());
+    return {};
   };
-  co_return co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<Executor>,
-                                                 void(Result<raft::SnapshotMeta>)>(
-      std::move(initiate), boost::asio::use_awaitable_t<Executor>{});
+  Result<void> done;
+  while (done && !*is_whole) done = co_await on_snapshot_thread(main, snapshots, step);
+  co_return done;
 }
 
 /// What the snapshot's rows become as the state at `position`.
@@ -47,6 +52,7 @@ SnapshotService::SnapshotService(Loop& main, Snapshots& snapshots, Store& store,
       snapshots_(snapshots),
       store_(store),
       replica_(replica),
+      configuration_(configuration),
       transfer_(main, snapshots, std::move(configuration), std::move(self)) {}
 
 Task<Result<SnapshotService::Saved>> SnapshotService::save() {
@@ -59,71 +65,56 @@ Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul() {
   return run_on(main_, save_for_consul_on_main());
 }
 
-Result<void> SnapshotService::begin_save() {
+Result<SnapshotService::Saved> SnapshotService::begin_save() {
   if (saves_ >= saves_max) {
     return fail(ErrorCode::too_many,
                 fmt::format("{} snapshots are being saved already; try again", saves_));
   }
   saves_ += 1;
-  return {};
-}
-
-Task<Result<SnapshotService::Saved>> SnapshotService::save_on_main() {
-  if (const Result<void> begun = begin_save(); !begun) co_return std::unexpected(begun.error());
-  Result<raft::SnapshotMeta> made = co_await make_snapshot(&main_, &snapshots_);
-  if (!made) {
-    saves_ -= 1;
-    co_return std::unexpected(made.error());
-  }
-  Saved saved{.id = made->id,
-              .index = made->index.value,
-              .term = made->term.value,
-              .size = made->size,
-              .path = snapshots_.path(made->id),
-              .hold = {}};
-  saved.hold = std::shared_ptr<void>(nullptr, [this, id = made->id](void*) {
-    main_.post([this, id] {
-      saves_ -= 1;
-      snapshots_.release(id);
-    });
-  });
-  co_return saved;
-}
-
-/// Step by step, so that the snapshot thread serves others in between.
-Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul_on_main() {
-  if (const Result<void> begun = begin_save(); !begun) co_return std::unexpected(begun.error());
-  const auto frozen = std::make_shared<GenerationStore::Frozen>(snapshots_.freeze());
-  Saved saved{.id = fmt::format("{}-{}", frozen->applied.term, frozen->applied.index),
-              .term = frozen->applied.term,
-              .path = new_path(),
-              .hold = {}};
+  Saved saved{.index = store_.applied().index, .term = store_.applied().term, .path = new_path()};
   saved.hold = std::shared_ptr<void>(nullptr, [this, path = saved.path](void*) {
     main_.post([this, path] {
       saves_ -= 1;
       on_worker([path] { ::unlink(path.c_str()); });
     });
   });
+  return saved;
+}
+
+Task<Result<SnapshotService::Saved>> SnapshotService::save_on_main() {
+  const auto frozen = std::make_shared<GenerationStore::Frozen>(snapshots_.freeze());
+  Result<Saved> saved = begin_save();
+  if (!saved) co_return saved;
+  const auto output = std::make_shared<std::unique_ptr<SnapshotWriter>>();
+  const auto begin = [frozen, path = saved->path,
+                      servers = raft::encode_configuration(configuration_())] {
+    return SnapshotWriter::begin_backup(path, std::move(*frozen), servers);
+  };
+  const Result<void> done =
+      co_await write_whole<SnapshotWriter>(&main_, &snapshots_, output, begin);
+  if (!done) co_return std::unexpected(done.error());
+  saved->id = (*output)->id();
+  saved->size = (*output)->size();
+  co_return saved;
+}
+
+Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul_on_main() {
+  const auto frozen = std::make_shared<GenerationStore::Frozen>(snapshots_.freeze());
+  Result<Saved> saved = begin_save();
+  if (!saved) co_return saved;
   const auto output = std::make_shared<std::unique_ptr<ConsulExport>>();
-  const auto whole = std::make_shared<bool>(false);
-  while (!*whole) {
-    const Result<void> done = co_await on_snapshot_thread(
-        &main_, &snapshots_,
-        [output, whole, frozen, path = saved.path, seal = seal()]() -> Result<void> {
-          if (!*output) {
-            CONCLAVE_TRY_ASSIGN(*output, ConsulExport::begin(path, std::move(*frozen), seal));
-          }
-          CONCLAVE_TRY_ASSIGN(*whole, (*output)->step());
-          return {};
-        });
-    if (!done) co_return std::unexpected(done.error());
-  }
+  const auto begin = [frozen, path = saved->path, seal = seal()] {
+    return ConsulExport::begin(path, std::move(*frozen), seal);
+  };
+  const Result<void> done = co_await write_whole<ConsulExport>(&main_, &snapshots_, output, begin);
+  if (!done) co_return std::unexpected(done.error());
   if (const std::uint64_t left_out = (*output)->tokens_left_out(); left_out > 0) {
     log_warn("snapshot", "tokens left out, because their secrets cannot be opened here: {}",
              left_out);
   }
-  saved.index = (*output)->last_index();
-  saved.size = (*output)->size();
+  saved->id = fmt::format("{}-{}", saved->term, saved->index);
+  saved->index = (*output)->last_index();
+  saved->size = (*output)->size();
   co_return saved;
 }
 

@@ -42,7 +42,8 @@ class SnapshotService final : public Restorer {
     std::string path;
     std::shared_ptr<void> hold;  ///< The file stays as long as this.
   };
-  /// A snapshot of what is applied here when it is called. Any loop. ErrorCode::too_many while
+  /// A backup (daemon/snapshot/backup_rows.h) of what is applied here when it is called.
+  /// Any loop. ErrorCode::too_many while
   /// saves_max of them are being made or sent.
   Task<Result<Saved>> save();
   /// The same as Consul writes it; `index` is the largest in it.
@@ -63,7 +64,7 @@ class SnapshotService final : public Restorer {
  private:
   Task<Result<Saved>> save_on_main();
   Task<Result<Saved>> save_for_consul_on_main();
-  Result<void> begin_save();
+  Result<Saved> begin_save();
   Task<Result<Outcome>> restore_on_main(std::string path, Restore what);
   Task<void> fetch_and_build(Restore what, AppliedPosition position, std::uint64_t cluster_time_ms,
                              std::function<void()> done);
@@ -74,6 +75,7 @@ class SnapshotService final : public Restorer {
   Snapshots& snapshots_;
   Store& store_;
   Replica& replica_;
+  const std::function<raft::Configuration()> configuration_;
   SnapshotTransfer transfer_;
   std::shared_ptr<Seal> seal_;
   std::atomic<bool> has_access_control_ = false;

@@ -3,7 +3,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <iterator>
 
 #include "base/run/file.h"
 #include "daemon/snapshot/snapshot_files.h"
@@ -13,9 +15,11 @@ namespace conclave::daemon {
 
 Result<bool> RestampedRows::next() {
   if (!has_waiting_ && !ended_) CONCLAVE_TRY(advance());
+  if (!has_locks_ && (ended_ || waiting_.key > time_key())) add_locks();
   if (next_present_ < basis_.present.size()) {
     const auto& [key, row] = basis_.present[next_present_];
-    if (ended_ || key < waiting_.key) {
+    if (ended_ || key <= waiting_.key) {
+      if (!ended_ && key == waiting_.key) has_waiting_ = false;
       current_ = {key, row};
       next_present_ += 1;
       return true;
@@ -25,6 +29,14 @@ Result<bool> RestampedRows::next() {
   current_ = waiting_;
   has_waiting_ = false;
   return true;
+}
+
+/// Their deadlines need the restored state's time. All their keys are still to come.
+void RestampedRows::add_locks() {
+  has_locks_ = true;
+  std::ranges::move(revoked_locks(basis_, stamping_.cluster_time_ms(), stamping_.revision()),
+                    std::back_inserter(basis_.present));
+  std::ranges::sort(basis_.present);
 }
 
 Result<void> RestampedRows::advance() {

@@ -30,13 +30,16 @@ class RestampedRows final : public RowSource {
  private:
   Result<void> advance();
 
-  const RestoreBasis basis_;
+  void add_locks();
+
+  RestoreBasis basis_;
   Restamping stamping_;
   const std::unique_ptr<RowSource> snapshot_;
   std::size_t next_present_ = 0;
   SnapshotRow waiting_;  ///< The snapshot's next, when has_waiting_.
   bool has_waiting_ = false;
   bool ended_ = false;
+  bool has_locks_ = false;  ///< They are among basis_.present.
   SnapshotRow current_;
 };
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/core/assert.h"
+#include "daemon/snapshot/backup_rows.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {
@@ -20,12 +21,24 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::begin(std::string path,
   return std::unique_ptr<SnapshotWriter>(new SnapshotWriter(std::move(output), std::move(state)));
 }
 
+Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::begin_backup(std::string path,
+                                                                     GenerationStore::Frozen state,
+                                                                     std::string configuration) {
+  count_as_backup(state);
+  CONCLAVE_TRY_ASSIGN(auto writer,
+                      begin(std::move(path), std::move(state), std::move(configuration)));
+  writer->is_backup_ = true;
+  return writer;
+}
+
 Result<bool> SnapshotWriter::step() {
   CONCLAVE_ASSERT_WHY(id().empty(), "it is whole already");
   bool more = false;
+  std::string changed;
   state_->snapshot.rows().scan(last_key_, [&](std::string_view key, std::string_view row) {
     if (key == last_key_) return true;
-    more = !output_->add(key, row);
+    const auto kept = is_backup_ ? backup_row(key, row, changed) : row;
+    more = kept && !output_->add(key, *kept);
     last_key_.assign(key);
     return !more;
   });

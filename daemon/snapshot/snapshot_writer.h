@@ -21,6 +21,11 @@ class SnapshotWriter {
                                                        GenerationStore::Frozen state,
                                                        std::string configuration);
 
+  /// The same with the rows of a backup (backup_rows.h).
+  static Result<std::unique_ptr<SnapshotWriter>> begin_backup(std::string path,
+                                                              GenerationStore::Frozen state,
+                                                              std::string configuration);
+
   /// About a MiB more, handed to the disk; true when the file is whole and durable.
   Result<bool> step();
 
@@ -36,6 +41,7 @@ class SnapshotWriter {
   const std::unique_ptr<SnapshotOutput> output_;
   std::optional<GenerationStore::Frozen> state_;
   std::string last_key_;  ///< Rows up to there are in.
+  bool is_backup_ = false;
 };
 
 }  // namespace conclave::daemon

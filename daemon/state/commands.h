@@ -19,6 +19,7 @@ Outcome apply(const Txn& txn, const ApplyTime& time, Rows& rows, ChangeSet& chan
 
 // session.cc
 Outcome apply(const SessionCreate& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const OpenCarrier& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 /// True also for a session that does not exist.
 Outcome apply(const SessionEnd& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
@@ -52,6 +53,8 @@ Outcome apply(const SetAutopilot& command, const ApplyTime& time, Rows& rows, Ch
 
 /// The same for how much of the past is kept. history.cc
 Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const PurgeHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const TrimHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 /// Keeps the newest events, for whoever lists or waits for them. event.cc
 Outcome apply(const FireEvent& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
@@ -76,6 +79,11 @@ Outcome apply(const WriteAcl& command, const ApplyTime& time, Rows& rows, Change
 Outcome apply(const TakeLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const ReleaseLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const RenewLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
+// once.cc: jobs that run once in each period, by the rules in once.h.
+Outcome apply(const BeginRun& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const EndRun& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const ForgetRuns& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 // queue.cc: queues of tasks, by the rules in queue.h.
 Outcome apply(const PutTask& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);

@@ -1,10 +1,47 @@
+#include "daemon/state/history.h"
+
+#include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "daemon/state/commands.h"
-#include "daemon/state/step.h"
+#include "daemon/state/removal.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/shelves.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
+namespace {
+
+struct Purged {
+  std::string key;
+  std::string row;
+  std::size_t size_before = 0;
+};
+
+bool concerns(const Removal& removal, const ChangeRow& change) {
+  if (!is_of_key(change) || change.without_values) return false;
+  return removal.kind == RemovalKind::past_values ? change.name.starts_with(removal.name)
+                                                  : change.name == removal.name;
+}
+
+/// Keeps the byte counts right. The row may also have grown, by the mark that it has no values.
+void put_purged(Step& step, const Purged& change, bool is_shelved) {
+  step.put(change.key, change.row);
+  if (!is_shelved) {
+    step.meta().changes_bytes += change.row.size() - change.size_before;
+    return;
+  }
+  for (Shelf shelf : read_shelves(step.rows())) {
+    if (!change.key.starts_with(shelved_below(shelf.prefix))) continue;
+    shelf.bytes += change.row.size() - change.size_before;
+    step.put_record(shelf_key(shelf.prefix), shelf);
+  }
+}
+
+}  // namespace
 
 Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
@@ -20,7 +57,57 @@ Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, Chan
     step.put_record(history_key(), config);
     step.meta().history_index = step.revision();
   }
+  for (const std::string& prefix : config.without_values) {
+    const bool is_new = !before || std::ranges::count(before->without_values, prefix) == 0;
+    if (!is_new || step.meta().feature_level < release_0_3_level) continue;
+    step.pending().push_back(
+        {.kind = RemovalKind::past_values, .name = prefix, .begun = step.revision()});
+  }
+  run_removals(step);
   return step.finish(std::move(outcome), changes);
+}
+
+Outcome apply(const PurgeHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  Step step(rows, time);
+  const auto kind = command.is_prefix ? RemovalKind::past_values : RemovalKind::past_of_key;
+  step.pending().push_back({.kind = kind, .name = command.key, .begun = step.revision()});
+  run_removals(step);
+  return step.finish({.done = true}, changes);
+}
+
+Outcome apply(const TrimHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  Step step(rows, time);
+  return step.finish({.done = step.trim_history(command.bytes)}, changes);
+}
+
+/// Goes through the changes table first: what leaves it meanwhile arrives on the shelves.
+void purge_values(Step& step, Removal removal) {
+  const std::string shelved = table_key(Table::shelved_changes);
+  const bool is_at_shelves = removal.cursor >= shelved;
+  const std::string table = is_at_shelves ? shelved : table_key(Table::changes);
+  std::string next = is_at_shelves ? "" : shelved;
+  std::vector<Purged> purged;
+  std::size_t visited = 0;
+  const auto look = [&](std::string_view key, std::string_view row) {
+    if (visited == command_rows_max || purged.size() == removal_slice) {
+      next = key;
+      return false;
+    }
+    ++visited;
+    const auto change = decode_row<ChangeRow>(row);
+    const std::uint64_t revision =
+        change_revision(key.substr(key.size() - change_key(0, 0).size()));
+    if (revision > removal.begun) return is_at_shelves;
+    if (!concerns(removal, change)) return true;
+    purged.push_back({std::string(key), without_values(change), row.size()});
+    return true;
+  };
+  step.rows().scan_prefix_from(table, std::max(table, removal.cursor), look);
+  step.note_read(visited);
+  for (const Purged& one : purged) put_purged(step, one, is_at_shelves);
+  if (next.empty()) return;
+  removal.cursor = std::move(next);
+  step.pending().push_back(std::move(removal));
 }
 
 }  // namespace conclave::daemon

@@ -1,7 +1,6 @@
 #include "daemon/state/lock.h"
 
 #include <algorithm>
-#include <limits>
 #include <optional>
 #include <set>
 #include <utility>
@@ -13,31 +12,17 @@
 #include "daemon/state/removal.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/row.h"
-#include "daemon/tables/sessions.h"
 
 namespace conclave::daemon {
 namespace {
 
 // --- places
 
-std::uint64_t allowed(std::uint64_t limit) {
-  return limit == 0 ? std::numeric_limits<std::uint64_t>::max() : limit;
-}
-
-/// Whether one more may hold the lock, who allows that many.
-bool has_place(const LockRow& lock, std::uint64_t limit) {
-  std::uint64_t least = allowed(limit);
-  for (const HolderGroup& group : lock.holders) least = std::min(least, allowed(group.limit));
-  return lock.holder_count() < least;
-}
-
 /// In a bucket this decides when the claim ends.
-void add_holder(const Step& step, LockRow& lock, Claim& claim) {
-  const auto group = std::ranges::find(lock.holders, claim.limit, &HolderGroup::limit);
-  if (group == lock.holders.end()) {
-    lock.holders.push_back({.limit = claim.limit, .count = 1});
-  } else {
-    ++group->count;
+void add_holder(Step& step, LockRow& lock, Claim& claim) {
+  lock.add_holder(claim.limit);
+  if (step.meta().feature_level >= release_0_3_level) {
+    lock.gathered = claim.limit == 0 ? lock.holder_count() : 0;
   }
   if (claim.refill_us == 0) return;
   const std::uint64_t now_us = step.now_ms() * 1000;
@@ -111,7 +96,7 @@ void erase_stake(Step& step, const Stake& stake) {
 
 /// Its claim holds the locks from now on.
 void begin_stake(Step& step, Stake& stake) {
-  stake.waits_by.clear();
+  if (!stake.is_provisional) stake.waits_by.clear();
   if (stake.ttl_ms != 0) stake.end_ms = step.now_ms() + stake.ttl_ms;
 }
 
@@ -155,49 +140,11 @@ bool can_hold(const ReadRows& rows, const Claim& claim) {
     const auto lock = find_lock(rows, name);
     const auto first = first_waiting(rows, name);
     const bool is_next = !first || first->fence >= claim.fence;
-    return is_next && (!lock || has_place(*lock, claim.limit));
+    return is_next && (!lock || lock->has_place(claim.limit));
   });
 }
 
 // --- taking
-
-std::string too_long(const char* what, std::size_t size, std::size_t most) {
-  return std::string(what) + " is too long (" + std::to_string(size) + " > " +
-         std::to_string(most) + " bytes)";
-}
-
-/// Why the request is wrong; "" = it is not.
-std::string objection(const Step& step, const TakeLock& command) {
-  if (command.locks.empty()) return "Must name a lock";
-  if (command.locks.size() > claim_locks_max) {
-    return "At most " + std::to_string(claim_locks_max) + " locks can be taken at a time";
-  }
-  for (const std::string& name : command.locks) {
-    if (name.empty()) return "Must name a lock";
-    if (name.size() > lock_name_bytes_max) {
-      return too_long("The name of the lock", name.size(), lock_name_bytes_max);
-    }
-  }
-  if (command.owner.size() > lock_name_bytes_max) {
-    return too_long("The owner's name", command.owner.size(), lock_name_bytes_max);
-  }
-  if (command.text.size() > lock_text_bytes_max) {
-    return too_long("The holder's text", command.text.size(), lock_text_bytes_max);
-  }
-  if (std::string error = bucket_objection(command); !error.empty()) return error;
-  if (command.refill_us == 0 && command.session.empty() == (command.ttl_ms == 0)) {
-    return "A lock lasts either as long as a session or for a time";
-  }
-  if (command.ttl_ms != 0 &&
-      (command.ttl_ms < lock_ttl_ms_min || command.ttl_ms > lock_ttl_ms_max)) {
-    return "A lock's time must be between 1 second and 366 days";
-  }
-  for (const std::string& session : {command.session, command.waits_by}) {
-    const bool is_missing = !session.empty() && !step.rows().get(session_key(session));
-    if (is_missing) return invalid_session_text(session);
-  }
-  return {};
-}
 
 /// The claims of an owner to any of these locks.
 std::set<std::uint64_t> claims_of_owner(const Step& step, const std::vector<std::string>& locks,
@@ -211,11 +158,17 @@ std::set<std::uint64_t> claims_of_owner(const Step& step, const std::vector<std:
   return claims;
 }
 
-Stake make_stake(const Step& step, const TakeLock& command) {
+Stake make_stake(const Step& step, const TakeLock& command, bool holds) {
   return {.number = step.revision(),
           .session = command.session,
           .ttl_ms = command.ttl_ms,
-          .waits_by = command.waits_by == command.session ? std::string() : command.waits_by};
+          .waits_by = command.waits_by == command.session ? std::string() : command.waits_by,
+          .is_provisional = command.is_provisional && !holds};
+}
+
+/// An error that another request at another time would not get.
+Outcome conflict(Step& step, std::string error) {
+  return {.error = std::move(error), .is_conflict = step.meta().feature_level >= release_0_3_level};
 }
 
 /// Another stake in what the owner has already.
@@ -223,16 +176,17 @@ Outcome join(Step& step, const TakeLock& command, Claim claim,
              const std::vector<std::string>& locks) {
   const bool is_same = claim.limit == command.limit && std::ranges::includes(claim.locks, locks);
   if (!is_same) {
-    return {.error = in_quotes(command.owner) +
-                     " has some of these locks, or waits for them, in another way: release them "
-                     "first"};
+    return conflict(step,
+                    in_quotes(command.owner) +
+                        " has some of these locks, or waits for them, in another way: release them "
+                        "first");
   }
   if (!claim.holds && command.waits_by.empty()) return {};
   if (claim.stakes.size() == claim_stakes_max) {
-    return {.error = in_quotes(command.owner) + " has taken this lock " +
-                     std::to_string(claim_stakes_max) + " times and not released it"};
+    return conflict(step, in_quotes(command.owner) + " has taken this lock " +
+                              std::to_string(claim_stakes_max) + " times and not released it");
   }
-  Stake stake = make_stake(step, command);
+  Stake stake = make_stake(step, command, claim.holds);
   if (claim.holds) begin_stake(step, stake);
   put_stake(step, claim, stake);
   claim.stakes.push_back(std::move(stake));
@@ -248,9 +202,10 @@ Outcome arrive(Step& step, const TakeLock& command, std::vector<std::string> loc
               .owner = command.owner,
               .text = command.text,
               .since = step.wall_time(),
-              .stakes = {make_stake(step, command)},
-              .refill_us = command.refill_us};
+              .refill_us = command.refill_us,
+              .label = command.label};
   claim.holds = can_hold(step.rows(), claim);
+  claim.stakes = {make_stake(step, command, claim.holds)};
   if (!claim.holds && command.waits_by.empty()) return {};
   std::vector<LockRow> rows;
   for (const std::string& name : claim.locks) {
@@ -278,8 +233,10 @@ Outcome arrive(Step& step, const TakeLock& command, std::vector<std::string> loc
   return {.done = claim.holds, .fence = claim.fence};
 }
 
-Outcome take(Step& step, const TakeLock& command) {
-  if (std::string error = objection(step, command); !error.empty()) {
+}  // namespace
+
+Outcome take_lock(Step& step, const TakeLock& command) {
+  if (std::string error = lock_objection(step.rows(), command); !error.empty()) {
     return {.error = std::move(error)};
   }
   std::vector<std::string> locks = command.locks;
@@ -292,61 +249,47 @@ Outcome take(Step& step, const TakeLock& command) {
   return join(step, command, std::move(*claim), locks);
 }
 
-}  // namespace
-
-std::string invalid_session_text(const std::string& session) {
-  return "invalid session " + in_quotes(session);
-}
-
-std::string bucket_objection(const TakeLock& command) {
-  if (command.refill_us == 0) return {};
-  if (command.refill_us < refill_us_min || command.refill_us > refill_us_max) {
-    return "A bucket's refill time must be between 100 microseconds and 24 hours";
+bool release_lock(Step& step, const ReleaseLock& command) {
+  auto claim = find_claim(step.rows(), command.fence);
+  if (!claim || !claim->is_for(command.lock) || (command.only_waiting && claim->holds)) {
+    return false;
   }
-  const bool is_plain = command.locks.size() == 1 && command.limit != 0 && command.ttl_ms == 0 &&
-                        command.session.empty() && command.owner.empty();
-  return is_plain ? "" : "?refill cannot be used with ?ttl, ?session, ?owner, ?shared or ?with";
+  if (command.stake != 0 && !command.all) return end_stake(step, std::move(*claim), command.stake);
+  if (command.all || claim->times() == 1) {
+    end_claim(step, *claim);
+    return true;
+  }
+  const std::uint64_t newest =
+      std::ranges::find(claim->stakes.rbegin(), claim->stakes.rend(), false, &Stake::is_provisional)
+          ->number;
+  return end_stake(step, std::move(*claim), newest);
 }
 
 Outcome apply(const TakeLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  return step.finish(take(step, command), changes);
+  return step.finish(take_lock(step, command), changes);
 }
 
 Outcome apply(const ReleaseLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  auto claim = find_claim(step.rows(), command.fence);
-  Outcome outcome;
-  if (claim && claim->is_for(command.lock) && !(command.only_waiting && claim->holds)) {
-    outcome.done = true;
-    if (command.all) {
-      end_claim(step, *claim);
-    } else {
-      const std::uint64_t newest = claim->stakes.back().number;
-      const std::uint64_t stake = command.stake == 0 ? newest : command.stake;
-      outcome.done = end_stake(step, std::move(*claim), stake);
-    }
-  }
+  Outcome outcome{.done = release_lock(step, command)};
   run_removals(step);
   return step.finish(std::move(outcome), changes);
 }
 
 Outcome apply(const RenewLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  if (command.ttl_ms != 0 &&
-      (command.ttl_ms < lock_ttl_ms_min || command.ttl_ms > lock_ttl_ms_max)) {
-    return step.finish({.error = "A lock's time must be between 1 second and 366 days"}, changes);
-  }
-  if (command.text && command.text->size() > lock_text_bytes_max) {
-    return step.finish(
-        {.error = too_long("The holder's text", command.text->size(), lock_text_bytes_max)},
-        changes);
+  if (std::string error = lock_objection(command); !error.empty()) {
+    return step.finish({.error = std::move(error)}, changes);
   }
   auto claim = find_holder(step.rows(), command.lock, command.fence);
-  if (!claim) return step.finish({}, changes);
+  if (!claim || (command.confirms != 0 && claim->stake(command.confirms) == nullptr)) {
+    return step.finish({}, changes);
+  }
   for (Stake& stake : claim->stakes) {
-    if (stake.ttl_ms == 0) continue;
+    if (command.confirms != 0 ? stake.number != command.confirms : stake.ttl_ms == 0) continue;
     erase_stake(step, stake);
+    if (command.confirms != 0) stake.is_provisional = false;
     if (command.ttl_ms != 0) stake.ttl_ms = command.ttl_ms;
     begin_stake(step, stake);
     put_stake(step, *claim, stake);

@@ -18,15 +18,17 @@
 ///            (Command::lock, KvVerb::check_fence) is carried out only while that claim holds the
 ///            lock.
 ///   stakes   A claim lasts as long as one of its stakes: a session, a time that is renewed, or a
-///            connection, which counts as a session of the server that has it. An owner who takes a
-///            lock again that is his already gets another stake in the same claim, and the lock is
-///            free when he has released it as often.
+///            connection, which counts as the carrier of the node that has it. An owner that takes
+///            a lock again gets another stake in the same claim, and the lock is free when it has
+///            been released as often. Provisional stakes do not count: their grant was never
+///            delivered.
 ///   buckets  A claim with a refill time ends that long after the one that was granted before it,
 ///            or after now. So places come back one by one at a steady rate: a token bucket.
 ///
 /// Whoever is to wake up is woken by a topic of his own claim, so that a release costs one wake-up
 /// however many wait. Time is cluster time, and the leader proposes EndOverdue when a stake's time
-/// is over (daemon/locks). A restore drops all claims: tokens of later ones are larger.
+/// is over (daemon/locks). A restore drops those who wait and revokes those who hold
+/// (restore.h). Tokens of later claims are larger.
 
 #include <cstddef>
 #include <cstdint>
@@ -53,8 +55,15 @@ inline constexpr std::uint64_t refill_us_max = 24ull * 3600 * 1000 * 1000;
 
 /// The error of a TakeLock that names a session which does not exist.
 std::string invalid_session_text(const std::string& session);
+/// Why the command is refused; "" = it is not.
+std::string lock_objection(const ReadRows& rows, const TakeLock& command);
+std::string lock_objection(const RenewLock& command);
 /// What is wrong with it as a claim to a place in a bucket; "" = nothing, or it is none.
 std::string bucket_objection(const TakeLock& command);
+
+/// The commands, as parts of others. After a release, run_removals() grants the lock to the next.
+Outcome take_lock(Step& step, const TakeLock& command);
+bool release_lock(Step& step, const ReleaseLock& command);
 
 // Parts of removals (removal.h). Each does one piece of the work; false: there is nothing left.
 bool end_session_stake(Step& step, const std::string& session);

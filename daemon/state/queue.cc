@@ -10,6 +10,7 @@
 #include "daemon/state/commands.h"
 #include "daemon/state/removal.h"
 #include "daemon/tables/deadlines.h"
+#include "daemon/tables/key.h"
 #include "daemon/tables/queues.h"
 #include "daemon/tables/row.h"
 
@@ -178,12 +179,32 @@ void renew_lease(Step& step, QueuedTask task, std::uint64_t lease_ms) {
   put_task(step, task);
 }
 
+/// Remembers the attempt that finishes a task after others, and forgets up to two old ones.
+void note_finisher(Step& step, const QueuedTask& task) {
+  if (task.failures == 0 || step.meta().feature_level < release_0_3_level) return;
+  std::vector<std::string> old;
+  step.rows().scan_prefix(
+      table_key(Table::finished_tasks), [&](std::string_view key, std::string_view row) {
+        if (decode_row<FinishedTask>(row).at_ms + finisher_age_ms_max > step.now_ms()) return false;
+        old.emplace_back(key);
+        return old.size() < 2;
+      });
+  for (const std::string& key : old) step.erase(key);
+  step.put_record(finished_task_key(task.number), FinishedTask{task.taken, step.now_ms()});
+}
+
+/// Of a task that is gone: perhaps this request has finished it, and its answer was lost.
+bool may_have_finished(const Step& step, const ChangeTask& command) {
+  const auto finished = read_row<FinishedTask>(step.rows(), finished_task_key(command.task));
+  const bool was_another = finished && command.taken != 0 && finished->attempt != command.taken;
+  return command.task < step.revision() && !was_another;
+}
+
 /// What is asked of one task. Returns Outcome::done.
 bool change_one(Step& step, const ChangeTask& command) {
   const auto task = find_task(step.rows(), command.task);
   const bool is_finish = command.verb == TaskVerb::finish;
-  // It was finished before: perhaps by an attempt of this request whose answer was lost.
-  if (!task) return is_finish && command.task < step.revision();
+  if (!task) return is_finish && may_have_finished(step, command);
   const bool is_anybodys = command.verb == TaskVerb::revive || (is_finish && command.taken == 0);
   if (task->queue != command.queue || (!is_anybodys && task->taken != command.taken)) return false;
 
@@ -194,6 +215,7 @@ bool change_one(Step& step, const ChangeTask& command) {
   }
   OpenQueue queue(step, task->queue);
   if (is_finish) {
+    note_finisher(step, *task);
     queue.remove(*task);
   } else if (command.verb == TaskVerb::revive) {
     // If it is none, it was revived before.

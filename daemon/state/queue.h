@@ -34,6 +34,9 @@ inline constexpr std::uint64_t task_time_ms_max = 366ull * 24 * 3600 * 1000;
 /// A pause is doubled until it is as long.
 inline constexpr std::uint64_t task_pause_ms_max = 3600ull * 1000;
 
+/// For so long a worker that reports too late learns that another one has finished its task.
+inline constexpr std::uint64_t finisher_age_ms_max = 24ull * 3600 * 1000;
+
 /// The lease or the delay of a task is over.
 void end_task_time(Step& step, std::uint64_t number);
 

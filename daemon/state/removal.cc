@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "daemon/state/check.h"
+#include "daemon/state/history.h"
 #include "daemon/state/kv.h"
 #include "daemon/state/lock.h"
 #include "daemon/state/node.h"
@@ -207,6 +208,9 @@ void run_one(Step& step, Removal removal) {
       return remove_service(step, std::move(removal));
     case RemovalKind::node:
       return remove_node(step, std::move(removal));
+    case RemovalKind::past_values:
+    case RemovalKind::past_of_key:
+      return purge_values(step, std::move(removal));
     case RemovalKind::session_stakes: {
       const bool has_more = end_session_stake(step, removal.name);
       return go_on(step, std::move(removal), has_more);

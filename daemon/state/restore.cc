@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <type_traits>
 
 #include "api/model/acl.h"
@@ -29,9 +30,11 @@
 #include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/nodes.h"
+#include "daemon/tables/once.h"
 #include "daemon/tables/prepared_queries.h"
 #include "daemon/tables/queues.h"
 #include "daemon/tables/requests.h"
+#include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 #include "daemon/tables/shelves.h"
@@ -70,7 +73,8 @@ struct Stamp {
     meta.queries_index = meta.coordinates_index = revision;
     // Without access control a state is as versions without it write it.
     if (meta.acl_index != 0) meta.acl_index = revision;
-    if (meta.locks_index != 0) meta.locks_index = revision;
+    if (meta.locks_index != 0 || basis.feature_level >= release_0_3_level)
+      meta.locks_index = revision;
     if (meta.history_index != 0) meta.history_index = revision;
     if (meta.queues_index != 0) meta.queues_index = revision;
     meta.service_extinction_index = meta.node_extinction_index = revision;
@@ -78,6 +82,25 @@ struct Stamp {
     meta.changes_floor = revision;
   }
 };
+
+/// How long a holder without a time of its own gets to learn of the restore and end its work.
+constexpr std::uint64_t revoked_grace_ms = 10'000;
+
+/// With the time that it had left at `before_ms`, from `now_ms` on. It has no owner that could take
+/// it again, and no text that would name a leader.
+Claim revoked(Claim claim, std::uint64_t before_ms, std::uint64_t now_ms) {
+  claim.is_revoked = true;
+  if (claim.label.empty()) claim.label = claim.owner;
+  claim.owner.clear();
+  claim.text.clear();
+  for (Stake& stake : claim.stakes) {
+    const bool has_time = stake.end_ms != 0 && !stake.is_provisional;
+    const std::uint64_t left_ms =
+        has_time ? std::max(stake.end_ms, before_ms + 1) - before_ms : revoked_grace_ms;
+    stake = {.number = stake.number, .ttl_ms = stake.ttl_ms, .end_ms = now_ms + left_ms};
+  }
+  return claim;
+}
 
 }  // namespace
 
@@ -95,13 +118,42 @@ RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_m
                      .feature_level = meta.feature_level,
                      .cluster_time_ms = std::max(cluster_time_ms, stored_cluster_time_ms(present))};
   for (const TableInfo& table : tables) {
-    if (table.restore != AtRestore::present) continue;
+    if (table.restore != AtRestore::present && table.table != Table::once_jobs) continue;
     present.scan_prefix(table_key(table.table), [&](std::string_view key, std::string_view row) {
       basis.present.emplace_back(key, row);
       return true;
     });
   }
+  if (meta.feature_level < release_0_3_level) return basis;
+  visit_rows<Claim>(present, table_key(Table::claims), [&](const Claim& claim) {
+    if (claim.holds) basis.holders.push_back(claim);
+    return true;
+  });
   return basis;
+}
+
+std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasis& basis,
+                                                               std::uint64_t now_ms,
+                                                               std::uint64_t revision) {
+  std::vector<std::pair<std::string, std::string>> rows;
+  std::map<std::string, LockRow> locks;
+  for (const Claim& held : basis.holders) {
+    const Claim claim = revoked(held, basis.cluster_time_ms, now_ms);
+    rows.emplace_back(claim_key(claim.fence), api::encode_record(claim));
+    for (const Stake& stake : claim.stakes) {
+      rows.emplace_back(stake_by_end_key(stake.end_ms, stake.number),
+                        api::encode_record(StakeRef{claim.fence, stake.number}));
+    }
+    for (const std::string& name : claim.locks) {
+      rows.emplace_back(claim_by_lock_key(name, true, claim.fence),
+                        api::encode_record(ClaimRef{claim.fence}));
+      locks.try_emplace(name, LockRow{.name = name, .modify_index = revision})
+          .first->second.add_holder(claim.limit);
+    }
+  }
+  for (const auto& [name, lock] : locks)
+    rows.emplace_back(lock_key(name), api::encode_record(lock));
+  return rows;
 }
 
 Restamping::Restored Restamping::row(std::string_view key, std::string_view row) {
@@ -155,6 +207,7 @@ Restamping::Restored Restamping::stamped(std::string_view row) {
         latest < basis_.revision_floor ? basis_.revision_floor : latest + restore_revision_step;
   }
   Stamp{basis_, revision_}(value);
+  if constexpr (std::is_same_v<Row, TimeRow>) cluster_time_ms_ = value.cluster_time_ms;
   changed_ = api::encode_record(value);
   return std::optional<std::string_view>(changed_);
 }

@@ -9,6 +9,9 @@
 /// security are the present state's, because they describe this cluster. Tombstones are gone, and
 /// the index floor stands for them; changes are gone, and whoever resumes at an older revision is
 /// told of the gap.
+///
+/// The snapshot's locks are dropped. The present holders are still at work, so their claims stay as
+/// revoked ones until their time is over.
 
 #include <cstdint>
 #include <optional>
@@ -20,6 +23,7 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "daemon/store/rows.h"
+#include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
@@ -40,10 +44,17 @@ struct RestoreBasis {
   std::uint64_t feature_level = 0;
   std::uint64_t cluster_time_ms = 0;
   /// Of the tables that stay: key and row, in ascending order of keys.
+  /// Such a row also takes the place of the snapshot's row with the same key.
   std::vector<std::pair<std::string, std::string>> present;
+  std::vector<Claim> holders;
 };
 /// `cluster_time_ms`: of the entry that restores.
 RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms);
+
+/// The rows of the tables of locks, in any order. `now_ms`: the restored state's cluster time.
+std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasis& basis,
+                                                               std::uint64_t now_ms,
+                                                               std::uint64_t revision);
 
 /// Takes a snapshot's rows in ascending order of their keys, the first of which is Meta.
 class Restamping {
@@ -56,6 +67,8 @@ class Restamping {
   Restored row(std::string_view key, std::string_view row);
   /// Of the restored state; known once Meta was seen.
   std::uint64_t revision() const { return revision_; }
+  /// Known once the row after Meta was seen.
+  std::uint64_t cluster_time_ms() const { return cluster_time_ms_; }
   bool saw_meta() const { return revision_ != 0; }
 
  private:
@@ -73,6 +86,7 @@ class Restamping {
 
   const RestoreBasis& basis_;
   std::uint64_t revision_ = 0;
+  std::uint64_t cluster_time_ms_ = basis_.cluster_time_ms;
   std::string changed_;
 };
 

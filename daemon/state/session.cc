@@ -57,6 +57,14 @@ std::uint64_t lock_delay_end(const Step& step, const api::Session& session) {
   return step.now_ms() + static_cast<std::uint64_t>(ms);
 }
 
+void end_carrier(Step& step, const std::string& id) {
+  if (!step.rows().get(carrier_key(id))) return;
+  step.erase(carrier_key(id));
+  step.session_ended(id);
+  step.pending().push_back(
+      {.kind = RemovalKind::session_stakes, .name = id, .begun = step.revision()});
+}
+
 }  // namespace
 
 void put_session(Step& step, api::Session session) {
@@ -113,9 +121,20 @@ void end_session(Step& step, const std::string& id) {
   }
 }
 
+Outcome apply(const OpenCarrier& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  Step step(rows, time);
+  step.put_record(carrier_key(command.id), Carrier{command.id, command.ttl});
+  step.session_began({.id = command.id, .ttl = command.ttl});
+  return step.finish({.done = true}, changes);
+}
+
 Outcome apply(const SessionEnd& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  end_session(step, command.id);
+  if (command.expired && is_carrier_id(command.id)) {
+    end_carrier(step, command.id);
+  } else {
+    end_session(step, command.id);
+  }
   run_removals(step);
   return step.finish(Outcome{.done = true}, changes);
 }
@@ -124,6 +143,10 @@ std::vector<ChangeSet::SessionBegan> live_sessions(const ReadRows& rows) {
   std::vector<ChangeSet::SessionBegan> live;
   visit_sessions(rows, [&](const api::Session& session) {
     live.push_back({session.id, session.ttl});
+    return true;
+  });
+  visit_rows<Carrier>(rows, table_key(Table::carriers), [&](const Carrier& carrier) {
+    live.push_back({carrier.id, carrier.ttl});
     return true;
   });
   return live;

@@ -67,7 +67,7 @@ Outcome apply(const Command& command, const ApplyTime& time, Rows& rows, ChangeS
     if (!command.lock.empty() && !find_holder(rows, command.lock, command.fence)) {
       return {.error = not_held_text(command.lock, command.fence),
               .revision = stored_revision(rows),
-              .lock_is_lost = true};
+              .is_conflict = true};
     }
     return visit_body([&](const auto& body) { return apply(body, with_author, rows, changes); },
                       command.body);
@@ -75,6 +75,8 @@ Outcome apply(const Command& command, const ApplyTime& time, Rows& rows, ChangeS
   if (command.request_id.empty()) return carry_out();
   if (auto kept = kept_outcome(rows, command.request_id)) return *std::move(kept);
   const Outcome outcome = carry_out();
+  const auto* take = body_as<TakeTask>(command.body);
+  if (take != nullptr && take->is_waiting && !outcome.done) return outcome;
   keep_outcome(rows, command.request_id, outcome, time);
   return outcome;
 }

@@ -20,13 +20,6 @@ std::uint64_t earlier(std::uint64_t a, std::uint64_t b) {
   return a == 0 || b == 0 ? std::max(a, b) : std::min(a, b);
 }
 
-std::string without_value(std::string_view kv_row) {
-  if (kv_row.empty()) return {};
-  auto entry = decode_row<KvView>(kv_row);
-  entry.value = {};
-  return api::encode_record(entry);
-}
-
 void append(ChangeSet& to, ChangeSet from) {
   to.feature_level = from.feature_level;
   to.revision = from.revision;
@@ -122,18 +115,11 @@ bool Step::keeps_values_of(std::string_view key) {
 
 /// Called before the object's row is changed.
 void Step::record_change(ChangeRow change) {
-  std::string old_row;
-  std::string new_row;
   if (keeps_history()) {
     change.old_row = rows_.get(change.key).value_or(std::string_view());
     change.by = time_.by;
     change.time_ms = to_unix_ms(time_.wall_time);
     if (is_catalog_object(change.key)) change.catalog_before = catalog_before_;
-    if (is_of_key(change) && !keeps_values_of(change.name)) {
-      change.old_row = old_row = without_value(change.old_row);
-      change.row = new_row = without_value(change.row);
-      change.without_values = true;
-    }
   }
   std::string node;
   const bool is_of_instance = static_cast<TopicKind>(change.topic) == TopicKind::service;
@@ -141,7 +127,8 @@ void Step::record_change(ChangeRow change) {
     change.node = node = node_name_of(rows_, change.key);
   }
   const std::string key = change_key(revision(), sub_index_);
-  const std::string row = api::encode_record(change);
+  const bool keeps_values = !keeps_history() || !is_of_key(change) || keeps_values_of(change.name);
+  const std::string row = keeps_values ? api::encode_record(change) : without_values(change);
   if (keeps_catalog_versions() && is_catalog_object(change.key) && !change.old_row.empty()) {
     keep_version(change.op, change.key, change.old_row);
   }
@@ -200,6 +187,13 @@ void Step::session_ended(const std::string& id) { changes_.sessions_ended.push_b
 
 void Step::expect_deadline(std::uint64_t at_ms) {
   changes_.deadline_ms = earlier(changes_.deadline_ms, at_ms);
+}
+
+bool Step::trim_history(std::uint64_t bytes) {
+  constexpr std::uint64_t changes_max = 768;
+  changed_ = true;
+  return trim_changes(rows_, meta_, history(), {revision(), changes_max, time_.wall_time, bytes}) <
+         changes_max;
 }
 
 void Step::keep_job(Outcome& outcome) {

@@ -81,8 +81,13 @@ class Step {
 
   /// True while one more slice fits into this command's row limit.
   bool has_room() const { return rows_touched_ + unit_rows_max < command_rows_max; }
+  /// Rows that were only read count against that limit too, an eighth each.
+  void note_read(std::size_t rows) { rows_touched_ += rows / 8; }
   /// Removals to be done before the command ends, from the back; what does not fit becomes a job.
   std::vector<Removal>& pending() { return pending_; }
+
+  /// What TrimHistory asks for. False: it stopped at its limit.
+  bool trim_history(std::uint64_t bytes);
 
   /// A change of Meta alone also counts.
   void mark_changed() { changed_ = true; }

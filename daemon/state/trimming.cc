@@ -12,6 +12,7 @@
 #include "daemon/tables/past.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/shelves.h"
+#include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
 namespace {
@@ -25,22 +26,48 @@ constexpr std::uint64_t trim_extra_max = 256;
 /// leave two, and none more than four, so the sweep keeps ahead.
 constexpr std::uint64_t sweep_per_change = 8;
 
+/// What the changes table and each shelf keep when the quota is nearly used up.
+constexpr std::uint64_t kept_bytes_min = api::HistoryConfig::bytes_min;
+
+bool is_older(const ChangeRow& change, Nanos age, Nanos now) {
+  return age != Nanos{} && change.time_ms < to_unix_ms(now - age);
+}
+
+/// Of the changes whose keys begin with `below`.
+bool has_older(const ReadRows& rows, std::string_view below, Nanos age, Nanos now) {
+  bool found = false;
+  if (age == Nanos{}) return false;
+  visit_rows<ChangeRow>(rows, below, [&](const ChangeRow& oldest) {
+    found = is_older(oldest, age, now);
+    return false;
+  });
+  return found;
+}
+
 class Trimming {
  public:
   Trimming(Rows& rows, Meta& meta, const api::HistoryConfig& config, const TrimOccasion& occasion)
-      : rows_(rows), meta_(meta), config_(config), occasion_(occasion) {}
+      : rows_(rows),
+        meta_(meta),
+        config_(config),
+        occasion_(occasion),
+        surplus_(occasion.demanded_bytes.value_or(0)) {}
 
-  void run() {
+  std::uint64_t run() {
     const bool is_full = is_over(trim_slack, bytes_max() / 64);
     const bool is_configured = meta_.history_index != 0;
-    const bool looks_at_ages = is_configured && occasion_.revision % trim_slack == 0;
-    if (!is_full && !looks_at_ages) return;
+    const bool is_demanded = occasion_.demanded_bytes.has_value();
+    const bool looks_at_ages =
+        is_configured && (is_demanded || occasion_.revision % trim_slack == 0);
+    if (!is_full && !looks_at_ages && !is_demanded) return 0;
     if (is_configured) open_shelves();
-    const bool has_old = looks_at_ages && has_old_changes();
-    if (is_full || has_old) trim_table(has_old);
+    const bool has_old = looks_at_ages && has_older(rows_, table_key(Table::changes), config_.age,
+                                                    occasion_.wall_time);
+    if (is_full || has_old || is_demanded) trim_table(has_old);
     for (Shelf& shelf : shelves_) trim_shelf(shelf);
     sweep_versions();
     for (const std::string& key : dropped_) rows_.erase(key);
+    return trimmed_ + unshelved_;
   }
 
  private:
@@ -50,17 +77,8 @@ class Trimming {
     return (!keeps_history() && meta_.changes_count > changes_count_max + slack_count) ||
            meta_.changes_bytes > bytes_max() + slack_bytes;
   }
-  bool is_older(const ChangeRow& change, Nanos age) const {
-    return age != Nanos{} && change.time_ms < to_unix_ms(occasion_.wall_time - age);
-  }
-  bool has_old_changes() const {
-    bool found = false;
-    visit_rows<ChangeRow>(rows_, table_key(Table::changes), [&](const ChangeRow& oldest) {
-      found = is_older(oldest, config_.age);
-      return false;
-    });
-    return found;
-  }
+  /// Whether a table or shelf of that size has to give way to the present.
+  bool gives_way(std::uint64_t bytes) const { return surplus_ > 0 && bytes > kept_bytes_min; }
 
   /// A new one begins where the changes table does, before that loses anything.
   void open_shelves() {
@@ -90,12 +108,16 @@ class Trimming {
   void trim_table(bool has_old) {
     std::vector<std::pair<std::string, std::string>> shelved;
     std::uint64_t count = 0;
+    HistoryFloor floor;
     rows_.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view row) {
       const std::uint64_t revision = change_revision(key);
       if (++count > occasion_.added + trim_extra_max || revision == occasion_.revision)
         return false;
       const auto change = keeps_history() ? decode_row<ChangeRow>(row) : ChangeRow{};
-      if (!(has_old && is_older(change, config_.age)) && !is_over(0, 0)) return false;
+      const bool is_old = has_old && is_older(change, config_.age, occasion_.wall_time);
+      if (!is_old && !is_over(0, 0) && !gives_way(meta_.changes_bytes)) return false;
+      ++trimmed_;
+      floor = {revision, change.time_ms};
       --meta_.changes_count;
       meta_.changes_bytes -= key.size() + row.size();
       meta_.changes_floor = std::max(meta_.changes_floor, revision);
@@ -106,12 +128,15 @@ class Trimming {
         shelf->bytes += key.size() + row.size();
         shelved.emplace_back(shelved_below(shelf->prefix).append(key), row);
       } else {
+        surplus_ -= std::min<std::uint64_t>(surplus_, row.size());
         drop_from_index(change, revision);
       }
       return true;
     });
     for (const auto& [key, row] : shelved) rows_.put(key, row);
     shelved_ = shelved.size();
+    if (trimmed_ == 0 || meta_.feature_level < release_0_3_level || config_.age == Nanos{}) return;
+    rows_.put(table_key(Table::history_floor), api::encode_record(floor));
   }
 
   void trim_shelf(Shelf& shelf) {
@@ -123,16 +148,19 @@ class Trimming {
     }
     const std::string below = shelved_below(shelf.prefix);
     rows_.scan_prefix(below, [&](std::string_view stored_key, std::string_view row) {
-      if (unshelved_ == shelved_ + trim_extra_max) return false;
+      const std::uint64_t demanded = occasion_.demanded_bytes ? occasion_.added : 0;
+      if (unshelved_ == shelved_ + demanded + trim_extra_max) return false;
       const std::string_view key = stored_key.substr(below.size());
       const std::uint64_t revision = change_revision(key);
       const auto change = decode_row<ChangeRow>(row);
       if (limits != nullptr && revision > shelf.floor) {
-        if (shelf.bytes <= limits->bytes && !is_older(change, limits->age)) return false;
+        const bool is_old = is_older(change, limits->age, occasion_.wall_time);
+        if (shelf.bytes <= limits->bytes && !is_old && !gives_way(shelf.bytes)) return false;
         shelf.floor = revision;
         shelf.floor_ms = change.time_ms;
       }
       ++unshelved_;
+      surplus_ -= std::min<std::uint64_t>(surplus_, row.size());
       --shelf.count;
       shelf.bytes -= key.size() + row.size();
       dropped_.emplace_back(stored_key);
@@ -174,6 +202,8 @@ class Trimming {
   Meta& meta_;
   const api::HistoryConfig& config_;
   const TrimOccasion& occasion_;
+  std::uint64_t surplus_;      ///< Of the bytes that were demanded, those that are still to go.
+  std::uint64_t trimmed_ = 0;  ///< Changes that have left the table.
   std::vector<Shelf> shelves_;
   std::vector<std::string> dropped_;  ///< Keys of rows; nothing is erased during a scan.
   std::uint64_t shelved_ = 0;         ///< Changes that have come to shelves, and gone from them.
@@ -183,9 +213,27 @@ class Trimming {
 
 }  // namespace
 
-void trim_changes(Rows& rows, Meta& meta, const api::HistoryConfig& config,
-                  const TrimOccasion& occasion) {
-  Trimming(rows, meta, config, occasion).run();
+std::uint64_t trim_changes(Rows& rows, Meta& meta, const api::HistoryConfig& config,
+                           const TrimOccasion& occasion) {
+  return Trimming(rows, meta, config, occasion).run();
+}
+
+std::optional<TrimHistory> trimming_due(const ReadRows& rows, Nanos wall_time,
+                                        std::uint64_t state_bytes, std::uint64_t quota_bytes) {
+  const Meta meta = read_meta(rows);
+  if (meta.feature_level < release_0_3_level) return std::nullopt;
+  const api::HistoryConfig config = read_history(rows).value_or(api::HistoryConfig{});
+  const std::uint64_t room = quota_bytes == 0 ? UINT64_MAX : quota_bytes / 4 * 3;
+  const bool can_give_way = meta.changes_bytes > kept_bytes_min ||
+                            std::ranges::any_of(read_shelves(rows), [](const Shelf& shelf) {
+                              return shelf.bytes > kept_bytes_min;
+                            });
+  if (state_bytes > room && can_give_way) return TrimHistory{state_bytes - room};
+  const bool has_old = has_older(rows, table_key(Table::changes), config.age, wall_time) ||
+                       std::ranges::any_of(config.prefixes, [&](const api::PrefixHistory& one) {
+                         return has_older(rows, shelved_below(one.prefix), one.age, wall_time);
+                       });
+  return has_old ? std::optional(TrimHistory{}) : std::nullopt;
 }
 
 }  // namespace conclave::daemon

@@ -27,11 +27,11 @@ std::vector<std::string> subjects_of_row(const ObjectKind& kind, std::string_vie
 }
 
 /// One line, whatever the name.
-std::string in_one_line(std::string_view name) {
+std::string in_one_line(std::string_view name, bool is_one_word) {
   std::string line;
   for (const char c : name) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte < ' ' || c == '%' || c == '\x7f') {
+    if (byte < ' ' || c == '%' || (c == ' ' && is_one_word) || c == '\x7f') {
       line += fmt::format("%{:02X}", byte);
     } else {
       line += c;
@@ -113,18 +113,37 @@ std::shared_ptr<const ObjectChange> ObjectChange::of_object(const ReadRows& rows
   return change;
 }
 
-std::string ObjectChange::name(Seen sight) const {
-  const std::string& row = sight == Seen::set ? now_.row : before_.row;
-  return row.empty() ? known_as_ : kind_->names(row).front();
+std::string ObjectChange::name(Seen sight, std::size_t place) const {
+  return row(sight).empty() ? known_as_ : kind_->names(row(sight)).at(place);
+}
+
+std::vector<ObjectId> ObjectChange::ids(Seen sight) const {
+  std::vector<ObjectId> all;
+  if (kind_->ids != nullptr && !row(sight).empty()) all = kind_->ids(row(sight));
+  if (!node_.empty()) all.insert(all.begin(), {"Node", node_});
+  return all;
 }
 
 const std::string& ObjectChange::json(Seen sight, Detail detail) const {
   const std::size_t form = static_cast<std::size_t>(sight) * 3 + static_cast<std::size_t>(detail);
   std::string& text = json_.at(form);
-  if (!text.empty()) return text;
+  if (text.empty()) text = json_as(sight, detail, 0);
+  return text;
+}
+
+std::string ObjectChange::json_as(Seen sight, Detail detail, std::size_t name) const {
+  std::string text;
   api::JsonObject object(text);
-  object.add("Kind", kind_->name).add("Change", word_of(sight)).add("Name", name(sight));
-  if (!node_.empty()) object.add("Node", node_);
+  object.add("Kind", kind_->name)
+      .add("Change", word_of(sight))
+      .add("Name", this->name(sight, name));
+  for (const ObjectId& id : ids(sight)) {
+    if (id.is_text) {
+      object.add(id.member, id.value);
+    } else {
+      object.add_raw(id.member, id.value);
+    }
+  }
   if (time_ms_ != 0) object.add("Time", format_utc(std::chrono::milliseconds(time_ms_)));
   if (!by_.empty()) object.add("By", by_);
   const bool has_new = detail != Detail::name && sight == Seen::set;
@@ -136,9 +155,16 @@ const std::string& ObjectChange::json(Seen sight, Detail detail) const {
   return text;
 }
 
-std::string ObjectChange::line(Seen sight) const {
+std::string ObjectChange::line(Seen sight, std::size_t name, bool with_ids) const {
   std::string line(kind_->name);
-  line.append(1, ' ').append(word_of(sight)).append(1, ' ').append(in_one_line(name(sight)));
+  line.append(1, ' ')
+      .append(word_of(sight))
+      .append(1, ' ')
+      .append(in_one_line(this->name(sight, name), with_ids));
+  if (!with_ids) return line;
+  for (const ObjectId& id : ids(sight)) {
+    line.append(1, ' ').append(id.member).append(1, '=').append(in_one_line(id.value, true));
+  }
   return line;
 }
 

@@ -49,14 +49,19 @@ class ObjectChange {
 
   /// The members of its JSON object, without the ID.
   const std::string& json(Seen sight, Detail detail) const;
-  /// The same in a few words: "kv set app/color".
-  std::string line(Seen sight) const;
+  /// The same under another of its names, by its place among the subjects: a claim has several.
+  std::string json_as(Seen sight, Detail detail, std::size_t name) const;
+  /// The same in a few words: "kv set app/color". `with_ids`: followed by ObjectKind::ids as words
+  /// like "Node=db-1", and no word contains a space.
+  std::string line(Seen sight, std::size_t name, bool with_ids) const;
 
  private:
   /// `node`: "" = that of now.
   ObjectChange(const ReadRows& rows, const ObjectKind& kind, std::string_view key,
                std::string_view node);
-  std::string name(Seen sight) const;
+  const std::string& row(Seen sight) const { return sight == Seen::set ? now_.row : before_.row; }
+  std::string name(Seen sight, std::size_t place) const;
+  std::vector<ObjectId> ids(Seen sight) const;
 
   StreamPosition at_;
   const ObjectKind* kind_;

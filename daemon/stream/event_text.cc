@@ -9,14 +9,15 @@
 
 namespace conclave::daemon {
 
-bool EventText::add(std::shared_ptr<const ObjectChange> change, Seen sight, Detail detail) {
+bool EventText::add(std::shared_ptr<const ObjectChange> change, Seen sight, Detail detail,
+                    std::size_t name) {
   if (last_) {
     const bool is_whole = last_->change->at().revision != change->at().revision;
     write(*last_, is_whole ? StreamPosition{last_->change->at().revision} : last_->change->at());
     last_.reset();
   }
   if (text_.size() >= bytes_max) return false;
-  last_ = {std::move(change), sight, detail};
+  last_ = {std::move(change), sight, detail, name};
   return true;
 }
 
@@ -26,19 +27,22 @@ void EventText::end() {
 }
 
 void EventText::write(const Event& event, StreamPosition id) {
-  const ObjectChange& change = *event.change;
   through_ = id;
-  if (form_ == StreamForm::text) {
-    write(id, {}, change.line(event.sight));
-  } else {
-    write(id, change.json(event.sight, event.detail), {});
-  }
+  write(id, *event.change, event.sight, event.detail, event.name);
+}
+
+void EventText::write(std::optional<StreamPosition> id, const ObjectChange& change, Seen sight,
+                      Detail detail, std::size_t name) {
+  if (is_lines())
+    return write(id, {}, change.line(sight, name, form_ == StreamForm::text_with_ids));
+  if (name == 0) return write(id, change.json(sight, detail), {});
+  write(id, change.json_as(sight, detail, name), {});
 }
 
 void EventText::write(std::optional<StreamPosition> id, std::string_view members,
                       std::string_view line) {
   const std::string name = id ? to_text(*id) : std::string();
-  if (form_ == StreamForm::text) {
+  if (is_lines()) {
     text_.append(id ? name : "-").append(1, ' ').append(line).append(1, '\n');
     return;
   }
@@ -63,10 +67,8 @@ void EventText::add_gap(StreamPosition after, StreamPosition through, bool is_se
 
 void EventText::begin_snapshot() { write(std::nullopt, R"("Kind":"snapshot")", "snapshot"); }
 
-void EventText::add_object(const ObjectChange& object, Detail detail) {
-  const bool is_line = form_ == StreamForm::text;
-  write(std::nullopt, is_line ? std::string() : object.json(Seen::set, detail),
-        is_line ? object.line(Seen::set) : std::string());
+void EventText::add_object(const ObjectChange& object, Detail detail, std::size_t name) {
+  write(std::nullopt, object, Seen::set, detail, name);
 }
 
 void EventText::add_error(std::string_view message) {

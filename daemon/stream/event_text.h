@@ -21,7 +21,7 @@
 
 namespace conclave::daemon {
 
-enum class StreamForm : std::uint8_t { json, sse, text };
+enum class StreamForm : std::uint8_t { json, sse, text, text_with_ids };
 
 class EventText {
  public:
@@ -32,7 +32,9 @@ class EventText {
 
   /// Requires: what follows comes later in the order of changes. False: this one does not fit any
   /// more, and is for the next text.
-  bool add(std::shared_ptr<const ObjectChange> change, Seen sight, Detail detail);
+  /// `name`: as in ObjectChange::json_as().
+  bool add(std::shared_ptr<const ObjectChange> change, Seen sight, Detail detail,
+           std::size_t name = 0);
   /// No more events of the last one's revision follow.
   void end();
   /// Up to the last event that was written; nullopt = there is none.
@@ -45,7 +47,7 @@ class EventText {
   void add_gap(StreamPosition after, StreamPosition through, bool is_seen);
   /// The objects follow as they are; what the reader knows of them does not count any more.
   void begin_snapshot();
-  void add_object(const ObjectChange& object, Detail detail);
+  void add_object(const ObjectChange& object, Detail detail, std::size_t name = 0);
   void add_error(std::string_view message);
 
   bool is_empty() const { return text_.empty(); }
@@ -56,8 +58,12 @@ class EventText {
     std::shared_ptr<const ObjectChange> change;
     Seen sight = Seen::set;
     Detail detail = Detail::object;
+    std::size_t name = 0;
   };
+  bool is_lines() const { return form_ == StreamForm::text || form_ == StreamForm::text_with_ids; }
   void write(const Event& event, StreamPosition id);
+  void write(std::optional<StreamPosition> id, const ObjectChange& change, Seen sight,
+             Detail detail, std::size_t name);
   void write(std::optional<StreamPosition> id, std::string_view members, std::string_view line);
 
   StreamForm form_;

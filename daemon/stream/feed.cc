@@ -7,6 +7,7 @@
 #include "base/core/assert.h"
 #include "base/run/sleep.h"
 #include "daemon/access/all_changes.h"
+#include "daemon/access/contact.h"
 #include "daemon/access/rights.h"
 #include "daemon/access/turn_share.h"
 #include "daemon/stream/reading.h"
@@ -129,7 +130,8 @@ void ChangeFeed::hand_out() {
       });
     }
     revision_ = meta.revision;
-    if (std::exchange(acl_index_, meta.acl_index) != meta.acl_index) {
+    if (std::exchange(acl_index_, meta.acl_index) != meta.acl_index ||
+        is_cut_off(context_.replica)) {
       for (Listener* listener : listeners_) listener->be_due();
     }
   }

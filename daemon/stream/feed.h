@@ -49,7 +49,8 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
 
    private:
     friend class ChangeFeed;
-    /// There is something to take, he was dropped, or his rights may have changed.
+    /// There is something to take, he was dropped, his rights may have changed, or the server is
+    /// cut off.
     virtual void wake() = 0;
     void take(const std::shared_ptr<const ObjectChange>& change);
     void drop();

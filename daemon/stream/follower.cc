@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "daemon/access/contact.h"
 #include "daemon/access/read.h"
 #include "daemon/access/rights.h"
 #include "daemon/tables/meta.h"
@@ -13,6 +14,7 @@ namespace {
 
 /// What a socket takes in one go.
 constexpr std::size_t piece_bytes = 128 << 10;
+constexpr Nanos look_for_leader_after = std::chrono::milliseconds(250);
 
 struct WriteSnapshot {
   std::shared_ptr<const FollowOptions> options;
@@ -59,6 +61,10 @@ Follower::~Follower() {
 std::string Follower::next() {
   if (is_over_) return {};
   if (needs_snapshot_) return next_of_snapshot();
+  if (is_cut_off(context_.replica)) {
+    std::string error = end_with(cut_off_error());
+    return options_->is_relayed && !options_->ends ? std::string() : error;
+  }
   if (next_window_at_ > Nanos{} && context_.clock.boot_now() < next_window_at_) return {};
   const bool may_have_news = std::exchange(has_news_, false);
   if (has_joined() && has_all_ && !may_have_news && !is_bookmark_due()) return {};
@@ -124,7 +130,11 @@ bool Follower::is_bookmark_due() const {
 }
 
 void Follower::add_bookmark(EventText& text) {
-  if (!heard_at_ || (text.is_empty() && is_bookmark_due())) text.add_bookmark(position_);
+  const bool is_wanted = !heard_at_ || (text.is_empty() && is_bookmark_due());
+  // It says that all is well. A stream that ends has just had its turn to read.
+  is_bookmark_withheld_ = is_wanted && !options_->ends && !is_in_contact(context_.replica);
+  if (is_bookmark_withheld_) return;
+  if (is_wanted) text.add_bookmark(position_);
   if (!text.is_empty()) heard_at_ = context_.clock.boot_now();
   is_over_ = options_->ends;
 }
@@ -132,6 +142,7 @@ void Follower::add_bookmark(EventText& text) {
 Nanos Follower::patience() const {
   if (needs_snapshot_) return bookmark_period;
   if (!has_all_) return {};
+  if (is_bookmark_withheld_) return look_for_leader_after;
   const Nanos at =
       options_->every > Nanos{} ? next_window_at_ : heard_at_.value_or(Nanos{}) + bookmark_period;
   return std::max<Nanos>(at - context_.clock.boot_now(), std::chrono::milliseconds(1));

@@ -34,6 +34,9 @@ struct FollowOptions {
   /// He gets everything as it is first, and again whenever changes are lost to him.
   bool has_snapshot = false;
   bool ends = false;  ///< When he has everything that there is.
+  /// For an agent. If this server is cut off, the stream ends without an error event, so that the
+  /// agent goes on at another server.
+  bool is_relayed = false;
   /// Not zero: he gets the changes of so much time together, and the last one of each object only.
   Nanos every{};
   std::string identity;  ///< The same for those with the same selection, form and detail.
@@ -89,6 +92,7 @@ class Follower final : public ChangeFeed::Listener {
   std::uint64_t window_ = 0;  ///< With `every`: what he is being told goes up to here.
   Nanos next_window_at_{};
   bool is_over_ = false;
+  bool is_bookmark_withheld_ = false;
   std::optional<Nanos> heard_at_;  ///< When he last got something after he had everything.
 
   bool needs_snapshot_;

@@ -45,13 +45,17 @@ struct LockClaim {
   std::string owner;
   std::string text;
   std::string since;
+  std::string label;
 
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{
-        field(0, "Holds", &LockClaim::holds), field(0, "Fence", &LockClaim::fence),
-        field(0, "Locks", &LockClaim::locks), field(0, "Owner", &LockClaim::owner),
-        field(0, "Text", &LockClaim::text),   field(0, "Since", &LockClaim::since)};
+    return api::FieldTable{field(0, "Holds", &LockClaim::holds),
+                           field(0, "Fence", &LockClaim::fence),
+                           field(0, "Locks", &LockClaim::locks),
+                           field(0, "Owner", &LockClaim::owner),
+                           field(0, "Text", &LockClaim::text),
+                           field(0, "Since", &LockClaim::since),
+                           field(0, "Label", &LockClaim::label, api::Show::omit_empty)};
   }
 };
 
@@ -93,7 +97,8 @@ LockClaim shown<LockClaim>(std::string_view row) {
           .locks = std::move(claim.locks),
           .owner = std::move(claim.owner),
           .text = std::move(claim.text),
-          .since = format_utc(claim.since)};
+          .since = format_utc(claim.since),
+          .label = std::move(claim.label)};
 }
 
 template <>
@@ -125,6 +130,25 @@ std::vector<std::string> names_of_claim(std::string_view row) {
   return decode_row<Claim>(row).locks;
 }
 
+std::vector<ObjectId> ids_of_instance(std::string_view row) {
+  return {{"ServiceID", std::string(api::stored_text<&api::NodeService::id>(row))}};
+}
+
+std::vector<ObjectId> ids_of_check(std::string_view row) {
+  using Check = api::HealthCheck;
+  std::vector<ObjectId> ids = {{"Node", std::string(api::stored_text<&Check::node>(row))},
+                               {"CheckID", std::string(api::stored_text<&Check::check_id>(row))}};
+  const std::string_view service = api::stored_text<&Check::service_id>(row);
+  if (!service.empty()) ids.push_back({"ServiceID", std::string(service)});
+  return ids;
+}
+
+std::vector<ObjectId> ids_of_claim(std::string_view row) {
+  const auto claim = decode_row<Claim>(row);
+  return {{"Fence", std::to_string(claim.fence), false},
+          {"Holds", claim.holds ? "true" : "false", false}};
+}
+
 void write_key(std::string& out, std::string_view row) {
   write_entry(out, decode_row<KvView>(row));
 }
@@ -145,15 +169,15 @@ constexpr ObjectKind kinds[] = {
     {"kv", TopicKind::key, Table::kv, false, named_by<&api::KvEntry::key>, write_key,
      parse_filter_for<Entry>},
     {"service", TopicKind::service, Table::services, true, named_by<&api::NodeService::service>,
-     write_shown<api::NodeService>, parse_filter_for<api::NodeService>},
+     write_shown<api::NodeService>, parse_filter_for<api::NodeService>, ids_of_instance},
     {"check", TopicKind::checks, Table::checks, true, names_of_check, write_shown<api::HealthCheck>,
-     parse_filter_for<api::HealthCheck>},
+     parse_filter_for<api::HealthCheck>, ids_of_check},
     {"node", TopicKind::node, Table::nodes, true, named_by<&api::Node::node>,
      write_shown<api::Node>, parse_filter_for<api::Node>},
     {"session", TopicKind::sessions, Table::sessions, true, named_by<&api::Session::id>,
      write_shown<api::Session>, parse_filter_for<api::Session>},
     {"lock", TopicKind::claim, Table::claims, false, names_of_claim, write_shown<LockClaim>,
-     parse_filter_for<LockClaim>},
+     parse_filter_for<LockClaim>, ids_of_claim},
     {"member", TopicKind::members, Table::members, true, named_by<&api::Member::name>,
      write_shown<Member>, parse_filter_for<Member>},
 };

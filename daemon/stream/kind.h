@@ -18,6 +18,13 @@ namespace conclave::daemon {
 /// Whether a filter accepts an object, by its row.
 using Accepts = std::function<bool(std::string_view row)>;
 
+/// A member of every event, which tells objects of one name apart.
+struct ObjectId {
+  std::string_view member;
+  std::string value;
+  bool is_text = true;  ///< Otherwise `value` is JSON.
+};
+
 struct ObjectKind {
   std::string_view name;  ///< As in events, and in ?on=.
   TopicKind topic;        ///< As in the changes table.
@@ -29,6 +36,8 @@ struct ObjectKind {
   void (*write)(std::string& out, std::string_view row);
   /// ErrorCode::failed if the expression names what such objects do not have.
   Result<Accepts> (*parse_filter)(std::string_view expression);
+  /// nullptr: its name says which object it is.
+  std::vector<ObjectId> (*ids)(std::string_view row) = nullptr;
 };
 
 std::span<const ObjectKind> all_kinds();

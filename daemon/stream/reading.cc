@@ -19,6 +19,14 @@ bool follows(const Onlooker& onlooker, const ObjectChange& change, const ObjectV
          onlooker.may_see(change.key(), version.row, change.node());
 }
 
+/// The place of the first of its names that was asked for.
+std::size_t name_asked_for(const Selection& selection, const ObjectVersion& version) {
+  if (version.subjects.size() < 2) return 0;
+  const auto asked =
+      std::ranges::find_if(version.subjects, [&](const auto& one) { return selection.names(one); });
+  return static_cast<std::size_t>(asked - version.subjects.begin());
+}
+
 /// Rows also change without anybody being told, when a key is touched or a lock renewed.
 bool look_alike(const ObjectKind& kind, std::string_view row, std::string_view other_row) {
   if (row == other_row) return true;
@@ -71,7 +79,8 @@ bool add_change(EventText& text, const std::shared_ptr<const ObjectChange>& chan
   if (!has_now && !had_before) return true;
   const Detail detail =
       onlooker.detail == Detail::both && !had_before ? Detail::object : onlooker.detail;
-  return text.add(change, has_now ? Seen::set : Seen::gone, detail);
+  return text.add(change, has_now ? Seen::set : Seen::gone, detail,
+                  name_asked_for(onlooker.selection, has_now ? change->now() : change->before()));
 }
 
 StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
@@ -138,7 +147,8 @@ std::uint64_t write_snapshot(const PermittedRows& rows, const Selection& selecti
       const bool may_see = object->node().empty() ||
                            rows.check(api::Resource::node, api::Level::read, object->node());
       if (!may_see || !selection.has(kind, object->now())) return true;
-      text.add_object(*object, detail == Detail::both ? Detail::object : detail);
+      text.add_object(*object, detail == Detail::both ? Detail::object : detail,
+                      name_asked_for(selection, object->now()));
       output.text() += text.take();
       output.settle();
       return true;

@@ -21,6 +21,21 @@ bool begin_alike(std::string_view a, std::string_view b) {
   return a.starts_with(b) || b.starts_with(a);
 }
 
+/// Like "kv:app/*,service:web".
+bool is_list(std::string_view on) {
+  return std::ranges::any_of(all_kinds(), [&](const ObjectKind& kind) {
+    const std::string next = "," + std::string(kind.name);
+    return on.contains(next + ":") || on.ends_with("*" + next);
+  });
+}
+
+void add_subject(Interest& interest, std::string subject) {
+  if (!subject.ends_with('*'))
+    return interest.topics.push_back({TopicKind::key, std::move(subject)});
+  subject.pop_back();
+  interest.key_prefixes.push_back(std::move(subject));
+}
+
 }  // namespace
 
 Result<Selection> Selection::parse(const std::vector<std::string>& on, std::string_view filter) {
@@ -35,14 +50,15 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
       return refuse("Invalid value for ?on: " + in_quotes(one) + " does not begin with one of " +
                     names_of_kinds());
     }
-    std::string subject =
-        subject_of(*kind, colon == std::string::npos ? "*" : one.substr(colon + 1));
-    if (subject.ends_with('*')) {
-      subject.pop_back();
-      selection.interest_.key_prefixes.push_back(std::move(subject));
-    } else {
-      selection.interest_.topics.push_back({TopicKind::key, std::move(subject)});
+    if (is_list(one)) {
+      return refuse("Invalid value for ?on: " + in_quotes(one) + " is a list: repeat ?on instead");
     }
+    const std::string name = colon == std::string::npos ? "*" : one.substr(colon + 1);
+    // As in paths. Only a transaction can write a key that begins with a slash.
+    const bool is_path = kind->table == Table::claims || kind->table == Table::kv;
+    if (is_path && name.starts_with('/'))
+      add_subject(selection.interest_, subject_of(*kind, name.substr(1)));
+    add_subject(selection.interest_, subject_of(*kind, name));
   }
   if (on.empty()) selection.interest_.key_prefixes.emplace_back();
 

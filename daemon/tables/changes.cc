@@ -27,6 +27,21 @@ bool is_drawn(std::uint64_t revision) {
 
 }  // namespace
 
+std::string without_values(ChangeRow change) {
+  const auto stripped = [](std::string_view kv_row) {
+    if (kv_row.empty()) return std::string();
+    auto entry = decode_row<KvView>(kv_row);
+    entry.value = {};
+    return api::encode_record(entry);
+  };
+  const std::string old_row = stripped(change.old_row);
+  const std::string new_row = stripped(change.row);
+  change.old_row = old_row;
+  change.row = new_row;
+  change.without_values = true;
+  return api::encode_record(change);
+}
+
 bool is_of_key(const ChangeRow& change) {
   return change.key.starts_with(static_cast<char>(Table::kv));
 }

@@ -69,6 +69,19 @@ struct ChangeRow {
   }
 };
 
+/// When the newest change that was trimmed was made, if there is a limit of age. Without it, the
+/// state of a time before the oldest change that is kept would count as unknown.
+struct HistoryFloor {
+  std::uint64_t revision = 0;  ///< It holds while Meta::changes_floor is this.
+  std::uint64_t time_ms = 0;   ///< Unix time.
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Revision", &HistoryFloor::revision),
+                           api::field(2, "Time", &HistoryFloor::time_ms)};
+  }
+};
+
+/// The record of a key's change with both of its rows stripped of their values.
+std::string without_values(ChangeRow change);
 /// Whether the object is a KV entry.
 bool is_of_key(const ChangeRow& change);
 /// As in ChangeRow::time_ms.

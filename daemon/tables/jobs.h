@@ -24,12 +24,14 @@ enum class RemovalKind : std::uint8_t {
   dead_tasks = 10,      ///< Dead letters of the queue `name`.
   all_tasks = 11,       ///< Tasks of the queue `name`.
   revived_tasks = 12,   ///< No removal: dead letters of the queue `name` that are tried again.
+  past_values = 13,     ///< Values in the history of the keys below the prefix `name`.
+  past_of_key = 14,     ///< The same of the one key `name`.
 };
 
 }  // namespace conclave::daemon
 
 template <>
-inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::RemovalKind> = 13;
+inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::RemovalKind> = 15;
 
 namespace conclave::daemon {
 
@@ -40,7 +42,7 @@ struct Removal {
   std::string name;
   std::string second;
   std::uint64_t begun = 0;
-  std::string cursor;          ///< key_tree: row key at which to go on.
+  std::string cursor;          ///< key_tree, past_*: row key at which to go on.
   std::string behavior;        ///< session_keys: the session's.
   std::uint64_t until_ms = 0;  ///< session_keys: end of the lock-delay, 0 = none; overdue.
 

@@ -5,6 +5,7 @@
 #include "base/core/printable.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"
+#include "daemon/tables/sessions.h"
 
 namespace conclave::daemon {
 namespace {
@@ -38,6 +39,8 @@ std::string lock_key(std::string_view lock) {
   return key;
 }
 
+std::string carrier_key(std::string_view id) { return name_key(Table::carriers, id); }
+
 std::string claim_key(std::uint64_t fence) { return number_key(Table::claims, fence); }
 
 std::string claim_by_lock_key(std::string_view lock, bool holds, std::uint64_t fence) {
@@ -70,9 +73,13 @@ std::optional<Claim> find_claim(const ReadRows& rows, std::uint64_t fence) {
   return read_row<Claim>(rows, claim_key(fence));
 }
 
+bool can_keep_stakes(const ReadRows& rows, std::string_view id) {
+  return rows.get(is_carrier_id(id) ? carrier_key(id) : session_key(id)).has_value();
+}
+
 std::optional<Claim> find_holder(const ReadRows& rows, std::string_view lock, std::uint64_t fence) {
   auto claim = find_claim(rows, fence);
-  if (!claim || !claim->holds || !claim->is_for(lock)) return std::nullopt;
+  if (!claim || !claim->holds || claim->is_revoked || !claim->is_for(lock)) return std::nullopt;
   return claim;
 }
 

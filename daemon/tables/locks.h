@@ -35,37 +35,54 @@ struct LockRow {
   std::uint64_t waiting = 0;
   std::uint64_t modify_index = 0;
   std::uint64_t full_at_us = 0;  ///< Of a bucket: cluster time at which all places are back.
+  /// How many held it when the last shared claim was granted: a barrier stays open while its
+  /// parties leave. Since release_0_3_level.
+  std::uint64_t gathered = 0;
 
   std::uint64_t holder_count() const {
     std::uint64_t count = 0;
     for (const HolderGroup& group : holders) count += group.count;
     return count;
   }
+  void add_holder(std::uint64_t limit) {
+    const auto group = std::ranges::find(holders, limit, &HolderGroup::limit);
+    if (group == holders.end()) return holders.push_back({.limit = limit, .count = 1});
+    ++group->count;
+  }
+  /// Whether one more may hold it, that allows so many.
+  bool has_place(std::uint64_t limit) const {
+    const auto allows_more = [count = holder_count()](std::uint64_t most) {
+      return most == 0 || count < most;
+    };
+    return allows_more(limit) && std::ranges::all_of(holders, allows_more, &HolderGroup::limit);
+  }
 
   friend bool operator==(const LockRow&, const LockRow&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Name", &LockRow::name), field(2, "Holders", &LockRow::holders),
-                           field(3, "Waiting", &LockRow::waiting),
-                           field(4, "ModifyIndex", &LockRow::modify_index),
-                           field(5, "FullAt", &LockRow::full_at_us)};
+    return api::FieldTable{
+        field(1, "Name", &LockRow::name),         field(2, "Holders", &LockRow::holders),
+        field(3, "Waiting", &LockRow::waiting),   field(4, "ModifyIndex", &LockRow::modify_index),
+        field(5, "FullAt", &LockRow::full_at_us), field(6, "Gathered", &LockRow::gathered)};
   }
 };
 
 /// What keeps a claim alive.
 struct Stake {
-  std::uint64_t number = 0;  ///< The revision of the command that made it.
-  std::string session;       ///< Ends with this session; "" = by time.
-  std::uint64_t ttl_ms = 0;  ///< 0 = not by time.
-  std::uint64_t end_ms = 0;  ///< Cluster time; 0 = it has not begun, because the claim waits.
-  std::string waits_by;      ///< While the claim waits, ends with this session, too.
+  std::uint64_t number = 0;     ///< The revision of the command that made it.
+  std::string session;          ///< Ends with this session; "" = by time.
+  std::uint64_t ttl_ms = 0;     ///< 0 = not by time.
+  std::uint64_t end_ms = 0;     ///< Cluster time; 0 = it has not begun, because the claim waits.
+  std::string waits_by;         ///< While the claim waits, ends with this session, too.
+  bool is_provisional = false;  ///< As in TakeLock: `waits_by` counts until it is confirmed.
 
   friend bool operator==(const Stake&, const Stake&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Number", &Stake::number), field(2, "Session", &Stake::session),
-                           field(3, "TTL", &Stake::ttl_ms), field(4, "End", &Stake::end_ms),
-                           field(5, "WaitsBy", &Stake::waits_by)};
+    return api::FieldTable{
+        field(1, "Number", &Stake::number),    field(2, "Session", &Stake::session),
+        field(3, "TTL", &Stake::ttl_ms),       field(4, "End", &Stake::end_ms),
+        field(5, "WaitsBy", &Stake::waits_by), field(6, "Provisional", &Stake::is_provisional)};
   }
 };
 
@@ -79,21 +96,49 @@ struct Claim {
   std::string text;
   Nanos since{};  ///< Unix time since when it holds them, or waits.
   std::vector<Stake> stakes;
-  std::uint64_t refill_us =
-      0;  ///< As in TakeLock. Then it has one lock, and one stake with an end.
+  /// As in TakeLock. Then it has one lock, and one stake with an end.
+  std::uint64_t refill_us = 0;
+  std::string label;
+  /// A restore has ended it. It keeps others out until its time is over, and is of no other use.
+  bool is_revoked = false;
 
+  /// How often it has to be released.
+  std::uint64_t times() const {
+    const auto count = std::ranges::count(stakes, false, &Stake::is_provisional);
+    return std::max<std::uint64_t>(static_cast<std::uint64_t>(count), 1);
+  }
+  /// nullptr: it has none with that number.
+  const Stake* stake(std::uint64_t number) const {
+    const auto found = std::ranges::find(stakes, number, &Stake::number);
+    return found == stakes.end() ? nullptr : &*found;
+  }
   bool is_for(std::string_view lock) const { return std::ranges::binary_search(locks, lock); }
 
   friend bool operator==(const Claim&, const Claim&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Fence", &Claim::fence),     field(2, "Locks", &Claim::locks),
-                           field(3, "Limit", &Claim::limit),     field(4, "Holds", &Claim::holds),
-                           field(5, "Owner", &Claim::owner),     field(6, "Text", &Claim::text),
-                           field(7, "Since", &Claim::since),     field(8, "Stakes", &Claim::stakes),
-                           field(9, "Refill", &Claim::refill_us)};
+    return api::FieldTable{
+        field(1, "Fence", &Claim::fence),        field(2, "Locks", &Claim::locks),
+        field(3, "Limit", &Claim::limit),        field(4, "Holds", &Claim::holds),
+        field(5, "Owner", &Claim::owner),        field(6, "Text", &Claim::text),
+        field(7, "Since", &Claim::since),        field(8, "Stakes", &Claim::stakes),
+        field(9, "Refill", &Claim::refill_us),   field(10, "Label", &Claim::label),
+        field(11, "Revoked", &Claim::is_revoked)};
   }
 };
+
+/// As in OpenCarrier.
+struct Carrier {
+  std::string id;
+  std::string ttl;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "ID", &Carrier::id), api::field(2, "TTL", &Carrier::ttl)};
+  }
+};
+
+/// No session's id begins with it.
+inline constexpr std::string_view carrier_id_prefix = "carrier-";
+inline bool is_carrier_id(std::string_view id) { return id.starts_with(carrier_id_prefix); }
 
 /// What an index row holds.
 struct ClaimRef {
@@ -112,6 +157,7 @@ struct StakeRef {
 };
 
 std::string lock_key(std::string_view lock);
+std::string carrier_key(std::string_view id);
 std::string claim_key(std::uint64_t fence);
 /// First those who hold the lock, then those who wait; both in the order in which they arrived.
 std::string claim_by_lock_key(std::string_view lock, bool holds, std::uint64_t fence);
@@ -121,7 +167,9 @@ std::string stake_by_end_key(std::uint64_t end_ms, std::uint64_t stake);
 
 std::optional<LockRow> find_lock(const ReadRows& rows, std::string_view lock);
 std::optional<Claim> find_claim(const ReadRows& rows, std::uint64_t fence);
-/// The claim that holds the lock with that token.
+/// Whether the session or carrier that a stake names is there.
+bool can_keep_stakes(const ReadRows& rows, std::string_view id);
+/// The claim that holds the lock with that token, unless it is revoked.
 std::optional<Claim> find_holder(const ReadRows& rows, std::string_view lock, std::uint64_t fence);
 /// What a client is told if there is none.
 std::string not_held_text(std::string_view lock, std::uint64_t fence);

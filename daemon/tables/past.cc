@@ -106,7 +106,9 @@ Result<void> KeptPast::check(std::uint64_t revision) const {
 
 Result<std::uint64_t> KeptPast::revision_at(std::uint64_t unix_ms) const {
   const auto oldest = next_change_ms(rows(), floor_ + 1);
-  if (unix_ms < std::min(floor_ms_, oldest.value_or(UINT64_MAX))) {
+  const auto trimmed = read_row<HistoryFloor>(rows_, table_key(Table::history_floor));
+  const bool knows_floor = trimmed && trimmed->revision == floor_;
+  if (unix_ms < std::min(knows_floor ? trimmed->time_ms : floor_ms_, oldest.value_or(UINT64_MAX))) {
     return refuse("the state of that time is not kept: the oldest revision that can be read is " +
                   std::to_string(floor_));
   }

@@ -54,6 +54,10 @@ std::string queue_key(std::string_view queue) {
 }
 
 std::string task_key(std::uint64_t number) { return number_key(Table::tasks, number); }
+std::string finished_task_key(std::uint64_t number) {
+  return number_key(Table::finished_tasks, number);
+}
+
 std::string task_body_key(std::uint64_t number) { return number_key(Table::task_bodies, number); }
 
 std::string task_by_state_key(std::string_view queue, TaskState state, std::uint64_t number) {

@@ -92,6 +92,16 @@ struct TaskBody {
   static constexpr auto fields() { return api::FieldTable{api::field(1, "Data", &TaskBody::data)}; }
 };
 
+/// Which attempt finished a task that had others before, so that their workers can be told.
+struct FinishedTask {
+  std::uint64_t attempt = 0;
+  std::uint64_t at_ms = 0;  ///< Cluster time.
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Attempt", &FinishedTask::attempt),
+                           api::field(2, "At", &FinishedTask::at_ms)};
+  }
+};
+
 /// What an index row holds.
 struct TaskRef {
   std::uint64_t number = 0;
@@ -102,6 +112,7 @@ struct TaskRef {
 
 std::string queue_key(std::string_view queue);
 std::string task_key(std::uint64_t number);
+std::string finished_task_key(std::uint64_t number);
 std::string task_body_key(std::uint64_t number);
 std::string task_by_state_key(std::string_view queue, TaskState state, std::uint64_t number);
 std::string task_by_order_key(std::string_view queue, std::string_view order, std::uint64_t number);

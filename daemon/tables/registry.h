@@ -32,6 +32,7 @@ namespace conclave::daemon {
   TABLE(0x05, security,            "ClusterSecurity",       scan,  present, api::ClusterSecurity) \
   TABLE(0x06, history,             "History",               scan,  stamped, api::HistoryConfig)   \
   TABLE(0x07, versions_summary,    "History",               scan,  dropped, VersionsSummary)      \
+  TABLE(0x08, history_floor,       "History",               scan,  dropped, HistoryFloor)         \
   TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \
@@ -81,12 +82,15 @@ namespace conclave::daemon {
   TABLE(0xA3, claims_by_owner,     "Index",                 scan,  dropped, ClaimRef)             \
   TABLE(0xA4, stakes_by_session,   "Index",                 scan,  dropped, StakeRef)             \
   TABLE(0xA5, stakes_by_end,       "Index",                 scan,  dropped, StakeRef)             \
+  TABLE(0xA6, carriers,            "LockCarrier",           scan,  dropped, Carrier)              \
+  TABLE(0xA7, once_jobs,           "OnceJob",               scan,  kept,    OnceRow)              \
   TABLE(0xB0, queues,              "Queue",                 scan,  stamped, QueueRow)             \
   TABLE(0xB1, tasks,               "Task",                  scan,  kept,    QueuedTask)           \
   TABLE(0xB2, task_bodies,         "TaskBody",              scan,  kept,    TaskBody)             \
   TABLE(0xB3, tasks_by_state,      "Index",                 scan,  kept,    TaskRef)              \
   TABLE(0xB4, tasks_by_order,      "Index",                 scan,  kept,    TaskRef)              \
-  TABLE(0xB5, deadlines,           "Index",                 scan,  kept,    Deadline)
+  TABLE(0xB5, deadlines,           "Index",                 scan,  kept,    Deadline)             \
+  TABLE(0xB6, finished_tasks,      "Index",                 scan,  kept,    FinishedTask)
 
 // clang-format on
 

@@ -95,7 +95,7 @@ void unset_later(api::ClusterSecurity& security) {
   security.next_sealed_key = {};
   security.rotated_at = 0;
 }
-void unset_later(daemon::Outcome& outcome) { outcome.lock_is_lost = false; }
+void unset_later(daemon::Outcome& outcome) { outcome.is_conflict = false; }
 void unset_later(api::KvEntry& entry) { entry.end_ms = entry.ttl_ms = 0; }
 
 template <class T>

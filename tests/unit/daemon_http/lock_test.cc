@@ -233,7 +233,7 @@ TEST_F(LockTest, other_writes_than_those_of_keys_are_refused_to_a_former_holder_
   EXPECT_EQ(put("/v1/lock/c?wait=1s&" + held).status, 400);
 }
 
-TEST_F(LockTest, a_write_that_was_made_is_answered_the_same_when_the_lock_is_lost) {
+TEST_F(LockTest, a_write_that_was_made_is_answered_the_same_when_the_is_conflict) {
   replica_.apply_now(SetFeatureLevel{supported_feature_level});
   const std::string fence = take("a");
   const auto write = [&] {

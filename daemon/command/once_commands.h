@@ -1,0 +1,73 @@
+#pragma once
+
+/// The commands about jobs that run once in each period, which are part of the log's schema like
+/// those in command.h. daemon/state/once.h has their rules.
+
+#include <cstdint>
+#include <string>
+
+#include "api/model/field.h"
+#include "daemon/command/feature_level.h"
+#include "daemon/command/operation.h"
+
+namespace conclave::daemon {
+
+/// Outcome::done: the caller may run the job, and holds the lock of its name with the token
+/// Outcome::fence. Otherwise Outcome::created is the state of the run that is in the way, or
+/// "busy" if only the lock is (api/model/once.h).
+struct BeginRun {
+  static constexpr std::uint32_t record_tag = 31;
+  static constexpr CommandMetrics metrics = {};
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  bool adds_to_state() const { return true; }
+
+  std::string job;
+  std::uint64_t per_ms = 0;
+  std::uint64_t period_ms = 0;  ///< Unix time at which the period begins.
+  std::string host;
+  std::uint64_t ttl_ms = 0;  ///< Of the lock.
+  bool retries = false;      ///< A run of this period that failed or was lost is not in the way.
+
+  friend bool operator==(const BeginRun&, const BeginRun&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{
+        field(1, "Job", &BeginRun::job),          field(2, "Per", &BeginRun::per_ms),
+        field(3, "Period", &BeginRun::period_ms), field(4, "Host", &BeginRun::host),
+        field(5, "TTL", &BeginRun::ttl_ms),       field(6, "Retries", &BeginRun::retries)};
+  }
+};
+
+/// Records how a run ended, and releases its lock. Not done: there is no such run.
+struct EndRun {
+  static constexpr std::uint32_t record_tag = 32;
+  static constexpr CommandMetrics metrics = {};
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  bool adds_to_state() const { return false; }
+
+  std::string job;
+  std::uint64_t fence = 0;
+  std::uint64_t exit_code = 0;
+
+  friend bool operator==(const EndRun&, const EndRun&) = default;
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{field(1, "Job", &EndRun::job), field(2, "Fence", &EndRun::fence),
+                           field(3, "ExitCode", &EndRun::exit_code)};
+  }
+};
+
+/// Removes a job with its runs. Not done: there is none.
+struct ForgetRuns {
+  static constexpr std::uint32_t record_tag = 33;
+  static constexpr CommandMetrics metrics = {};
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  bool adds_to_state() const { return false; }
+
+  std::string job;
+
+  friend bool operator==(const ForgetRuns&, const ForgetRuns&) = default;
+  static constexpr auto fields() { return api::FieldTable{api::field(1, "Job", &ForgetRuns::job)}; }
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,199 @@
+// /v1/history/undo: takes the keys below a prefix back to what they were.
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/model/past.h"
+#include "api/model/record.h"
+#include "base/core/bytes.h"
+#include "base/core/printable.h"
+#include "base/run/random.h"
+#include "daemon/http/handlers.h"
+#include "daemon/http/read.h"
+#include "daemon/http/write.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// So many keys are written back by one transaction, whose rows are limited (command_rows_max).
+constexpr std::size_t undone_keys_max = 400;
+/// Of its keys and values; the rest of a command has room beside them.
+constexpr std::size_t batch_bytes_max = command_bytes_max - 64 * undone_keys_max;
+constexpr std::size_t length_bytes = 4;
+
+/// What takes a key back, and fails if it has changed meanwhile.
+void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
+  const std::uint64_t index = one.from ? one.from->modify_index : 0;
+  if (!one.to) return ops.push_back({.verb = KvVerb::remove_cas, .key = one.key, .index = index});
+  ops.push_back({.verb = KvVerb::cas,
+                 .key = one.key,
+                 .value = one.to->value,
+                 .flags = one.to->flags,
+                 .index = index});
+  // Otherwise a sign of life would last for ever.
+  if (one.to->ttl_ms == 0) return;
+  ops.push_back({.verb = KvVerb::touch, .key = one.key, .index = one.to->ttl_ms});
+}
+
+/// Finds the transactions that take a prefix back, each as its length and its record, and in
+/// Evaluation::fence how many keys of sessions it leaves. All are found before the first is made,
+/// because they may push what they need out of the history. Keys that the token may not read are
+/// left alone; the right to write the others is checked when a transaction is committed.
+struct PlanUndo {
+  std::string prefix;
+  PointInTime to;
+  std::uint64_t seen = 0;  ///< The revision that the client knows; 0 = any.
+  bool may_split = false;
+
+  Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
+    const auto left = plan(rows, KeptPast(rows.all(), prefix), output);
+    if (!left) return Evaluation::refused(left.error());
+    return {.form = Form::binary, .fence = *left};
+  }
+
+  Result<void> check_unchanged(const PermittedRows& rows, const KeptPast& kept) const {
+    CONCLAVE_TRY(kept.check(seen));
+    std::optional<std::string> changed;
+    const bool has_values = compare_revisions(rows, kept, seen, kept.meta().revision,
+                                              [&](const api::KeyDifference& one) {
+                                                changed = one.key;
+                                                return false;
+                                              });
+    if (changed) {
+      return fail(ErrorCode::conflict, "the key " + in_quotes(*changed) +
+                                           " has changed since revision " + std::to_string(seen) +
+                                           ": look again");
+    }
+    return has_values ? Result<void>() : refuse(values_not_kept);
+  }
+
+  Result<std::uint64_t> plan(const PermittedRows& rows, const KeptPast& kept,
+                             ListOutput& output) const {
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
+    if (seen != 0) CONCLAVE_TRY(check_unchanged(rows, kept));
+    Txn txn;
+    std::size_t bytes = 0;
+    std::uint64_t left = 0;
+    Result<void> fits;
+    const auto end_batch = [&] {
+      const std::string record = api::encode_record(std::exchange(txn, {}));
+      append_u32_be(output.text(), static_cast<std::uint32_t>(record.size()));
+      output.text() += record;
+      output.settle();
+      bytes = 0;
+    };
+    const auto add = [&](const api::KeyDifference& one) {
+      left += one.is_of_session() ? 1u : 0u;
+      if (one.is_of_session()) return true;
+      const std::size_t ops = one.to && one.to->ttl_ms != 0 ? 2 : 1;
+      const std::size_t more = ops * one.key.size() + (one.to ? one.to->value.data.size() : 0);
+      if (const auto room = check_batch(txn.ops.size() + ops, bytes + more);
+          !room && !txn.ops.empty()) {
+        if (!may_split) fits = room;
+        end_batch();
+      }
+      add_undoing(txn.ops, one);
+      bytes += more;
+      return fits && !output.is_full();
+    };
+    if (!compare_revisions(rows, kept, kept.meta().revision, then, add))
+      return refuse(values_not_kept);
+    CONCLAVE_TRY(fits);
+    if (!txn.ops.empty()) end_batch();
+    return left;
+  }
+
+  static Result<void> check_batch(std::size_t ops, std::size_t bytes) {
+    if (ops > undone_keys_max) {
+      return refuse("more than " + std::to_string(undone_keys_max) +
+                    " keys differ, which is too many for one transaction: add ?batches");
+    }
+    if (bytes <= batch_bytes_max) return {};
+    return fail(ErrorCode::too_large,
+                "values of more than " + std::to_string(batch_bytes_max) +
+                    " bytes cannot be taken back in one transaction: add ?batches");
+  }
+};
+
+/// The transactions of a plan, one after another.
+class Batches {
+ public:
+  explicit Batches(ListBody body) : body_(std::move(body)) {}
+
+  bool has_more() const {
+    return at_ < (body_.spooled ? body_.spooled->size() : body_.text->size());
+  }
+  Result<Txn> next() {
+    CONCLAVE_TRY_ASSIGN(const std::string length, read(length_bytes));
+    CONCLAVE_TRY_ASSIGN(const std::string record, read(load_u32_be(length.data())));
+    return decode_row<Txn>(record);
+  }
+
+ private:
+  Result<std::string> read(std::size_t bytes) {
+    const std::uint64_t from = std::exchange(at_, at_ + bytes);
+    return body_.spooled ? body_.spooled->read(from, bytes) : body_.text->substr(from, bytes);
+  }
+
+  const ListBody body_;
+  std::uint64_t at_ = 0;
+};
+
+/// Returns how many keys it has changed.
+Task<Result<std::uint64_t>> commit_batch(ServerContext* context, const Requester* requester,
+                                         const api::Request* request, Batches* batches) {
+  auto txn = batches->next();
+  if (!txn) co_return std::unexpected(txn.error());
+  const auto keys =
+      std::ranges::count_if(txn->ops, [](const KvOp& op) { return op.verb != KvVerb::touch; });
+  auto command = make_command(*request, std::move(*txn));
+  if (!command) co_return std::unexpected(command.error());
+  // A repeated request plans what is left, so its batches are others than the first time.
+  if (request->has_parameter("batches")) command->request_id = random_uuid();
+  const auto outcome = co_await commit(context, requester, std::move(*command));
+  if (!outcome) co_return std::unexpected(outcome.error());
+  if (outcome->txn_errors.empty()) co_return static_cast<std::uint64_t>(keys);
+  co_return fail(ErrorCode::conflict, outcome->txn_errors.front().what);
+}
+
+}  // namespace
+
+Task<api::Response> history::undo(ServerContext* context, Requester requester, api::Request request,
+                                  std::string prefix) {
+  const auto to = point_of(*context, request, "to");
+  if (!to) co_return api::error_response(to.error());
+  if (!*to) co_return api::text_response(400, "Missing ?to: the point in time to go back to");
+  const auto seen = parse_uint(request.parameter("seen").value_or("0"));
+  if (!seen) co_return api::text_response(400, seen.error().message);
+  // Of each key that changes it is asked later.
+  const auto allowed =
+      check_right(*context, requester, api::Resource::key, api::Level::write, prefix);
+  if (!allowed) co_return api::error_response(allowed.error());
+  const auto turn = co_await wait_for_turn(context, &requester, {});
+  if (!turn) co_return api::error_response(turn.error());
+  PlanUndo query{std::move(prefix), **to, *seen, request.has_parameter("batches")};
+  const auto plan =
+      co_await evaluate_anywhere(context, &requester, query_identity(request), std::move(query));
+  if (plan->error) co_return api::error_response(*plan->error);
+  std::uint64_t undone = 0;
+  for (Batches batches(plan->body); batches.has_more();) {
+    auto keys = co_await commit_batch(context, &requester, &request, &batches);
+    if (!keys && undone > 0) {
+      keys.error().message += "; " + std::to_string(undone) + " keys were taken back before";
+    }
+    if (!keys) co_return api::error_response(keys.error());
+    undone += *keys;
+  }
+  api::Response response = api::json_response(std::to_string(undone));
+  if (plan->fence != 0) {
+    response.set_header("X-Conclave-Warning",
+                        "keys of sessions were left as they are: " + std::to_string(plan->fence));
+  }
+  co_return response;
+}
+
+}  // namespace conclave::daemon

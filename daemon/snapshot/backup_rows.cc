@@ -1,0 +1,69 @@
+#include "daemon/snapshot/backup_rows.h"
+
+#include <algorithm>
+#include <array>
+
+#include "daemon/command/command.h"
+#include "daemon/store/row_frame.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/meta.h"
+#include "daemon/tables/requests.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr std::array left_out_tables = {
+    Table::versions_summary, Table::history_floor,   Table::changes,          Table::key_versions,
+    Table::shelves,          Table::shelved_changes, Table::catalog_versions, Table::carriers};
+constexpr std::array changed_tables = {Table::meta, Table::requests};
+
+std::string meta_without_history(std::string_view row) {
+  auto meta = decode_row<Meta>(row);
+  meta.changes_count = meta.changes_bytes = 0;
+  meta.changes_floor = meta.revision;
+  return api::encode_record(meta);
+}
+
+/// A transaction with a request id has left the values that it read.
+std::string request_without_values(std::string_view row) {
+  auto request = decode_row<RequestRow>(row);
+  const auto outcome = decode_row<Outcome>(request.outcome);
+  const auto has_value = [](const api::KvEntry& entry) { return !entry.value.data.empty(); };
+  if (std::ranges::any_of(outcome.results, has_value)) {
+    request.outcome = api::encode_record(
+        Outcome{.error = "this request was applied before a restore; its results are not kept",
+                .revision = outcome.revision});
+  }
+  return api::encode_record(request);
+}
+
+}  // namespace
+
+std::optional<std::string_view> backup_row(std::string_view key, std::string_view row,
+                                           std::string& changed) {
+  const auto table = static_cast<Table>(key.front());
+  if (std::ranges::count(left_out_tables, table) > 0) return std::nullopt;
+  if (std::ranges::count(changed_tables, table) == 0) return row;
+  changed = table == Table::meta ? meta_without_history(row) : request_without_values(row);
+  return changed;
+}
+
+void count_as_backup(GenerationStore::Frozen& state) {
+  std::string changed;
+  const auto recount = [&](std::string_view key, std::string_view row) {
+    state.state_hash -= row_hash(key, row);  // It is a sum over the rows.
+    if (const auto kept = backup_row(key, row, changed)) {
+      state.state_hash += row_hash(key, *kept);
+    } else {
+      --state.rows;
+    }
+    return true;
+  };
+  for (const Table table : left_out_tables)
+    state.snapshot.rows().scan_prefix(table_key(table), recount);
+  for (const Table table : changed_tables)
+    state.snapshot.rows().scan_prefix(table_key(table), recount);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,28 @@
+#pragma once
+
+/// Jobs that run once in each period of the clock, on whichever host asks first.
+///
+///   periods  The caller says which period it is, by its own clock. Hosts whose timers fire at the
+///            same time of day then agree on the period, although their clocks differ.
+///   once     A run begins only if neither its period nor a later one has a run. With
+///            BeginRun::retries, one of the same period that failed or was lost does not count.
+///   alone    A run holds the lock with the job's name (lock.h), so runs never overlap, and the
+///   lock
+///            ends if the host dies. Such a run is lost.
+///
+/// A restore keeps the present row of a job: its runs have happened, whatever the snapshot says.
+
+#include <cstddef>
+#include <cstdint>
+
+namespace conclave::daemon {
+
+/// Each is a series of a metric.
+inline constexpr std::size_t once_jobs_max = 1000;
+/// Runs that are kept of each job.
+inline constexpr std::size_t once_runs_max = 20;
+inline constexpr std::size_t once_host_bytes_max = 256;
+inline constexpr std::uint64_t once_per_ms_min = 1000;
+inline constexpr std::uint64_t once_per_ms_max = 366ull * 24 * 3600 * 1000;
+
+}  // namespace conclave::daemon
