@@ -107,6 +107,7 @@ void set_attributes(SpawnSettings& settings, const ProcessOptions& options) {
   sigfillset(&signals);
   sigdelset(&signals, SIGKILL);
   sigdelset(&signals, SIGSTOP);
+  if (ignores_hangups()) sigdelset(&signals, SIGHUP);
   posix_spawnattr_setsigdefault(&settings.attributes, &signals);
   posix_spawnattr_setflags(&settings.attributes, flags);
 }
@@ -115,7 +116,9 @@ void set_attributes(SpawnSettings& settings, const ProcessOptions& options) {
 /// returns only with an error number.
 int announce_and_exec(const ProcessOptions& options, char** argv, char** environment,
                       const Descriptor& input, const Descriptor& output, int errors) {
-  for (int number = 1; number < NSIG; ++number) std::signal(number, SIG_DFL);
+  for (int number = 1; number < NSIG; ++number) {
+    if (number != SIGHUP || !ignores_hangups()) std::signal(number, SIG_DFL);
+  }
   if (options.own_group) ::setpgid(0, 0);
   const pid_t pid = ::getpid();
   if (::write(options.announce_to, &pid, sizeof pid) < 0) return errno;
@@ -340,6 +343,11 @@ Task<Result<ProcessResult>> start_and_wait(Loop* loop, ProcessOptions options) {
 
 Task<Result<ProcessResult>> run_process(Loop& loop, ProcessOptions options) {
   return start_and_wait(&loop, std::move(options));
+}
+
+bool ignores_hangups() {
+  struct sigaction action{};
+  return ::sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
 }
 
 void take_default_signals() {

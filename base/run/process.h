@@ -77,6 +77,9 @@ class Process {
 /// start() and wait() in one. Fails if the program cannot be started or its exit status is lost.
 Task<Result<ProcessResult>> run_process(Loop& loop, ProcessOptions options);
 
+/// This process ignores SIGHUP, as under nohup. Its children then do so too.
+bool ignores_hangups();
+
 /// Unblocks all signals and keeps the exit statuses of children. For main().
 void take_default_signals();
 

@@ -27,14 +27,28 @@ Task<Result<api::ClientResponse>> AgentTasks::call(std::string method, std::stri
                                                    Query query, std::string body, Nanos limit) {
   api::ClientRequest request = client_.request(method, path, std::move(query), std::move(body));
   request.timeout = limit;
+  auto response = co_await send(std::move(request));
+  if (!response || response->status != 409) co_return response;
+  co_return fail(ErrorCode::exists, unexpected_response(*response).message);
+}
+
+Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
   auto response = co_await terminal_.http_task(loop_, std::move(request));
   if (!response) co_return fail(ErrorCode::io, response.error().message);
   if (response->truncated) co_return fail(ErrorCode::too_large, "the response is too long");
-  if (response->status == 200 || response->status == 404) co_return response;
+  const int status = response->status;
+  if (status == 200 || status == 404 || status == 409) co_return response;
   Error error = unexpected_response(*response);
-  if (response->status >= 500) error.code = ErrorCode::unavailable;
-  if (response->status == 409) error.code = ErrorCode::exists;
+  if (status >= 500 || status == 429) error.code = ErrorCode::unavailable;
   co_return std::unexpected(std::move(error));
+}
+
+Task<Result<api::ClientResponse>> AgentTasks::put_once(const std::string& path, Query query,
+                                                       std::string id) {
+  api::ClientRequest request = client_.request("PUT", path, std::move(query));
+  request.timeout = request_limit;
+  request.headers.push_back({"X-Conclave-Request-Id", std::move(id)});
+  return send(std::move(request));
 }
 
 Task<Result<Found>> AgentTasks::get(std::string path, Query query, Nanos limit) {
@@ -92,7 +106,9 @@ Task<Result<api::ClientResponse>> AgentTasks::put_and_wait(std::string path, Que
     auto response = co_await call("PUT", path, std::move(asked), {}, left + request_limit);
     const Nanos waited = system_clock().boot_now() - began;
     left = wait - waited - pause;
-    if (response || !may_pass(response.error()) || waited < pause || left <= Nanos{}) {
+    const bool is_unreachable =
+        !response && response.error().code == ErrorCode::io && waited < pause;
+    if (response || !may_pass(response.error()) || is_unreachable || left <= Nanos{}) {
       co_return response;
     }
     co_await sleep_for(loop_, pause);
@@ -102,7 +118,12 @@ Task<Result<api::ClientResponse>> AgentTasks::put_and_wait(std::string path, Que
 Task<Result<TaskInHand>> AgentTasks::take_task(std::string path, Query query, Nanos wait) {
   auto response = co_await put_and_wait(std::move(path), std::move(query), wait);
   if (!response) co_return std::unexpected(response.error());
-  if (response->status == 404) co_return fail(ErrorCode::not_found, "there is no task");
+  if (response->status == 404) {
+    // Any other 404 is a proxy's, or that of a wrong address.
+    if (!response->body.starts_with("queue "))
+      co_return std::unexpected(unexpected_response(*response));
+    co_return fail(ErrorCode::not_found, "there is no task");
+  }
   co_return TaskInHand{.name = std::string(response->header("x-conclave-task")),
                        .body = std::move(response->body)};
 }

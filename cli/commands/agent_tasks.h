@@ -41,7 +41,7 @@ struct TaskInHand {
   std::string body;
 };
 
-/// True for errors that may pass by themselves: no leader, an agent that is restarting.
+/// True for errors that may pass by themselves: no leader, an agent that is restarting, a 429.
 bool may_pass(const Error& error);
 
 class AgentTasks {
@@ -51,8 +51,8 @@ class AgentTasks {
   AgentTasks(Loop& loop, const Terminal& terminal, const AgentClient& client)
       : loop_(loop), terminal_(terminal), client_(client) {}
 
-  /// Errors: ErrorCode::io without an answer, `unavailable` for 5xx, `exists` for 409, `failed` for
-  /// every other status except 200 and 404.
+  /// Errors: ErrorCode::io without an answer, `unavailable` for 5xx and 429, `exists` for 409,
+  /// `failed` for every other status except 200 and 404.
   Task<Result<Found>> get(std::string path, Query query, Nanos limit = request_limit);
   /// Blocks until something is newer than `index`, for at most `wait`. With index 0 it does not
   /// block.
@@ -63,15 +63,18 @@ class AgentTasks {
   /// PUT or DELETE; returns the body of the answer. A 404 is the error `not_found`.
   Task<Result<std::string>> change(std::string method, std::string path, Query query = {},
                                    std::string body = {}, Nanos limit = request_limit);
-  /// PUT that lets the servers wait for at most `wait`, also if they restart meanwhile. An error
-  /// that comes at once is final: the address may be wrong.
+  /// PUT that lets the servers wait for at most `wait`, also if they restart meanwhile. It is final
+  /// if nothing answers at the start: the address may be wrong.
   Task<Result<api::ClientResponse>> put_and_wait(std::string path, Query query, Nanos wait);
-  /// The same for a queue's `take`; ErrorCode::not_found if there was no task in time.
+  /// PUT that is carried out once, however often it is sent with this id. A 409 is an answer.
+  Task<Result<api::ClientResponse>> put_once(const std::string& path, Query query, std::string id);
+  /// put_and_wait() for a queue's `take`; ErrorCode::not_found if there was no task in time.
   Task<Result<TaskInHand>> take_task(std::string path, Query query, Nanos wait);
   /// PUT of a key with `acquire` among its parameters.
   Task<Result<Acquired>> acquire(std::string path, Query query);
 
  private:
+  Task<Result<api::ClientResponse>> send(api::ClientRequest request);
   Task<Result<Found>> get_after_wait(std::string path, Query query, Nanos wait);
   Task<Result<api::ClientResponse>> call(std::string method, std::string path, Query query,
                                          std::string body, Nanos limit);

@@ -2,15 +2,20 @@
 
 /// The command that `lock`, `watch` and others run for their user.
 
+#include <boost/asio/signal_set.hpp>
 #include <csignal>
+#include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/run/process.h"
 #include "base/run/process_family.h"
 #include "base/run/waiter.h"
+#include "cli/commands/child_terminal.h"
 #include "cli/commands/command.h"
+#include "cli/commands/flags.h"
 
 namespace conclave::cli {
 
@@ -22,6 +27,17 @@ inline constexpr Nanos child_grace = std::chrono::seconds(5);
 std::vector<std::string> child_argv(const std::vector<std::string>& words, bool shell,
                                     const Terminal& terminal);
 
+/// The COMMAND of `NAME COMMAND...` or `NAME -- COMMAND...`.
+struct CommandLine {
+  std::vector<std::string> argv;
+  bool is_literal = false;  ///< It stood behind `--`: no shell sees it.
+
+  /// The exit code if it cannot be started: for a literal one that of a shell, 126 or 127.
+  int exit_code_for(const Error& error) const;
+};
+/// Without `--`, the flag -shell decides. Requires: there is a NAME.
+Result<CommandLine> read_command_line(const ParsedFlags& flags, const Terminal& terminal);
+
 /// Why it failed, in Go's words: `exit status 3` or `signal: killed`. "" when it succeeded. An
 /// unknown result is a failure.
 std::string describe_end(const Result<ProcessResult>& result);
@@ -29,11 +45,18 @@ std::string describe_end(const Result<ProcessResult>& result);
 /// Signals that are passed on to the child. SIGINT and SIGTERM are not among them: they end this
 /// program, which ends the child first.
 inline constexpr int forwarded_signals[] = {SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2};
+/// Adds them to the set, except SIGHUP under nohup.
+void add_signals(boost::asio::signal_set& set, std::span<const int> numbers);
 
 // Exit codes of what otherwise exits as its command does: those of timeout(1), so that they do not
 // get mixed up with the command's.
 inline constexpr int exit_too_late = 124;
 inline constexpr int exit_not_run = 125;
+
+/// For commands that wait for their turn.
+inline const FlagSpec conflict_exit_flag = {"conflict-exit-code", false,
+                                            "exit with this if another host has the turn [124]"};
+Result<int> read_conflict_exit_code(const ParsedFlags& flags);
 
 /// A command that may have to be ended. Loop thread only; must outlive its tasks.
 class ChildCommand {
@@ -54,13 +77,15 @@ class ChildCommand {
 
  private:
   Task<void> wait();
+  Task<void> watch_terminal(pid_t child);
   Task<bool> signal_and_wait(int number, Nanos patience);
   bool is_any_left();
 
   Loop& loop_;
   Waiter& changed_;
   std::optional<Process> process_;
-  std::optional<ProcessFamily> family_;  ///< None without a group of its own.
+  std::optional<ProcessFamily> family_;    ///< None without a group of its own.
+  std::optional<ChildTerminal> terminal_;  ///< While it runs in a group of its own.
   Result<ProcessResult> result_;
   bool runs_ = false;
 };

@@ -1,9 +1,11 @@
 #include "cli/commands/client_flags.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <array>
 #include <cctype>
+#include <climits>
 #include <fstream>
 #include <iterator>
 #include <memory>
@@ -209,6 +211,14 @@ Result<std::string> AgentClient::node_name() const {
     return fail(ErrorCode::failed, "the response of /v1/agent/self has no NodeName");
   }
   return *name->if_string();
+}
+
+Result<std::string> AgentClient::node_name_if_allowed() const {
+  auto name = node_name();
+  if (name || !name.error().message.contains("agent:read")) return name;
+  std::array<char, HOST_NAME_MAX + 1> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return std::string(host.data());
 }
 
 Error unexpected_response(const api::ClientResponse& response) {

@@ -109,6 +109,8 @@ class AgentClient {
   /// The name of the agent's node. Commands ask for it first, to find out whether an agent is
   /// there.
   Result<std::string> node_name() const;
+  /// The same, or this host's name if the token may not read the agent.
+  Result<std::string> node_name_if_allowed() const;
 
  private:
   Terminal& terminal_;

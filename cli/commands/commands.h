@@ -66,6 +66,7 @@ CommandFunction run_kv_export;
 CommandFunction run_kv_get;
 CommandFunction run_kv_history;
 CommandFunction run_kv_import;
+CommandFunction run_kv_purge;
 CommandFunction run_kv_put;
 CommandFunction run_kv_undo;
 // limit.cc
@@ -81,6 +82,7 @@ CommandFunction run_maint;
 CommandFunction run_members;
 // monitor.cc
 CommandFunction run_monitor;
+CommandFunction run_once;
 // operator_autopilot.cc
 CommandFunction run_operator_autopilot_get_config;
 CommandFunction run_operator_autopilot_set_config;

@@ -4,15 +4,17 @@
 #include <thread>
 
 #include "api/model/lock.h"
+#include "api/rest/names.h"
+#include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/lock_claim.h"
 #include "cli/commands/lock_run.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view elect_usage = R"(Usage: conclave elect [flags] ELECTION [COMMAND...]
+constexpr std::string_view elect_usage =
+    R"(Usage: conclave elect [flags] ELECTION [-- COMMAND [ARGUMENT...]]
 
   With COMMAND, stands for election and runs COMMAND while this host leads. Only one does at any
   time. When it fails, the one that has stood longest is next. -value is what everybody sees of the
@@ -21,11 +23,12 @@ constexpr std::string_view elect_usage = R"(Usage: conclave elect [flags] ELECTI
   The exit code is that of the command; 124 if it was not elected in time; 125 if anything else went
   wrong, or the leadership was lost.
 
-  Without COMMAND, prints the leader's value. The exit code is 2 if nobody leads.
+  Without COMMAND, prints the leader's value. The exit code is 2 if nobody leads. With -follow,
+  an empty line says that the leader has ended without a successor.
 
-      $ conclave elect -value=10.0.0.7:8080 leaders/shop ./serve
+      $ conclave elect -value=10.0.0.7:8080 leaders/shop -- ./serve
       $ conclave elect leaders/shop
-      $ conclave elect -follow leaders/shop | while read leader; do ./use "$leader"; done)";
+      $ conclave elect -follow leaders/shop | while read -r leader; do ./use "$leader"; done)";
 
 constexpr Nanos leader_wait = std::chrono::minutes(5);
 constexpr std::chrono::seconds ask_leader_again_after{1};
@@ -52,9 +55,9 @@ Result<LeaderSeen> look_for_leader(const AgentClient& client, const std::string&
   CONCLAVE_TRY_ASSIGN(const auto info, decode_answer<api::LockInfo>(response.body));
   LeaderSeen seen;
   seen.index = parse_u64(response.header("x-consul-index")).value_or(0);
-  if (!info.holders.empty()) {
+  if (!info.holders.empty() && !info.holders.front().revoked) {
     seen.fence = info.holders.front().fence;
-    seen.value = info.holders.front().text;
+    seen.value = printable(info.holders.front().text);
   }
   return seen;
 }
@@ -71,10 +74,23 @@ int follow_leaders(Terminal& terminal, const AgentClient& client, const std::str
       continue;
     }
     const bool is_news = seen->fence != last.fence || seen->value != last.value;
-    if (seen->fence != 0 && is_news) terminal.out << seen->value << std::endl;
+    if (is_news) terminal.out << seen->value << std::endl;
     if (!terminal.out) return exit_ok;
     last = std::move(*seen);
   }
+}
+
+Result<LockOptions> read_candidacy(const ParsedFlags& flags, const Terminal& terminal) {
+  LockOptions options;
+  CONCLAVE_TRY_ASSIGN(options.prefix,
+                      api::parse_name(flags.positionals().front(), api::NameOf::lock));
+  CONCLAVE_TRY_ASSIGN(options.command, read_command_line(flags, terminal));
+  CONCLAVE_TRY_ASSIGN(const Nanos timeout, parse_duration(flags.value("timeout").value_or("0s")));
+  options.timeout = std::max(timeout, Nanos{});
+  options.text = flags.value("value").value_or("");
+  options.pass_stdin = flags.is_on("pass-stdin");
+  options.verbose = flags.is_on("verbose");
+  return options;
 }
 
 }  // namespace
@@ -85,7 +101,7 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
       {{"value", false, "what others see of the leader, such as its address"},
        {"timeout", false, "give up if not elected within this time, e.g. 10s [0s: never]"},
        {"follow", true, "print the value of each leader from now on"},
-       {"shell", true, "run the command with $SHELL or /bin/sh [true]"},
+       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
        {"pass-stdin", true, "pass standard input to the command"},
        {"verbose", true, "print each step"}},
       arguments);
@@ -93,23 +109,13 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
   const ParsedFlags& flags = *command.flags;
   const auto& words = flags.positionals();
   if (words.empty()) return complain(terminal, "Missing ELECTION argument");
-  const std::string election = clean_prefix(words.front());
   if (words.size() > 1) {
-    LockOptions options;
-    options.prefix = election;
-    options.words.assign(words.begin() + 1, words.end());
-    options.text = flags.value("value").value_or("");
-    const auto timeout = parse_duration(flags.value("timeout").value_or("0s"));
-    if (!timeout) {
-      terminal.err << timeout.error().message << "\n";
-      return exit_not_run;
-    }
-    options.timeout = std::max(*timeout, Nanos{});
-    options.shell = flags.value("shell").value_or("true") == "true";
-    options.pass_stdin = flags.is_on("pass-stdin");
-    options.verbose = flags.is_on("verbose");
-    return run_under_fair_lock(terminal, *command.client, options);
+    const auto options = read_candidacy(flags, terminal);
+    if (options) return run_under_fair_lock(terminal, *command.client, *options);
+    terminal.err << options.error().message << "\n";
+    return exit_not_run;
   }
+  const std::string election = api::clean_name(words.front());
   if (flags.is_on("follow")) return follow_leaders(terminal, *command.client, election);
   const auto seen = look_for_leader(*command.client, election, 0);
   if (!seen) return complain(terminal, seen.error().message);

@@ -26,7 +26,9 @@ void print_pair(std::ostream& out, const api::KvEntry& entry, bool last) {
 }  // namespace
 
 int run_kv_export(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, kv_export_usage, {}, arguments);
+  auto command = begin_client_command(
+      terminal, kv_export_usage,
+      {{"at", false, "export what was then: a revision, a time, or -10m"}}, arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& words = command.flags->positionals();
   if (words.size() > 1) {
@@ -35,8 +37,9 @@ int run_kv_export(Terminal& terminal, const Arguments& arguments) {
   }
   std::string prefix = words.empty() ? "" : words.front();
   if (prefix.starts_with('/')) prefix.erase(0, 1);
-  auto response = command.client->call("GET", "/v1/kv/" + escape_path(prefix),
-                                       {{.name = "recurse", .value = "", .bare = true}});
+  std::vector<AgentClient::Query> query = {{.name = "recurse", .value = "", .bare = true}};
+  if (const auto at = command.flags->value("at")) query.push_back({"at", *at});
+  auto response = command.client->call("GET", "/v1/kv/" + escape_path(prefix), std::move(query));
   Result<std::vector<api::KvEntry>> entries;
   if (!response) {
     entries = std::unexpected(response.error());

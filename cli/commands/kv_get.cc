@@ -18,6 +18,7 @@ constexpr std::string_view kv_get_usage = R"(Usage: conclave kv get [flags] [KEY
 
       $ conclave kv get app/limit
       $ conclave kv get -detailed app/limit
+      $ conclave kv get -at=-10m app/limit
       $ conclave kv get -keys app/)";
 
 std::string shown_value(const api::KvEntry& entry, bool base64) {
@@ -42,8 +43,10 @@ int failed(Terminal& terminal, const Error& error) {
 }
 
 /// The body of a GET, nullopt for a 404.
-Result<std::optional<std::string>> fetch(const AgentClient& client, const std::string& key,
+Result<std::optional<std::string>> fetch(const AgentClient& client, const ParsedFlags& flags,
+                                         const std::string& key,
                                          std::vector<AgentClient::Query> query) {
+  if (const auto at = flags.value("at")) query.push_back({"at", *at});
   auto response = client.call("GET", "/v1/kv/" + escape_path(key), std::move(query));
   if (!response) return std::unexpected(response.error());
   if (response->status == 404) return std::nullopt;
@@ -54,8 +57,8 @@ Result<std::optional<std::string>> fetch(const AgentClient& client, const std::s
 int print_keys(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags,
                const std::string& key) {
   const std::string separator = flags.value("separator").value_or("/");
-  auto body =
-      fetch(client, key, {{.name = "keys", .value = "", .bare = true}, {"separator", separator}});
+  auto body = fetch(client, flags, key,
+                    {{.name = "keys", .value = "", .bare = true}, {"separator", separator}});
   if (!body) return failed(terminal, body.error());
   if (!*body) return exit_ok;
   auto keys = decode_answer<std::vector<std::string>>(**body);
@@ -66,7 +69,7 @@ int print_keys(Terminal& terminal, const AgentClient& client, const ParsedFlags&
 
 int print_tree(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags,
                const std::string& key) {
-  auto body = fetch(client, key, {{.name = "recurse", .value = "", .bare = true}});
+  auto body = fetch(client, flags, key, {{.name = "recurse", .value = "", .bare = true}});
   if (!body) return failed(terminal, body.error());
   if (!*body) return exit_ok;
   auto entries = decode_answer<std::vector<api::KvEntry>>(**body);
@@ -87,7 +90,7 @@ int print_tree(Terminal& terminal, const AgentClient& client, const ParsedFlags&
 
 int print_one(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags,
               const std::string& key) {
-  auto body = fetch(client, key, {});
+  auto body = fetch(client, flags, key, {});
   if (!body) return failed(terminal, body.error());
   std::vector<api::KvEntry> entries;
   if (*body) {
@@ -110,13 +113,15 @@ int print_one(Terminal& terminal, const AgentClient& client, const ParsedFlags& 
 }  // namespace
 
 int run_kv_get(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, kv_get_usage,
-                                      {{"base64", true, "print values in base64"},
-                                       {"detailed", true, "print everything about the key"},
-                                       {"keys", true, "list only the names of keys below a prefix"},
-                                       {"recurse", true, "list all pairs below a prefix"},
-                                       {"separator", false, "where -keys cuts the names [/]"}},
-                                      arguments);
+  auto command =
+      begin_client_command(terminal, kv_get_usage,
+                           {{"at", false, "read what was then: a revision, a time, or -10m"},
+                            {"base64", true, "print values in base64"},
+                            {"detailed", true, "print everything about the key"},
+                            {"keys", true, "list only the names of keys below a prefix"},
+                            {"recurse", true, "list all pairs below a prefix"},
+                            {"separator", false, "where -keys cuts the names [/]"}},
+                           arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& words = command.flags->positionals();
   if (words.size() > 1) {

@@ -32,12 +32,21 @@ constexpr std::string_view diff_usage = R"(Usage: conclave kv diff -from POINT [
 
 constexpr std::string_view undo_usage = R"(Usage: conclave kv undo [-dry-run] -to POINT PREFIX
 
-  Takes all keys below a prefix back to what they were, in one transaction, and shows the changes.
-  Nothing is done if somebody changes one of them meanwhile. Points are as in `conclave kv diff`.
-  A key that a session holds is not deleted. A key that had a ttl gets it anew.
+  Takes all keys below a prefix back to what they were, and shows the changes. Up to 400 keys are one
+  transaction, more are several. It stops if another client changes one of them meanwhile. Points
+  are as in `conclave kv diff`. A key that a session holds, now or then, is left as it is and named.
+  A key that had a ttl gets it anew.
 
       $ conclave kv undo -dry-run -to -10m app/
       $ conclave kv undo -to 4711 app/)";
+
+constexpr std::string_view purge_usage = R"(Usage: conclave kv purge [-recurse] KEY
+
+  Removes all values of a key from the history, for good; who changed it and when stays. The present
+  value is not touched, so delete or overwrite a secret first.
+
+      $ conclave kv delete app/password && conclave kv purge app/password
+      $ conclave kv purge -recurse secrets/)";
 
 constexpr std::size_t shown_value_bytes_max = 60;
 
@@ -152,15 +161,31 @@ int run_kv_undo(Terminal& terminal, const Arguments& arguments) {
   auto made = compare(*command.client, prefix, {{"to", *to}});
   if (!made) return complain_of_error(terminal, made.error().message);
   for (const api::KeyDifference& one : made->differences) {
-    if (one.is_of_session()) terminal.err << printable(one.key) << " stays: a session holds it\n";
+    if (one.is_of_session())
+      terminal.err << printable(one.key) << " stays: a session holds or held it\n";
   }
   std::erase_if(made->differences, [](const auto& one) { return one.is_of_session(); });
   print_differences(terminal.out, made->differences);
   if (flags.is_on("dry-run") || made->differences.empty()) return exit_ok;
-  const auto done = command.client->expect_ok("PUT", "/v1/history/undo/" + escape_path(prefix),
-                                              {{"to", *to}, {"seen", made->revision}});
-  if (!done) return complain_of_error(terminal, "Nothing was changed: " + done.error().message);
+  const auto done =
+      command.client->expect_ok("PUT", "/v1/history/undo/" + escape_path(prefix),
+                                {{"to", *to}, {"seen", made->revision}, {"batches", "true"}});
+  if (!done) return complain_of_error(terminal, "The undo has failed: " + done.error().message);
   terminal.out << "Success! Keys taken back: " << *done << "\n";
+  return exit_ok;
+}
+
+int run_kv_purge(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, purge_usage, {{"recurse", true, "purge all keys below the prefix KEY"}}, arguments);
+  if (command.exit_code) return *command.exit_code;
+  const std::string key = key_argument(*command.flags);
+  if (key.empty()) return complain_of_error(terminal, "This command takes one KEY");
+  const auto done =
+      command.client->expect_ok("DELETE", "/v1/history/key/" + escape_path(key),
+                                {{"recurse", command.flags->value("recurse").value_or("false")}});
+  if (!done) return complain_of_error(terminal, done.error().message);
+  terminal.out << "Success! The history has no values of: " << printable(key) << "\n";
   return exit_ok;
 }
 

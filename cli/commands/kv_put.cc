@@ -15,10 +15,12 @@ constexpr std::string_view kv_put_usage = R"(Usage: conclave kv put [flags] KEY 
 
   Writes DATA, the contents of a file, or standard input (-) to KEY. Without DATA the value is
   empty. With -cas it writes only if the key has not changed since it was read; with -acquire and
-  -release it acquires and releases the key's lock for a session.
+  -release it acquires and releases the key's lock for a session. With -lock and -fence it writes
+  only while that lock with a queue is held with that token.
 
       $ conclave kv put app/limit 100
       $ conclave kv put -cas -modify-index=123 app/limit 200
+      $ conclave kv put -lock="$CONCLAVE_LOCK" -fence="$CONCLAVE_LOCK_FENCE" app/version 42
       $ pg_dump shop | conclave kv put backup/shop -)";
 
 /// The query for the requested kind of write, and what to print.
@@ -31,6 +33,9 @@ struct Write {
 Write describe_write(const ParsedFlags& flags, const std::string& key) {
   Write write;
   write.query.push_back({"flags", flags.value("flags").value_or("0")});
+  for (const char* name : {"lock", "fence"}) {
+    if (const auto value = flags.value(name)) write.query.push_back({name, *value});
+  }
   const std::string session = flags.value("session").value_or("");
   if (flags.is_on("cas")) {
     write.query.push_back({"cas", flags.value("modify-index").value_or("0")});
@@ -59,6 +64,8 @@ int run_kv_put(Terminal& terminal, const Arguments& arguments) {
       {{"acquire", true, "acquire the key's lock for -session"},
        {"base64", true, "decode DATA from base64"},
        {"cas", true, "write only if the key's ModifyIndex equals -modify-index"},
+       {"fence", false, "the token with which -lock must be held"},
+       {"lock", false, "write only while this lock with a queue is held with -fence"},
        {"flags", false, "number to store with the value [0]"},
        {"modify-index", false, "the expected ModifyIndex, 0 if the key must not exist; for -cas"},
        {"release", true, "release the key's lock for -session"},

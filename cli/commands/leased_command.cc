@@ -1,6 +1,7 @@
 #include "cli/commands/leased_command.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <utility>
@@ -24,8 +25,10 @@ LeasedCommand::LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int>
       agent_(agent),
       changed_(loop),
       child_(loop, changed_),
-      signals_(loop.context(), SIGINT, SIGTERM) {
-  for (const int number : forwarded) signals_.add(number);
+      signals_(loop.context()),
+      forwarded_(forwarded) {
+  add_signals(signals_, std::array{SIGINT, SIGTERM, SIGHUP});
+  add_signals(signals_, forwarded);
   loop_.spawn("signals", take_signals());
 }
 
@@ -130,6 +133,10 @@ Task<Result<void>> LeasedCommand::finish(std::string method, std::string path,
   }
 }
 
+Task<void> LeasedCommand::give_up(std::string path, AgentTasks::Query query) {
+  co_await agent_.change("DELETE", std::move(path), std::move(query), {}, answer_time_min);
+}
+
 void LeasedCommand::lose(std::string why) {
   if (lost_because_.empty()) lost_because_ = std::move(why);
   changed_.notify_all();
@@ -139,7 +146,7 @@ Task<void> LeasedCommand::take_signals() {
   for (;;) {
     const auto [error, number] = co_await signals_.async_wait(as_result);
     if (error) co_return;
-    if (number != SIGINT && number != SIGTERM && is_running()) {
+    if (std::ranges::count(forwarded_, number) > 0 && is_running()) {
       child_.send_signal(number);
       continue;
     }

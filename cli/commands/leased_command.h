@@ -27,8 +27,8 @@ struct Lease {
 
 class LeasedCommand {
  public:
-  /// SIGINT and SIGTERM end the command, and the `forwarded` signals are passed on to it. Without a
-  /// lease, all of them stop the loop.
+  /// The `forwarded` signals, which outlive this object, are passed on to the command. SIGINT,
+  /// SIGTERM and SIGHUP otherwise end it. Without a lease, all of them stop the loop.
   LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded);
 
   enum class End : std::uint8_t { by_itself, stopped, lost };
@@ -37,6 +37,9 @@ class LeasedCommand {
   /// Gives the lease up with this request, which is repeated until the servers have it or the lease
   /// is over. A second signal stops the loop.
   Task<Result<void>> finish(std::string method, std::string path, AgentTasks::Query query);
+  /// One attempt to release a lock that is lost, when the command has ended. After a restore it
+  /// would otherwise keep others out until its time is over.
+  Task<void> give_up(std::string path, AgentTasks::Query query);
 
   /// For who learns of that between two renewals.
   void lose(std::string why);
@@ -64,6 +67,7 @@ class LeasedCommand {
   ChildCommand child_;
   std::optional<Watchdog> watchdog_;
   boost::asio::signal_set signals_;
+  const std::span<const int> forwarded_;
   Phase phase_ = Phase::without_lease;
   std::uint64_t runs_ = 0;    ///< That have ended.
   Nanos good_until_{};        ///< The servers keep the lease at least until then.

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "api/rest/names.h"
 #include "base/core/text.h"
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"
@@ -17,7 +18,8 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view limit_usage = R"(Usage: conclave limit [flags] NAME COMMAND...
+constexpr std::string_view limit_usage =
+    R"(Usage: conclave limit [flags] NAME -- COMMAND [ARGUMENT...]
 
   Runs COMMAND as soon as fewer than -n commands with this NAME began within the last -per, wherever
   in the cluster. Those who wait are served in order. The exit code is that of the command; 124 if
@@ -26,9 +28,9 @@ constexpr std::string_view limit_usage = R"(Usage: conclave limit [flags] NAME C
   With -burst it is a token bucket: so many may begin at once after a rest, and then -n in each
   -per, evenly spaced.
 
-      $ conclave limit -n=5 mails ./send-mail ann@example.com
-      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder ./look-up Berlin
-      $ conclave limit -n=10 -burst=50 sms ./send-sms 555-0100)";
+      $ conclave limit -n=5 mails -- ./send-mail ann@example.com
+      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder -- ./look-up Berlin
+      $ conclave limit -n=10 -burst=50 sms -- ./send-sms 555-0100)";
 
 /// Of a bucket: the time in which one more may begin.
 Result<Nanos> refill_time(const std::string& count, const std::string& period) {
@@ -58,14 +60,16 @@ Result<api::ClientResponse> wait_for_turn(const Terminal& terminal, const AgentC
 }  // namespace
 
 int run_limit(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, limit_usage,
-                           {{"n", false, "so many may begin [1]"},
-                            {"per", false, "in this time, at least 1s [1s]"},
-                            {"burst", false, "so many may begin at once, the others evenly spaced"},
-                            {"timeout", false, "give up if it cannot begin within this time [24h]"},
-                            {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
-                           arguments);
+  auto command = begin_client_command(
+      terminal, limit_usage,
+      {{"n", false, "so many may begin [1]"},
+       {"per", false, "in this time, at least 1s [1s]"},
+       {"burst", false, "so many may begin at once, the others evenly spaced"},
+       {"timeout", false, "give up if it cannot begin within this time [24h]"},
+       {"no-wait", true, "give up at once if it cannot begin, like -timeout=0"},
+       conflict_exit_flag,
+       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"}},
+      arguments);
   if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
   const ParsedFlags& flags = *command.flags;
   const auto& words = flags.positionals();
@@ -74,7 +78,14 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
     return exit_not_run;
   };
   if (words.size() < 2) return refuse_run("NAME and COMMAND must be specified");
-  const auto timeout = parse_duration(flags.value("timeout").value_or("24h"));
+  const auto name = api::parse_name(words.front(), api::NameOf::lock);
+  if (!name) return refuse_run(name.error().message);
+  const auto line = read_command_line(flags, terminal);
+  if (!line) return refuse_run(line.error().message);
+  const auto conflict_exit_code = read_conflict_exit_code(flags);
+  if (!conflict_exit_code) return refuse_run(conflict_exit_code.error().message);
+  const auto timeout =
+      parse_duration(flags.is_on("no-wait") ? "0s" : flags.value("timeout").value_or("24h"));
   if (!timeout) return refuse_run(timeout.error().message);
   // At least one attempt, however short the timeout.
   const Nanos wait = std::clamp<Nanos>(*timeout, std::chrono::milliseconds(1), server_wait_max);
@@ -89,25 +100,26 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
   }
 
   const auto turn =
-      wait_for_turn(terminal, *command.client, "/v1/lock/" + escape_path(words.front()),
+      wait_for_turn(terminal, *command.client, "/v1/lock/" + escape_path(*name),
                     {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}}, wait);
   if (!turn && turn.error().code == ErrorCode::exists) {
     terminal.err << "not begun: too many others were first\n";
-    return exit_too_late;
+    return *conflict_exit_code;
   }
   if (!turn) return refuse_run(turn.error().message);
   if (turn->status != 200) return refuse_run(unexpected_response(*turn).message);
 
   // The command takes the place of this program, with its exit code and signals.
-  const std::vector<std::string> argv = child_argv(
-      {words.begin() + 1, words.end()}, flags.value("shell").value_or("true") == "true", terminal);
+  const std::vector<std::string>& argv = line->argv;
   std::vector<char*> pointers;
   for (const std::string& word : argv) pointers.push_back(const_cast<char*>(word.c_str()));
   pointers.push_back(nullptr);
   terminal.out.flush();
   std::signal(SIGPIPE, SIG_DFL);  // We ignore it, and the command would, too.
   ::execvp(pointers.front(), pointers.data());
-  return refuse_run("cannot run " + argv.front() + ": " + std::strerror(errno));
+  const int error = errno;
+  terminal.err << "cannot run " << argv.front() << ": " << std::strerror(error) << "\n";
+  return line->exit_code_for({error == ENOENT ? ErrorCode::not_found : ErrorCode::io, ""});
 }
 
 }  // namespace conclave::cli

@@ -7,6 +7,7 @@
 #include <memory>
 #include <ostream>
 
+#include "api/rest/names.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "base/run/sleep.h"
@@ -20,7 +21,9 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view lock_usage = R"(Usage: conclave lock [flags] PREFIX COMMAND...
+constexpr std::string_view lock_usage =
+    R"(Usage: conclave lock [flags] PREFIX -- COMMAND [ARGUMENT...]
+       conclave lock [flags] PREFIX SHELL_COMMAND...
 
   Runs COMMAND while holding the lock below PREFIX, so that only one such command runs at a time in
   the whole cluster (or up to N of them, with -n=N). It waits for the lock, runs the command with
@@ -29,23 +32,27 @@ constexpr std::string_view lock_usage = R"(Usage: conclave lock [flags] PREFIX C
   command gets SIGTERM, and SIGKILL after 5 seconds, so that it does not run beside the next holder.
   SIGINT and SIGTERM to this program end the command in the same way.
 
+  The words behind -- are run as they are. Without --, they are joined and given to a shell.
+
   The command also gets CONCLAVE_LOCK_FENCE (not with -n), a number that grows with every new
   holder. Pass it to the resource that the lock protects, and have the resource refuse numbers
   smaller than one it has seen. Then a holder that was suspended while it lost the lock does no
   harm.
 
-      $ conclave lock backup/shop pg_dump -f /backup/shop shop
-      $ conclave lock -timeout=10s -child-exit-code migrate ./migrate.sh
-      $ conclave lock -n=3 builders make -j4
+      $ conclave lock backup/shop -- pg_dump -f /backup/shop shop
+      $ conclave lock -timeout=10s -child-exit-code migrate -- ./migrate.sh
+      $ conclave lock -n=3 builders -- make -j4
 
   With -fair, waiting programs get the lock in the order in which they asked, the next one at once
   when it is released. These are other locks than those without -fair: the two do not exclude each
-  other. The exit code is then that of the command; 124 if the lock was not acquired in time; 125 if
-  anything else went wrong, or the lock was lost. Such a lock has no session: it lasts 20 seconds,
-  and is renewed. The command is also ended if this program is killed or suspended.
+  other. The exit code is then that of the command; 124 if another client has the lock; 125 if the
+  cluster cannot say, the lock was lost, or anything else went wrong; 126 or 127 if the command
+  cannot be started. Such a lock has no session: it lasts for -ttl, and is renewed. The command is
+  also ended if this program is killed or suspended. CONCLAVE_LOCK is the name of the lock.
 
-      $ conclave lock -fair -timeout=1m deploy/shop ./deploy.sh
-      $ conclave lock -fair -text="$(hostname):8080" leaders/shop ./serve)";
+      $ conclave lock -fair -timeout=1m deploy/shop -- ./deploy.sh
+      $ conclave lock -fair -no-wait -with=db/shop backup -- ./backup.sh
+      $ conclave lock -fair -text="$(hostname):8080" leaders/shop -- ./serve)";
 
 constexpr Nanos wait_at_once_max = std::chrono::seconds(15);
 /// Between attempts while a lock-delay is in force, as api.DefaultLockRetryTime.
@@ -68,7 +75,7 @@ class LockRun {
         child_(loop, changed_),
         signals_(loop.context()) {
     for (const int number : {SIGINT, SIGTERM}) signals_.add(number);
-    for (const int number : forwarded_signals) signals_.add(number);
+    add_signals(signals_, forwarded_signals);
   }
 
   Task<void> run(int* exit_code) {
@@ -263,7 +270,25 @@ class LockRun {
   bool lost_ = false;
 };
 
-Result<LockOptions> read_options(const ParsedFlags& flags) {
+constexpr const char* fair_flags[] = {
+    "text", "label", "with", "shared", "no-wait", "ttl", "conflict-exit-code"};
+
+Result<void> read_fair_options(const ParsedFlags& flags, LockOptions& options) {
+  CONCLAVE_TRY_ASSIGN(options.prefix, api::parse_name(options.prefix, api::NameOf::lock));
+  CONCLAVE_TRY_ASSIGN(options.ttl, read_lease_time(flags));
+  CONCLAVE_TRY_ASSIGN(options.conflict_exit_code, read_conflict_exit_code(flags));
+  options.text = flags.value("text").value_or("");
+  options.label = flags.value("label").value_or("");
+  options.with = flags.all("with");
+  options.is_shared = flags.is_on("shared");
+  options.waits = !flags.is_on("no-wait");
+  if (options.is_shared && flags.value("n")) return refuse("-shared and -n exclude each other");
+  if (!options.waits && options.timeout > Nanos{})
+    return refuse("-no-wait and -timeout exclude each other");
+  return {};
+}
+
+Result<LockOptions> read_options(const ParsedFlags& flags, const Terminal& terminal) {
   LockOptions options;
   const auto bad = [](std::string_view sentence) {
     return fail(ErrorCode::bad_request, std::string(sentence));
@@ -277,27 +302,30 @@ Result<LockOptions> read_options(const ParsedFlags& flags) {
   if (words.size() < 2) return bad("Key prefix and child command must be specified");
   options.prefix = words.front();
   if (options.prefix.starts_with('/')) options.prefix.erase(0, 1);
-  options.words.assign(words.begin() + 1, words.end());
+  CONCLAVE_TRY_ASSIGN(options.command, read_command_line(flags, terminal));
   const auto older = flags.value("try");
   CONCLAVE_TRY_ASSIGN(options.timeout,
                       parse_duration(flags.value("timeout").value_or(older.value_or("0s"))));
   if (options.timeout < Nanos{0}) return bad("Timeout must be positive");
   options.name = flags.value("name").value_or("");
   if (options.name.empty() && !flags.is_on("fair")) {
-    options.name =
-        fmt::format("Consul lock for '{}' at '{}'", fmt::join(options.words, " "), options.prefix);
+    const auto command = words.begin() + (options.command.is_literal ? 2 : 1);
+    options.name = fmt::format("Consul lock for '{}' at '{}'", fmt::join(command, words.end(), " "),
+                               options.prefix);
   }
-  options.shell = flags.value("shell").value_or("true") == "true";
   options.pass_stdin = flags.is_on("pass-stdin");
   options.verbose = flags.is_on("verbose");
   options.child_exit_code = flags.is_on("child-exit-code");
-  options.text = flags.value("text").value_or("");
-  if (!options.text.empty() && !flags.is_on("fair")) return bad("-text needs -fair");
+  if (flags.is_on("fair")) CONCLAVE_TRY(read_fair_options(flags, options));
+  for (const std::string name : fair_flags) {
+    if (!flags.is_on("fair") && !flags.value(name).value_or("").empty())
+      return bad("-" + name + " needs -fair");
+  }
   return options;
 }
 
 int run_under_lock(Terminal& terminal, const AgentClient& client, const LockOptions& options) {
-  const auto node = client.node_name();
+  const auto node = client.node_name_if_allowed();
   if (!node) {
     terminal.err << "Error querying Consul agent: " << node.error().message << "\n";
     return exit_failed;
@@ -316,7 +344,7 @@ ProcessOptions locked_process(const LockOptions& options, const std::string& fen
                               const Terminal& terminal) {
   terminal.out.flush();
   ProcessOptions process;
-  process.argv = child_argv(options.words, options.shell, terminal);
+  process.argv = options.command.argv;
   process.environment = {"CONSUL_LOCK_HELD=true"};
   if (!fence.empty()) process.environment.push_back("CONCLAVE_LOCK_FENCE=" + fence);
   process.capture_output = false;
@@ -342,7 +370,13 @@ int run_lock(Terminal& terminal, const Arguments& arguments) {
        {"child-exit-code", true, "exit with 2 if the command fails"},
        {"fair", true, "wait in a queue, and exit as the command does"},
        {"text", false, "with -fair: what others see of the holder, such as its address"},
-       {"shell", true, "run the command with $SHELL or /bin/sh [true]"},
+       {"label", false, "with -fair: the holder's name in refusals and lists"},
+       {"no-wait", true, "with -fair: give up at once if the lock is taken"},
+       {"shared", true, "with -fair: hold it together with all others that say -shared"},
+       {"with", false, "with -fair: another lock to take at the same time; can be repeated"},
+       {"ttl", false, "with -fair: if this host fails, the lock is free after this time [20s]"},
+       conflict_exit_flag,
+       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
        {"pass-stdin", true, "pass standard input to the command"},
        {"verbose", true, "print each step"}},
       arguments);
@@ -351,7 +385,7 @@ int run_lock(Terminal& terminal, const Arguments& arguments) {
       command.flags ? command.flags->is_on("fair") : std::ranges::count(arguments, "-fair") > 0;
   const int exit_refused = is_fair ? exit_not_run : exit_failed;
   if (command.exit_code) return exit_refused;
-  auto options = read_options(*command.flags);
+  auto options = read_options(*command.flags, terminal);
   if (!options) {
     terminal.err << options.error().message << "\n";
     return exit_refused;

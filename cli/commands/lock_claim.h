@@ -51,9 +51,6 @@ class Claim {
   virtual Task<Result<CleanUp>> clean_up() = 0;
 };
 
-/// The prefix without leading, trailing and double slashes, as Go's path.Join makes it.
-std::string clean_prefix(std::string_view prefix);
-
 /// With `holders_max` 1 a lock on `prefix`/.lock, otherwise a semaphore below `prefix`. `agent`
 /// must outlive it.
 std::unique_ptr<Claim> make_claim(AgentTasks& agent, std::string_view prefix,

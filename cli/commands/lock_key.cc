@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/model/kv.h"
+#include "api/rest/names.h"
 #include "cli/commands/lock_claim.h"
 #include "cli/commands/lock_semaphore.h"
 
@@ -112,18 +113,9 @@ class KeyClaim final : public Claim {
 
 }  // namespace
 
-std::string clean_prefix(std::string_view prefix) {
-  std::string clean;
-  for (const char c : prefix) {
-    if (c != '/' || (!clean.empty() && clean.back() != '/')) clean += c;
-  }
-  if (clean.ends_with('/')) clean.pop_back();
-  return clean;
-}
-
 std::unique_ptr<Claim> make_claim(AgentTasks& agent, std::string_view prefix,
                                   std::uint64_t holders_max) {
-  const std::string clean = clean_prefix(prefix);
+  const std::string clean = api::clean_name(prefix);
   if (holders_max > 1) return make_semaphore_claim(agent, clean, holders_max);
   return std::make_unique<KeyClaim>(agent, clean.empty() ? ".lock" : clean + "/.lock");
 }

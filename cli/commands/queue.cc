@@ -1,12 +1,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <ostream>
 #include <string>
 #include <vector>
 
 #include "api/model/queue.h"
+#include "api/rest/names.h"
+#include "base/core/printable.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/columns.h"
 #include "cli/commands/commands.h"
@@ -42,20 +43,29 @@ constexpr std::string_view queue_delete_usage = R"(Usage: conclave queue delete 
 
 std::string queue_path(const std::string& queue) { return "/v1/queue/" + escape_path(queue); }
 
-/// With another name a path is not that of the queue: "jobs/take" would take a task of "jobs".
-bool is_queue_name(const std::string& name) {
-  const auto is_end = [&](std::string_view end) { return name.ends_with(end); };
-  return !name.starts_with('/') && !name.contains("//") &&
-         std::ranges::none_of(std::array{"/", "/take", "/renew", "/return", "/retry"}, is_end);
-}
-
 /// The words after the flags, if there are as many as there should be.
 std::optional<std::vector<std::string>> queue_words(Terminal& terminal, const ParsedFlags& flags,
                                                     std::size_t most) {
-  const auto& words = flags.positionals();
-  if (!words.empty() && !words.front().empty() && words.size() <= most) return words;
-  complain(terminal, words.size() > most ? "Too many arguments" : "Missing QUEUE argument");
-  return std::nullopt;
+  std::vector<std::string> words = flags.positionals();
+  if (words.empty() || words.front().empty() || words.size() > most) {
+    complain(terminal, words.size() > most ? "Too many arguments" : "Missing QUEUE argument");
+    return std::nullopt;
+  }
+  // With another name a path is not that of the queue: "jobs/take" would take a task of "jobs".
+  auto name = api::parse_name(words.front(), api::NameOf::queue);
+  if (!name) {
+    complain(terminal, name.error().message);
+    return std::nullopt;
+  }
+  words.front() = std::move(*name);
+  return words;
+}
+
+/// Like "-delay=1h" behind the name, where it would become the task.
+bool is_flag_among(std::string_view word, const std::vector<FlagSpec>& specs) {
+  if (!word.starts_with('-')) return false;
+  word.remove_prefix(word.starts_with("--") ? 2 : 1);
+  return std::ranges::count(specs, word.substr(0, word.find('=')), &FlagSpec::name) > 0;
 }
 
 int tell_queue_result(Terminal& terminal, const Result<std::string>& answer,
@@ -98,20 +108,21 @@ int list_tasks(Terminal& terminal, const AgentClient& client, const std::string&
 }  // namespace
 
 int run_queue_put(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, queue_put_usage,
-      {{"attempts", false, "after so many that failed it is a dead letter; 0: never [10]"},
-       {"delay", false, "nobody gets it earlier, e.g. 10m [0s]"},
-       {"order", false, "tasks with the same text here are done one after the other"},
-       {"pause", false, "after the first failure; it doubles with each [1s]"}},
-      arguments);
+  const std::vector<FlagSpec> own = {
+      {"attempts", false, "after so many that failed it is a dead letter; 0: never [10]"},
+      {"delay", false, "nobody gets it earlier, e.g. 10m [0s]"},
+      {"order", false, "tasks with the same text here are done one after the other"},
+      {"pause", false, "after the first failure; it doubles with each [1s]"}};
+  auto command = begin_client_command(terminal, queue_put_usage, own, arguments);
   if (command.exit_code) return *command.exit_code;
   const auto words = queue_words(terminal, *command.flags, 2);
   if (!words) return exit_failed;
-  if (!is_queue_name(words->front())) {
+  if (command.flags->positionals().front().ends_with('/')) {
+    return complain(terminal, "The name of a queue must not end in a slash");
+  }
+  if (words->size() == 2 && is_flag_among(words->back(), own)) {
     return complain(terminal,
-                    "The name of a queue has no slash at its ends, no two in a row, and does not "
-                    "end in /take, /renew, /return or /retry");
+                    in_quotes(words->back()) + " must stand before the name of the queue");
   }
   auto data = read_data_argument(words->size() == 2 ? words->back() : "", terminal);
   if (!data) return complain(terminal, data.error().message);
@@ -163,6 +174,14 @@ int run_queue_delete(Terminal& terminal, const Arguments& arguments) {
   }
   if (words->size() == 2) query.push_back({"task", words->back()});
   if (query.size() != 1) return complain(terminal, "Either TASK, -dead or -all is needed");
+  if (words->size() == 2) {
+    // Removing is done even if the task is gone, so that a worker can repeat it.
+    const auto task = command.client->call("GET", queue_path(words->front()), query);
+    if (task && task->status == 404) {
+      return complain(terminal, "Queue " + in_quotes(words->front()) + " has no task " +
+                                    printable(words->back()));
+    }
+  }
   const auto answer =
       command.client->expect_ok("DELETE", queue_path(words->front()), std::move(query));
   return tell_queue_result(terminal, answer, "Removed");

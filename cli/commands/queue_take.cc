@@ -3,6 +3,7 @@
 #include <ostream>
 #include <utility>
 
+#include "api/rest/names.h"
 #include "base/run/sleep.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/leased_command.h"
@@ -11,26 +12,27 @@ namespace conclave::cli {
 namespace {
 
 constexpr std::string_view queue_take_usage =
-    R"(Usage: conclave queue take [flags] QUEUE COMMAND...
+    R"(Usage: conclave queue take [flags] QUEUE -- COMMAND [ARGUMENT...]
 
   Takes a task and runs COMMAND with it on standard input. If the command succeeds, the task is
   done; if it fails, the task is given back and comes again after a pause. The lease is renewed
   while the command runs. If that fails, or this program is killed, the command is ended, and the
-  task comes again when the lease ends. SIGINT and SIGTERM end the command, too, and whatever its
-  exit code, the task is given back as if it had not been taken.
+  task comes again when the lease ends. SIGINT, SIGTERM and SIGHUP end the command, too, and
+  whatever its exit code, the task is given back as if it had not been taken.
   CONCLAVE_TASK in the command's environment names the task and the attempt.
 
   The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
-  wrong, or somebody else has the task by now. With -all it is 0 when there are no more tasks.
+  wrong, or somebody else has the task by now. With -all it is 0 when there are no more tasks,
+  and standard error says how many attempts failed.
 
-      $ conclave queue take -wait=1h mails 'sendmail ann@example.com'
-      $ conclave queue take -all -wait=24h films './convert > film-$CONCLAVE_TASK.mp4')";
+      $ conclave queue take -wait=1h mails -- sendmail ann@example.com
+      $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4')";
 
 constexpr Nanos take_again_after = std::chrono::seconds(1);
 
 struct TakeOptions {
   std::string queue;
-  std::vector<std::string> argv;
+  CommandLine command;
   std::string worker;
   Nanos wait{};
   Nanos lease{};
@@ -52,6 +54,9 @@ class TakeRun {
       *exit_code = co_await do_one();
     } while (options_.all && !command_.is_stopping() && !is_empty_ && !is_refused_);
     if (options_.all && is_empty_) *exit_code = exit_ok;
+    if (options_.all && failures_ > 0) {
+      terminal_.err << "Attempts that failed: " << failures_ << " of " << attempts_ << std::endl;
+    }
     loop_.stop();
   }
 
@@ -74,7 +79,7 @@ class TakeRun {
   Task<int> work_on(TaskInHand task, Nanos asked_at) {
     using End = LeasedCommand::End;
     ProcessOptions process;
-    process.argv = options_.argv;
+    process.argv = options_.command.argv;
     process.environment = {"CONCLAVE_TASK=" + task.name};
     process.input = std::move(task.body);
     process.capture_output = false;
@@ -88,11 +93,16 @@ class TakeRun {
     // Who is told to stop may exit with 0 in the middle of his work.
     const bool was_tried = end == End::by_itself;
     const bool is_done = was_tried && result && result->exit_code == 0;
+    attempts_ += was_tried ? 1 : 0;
+    failures_ += was_tried && !is_done ? 1 : 0;
     if (!was_tried) query.push_back({.name = "untried", .value = "", .bare = true});
     const auto told = co_await command_.finish(is_done ? "DELETE" : "PUT",
                                                is_done ? path_ : path_ + "/return", query);
     is_refused_ = !end;
-    if (!end) co_return not_run("Error starting the command: " + end.error().message);
+    if (!end) {
+      not_run("Error starting the command: " + end.error().message);
+      co_return options_.command.exit_code_for(end.error());
+    }
     if (!told) co_return not_run(told.error().message);
     co_return result ? result->exit_code : exit_not_run;
   }
@@ -108,6 +118,8 @@ class TakeRun {
   const std::string path_;
   AgentTasks agent_;
   LeasedCommand command_;
+  int attempts_ = 0;
+  int failures_ = 0;
   bool is_empty_ = false;    ///< There was no task in time.
   bool is_refused_ = false;  ///< It would be the same the next time.
 };
@@ -116,9 +128,8 @@ Result<TakeOptions> read_take_options(const ParsedFlags& flags, const Terminal& 
   TakeOptions options;
   const auto& words = flags.positionals();
   if (words.size() < 2) return refuse("QUEUE and COMMAND must be specified");
-  options.queue = words.front();
-  options.argv = child_argv({words.begin() + 1, words.end()},
-                            flags.value("shell").value_or("true") == "true", terminal);
+  CONCLAVE_TRY_ASSIGN(options.queue, api::parse_name(words.front(), api::NameOf::queue));
+  CONCLAVE_TRY_ASSIGN(options.command, read_command_line(flags, terminal));
   options.worker = flags.value("worker").value_or("");
   options.all = flags.is_on("all");
   CONCLAVE_TRY_ASSIGN(options.wait, parse_duration(flags.value("wait").value_or("0s")));
@@ -135,7 +146,7 @@ int run_queue_take(Terminal& terminal, const Arguments& arguments) {
       terminal, queue_take_usage,
       {{"all", true, "go on with the next task until there are none"},
        {"lease", false, "if this host fails, the task comes again after this time [30s]"},
-       {"shell", true, "run the command with $SHELL or /bin/sh [true]"},
+       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
        {"wait", false, "how long to wait for a task, up to 24h [0s]"},
        {"worker", false, "our name, for those who look"}},
       arguments);

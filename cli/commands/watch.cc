@@ -53,7 +53,7 @@ class WatchRun {
         child_ended_(loop),
         signals_(loop.context()) {
     for (const int number : {SIGINT, SIGTERM}) signals_.add(number);
-    for (const int number : forwarded_signals) signals_.add(number);
+    add_signals(signals_, forwarded_signals);
   }
 
   Task<void> run(int* exit_code) {

@@ -1,4 +1,5 @@
 #include "cli/commands/lock_semaphore.h"
+#include "api/rest/names.h"
 
 #include <gtest/gtest.h>
 
@@ -52,9 +53,9 @@ TEST(Semaphore, a_key_of_another_use_or_limit_is_refused) {
 }
 
 TEST(Claim, prefixes_are_joined_as_gos_path_join_does) {
-  EXPECT_EQ(clean_prefix("/a//b/"), "a/b");
-  EXPECT_EQ(clean_prefix("a"), "a");
-  EXPECT_EQ(clean_prefix("//"), "");
+  EXPECT_EQ(api::clean_name("/a//b/"), "a/b");
+  EXPECT_EQ(api::clean_name("a"), "a");
+  EXPECT_EQ(api::clean_name("//"), "");
 }
 
 }  // namespace
