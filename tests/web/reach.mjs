@@ -17,6 +17,7 @@ const pages = [
   '#/keys/app/logo.png',
   '#/keys/app/?new=1',
   '#/locks',
+  '#/jobs',
   '#/changes?name=billing',
   '#/access',
   '#/operations',

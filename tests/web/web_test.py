@@ -64,6 +64,9 @@ class WebTest(unittest.TestCase):
     def test_a_lock_can_be_taken_from_who_has_it(self):
         self.finish(self.browse("locks.mjs"))
 
+    def test_queues_and_runs_are_shown_and_dead_letters_retried(self):
+        self.finish(self.browse("jobs.mjs"))
+
     def test_what_a_key_was_can_be_taken_back(self):
         self.finish(self.browse("past.mjs"))
 

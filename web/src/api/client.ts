@@ -15,7 +15,7 @@ export class Problem extends Error {
     return this.status === 0;
   }
   get isForbidden(): boolean {
-    return this.status === 403;
+    return this.status === 403 && !/^(Cross-site|Browsers may not)/.test(this.message);
   }
   get hasNoLeader(): boolean {
     return /No cluster leader|No known Consul servers/.test(this.message);

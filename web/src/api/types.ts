@@ -179,6 +179,7 @@ export interface ConfigurationReport {
 export interface LockClaim {
   Fence: number;
   Owner?: string;
+  Label?: string;
   Text?: string;
   Since: string;
   /** How many may hold it at a time; 0: any number. */
@@ -188,6 +189,54 @@ export interface LockClaim {
   Session?: string;
   TTL?: string;
   Times: number;
+  /** By a restore: it only keeps others out until its time is over. */
+  Revoked?: boolean;
+}
+
+export type TaskState = 'ready' | 'taken' | 'delayed' | 'behind' | 'dead';
+
+export interface QueueTask {
+  Task: number;
+  State: TaskState;
+  Order?: string;
+  Since: string;
+  Failures: number;
+  Attempts: number;
+  Worker?: string;
+}
+
+export interface QueueSummary {
+  Queue: string;
+  Ready: number;
+  Taken: number;
+  Delayed: number;
+  Behind: number;
+  Dead: number;
+  /** When the oldest task that is ready was put. */
+  Oldest?: string;
+}
+
+export interface QueueInfo extends QueueSummary {
+  Tasks: QueueTask[];
+}
+
+export interface OnceRun {
+  Fence: number;
+  Period: string;
+  Host: string;
+  State: 'running' | 'succeeded' | 'failed' | 'lost';
+  Began: string;
+  Duration?: string;
+  ExitCode?: number;
+}
+
+export interface OnceJob {
+  Name: string;
+  Per: string;
+  /** Periods in a row that ended without a successful run. */
+  Missed: number;
+  /** Newest first. */
+  Runs: OnceRun[];
 }
 
 export interface LockSummary {

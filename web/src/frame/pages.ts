@@ -3,6 +3,7 @@
 import type { Component } from 'svelte';
 import Access from '../pages/access/Access.svelte';
 import Changes from '../pages/changes/Changes.svelte';
+import Jobs from '../pages/jobs/Jobs.svelte';
 import Keys from '../pages/keys/Keys.svelte';
 import Locks from '../pages/locks/Locks.svelte';
 import Nodes from '../pages/nodes/Nodes.svelte';
@@ -11,7 +12,15 @@ import Overview from '../pages/overview/Overview.svelte';
 import Services from '../pages/services/Services.svelte';
 
 export type PageName =
-  'overview' | 'services' | 'nodes' | 'keys' | 'locks' | 'changes' | 'access' | 'operations';
+  | 'overview'
+  | 'services'
+  | 'nodes'
+  | 'keys'
+  | 'locks'
+  | 'jobs'
+  | 'changes'
+  | 'access'
+  | 'operations';
 
 export const pages: Record<PageName, Component> = {
   overview: Overview,
@@ -19,6 +28,7 @@ export const pages: Record<PageName, Component> = {
   nodes: Nodes,
   keys: Keys,
   locks: Locks,
+  jobs: Jobs,
   changes: Changes,
   access: Access,
   operations: Operations,

@@ -5,6 +5,7 @@
     nodes: 'M2.5 3h11v4h-11zm0 6h11v4h-11zM5 5h.01M5 11h.01',
     keys: 'M8.7 6.2A3.2 3.2 0 1 0 8.7 9H14V6.2zM5.6 7.6h.01M12 9v2',
     locks: 'M3.5 7h9v7h-9zM5.5 7V5a2.5 2.5 0 0 1 5 0v2',
+    jobs: 'M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 1.5',
     changes: 'M1.5 8.5h3l2-5 3 9 2-4h3',
     access: 'm8 2 5 2v4c0 3-2 5-5 6-3-1-5-3-5-6V4z',
     operations: 'M2.5 4h11M2.5 8h11M2.5 12h11M6 2.5v3m4 1v3m-5 1v3',

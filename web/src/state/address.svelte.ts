@@ -31,6 +31,7 @@ const pages = new Set([
   'nodes',
   'keys',
   'locks',
+  'jobs',
   'changes',
   'access',
   'operations',

@@ -37,13 +37,18 @@
     return () => end.abort();
   });
 
-  function change({ From, To }: Difference) {
+  const stays = ({ From, To }: Difference) => Boolean(From?.Session ?? To?.Session);
+
+  function change(one: Difference) {
+    if (stays(one)) return 'undo.stay';
+    const { From, To } = one;
     if (!To) return 'undo.delete';
     return From ? 'undo.change' : 'undo.create';
   }
   async function takeBack() {
-    await write('PUT', `/v1/history/undo/${pathOf(path)}`, { query: { to, seen } });
-    notices.say(t('undo.done', { count: count(found?.length ?? 0, 'keys') }));
+    const query = { to, seen, batches: 'true' };
+    const undone = await write<number>('PUT', `/v1/history/undo/${pathOf(path)}`, { query });
+    notices.say(t('undo.done', { count: count(undone, 'keys') }));
   }
 </script>
 
@@ -51,7 +56,7 @@
   title={t('undo.title', { path })}
   text={t('undo.text')}
   action={t('undo')}
-  disabled={!found?.length}
+  disabled={!found || found.every(stays)}
   onyes={takeBack}
   {onclose}
 >

@@ -22,6 +22,7 @@
 
   /** How long he has it. */
   function endOf(claim: LockClaim): string {
+    if (claim.Revoked) return t('queued.revoked');
     if (claim.Session) return t('queued.session');
     return claim.TTL ? t('queued.ttl', { time: claim.TTL }) : t('queued.connection');
   }
@@ -40,7 +41,7 @@
 {#snippet person(claim: LockClaim)}
   <div class="who">
     <b>{ownerOf(claim)}</b>
-    {#if claim.Owner && claim.Text}<span class="muted">{claim.Text}</span>{/if}
+    {#if (claim.Label || claim.Owner) && claim.Text}<span class="muted">{claim.Text}</span>{/if}
     {#if claim.Locks.length > 1}
       <span class="muted">
         {t('queued.together', { names: claim.Locks.filter((one) => one !== name).join(', ') })}

@@ -4,7 +4,7 @@
 
   /** Who holds or awaits a lock. */
   export function ownerOf(claim: LockClaim): string {
-    return claim.Owner || claim.Text || t('locks.unnamed');
+    return claim.Label || claim.Owner || claim.Text || t('locks.unnamed');
   }
 </script>
 
@@ -59,7 +59,7 @@
     {#snippet none()}
       <div class="card padded stack tight">
         <p class="muted">{t('queued.none')}</p>
-        <Command text="conclave lock -fair backup ./backup.sh" />
+        <Command text="conclave lock -fair backup -- ./backup.sh" />
       </div>
     {/snippet}
   </List>

@@ -1,0 +1,50 @@
+<script lang="ts">
+  // The last runs of one periodic job.
+  import { pathOf } from '../../api/client';
+  import { live } from '../../api/live.svelte';
+  import type { OnceJob } from '../../api/types';
+  import Ago from '../../parts/Ago.svelte';
+  import Heading from '../../parts/Heading.svelte';
+  import Loaded from '../../parts/Loaded.svelte';
+  import Note from '../../parts/Note.svelte';
+  import State from '../../parts/State.svelte';
+  import { href } from '../../state/address.svelte';
+  import { count, duration, goDuration, t } from '../../texts/text.svelte';
+  import { missedLookPeriod, runStatus } from './runs';
+  import Table from './Table.svelte';
+
+  let { name }: { name: string } = $props();
+
+  const job = live<OnceJob | null>(() => `/v1/once/${pathOf(name)}`, { every: missedLookPeriod });
+  const columns = $derived(
+    (['began', 'host', 'state', 'duration', 'exit'] as const).map((one) => t(`run.${one}`)),
+  );
+</script>
+
+<Heading title={name} above={{ text: t('jobs.title'), href: href(['jobs']) }}>
+  {#snippet aside()}
+    {#if job.data}
+      <span class="tag">{t('once.per', { time: duration(goDuration(job.data.Per)) })}</span>
+    {/if}
+  {/snippet}
+</Heading>
+
+{#if job.data === null}<Note title={t('once.missing')} />{/if}
+<Loaded from={job}>
+  {#snippet children({ Missed, Runs })}
+    {#if Missed > 0}
+      <Note kind="warn" title={count(Missed, 'missed')} text={t('once.missed.hint')} />
+    {/if}
+    <Table title={t('once.runs')} {columns}>
+      {#each Runs as run (run.Fence)}
+        <tr>
+          <td><Ago time={run.Began} /></td>
+          <td>{run.Host}</td>
+          <td><State status={runStatus[run.State]} text={t(`run.${run.State}`)} /></td>
+          <td class="number">{run.Duration ? duration(goDuration(run.Duration)) : ''}</td>
+          <td class="number">{run.ExitCode ?? ''}</td>
+        </tr>
+      {/each}
+    </Table>
+  {/snippet}
+</Loaded>
