@@ -8,7 +8,6 @@
 
 #include "api/codec/writer.h"
 #include "api/model/record.h"
-#include "api/rest/names.h"
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/text.h"
@@ -16,6 +15,7 @@
 #include "daemon/http/claims.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
+#include "daemon/http/names.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/lock_read.h"
@@ -71,12 +71,12 @@ Result<std::uint64_t> limit_of(const api::Request& request) {
   return invalid_value("limit", "it must be a number, 1 or greater");
 }
 
-Result<Wish> parse_wish(api::Request& request, std::string name) {
+Result<Wish> parse_wish(const ServerContext& context, api::Request& request, std::string name) {
   Wish wish;
   wish.take.locks.push_back(std::move(name));
   for (const auto& [parameter, value] : request.query) {
     if (parameter != "with") continue;
-    CONCLAVE_TRY_ASSIGN(std::string other, api::parse_name(value, api::NameOf::lock));
+    CONCLAVE_TRY_ASSIGN(std::string other, name_in_use(context, value, api::NameOf::lock));
     wish.take.locks.push_back(std::move(other));
   }
   for (const std::string& lock : wish.take.locks) {
@@ -216,7 +216,7 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
 
 Task<api::Response> lock::take(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
-  auto wish = parse_wish(request, std::move(name));
+  auto wish = parse_wish(*context, request, std::move(name));
   if (!wish.has_value()) return answered(api::error_response(wish.error()));
   const auto allowed = check_session(*context, requester, wish->take.session);
   if (!allowed.has_value()) return answered(api::error_response(allowed.error()));

@@ -7,12 +7,12 @@
 #include <string_view>
 #include <utility>
 
-#include "api/rest/names.h"
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 #include "daemon/access/rights.h"
 #include "daemon/http/acl_login.h"
 #include "daemon/http/forwarding.h"
+#include "daemon/http/names.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
 #include "daemon/http/snapshot_upload.h"
@@ -287,7 +287,7 @@ Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* co
   }
   for (const auto& [path, kind] : named_paths) {
     if (!std::string_view(endpoint->path).starts_with(path)) continue;
-    auto name = api::parse_name(rest, kind);
+    auto name = name_in_use(*context, rest, kind);
     if (!name) return answered(api::error_response(name.error()));
     rest = std::move(*name);
   }

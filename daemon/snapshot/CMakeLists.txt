@@ -1,1 +1,2 @@
-conclave_library(DEPS base_core base_run raft_core daemon_store daemon_state daemon_tables fmt::fmt)
+conclave_library(DEPS base_core base_run raft_core daemon_command daemon_store daemon_state
+                      daemon_tables fmt::fmt)
