@@ -45,7 +45,7 @@ Task<api::Response> register_check(AgentContext* context, CallerRequest request,
 
 Task<api::Response> deregister_check(AgentContext* context, CallerRequest request,
                                      std::string rest) {
-  static_cast<void>(request);
+  note_change(request, "check.deregister", rest);
   const Result<void> done = context->local.remove_check(rest);
   if (!done) co_return api::error_response(done.error());
   co_await context->syncer.push();

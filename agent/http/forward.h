@@ -24,7 +24,7 @@ struct ForwardContext {
   std::uint64_t txn_bytes_max = 512 * 1024;
   /// How old catalog and health reads without a consistency mode may be; 0: the leader answers.
   Nanos discovery_max_stale{};
-  std::unique_ptr<api::ClaimCarrier> carrier;
+  std::unique_ptr<api::ClaimCarrier> carrier{};
   SharedStreams streams{};
 };
 

@@ -61,7 +61,7 @@ Task<api::Response> register_service(AgentContext* context, CallerRequest reques
 
 Task<api::Response> deregister_service(AgentContext* context, CallerRequest request,
                                        std::string rest) {
-  static_cast<void>(request);
+  note_change(request, "service.deregister", rest);
   const Result<void> done = context->local.remove_service(rest);
   if (!done) co_return api::error_response(done.error());
   co_await context->syncer.push();

@@ -12,6 +12,7 @@ namespace conclave::agent {
 
 namespace {
 
+constexpr const char* node_info = "node info";
 constexpr Nanos turn_patience = std::chrono::minutes(1);
 constexpr Nanos refusal_pause = std::chrono::minutes(1);
 
@@ -125,6 +126,7 @@ Task<bool> Syncer::full_sync() {
   if (done) {
     co_await yield_turn(loop_);
     local_.reconcile_with(*image);
+    if (local_.image().node_in_sync) denied_.erase(node_info);
     done = co_await pass();
   } else {
     last_failure_ = image.error().code == ErrorCode::no_leader ? "" : image.error().message;
@@ -290,7 +292,7 @@ Task<Result<void>> Syncer::send(CatalogRegistration body, std::string token) {
     co_return done;
   }
   const std::string what = service          ? "service=" + service->id
-                           : checks.empty() ? "node info"
+                           : checks.empty() ? node_info
                                             : "check=" + checks.front().check_id;
   if (!done) {
     // What ACLs forbid counts as in sync until the next full sync; otherwise it would be retried
@@ -300,6 +302,7 @@ Task<Result<void>> Syncer::send(CatalogRegistration body, std::string token) {
   } else {
     denied_.erase(what);
     for (const api::HealthCheck& check : checks) denied_.erase("check=" + check.check_id);
+    if (with_node) denied_.erase(node_info);
     if (with_node) local_.node_sent(node);
   }
   if (service) local_.service_sent(*service);

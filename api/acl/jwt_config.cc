@@ -142,7 +142,7 @@ Result<void> check_oidc(const JwtConfig& config) {
   return bad_config("the keys for type \"oidc\" are those that 'OIDCDiscoveryURL' names");
 }
 
-/// Keys come over HTTP. Otherwise every login would fail, and only then would somebody notice.
+/// Keys come over HTTP. Otherwise every login would fail, and only that would show the mistake.
 Result<void> check_address(std::string_view address, std::string_view member) {
   const std::string plain = to_lower_ascii(address);
   if (plain.empty() || plain.starts_with("https://") || plain.starts_with("http://")) return {};

@@ -12,7 +12,7 @@
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "base/core/utc.h"
+#include "cli/commands/doctor_certificates.h"
 #include "cli/commands/plain_words.h"
 
 namespace conclave::cli {
@@ -23,8 +23,6 @@ constexpr double free_bytes_min = 2e9;
 constexpr double slow_ms = 500;
 constexpr double quota_share_max = 0.9;
 constexpr Nanos clock_difference_max = std::chrono::seconds(2);
-constexpr Nanos own_certificate_min = std::chrono::hours(24 * 14);
-constexpr Nanos renewed_certificate_min = std::chrono::hours(12);
 
 /// What a sentence is about: {0}, {1} and so on.
 using Case = std::vector<std::string>;
@@ -125,6 +123,16 @@ Cases services_that_fail(const DoctorFacts& facts, bool whole) {
 Cases services_that_are_gone(const DoctorFacts& facts) { return services_that_fail(facts, true); }
 Cases services_in_part(const DoctorFacts& facts) { return services_that_fail(facts, false); }
 
+Cases used_up_disks(const DoctorFacts& facts) {
+  Cases cases;
+  for (const NodeState& node : facts.nodes) {
+    const double reserve = node.metrics.sum("conclave_disk_reserved_bytes").value_or(0);
+    const double free = node.metrics.sum("conclave_disk_free_bytes").value_or(reserve);
+    if (free < reserve) cases.push_back({node.name, bytes_in_words(free), bytes_in_words(reserve)});
+  }
+  return cases;
+}
+
 Cases full_disks(const DoctorFacts& facts) {
   Cases cases;
   for (const NodeState& node : facts.nodes) {
@@ -154,53 +162,21 @@ Cases nearly_used_up_quota(const DoctorFacts& facts) {
   return quotas_taken(facts, quota_share_max, 1);
 }
 
-/// Those of a closed cluster renew themselves.
-bool are_certificates_renewed(const DoctorFacts& facts) {
-  return facts.security && facts.security->step != "open";
-}
-
-/// What is left of a certificate when it should have been renewed or replaced.
-Nanos least_validity(const DoctorFacts& facts) {
-  if (!are_certificates_renewed(facts)) return own_certificate_min;
-  // They are renewed when half of their time is over.
-  const Nanos ttl = parse_duration(facts.security->certificate_ttl).value_or(Nanos{});
-  return std::min(renewed_certificate_min, ttl / 4);
-}
-
-/// By node, what is left of the certificate that ends first.
-std::map<std::string, Nanos> certificates_that_end(const DoctorFacts& facts) {
-  std::map<std::string, Nanos> ends;
-  const auto add = [&, least = least_validity(facts)](const std::string& node, Nanos left) {
-    if (left >= least) return;
-    const auto [at, is_new] = ends.try_emplace(node, left);
-    if (!is_new) at->second = std::min(at->second, left);
-  };
-  for (const NodeState& node : facts.nodes) {
-    for (const auto& [_, reading] : node.metrics.of("consul_agent_tls_cert_expiry")) {
-      add(node.name, std::chrono::seconds(static_cast<std::int64_t>(reading.value)));
-    }
-  }
-  if (!facts.security) return ends;
-  for (const api::NodeSecurityReport& node : facts.security->nodes) {
-    const auto end = parse_utc(node.certificate_ends);
-    if (end && node.status == "alive") add(node.name, *end - facts.now);
-  }
-  return ends;
-}
-
-Cases certificates(const DoctorFacts& facts, bool ended) {
+Cases certificates(const DoctorFacts& facts, CertificateTrouble trouble) {
   Cases cases;
-  for (const auto& [node, left] : certificates_that_end(facts)) {
-    if ((left <= Nanos{}) == ended) cases.push_back({node, time_in_words(left)});
+  for (const CertificateEnd& end : certificates_that_end(facts)) {
+    if (end.trouble == trouble) cases.push_back({end.node, time_in_words(end.left)});
   }
   return cases;
 }
-Cases ended_certificates(const DoctorFacts& facts) { return certificates(facts, true); }
+Cases ended_certificates(const DoctorFacts& facts) {
+  return certificates(facts, CertificateTrouble::ended);
+}
 Cases certificates_not_renewed(const DoctorFacts& facts) {
-  return are_certificates_renewed(facts) ? certificates(facts, false) : Cases{};
+  return certificates(facts, CertificateTrouble::not_renewed);
 }
 Cases certificates_to_replace(const DoctorFacts& facts) {
-  return are_certificates_renewed(facts) ? Cases{} : certificates(facts, false);
+  return certificates(facts, CertificateTrouble::to_replace);
 }
 
 Cases security_problems(const DoctorFacts& facts) {
@@ -335,12 +311,17 @@ constexpr Rule rules[] = {
      "conclave join ADDRESS"},
     {true, missing_leader,
      "The cluster has no leader, so nothing can be written. {0} of its {1} servers have to run and "
-     "reach each other: {2}. Start those that do not run.",
+     "reach each other: {2}. Start those that do not run; one with an empty data directory does "
+     "not count.",
      "systemctl start conclave-server"},
     {true, used_up_quota,
      "The state takes {0}, all of its quota: writes that add data are refused. Delete keys, or "
      "raise storage.quota_bytes.",
      "conclave kv delete -recurse PREFIX"},
+    {true, used_up_disks,
+     "The disk of {0} has {1} free, and storage.free_space_min_bytes reserves {2}: while it leads, "
+     "writes that add data are refused.",
+     "df -h"},
     {true, full_disks,
      "The disk of {0} is nearly full: {1} are free. The cluster refuses writes that add data "
      "before "
@@ -362,7 +343,7 @@ constexpr Rule rules[] = {
     {true, blocked_agents,
      "{0} cannot update the catalog, so its services may be missing or out of date there: {1}",
      "journalctl -u conclave-agent"},
-    {true, services_that_are_gone, "No instance works of {0}.", "conclave why {1}"},
+    {true, services_that_are_gone, "No instance of {0} works.", "conclave why {1}"},
     {false, certificates_not_renewed,
      "The certificate of {0} ends in {1}, and has not been renewed.", "conclave cluster status"},
     {false, certificates_to_replace, "The certificate of {0} ends in {1}. Replace its files.",
@@ -388,7 +369,7 @@ constexpr Rule rules[] = {
      "The catalog shows {0} as alive, but no agent of that name is a member, so the services there "
      "stay in DNS unchecked. Start an agent there, or deregister the node.",
      "conclave why {1}"},
-    {false, services_in_part, "Some instances do not work of {0}.", "conclave why {1}"},
+    {false, services_in_part, "Some instances of {0} do not work.", "conclave why {1}"},
     {false, several_versions, "The servers have different versions: {0}. Finish the upgrade.",
      "systemctl restart conclave-server && conclave operator wait-healthy"},
     {false, unfinished_rotation,
@@ -399,7 +380,8 @@ constexpr Rule rules[] = {
      "all servers are upgraded; there is no way back afterwards.",
      "conclave operator feature-level -raise"},
     {false, different_settings,
-     "The servers are not configured alike: {0}. Give all of them the same settings.",
+     "The servers are not configured alike: {0}. Give all of them the same settings, and restart "
+     "those that a reload does not change.",
      "systemctl reload conclave-server"},
     {false, two_servers,
      "Two servers are no safer than one: if either fails, nothing can be written. Add a third.",

@@ -1,6 +1,8 @@
 #include <fmt/format.h>
 
+#include <chrono>
 #include <ostream>
+#include <thread>
 
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
@@ -49,6 +51,21 @@ void print(std::ostream& out, const api::Keyring& ring, bool primary) {
   }
 }
 
+/// Agents learn a new key with the renewals of their leases, so a removal may have to wait for
+/// them.
+Result<std::string> send_change(const AgentClient& client, const Change& change,
+                                const std::string& key) {
+  constexpr int attempts_max = 45;
+  for (int attempt = 1;; ++attempt) {
+    auto done = client.expect_ok(change.method, "/v1/operator/keyring", {},
+                                 api::to_json(api::KeyringKey{key}));
+    if (done || !done.error().message.contains("not all agents have the key") ||
+        attempt == attempts_max)
+      return done;
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+}
+
 int list(Terminal& terminal, const AgentClient& client, bool primary) {
   terminal.out << (primary ? "==> Gathering installed primary encryption keys...\n"
                            : "==> Gathering installed encryption keys...\n");
@@ -85,8 +102,7 @@ int run_keyring(Terminal& terminal, const Arguments& arguments) {
     const auto key = command.flags->value(change.flag);
     if (!key) continue;
     terminal.out << "==> " << change.doing << "\n";
-    const auto done = command.client->expect_ok(change.method, "/v1/operator/keyring", {},
-                                                api::to_json(api::KeyringKey{*key}));
+    const auto done = send_change(*command.client, change, *key);
     return done ? exit_ok : keyring_failed(terminal, done.error());
   }
   return list(terminal, *command.client, command.flags->is_on("list-primary"));

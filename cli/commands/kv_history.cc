@@ -32,10 +32,10 @@ constexpr std::string_view diff_usage = R"(Usage: conclave kv diff -from POINT [
 
 constexpr std::string_view undo_usage = R"(Usage: conclave kv undo [-dry-run] -to POINT PREFIX
 
-  Takes all keys below a prefix back to what they were, and shows the changes. Up to 400 keys are one
-  transaction, more are several. It stops if another client changes one of them meanwhile. Points
-  are as in `conclave kv diff`. A key that a session holds, now or then, is left as it is and named.
-  A key that had a ttl gets it anew.
+  Takes all keys below a prefix back to what they were, and shows the changes. Up to 400 keys are
+  one transaction, more are several. It stops if another client changes one of them meanwhile.
+  Points are as in `conclave kv diff`. A key that a session holds, now or then, is left as it is and
+  named. A key that had a ttl gets it anew.
 
       $ conclave kv undo -dry-run -to -10m app/
       $ conclave kv undo -to 4711 app/)";

@@ -31,6 +31,10 @@ int run_operator_feature_level(Terminal& terminal, const Arguments& arguments) {
   }
   const auto answer = command.client->expect_ok(command.flags->is_on("raise") ? "PUT" : "GET",
                                                 "/v1/operator/feature-level");
+  if (!answer && answer.error().message.contains("code: 404")) {
+    return complain_of_error(terminal,
+                             "The server has an earlier release: upgrade all servers first");
+  }
   if (!answer) return complain_of_error(terminal, answer.error().message);
   const auto report = decode_answer<api::FeatureLevelReport>(*answer);
   if (!report) return complain_of_error(terminal, report.error().message);

@@ -19,9 +19,10 @@ namespace {
 constexpr std::string_view operator_wait_healthy_usage =
     R"(Usage: conclave operator wait-healthy [flags]
 
-  Waits until all servers are healthy and the queried server has caught up with the leader. Run it
-  after each server of a rolling restart. Exit codes: 0 healthy, 2 timeout, with the reason on
-  standard error. Progress is shown only on a terminal.
+  Waits until all servers are healthy and vote, and the queried server has caught up with the
+  leader. Run it after each server of a rolling restart. Exit codes: 0 healthy; 1 the token lacks a
+  right; 2 timeout, with the reason on standard error.
+  Progress is shown only on a terminal.
 
       $ systemctl restart conclave-server && conclave operator wait-healthy)";
 
@@ -36,6 +37,8 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
     if (!server.healthy) unhealthy.push_back(printable(server.name));
   }
   if (!unhealthy.empty()) return fmt::format("unhealthy servers: {}", fmt::join(unhealthy, ", "));
+  const auto learner = std::ranges::find(health.servers, false, &api::AutopilotHealthServer::voter);
+  if (learner != health.servers.end()) return printable(learner->name) + " does not vote yet";
   if (!health.healthy) return "autopilot reports the cluster as unhealthy";
   const auto leader = std::ranges::find(health.servers, true, &api::AutopilotHealthServer::leader);
   if (leader == health.servers.end()) return "there is no leader";
@@ -107,6 +110,10 @@ int run_operator_wait_healthy(Terminal& terminal, const Arguments& arguments) {
     if (why.empty()) {
       line.show("All servers are healthy.\n");
       return exit_ok;
+    }
+    if (why.contains("Permission denied")) {
+      line.show("");
+      return complain(terminal, why);
     }
     if (waited >= *timeout) {
       line.show("");

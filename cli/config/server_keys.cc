@@ -110,7 +110,8 @@ constexpr KeyEntry server_entries[] = {
     {"storage.key_quotas", any, implemented, "",
      "Conclave only: [how many keys and bytes](#quotas-of-keys) there may be below prefixes"},
     {"storage.quota_bytes", integer, implemented, "0",
-     "Conclave only: refuse writes that add data if the state is larger, in bytes; 0: no limit"},
+     "Conclave only: refuse writes that add data if the state is larger, in bytes; at least 64 "
+     "MiB, or 0: no limit"},
     {"storage.sync", text, implemented, "\"checkpoint\"",
      "Conclave only: with \"full\", also sync the state to disk after every batch"},
     {"storage.token_quotas", any, implemented, "",

@@ -338,6 +338,9 @@ Result<void> AgentProcess::open_late_https(const AgentConfig& config) {
 /// Agent loop.
 void AgentProcess::apply_reloaded(const AgentConfig& config) {
   if (auto level = parse_log_level(config.log_level)) set_log_level(*level);
+  if (config.audit.sinks.size() != config_.audit.sinks.size()) {
+    log_warn("agent", "The settings of `audit` have changed, which takes effect at the next start");
+  }
   limits_.configure(config.request_limits);
   role_->reconfigure(config);
   main_.post([this, config] {

@@ -204,6 +204,7 @@ Task<Result<daemon::SecurityReply>> ClientPart::tell(std::string server,
 
 Task<Result<agent::ServerCalls::Standing>> ClientPart::renew(std::string address) {
   const auto reply = co_await membership_.renew(address);
+  if (!reply) security_.lost_server();
   if (!reply) co_return std::unexpected(reply.error());
   security_.heard(address, reply->security);
   co_return Standing{

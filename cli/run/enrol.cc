@@ -168,7 +168,10 @@ Task<void> enrol_into(Loop* loop, Enrollee self, Question question,
   const Nanos give_up = system_clock().boot_now() + former_self_wait_max;
   for (;;) {
     Result<void> done = co_await enrol(loop, self, question, servers);
-    const bool must_wait = !done && done.error().message.ends_with(daemon::former_self_is_alive);
+    // Its former self may also have been the leader.
+    const std::string why = done ? "" : done.error().message;
+    const bool must_wait = why.ends_with(daemon::former_self_is_alive) ||
+                           why.contains("rpc error calling") || why.contains("No cluster leader");
     *out = std::move(done);
     if (!must_wait || system_clock().boot_now() >= give_up) break;
     co_await sleep_for(*loop, retry_period);

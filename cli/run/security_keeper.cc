@@ -15,6 +15,7 @@ constexpr Nanos ask_period_min = std::chrono::milliseconds(100);
 constexpr Nanos ask_period_max = std::chrono::hours(1);
 /// After a failure.
 constexpr Nanos ask_again_after = std::chrono::seconds(2);
+constexpr Nanos remind_period = std::chrono::seconds(15);
 constexpr Nanos follow_period = std::chrono::seconds(15);
 constexpr Nanos come_back_period = std::chrono::seconds(10);
 
@@ -61,7 +62,9 @@ void SecurityKeeper::heard(const std::string& server, std::uint64_t number) {
   server_ = server;
   number_ = number;
   // The server has forgotten this node: it was restarted, or the node's address has changed.
-  const bool has_something_to_tell = told_.number != 0 || !sync_problem_.empty();
+  // Before the first decision a server cannot say so, and is told again now and then.
+  const bool has_something_to_tell = told_.number != 0 || !sync_problem_.empty() ||
+                                     clock_.boot_now() >= rest_until_ + remind_period;
   if (number == 0 && has_something_to_tell) asked_.reset();
   if (has_news() && clock_.boot_now() >= rest_until_) wake_.notify_all();
 }

@@ -45,6 +45,8 @@ class SecurityKeeper {
   /// That server says that the number of the decision in force is this one; 0: it does not say. To
   /// be called regularly. `server`: "" = this node itself, for servers.
   void heard(const std::string& server, std::uint64_t number);
+  /// The server in use has not answered, and may have forgotten this node when it does again.
+  void lost_server() { asked_.reset(); }
   /// Why the agent cannot update the catalog; "" = it can. The server hears of it, for `doctor`.
   void set_sync_problem(const std::string& problem);
 

@@ -40,6 +40,10 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
           metrics.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
   metrics.gauge("conclave.state.quota_bytes", "Size that the state may have; 0: any")
       .set(static_cast<double>(config.quota_bytes));
+  metrics
+      .gauge("conclave.disk.reserved_bytes",
+             "Writes that add data are refused below this free space")
+      .set(static_cast<double>(config.free_space_min_bytes));
   healthy_.set(unknown);
   failure_tolerance_.set(unknown);
   // Dashboards have panels for these, but there are no tokens until there is access control.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <limits>
 #include <utility>
 
 #include "base/core/duration.h"
@@ -156,12 +157,16 @@ void TlsPart::reconfigure(const AgentConfig& config) {
 
 void TlsPart::look_at_validity(std::string_view what, const ListenerTls& tls) {
   const auto valid = tls.validity();
+  Gauge*& gauge = expiries_[std::string(what)];
+  if (!valid && gauge != nullptr) gauge->set(std::numeric_limits<double>::quiet_NaN());
   if (!valid) return;
+  if (gauge == nullptr) {
+    gauge = &metrics_.gauge("consul.agent.tls.cert.expiry",
+                            "Seconds until the agent's certificate ends",
+                            {{"listener", std::string(what)}});
+  }
   const Nanos left = valid->until - clock_.wall_now();
-  metrics_
-      .gauge("consul.agent.tls.cert.expiry", "Seconds until the agent's certificate ends",
-             {{"listener", std::string(what)}})
-      .set(std::chrono::duration<double>(left).count());
+  gauge->set(std::chrono::duration<double>(left).count());
   if (left > std::min(warn_before, (valid->until - valid->from) / 4)) return;
   const Nanos now = clock_.boot_now();
   if (warned_at_ != Nanos{} && now - warned_at_ < warn_again) return;

@@ -4,6 +4,7 @@
 /// after a reload and whenever they change, without closing connections, and warns before our
 /// certificates end. Main thread.
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -66,8 +67,9 @@ class TlsPart {
   std::vector<RevokedCertificates> revoked_;
   std::shared_ptr<ListenerTls> https_;
   std::shared_ptr<NodeCertificates> nodes_;
-  std::string seen_;     ///< files() when they were last read.
-  std::string trouble_;  ///< Why they could not be read again; "" = they could.
+  std::string seen_;                        ///< files() when they were last read.
+  std::string trouble_;                     ///< Why they could not be read again; "" = they could.
+  std::map<std::string, Gauge*> expiries_;  ///< By listener, from its first certificate on.
   Nanos warned_at_{};
   bool stopped_ = false;
 };

@@ -136,6 +136,8 @@ Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
 Task<Result<WriteAcl>> change_acl(ServerContext* context, const Requester* requester, AclNeed need,
                                   AclChange change) {
   for (int tries = 0; tries < change_tries; ++tries) {
+    // The leader may be writing the built-in policies and tokens just now.
+    if (tries > change_tries / 2) co_await sleep_for(context->loop, std::chrono::milliseconds(100));
     const auto turn = co_await wait_for_turn(context, requester, api::ReadOptions{});
     if (!turn) co_return std::unexpected(turn.error());
     auto body = prepare(*context, *requester, need, change);

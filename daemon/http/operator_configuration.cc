@@ -48,7 +48,10 @@ std::vector<api::SettingDifference> differences(const std::map<std::string, Sett
     std::set<std::string_view> values;
     for (const auto& [node, settings] : by_node) {
       const auto at = settings.find(one.setting);
-      const std::string& value = one.values[node] = at == settings.end() ? "" : at->second;
+      // Release 0.2.0 reports the file that `cluster secure` has set.
+      const bool is_set =
+          at != settings.end() && !at->second.ends_with("/security/authorities.pem");
+      const std::string& value = one.values[node] = is_set ? at->second : "";
       values.insert(value);
     }
     if (values.size() > 1) found.push_back(std::move(one));

@@ -142,7 +142,9 @@ Task<Result<void>> LeaderDuties::let_go_in_turn(LeaveRequest request) {
   const auto status = static_cast<Status>(member.status);
   if (!request.forced) co_return co_await remove_member(member);
   if (member.id == parts_.card().node.id) co_return Result<void>();
-  if (status == Status::alive || status == Status::leaving) {
+  // A server that is shut out must not keep its vote.
+  const bool may_refute = !request.shuts_out || !is_server(member);
+  if (may_refute && (status == Status::alive || status == Status::leaving)) {
     // As in Serf: a node that lives refutes it, which the next round does for it. One that has died
     // a moment ago must not be brought back by what it said before.
     if (co_await answers(member)) co_return co_await mark(member, Status::leaving);

@@ -185,6 +185,7 @@ Task<Result<std::string>> Membership::on_leave(api::RpcPeer peer, std::string bo
 /// Who was sent away does not come back with the certificate that it has.
 Task<Result<void>> Membership::let_go(LeaveRequest request) {
   const std::string name = request.forced ? request.name : "";
+  request.shuts_out = request.forced && security_.revocation_shuts_out();
   auto done = co_await duties_.let_go(std::move(request));
   if (done && !name.empty()) done = co_await security_.revoke(name);
   co_return done;

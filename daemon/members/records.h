@@ -93,6 +93,8 @@ struct LeaveRequest {
   bool relay = false;  ///< As in JoinRequest.
   /// Forced, from an agent: secret of whoever asked it to; "" = none.
   std::string token{};
+  /// Set by the leader, and not sent: the node's certificates are about to be revoked.
+  bool shuts_out = false;
 
   static constexpr auto fields() {
     using api::field;

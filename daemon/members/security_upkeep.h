@@ -44,6 +44,10 @@ class SecurityUpkeep final : public SecurityOperations {
   Task<void> round();
   /// The certificates that the node has are refused from now on, and so is its token.
   Task<Result<void>> revoke(std::string node);
+  /// Whether a node can take no part in the cluster after that.
+  bool revocation_shuts_out() {
+    return read().step >= api::SecurityStep::enclosed && !parts_.options.certifies_agents;
+  }
   void add_revoked(api::ClusterSecurity& security, const std::string& node) const;
   /// As it is now; a new cluster's is open.
   api::ClusterSecurity read();

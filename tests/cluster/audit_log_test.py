@@ -101,6 +101,14 @@ class AuditLog(unittest.TestCase):
         self.assertEqual(written["changes"], [{"action": "kv.set", "name": "app/a"}])
         self.assertEqual((written["allowed"], written["revision"]), (True, index))
 
+        server.put("/v1/agent/service/register", {"Name": "web"}, **by(MANAGER))
+        for method, path, action, name in (
+                ("DELETE", "/v1/history/key/app/a", "history.purge", "app/a"),
+                ("PUT", "/v1/agent/service/deregister/web", "service.deregister", "web")):
+            server.request(method, path, **by(MANAGER))
+            self.assertEqual(self.only_line(server, method, path)["changes"],
+                             [{"action": action, "name": name}])
+
         made = server.put("/v1/acl/token", {"Description": "new"}, **by(MANAGER)).json()
         changed = self.only_line(server, "PUT", "/v1/acl/token")
         self.assertEqual(changed["changes"],

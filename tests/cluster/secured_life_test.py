@@ -210,6 +210,16 @@ class Identities(SecuredLife):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
+    def test_the_metric_of_a_certificate_is_its_time_and_doctor_leaves_it_to_the_cluster(self):
+        self.secure()
+        for _ in range(3):
+            self.run_command("reload")
+        shown = self.agent.get("/metrics", headers={"X-Consul-Token": self.token}).text()
+        seconds = re.findall(r"(?m)^consul_agent_tls_cert_expiry\S* (\S+)$", shown)
+        self.assertLessEqual(max(map(float, seconds)), 72 * 3600)
+        told = self.agent.run("doctor", environment={"CONSUL_HTTP_TOKEN": self.token})
+        self.assertNotIn("certificate", told.stdout)
+
     def test_a_join_token_is_enough_for_an_agent_that_was_forced_to_leave(self):
         self.secure()
         self.agent.stop()

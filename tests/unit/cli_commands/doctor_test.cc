@@ -115,15 +115,19 @@ TEST(Doctor, names_each_fault_and_what_mends_it) {
       {[](auto& f) { f.security->nodes[0].version = "1.1.0"; },
        "different versions: 1.0.0 (server-2 and server-3) and 1.1.0 (server-1)",
        "systemctl restart conclave-server && conclave operator wait-healthy", false},
+      {[](auto& f) {
+         measure(f, "conclave_disk_free_bytes 5e9\nconclave_disk_reserved_bytes 6e9");
+       },
+       "storage.free_space_min_bytes reserves 6", "df -h", true},
       {[](auto& f) { measure(f, "conclave_audit_failing 1"); }, "cannot write its audit log",
        "conclave monitor", true},
       {[](auto& f) { measure(f, "consul_raft_commitTime{quantile=\"0.99\"} 700"); },
        "Some writes take 700 ms", "conclave top", false},
       {[](auto& f) { f.nodes[0].clock_ahead = -hours(2); }, "server-1 is 2 hours behind",
        "timedatectl status", false},
-      {[](auto& f) { f.services[0].critical = 3; }, "No instance works of web.", "conclave why web",
+      {[](auto& f) { f.services[0].critical = 3; }, "No instance of web works.", "conclave why web",
        true},
-      {[](auto& f) { f.services[0].critical = 1; }, "Some instances do not work of web.",
+      {[](auto& f) { f.services[0].critical = 1; }, "Some instances of web do not work.",
        "conclave why web", false},
       {[](auto& f) {
          f.members.erase(f.members.begin());
@@ -168,6 +172,13 @@ TEST(Doctor, expects_of_certificates_only_what_their_cluster_promises) {
   EXPECT_TRUE(diagnose(facts).empty());
   facts.now = std::chrono::minutes(20);
   EXPECT_EQ(diagnose(facts).size(), 1u);
+}
+
+TEST(Doctor, does_not_ask_to_replace_a_certificate_that_the_cluster_renews) {
+  DoctorFacts facts = good_facts();
+  facts.security->nodes[0].certificate_ends = "1970-01-03T00:00:00Z";
+  measure(facts, "consul_agent_tls_cert_expiry{listener=\"internal\"} 172800");
+  EXPECT_EQ(diagnose(facts), std::vector<Finding>{});
 }
 
 // Whoever registers a service chooses its name, and somebody else pastes the command.
@@ -231,7 +242,7 @@ TEST_F(DoctorShell, a_fault_is_a_sentence_and_a_command) {
   answers("/v1/internal/ui/services",
           R"([{"Name":"web","InstanceCount":2,"InstancesCritical":2}])");
   EXPECT_EQ(run(here_), 2);
-  EXPECT_EQ(out(), "! No instance works of web.\n    conclave why web\n");
+  EXPECT_EQ(out(), "! No instance of web works.\n    conclave why web\n");
   Arguments json = here_;
   json.push_back("-format=json");
   EXPECT_EQ(run(json), 2);

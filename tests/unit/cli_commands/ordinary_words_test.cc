@@ -138,8 +138,9 @@ TEST_F(Shell, a_file_without_a_service_registers_nothing_and_says_so) {
 }
 
 constexpr const char* healthy =
-    R"({"Healthy":true,"Servers":[{"Name":"a","Leader":true,"LastIndex":9,"Healthy":true},
-                                  {"Name":"b","LastIndex":7,"Healthy":true}]})";
+    R"({"Healthy":true,"Servers":[
+    {"Name":"a","Leader":true,"Voter":true,"LastIndex":9,"Healthy":true},
+    {"Name":"b","Voter":true,"LastIndex":7,"Healthy":true}]})";
 
 TEST_F(Shell, wait_healthy_ends_when_all_are_and_this_server_has_caught_up) {
   answer_once(200, healthy);
@@ -161,6 +162,12 @@ TEST_F(Shell, wait_healthy_says_what_was_missing_when_the_time_is_over) {
   answer_once(200, "{}");
   EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
   EXPECT_EQ(err(), "Not healthy after 0s: unhealthy servers: b\n");
+  answer_once(200, R"({"Healthy":true,"Servers":[{"Name":"c","Healthy":true}]})");
+  answer_once(200, "{}");
+  EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
+  EXPECT_EQ(err(), "Not healthy after 0s: c does not vote yet\n");
+  answer(403, "Permission denied");
+  EXPECT_EQ(run({"operator", "wait-healthy"}), 1);
   answer(500, "No cluster leader");
   EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
   EXPECT_TRUE(err().contains("No cluster leader"));
