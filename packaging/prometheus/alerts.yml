@@ -71,6 +71,13 @@ groups:
         annotations:
           summary: "The check {{ $labels.check }} changes its status again and again"
           runbook: docs/operations.md#conclavecheckflaps
+      - alert: ConclaveOnceMissed
+        expr: max by (name) (conclave_once_missed_periods) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The job {{ $labels.name }} has missed {{ $value }} of its periods"
+          runbook: docs/operations.md#conclaveoncemissed
       - alert: ConclaveCertificateEnds
         expr: consul_agent_tls_cert_expiry < 43200
         for: 10m

@@ -34,6 +34,7 @@ ORDINARY = {
     'conclave_disk_free_bytes{instance="a"}': "50000000000x70",
     'conclave_audit_failing{instance="a"}': "0x70",
     'conclave_checks_changes{instance="a",check="web"}': "0+0x70",
+    'conclave_once_missed_periods{instance="a",name="backup"}': "0x70",
     'consul_agent_tls_cert_expiry{instance="a"}': "200000x70",
     'up{instance="a",job="conclave"}': "1x70",
 }
@@ -50,6 +51,7 @@ BAD_DAYS = {
     "ConclaveLeaderUnstable": {'consul_raft_state_leader{instance="a"}': "1+1x70"},
     "ConclaveAuditLogFailing": {'conclave_audit_failing{instance="a"}': "1x70"},
     "ConclaveCheckFlaps": {'conclave_checks_changes{instance="a",check="web"}': "0+2x70"},
+    "ConclaveOnceMissed": {'conclave_once_missed_periods{instance="a",name="backup"}': "1x70"},
     "ConclaveCertificateEnds": {'consul_agent_tls_cert_expiry{instance="a"}': "3000x70"},
 }
 

@@ -10,8 +10,11 @@ lines, within a line for any text.
 """
 
 import difflib
+import os
 import re
 import subprocess
+
+from server_process import binary
 
 EXAMPLE = re.compile(r"^```sh\n(?P<command>.*?)^```\n(?:\n```(?P<language>json|text|http)\n"
                      r"(?P<answer>.*?)^```\n)?", re.MULTILINE | re.DOTALL)
@@ -43,10 +46,13 @@ class Page:
     `places` are pairs of addresses or ports: as printed on the page, and as in this run.
     """
 
-    def __init__(self, path, places, directory):
+    def __init__(self, path, places, directory, environment=None):
         self.text = path.read_text(encoding="utf-8")
         self.places = places
         self.directory = directory
+        self.environment = {**os.environ, "CONSUL_HTTP_ADDR": dict(places)["127.0.0.1:8500"],
+                            "PATH": f"{os.path.dirname(os.path.abspath(binary()))}:"
+                                    f"{os.environ['PATH']}", **(environment or {})}
         self.bound = {}  # Varying values: as printed -> as in this run.
         self.complaints = []
 
@@ -58,7 +64,7 @@ class Page:
         command, printed = found["command"], found["answer"] or ""
         done = subprocess.run(
             ["bash", "-c", CURL + self._as_in_this_run(command)], cwd=self.directory,
-            capture_output=True, text=True, timeout=120, check=False,
+            env=self.environment, capture_output=True, text=True, timeout=120, check=False,
         )
         answer = self._as_on_the_page(done.stdout)
         if answer:

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 from cluster import Cluster
-from server_process import binary
+from server_process import binary, wait_until
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "metrics.md"
 NAME = re.compile(r"`((?:consul|conclave)_\w+)`")
@@ -47,6 +47,8 @@ class MetricsTest(unittest.TestCase):
                                    {"Name": "web", "Check": {"TTL": "10m", "Status": "passing"}})
             self.assertEqual(registered.status, 200, registered.text())
             self.assertEqual(agent.put("/v1/agent/check/fail/service:web").status, 200)
+            agent.put("/v1/once/backup?per=1h")
+            wait_until(lambda: "conclave_once_missed_periods" in shown(cluster.members[0]))
             kinds = shown(cluster.members[0]) | shown(agent)
         self.assertEqual(dict(sorted(documented().items())), dict(sorted(kinds.items())))
 

@@ -17,6 +17,7 @@
 #include "api/model/event.h"
 #include "api/model/kv.h"
 #include "api/model/lock.h"
+#include "api/model/once.h"
 #include "api/model/past.h"
 #include "api/model/prepared_query.h"
 #include "api/model/queue.h"
@@ -133,6 +134,7 @@ std::string all_schemas() {
   schemas.add<Node>("Node");
   schemas.add<NodeCoordinate>("NodeCoordinate");
   schemas.add<NodeService>("NodeService");
+  schemas.add<OnceJob>("OnceJob");
   schemas.add<PreparedQuery>("PreparedQuery");
   schemas.add<QueueInfo>("QueueInfo");
   schemas.add<QueueSummary>("QueueSummary");
