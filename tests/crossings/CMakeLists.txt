@@ -7,4 +7,5 @@ add_test(NAME crossings
                  "${CMAKE_CURRENT_SOURCE_DIR}/crossings_test.py" -v)
 set_tests_properties(crossings PROPERTIES LABELS cluster TIMEOUT 3600 SKIP_RETURN_CODE 77 COST 100)
 set_property(TEST crossings PROPERTY ENVIRONMENT
-  "CONCLAVE_BINARY=$<TARGET_FILE:conclave>" "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support")
+  "CONCLAVE_BINARY=$<TARGET_FILE:conclave>"
+  "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support:${CMAKE_SOURCE_DIR}/tests/manual")

@@ -1,7 +1,8 @@
 """The columns: what happens to a cluster while all workloads run. Each is a function of a Run."""
 
-import os
+import contextlib
 import functools
+import os
 import shutil
 import signal
 import socket
@@ -60,15 +61,32 @@ def behind_haproxy(run):
     behind(run, "haproxy", HAPROXY, "-db", "-f")
 
 
-def restart_one_by_one(run, program=None):
+def restart(run, node):
+    """With the program under test."""
+    site = run.site
+    may_cost = node is site.agent or site.has_earlier_release()
+    with site.disturbance() if may_cost else contextlib.nullcontext():
+        node.stop()
+        node.program = None
+        node.start(wait=False)
+        eventually(node.known_leader, f"{node.node} does not come back", site.cluster)
+        site.wait_until_healthy()
+    run.wait_for_progress()
+
+
+def restart_one_by_one(run):
     with run.working():
         for node in run.site.nodes():
-            node.stop()
-            node.program = program
-            node.start(wait=False)
-            eventually(node.known_leader, f"{node.node} does not come back", run.site.cluster)
-            run.site.wait_until_healthy()
-            run.wait_for_progress()
+            restart(run, node)
+
+
+def servers_restart(run):
+    """It costs the clients of an agent nothing: not even a request has to be repeated."""
+    with run.working():
+        for _ in range(int(os.environ.get("CONCLAVE_CROSSINGS_ROUNDS", "2"))):
+            for server in run.site.cluster.members:
+                restart(run, server)
+    assert not run.site.client.failures, run.site.client.failures
 
 
 def rolling_restart(run):
@@ -83,7 +101,7 @@ def secured_rolling_restart(run):
 def leader_cut_off(run):
     """Suspended, it is silent in both directions, and comes back believing that it leads."""
     leader = run.site.leader()
-    with run.working():
+    with run.working(), run.site.disturbance():
         leader.signal(signal.SIGSTOP)
         try:
             run.wait_for_progress()
@@ -201,4 +219,4 @@ CIRCUMSTANCES = (
     directly_at_the_servers, through_an_agent, behind_nginx, behind_haproxy, rolling_restart,
     leader_cut_off, restore, total_loss, secured_rolling_restart, secured_restore,
     secured_total_loss, open_backup_into_a_secured_cluster, narrow_token_withdrawn, ca_rotation,
-    crash_during_ca_rotation, upgrade)
+    crash_during_ca_rotation, servers_restart, upgrade)

@@ -1,4 +1,5 @@
-"""Every feature (workloads.py) in every circumstance (circumstances.py).
+"""Every feature (workloads.py, coordination.py) in every circumstance (circumstances.py), and
+after each of them the recipes of the manual (recipes.py).
 
 CONCLAVE_CROSSINGS=all runs all circumstances, and CONCLAVE_CROSSINGS=restore,upgrade these. Without
 it a sample runs, chosen by CONCLAVE_CROSSINGS_SEED."""
@@ -9,12 +10,16 @@ import random
 import threading
 import unittest
 
-from circumstances import CIRCUMSTANCES, first_program, upgrade
+from circumstances import CIRCUMSTANCES, first_program, servers_restart, upgrade
 from cluster import eventually
+from coordination import Connections, Elections, Locks, Once, Queues, Streams
+from recipes import run_recipes
 from site_under_test import DEADLINE_S, Site
-from workloads import WORKLOADS
+from workloads import History, Keys, Services, Sessions, Tokens
 
-SAMPLE_SIZE = 3
+WORKLOADS = (Keys, Sessions, Services, Tokens, History, Locks, Elections, Once, Connections, Queues,
+             Streams)
+SAMPLE_SIZE = 2
 STEP_PAUSE_S = 0.05
 
 
@@ -42,16 +47,17 @@ class Run:
         ended = threading.Event()
         threads = [threading.Thread(target=self._repeat, args=(one, ended), daemon=True)
                    for one in self.workloads]
-        for thread in threads:
-            thread.start()
-        try:
-            yield
-        finally:
-            ended.set()
+        with self.site.calm():
             for thread in threads:
-                thread.join()
-            if self.failures:
-                raise self.failures[0]
+                thread.start()
+            try:
+                yield
+            finally:
+                ended.set()
+                for thread in threads:
+                    thread.join()
+                if self.failures:
+                    raise self.failures[0]
 
     def wait_for_progress(self):
         """Until every workload has made a whole step from now on."""
@@ -93,7 +99,8 @@ def chosen():
         by_name = {one.__name__: one for one in CIRCUMSTANCES}
         return [by_name[name] for name in wanted.split(",")]
     chance = random.Random(int(os.environ.get("CONCLAVE_CROSSINGS_SEED", "1")))
-    return chance.sample([one for one in CIRCUMSTANCES if one is not upgrade], SAMPLE_SIZE)
+    others = [one for one in CIRCUMSTANCES if one not in (servers_restart, upgrade)]
+    return [servers_restart, *chance.sample(others, SAMPLE_SIZE)]
 
 
 class Crossings(unittest.TestCase):
@@ -101,7 +108,13 @@ class Crossings(unittest.TestCase):
         site = Site(first_program(circumstance))
         self.addCleanup(site.close)
         site.build()
-        circumstance(Run(site))
+        run = Run(site)
+        for workload in run.workloads:
+            self.addCleanup(workload.close)
+        circumstance(run)
+        for workload in run.workloads:
+            workload.close()
+        run_recipes(site)
 
 
 for each in chosen():

@@ -1,5 +1,6 @@
 """Where workloads run: three servers and an agent, and the way in which clients reach them."""
 
+import contextlib
 import itertools
 import pathlib
 import re
@@ -22,6 +23,7 @@ class Client:
 
     def __init__(self, site):
         self.site = site
+        self.failures = []
 
     def call(self, method, target, body=None, token=None, at=None):
         headers = {"X-Conclave-Request-Id": str(uuid.uuid4())} if method != "GET" else {}
@@ -37,6 +39,7 @@ class Client:
                 failure = f"{answer.status} {answer.text()}"
             except (OSError, HTTPException) as error:
                 failure = repr(error)
+            self.failures.append(f"{method} {target}: {failure}")
             if time.monotonic() > deadline:
                 raise AssertionError(f"{method} {target}: {failure}")
             time.sleep(0.1)
@@ -57,6 +60,7 @@ class Site:
         self.cluster = self.agent = self.entrances = None
         self.manager = self.client_token = ""
         self.program = program
+        self.epoch = 1  # Odd during a disturbance.
 
     def build(self):
         """A new, open cluster. Hosts have their usual names, and empty disks."""
@@ -86,6 +90,28 @@ class Site:
         finally:
             shutil.rmtree(self.scratch, ignore_errors=True)
 
+    @contextlib.contextmanager
+    def _next_epoch(self):
+        self.epoch += 1
+        try:
+            yield
+        finally:
+            self.epoch += 1
+
+    def calm(self):
+        """Meanwhile clients must not lose anything, except in a disturbance."""
+        return self._next_epoch()
+
+    def disturbance(self):
+        """Meanwhile clients may lose their locks and connections, if they are told."""
+        return self._next_epoch() if self.epoch % 2 == 0 else contextlib.nullcontext()
+
+    def was_calm_since(self, epoch):
+        return epoch == self.epoch and epoch % 2 == 0
+
+    def headers(self):
+        return {"X-Consul-Token": self.client_token} if self.client_token else {}
+
     def nodes(self):
         return [*self.cluster.members, self.agent]
 
@@ -112,7 +138,7 @@ class Site:
         return done.stdout
 
     def has_earlier_release(self):
-        return any(node.program for node in self.cluster.members)
+        return any(node.program for node in self.nodes())
 
     def leader(self):
         """Unlike the cluster's own method, this needs no token."""

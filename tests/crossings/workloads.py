@@ -24,8 +24,11 @@ class Workload:
         """The status of a write of this feature with that token."""
         raise NotImplementedError
 
+    def close(self):
+        """Ends what outlasts a step."""
+
     def soon(self, condition, complaint):
-        eventually(condition, complaint, self.site.cluster, DEADLINE_S)
+        return eventually(condition, complaint, self.site.cluster, DEADLINE_S)
 
 
 class Keys(Workload):
@@ -171,6 +174,3 @@ class History(Workload):
     def probe(self, token):
         target = "/v1/history/undo/past/none?to=-1ms"
         return self.client.call("PUT", target, b"", token=token).status
-
-
-WORKLOADS = (Keys, Sessions, Services, Tokens, History)

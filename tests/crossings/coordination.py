@@ -1,0 +1,258 @@
+"""The rows for what scripts coordinate by: locks, elections, jobs, queues and streams.
+
+They judge by what the clients themselves have seen. While the site is calm, a client loses nothing.
+In a disturbance it may, but it is told before another one takes its place."""
+
+import http.client
+import os
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+from lock_client import LockClient
+from server_process import binary
+from site_under_test import DEADLINE_S
+from workloads import Workload
+
+# $0 is the journal. Lines are appended, so their order is that of the commands' own times.
+JOURNALED = """trap 'echo "end $CONCLAVE_LOCK_FENCE" >> "$0"; exit 1' TERM
+echo "begin $CONCLAVE_LOCK_FENCE $CONCLAVE_PERIOD" >> "$0"
+sleep 0.2; {check}; status=$?
+trap '' TERM; echo "end $CONCLAVE_LOCK_FENCE" >> "$0"; exit $status"""
+
+
+class Locks(Workload):
+    """Commands under `lock -fair` never overlap, and their fencing tokens only rise."""
+
+    name = "commands/lock"
+    rules = 'key_prefix "commands/" { policy = "write" }'
+    check = "true"
+    usual_codes = frozenset({0})
+    fence = 0
+
+    def words(self, _host):
+        return ["lock", "-fair", self.name]
+
+    def start(self, host, journal):
+        environment = {**os.environ, "CONSUL_HTTP_ADDR": self.site.entrance().address,
+                       "CONSUL_HTTP_TOKEN": self.site.client_token}
+        script = JOURNALED.format(check=self.check)
+        return subprocess.Popen([binary(), *self.words(host), "--", "sh", "-c", script, journal,
+                                 host], env=environment, stdin=subprocess.DEVNULL, text=True,
+                                stderr=subprocess.PIPE, start_new_session=True)
+
+    def step(self):
+        epoch, journal = self.site.epoch, self.site.scratch / type(self).__name__
+        journal.write_text("")
+        commands = [self.start(host, journal) for host in ("web-1", "web-2")]
+        try:
+            said = [one.communicate(timeout=DEADLINE_S)[1] for one in commands]
+        finally:
+            for one in commands:
+                one.kill()
+        codes = [one.returncode for one in commands]
+        lines = [line.split() for line in journal.read_text().splitlines()]
+        begins = lines[::2]
+        assert [line[:2] for line in lines] == [[word, begin[1]] for begin in begins
+                                                for word in ("begin", "end")], f"overlap: {lines}"
+        for begin in begins:
+            assert int(begin[1]) > self.fence, f"the fence fell from {self.fence}: {lines}"
+            self.fence = int(begin[1])
+            self.note(*begin[2:])
+        if self.site.was_calm_since(epoch):
+            assert set(codes) <= self.usual_codes and codes.count(0) == len(begins), (codes, said)
+
+    def note(self):
+        """Of a command that has begun."""
+
+    def probe(self, token):
+        return self.client.call("PUT", f"/v1/lock/{self.name}-probe?ttl=1s&shared", b"",
+                                token=token).status
+
+
+class Elections(Locks):
+    """The same for leaders, and followers find the one that leads."""
+
+    name = "commands/election"
+    check = f'test "$("$CONCLAVE_BINARY" elect {name})" = "$1"'
+
+    def words(self, host):
+        return ["elect", f"-value={host}", self.name]
+
+
+class Once(Locks):
+    """The same for the runs of a job, and no period has two."""
+
+    name = "commands/job"
+    usual_codes = frozenset({0, 124})
+    period = ""
+
+    def words(self, host):
+        return ["once", "-per=1s", f"-label={host}", self.name]
+
+    def step(self):
+        if not self.site.has_earlier_release():
+            super().step()
+
+    def note(self, period):
+        assert period > self.period, f"{period} runs after {self.period}"
+        self.period = period
+
+
+class Connections(Workload):
+    """At all times one connection holds a lock and another waits for it."""
+
+    rules = 'key_prefix "connections" { policy = "write" }'
+    path = "/v1/lock/connections"
+
+    def __init__(self, site):
+        super().__init__(site)
+        self.line = []  # The holder, then those that wait.
+        self.epoch = 0  # In which the first of them asked.
+        self.free_since = 0
+
+    def step(self):
+        if self.site.has_earlier_release():  # There they end with a server.
+            return
+        if not self.line:
+            self.epoch = self.site.epoch
+        try:
+            self.hand_over()
+        except ConnectionError as loss:
+            assert not self.site.was_calm_since(self.epoch), loss
+            self.close()
+
+    def ask(self):
+        client = LockClient(self.site.entrance().address, f"{self.path}?wait=2m",
+                            self.site.headers())
+        client.epoch = self.site.epoch
+        self.line.append(client)
+        return client
+
+    def expect(self, holds):
+        for client in self.line:
+            if client.refusal or client.ended:
+                raise ConnectionError(f"a claim has ended: {client.status} {client.refusal}")
+        return holds
+
+    def queue(self):
+        return [one["Fence"] for one in self.client.must("GET", self.path).json()["Queue"]]
+
+    def hand_over(self):
+        if not self.line:
+            self.expect(self.ask().token())
+        while len(self.line) < 3:
+            self.ask()
+            self.soon(lambda: len(self.queue()) >= len(self.line) - 1
+                      or any(one.ended for one in self.line), "a client does not wait")
+        places = self.expect(self.queue())
+        self.leave(self.line.pop(0))
+        self.soon(lambda: any(one.began or one.ended for one in self.line), "no client is next")
+        if self.expect(self.line[0].fence) != places[0]:
+            raise ConnectionError(f"{self.line[0].fence} was next in {places}")
+        self.epoch = self.line[0].epoch
+
+    def leave(self, client):
+        client.close()
+        if client.began:
+            assert client.began >= self.free_since, "the lock had two holders"
+            self.free_since = client.ended
+
+    def close(self):
+        line, self.line = self.line, []
+        for client in line:
+            client.close()
+        for client in sorted(line, key=lambda one: one.began or 0):
+            if client.began and client.began < client.ended:
+                self.leave(client)
+
+    def probe(self, token):
+        return self.client.call("PUT", f"{self.path}-probe?ttl=1s&shared", b"", token=token).status
+
+
+class Queues(Workload):
+    """At all times a worker has a task. The next worker waits, and gets the next task once."""
+
+    rules = 'key_prefix "tasks" { policy = "write" }'
+    path = "/v1/queue/tasks"
+    state = (0, None)  # The last task that was put, and the worker's name for it.
+
+    def take(self):
+        wait = "0s" if self.site.has_earlier_release() else "5s"  # It takes no id with a wait.
+        for _ in range(DEADLINE_S * 10):
+            answer = self.client.call("PUT", f"{self.path}/take?lease=1h&wait={wait}", b"")
+            if answer.status != 404:
+                return answer
+        raise AssertionError("the task is lost")
+
+    def step(self):
+        number, task = self.state
+        with ThreadPoolExecutor(1) as worker:
+            taken = worker.submit(self.take)
+            self.client.must("PUT", f"{self.path}?order=one", str(number + 1))
+            if task:
+                self.client.must("PUT", f"{self.path}/renew?task={task}", b"")
+                assert not taken.done(), f"a task overtook its order: {taken.result().text()}"
+                self.client.must("DELETE", f"{self.path}?task={task}")
+            answer = taken.result()
+        assert (answer.status, answer.text()) == (200, str(number + 1)), answer.text()
+        self.state = (number + 1, answer.headers["X-Conclave-Task"])
+        (only,) = self.client.must("GET", self.path).json()["Tasks"]
+        assert (only["State"], only.get("Failures", 0)) == ("taken", 0), only
+
+    def probe(self, token):
+        return self.client.call("PUT", f"{self.path}-probe", b"", token=token).status
+
+
+class Streams(Workload):
+    """One stream tells every write once, in order. It has a gap only after a restore."""
+
+    rules = 'key_prefix "told/" { policy = "write" }'
+    written = 0
+    connection = answer = place = epoch = None
+
+    def connect(self):
+        self.connection = http.client.HTTPConnection(self.site.entrance().address,
+                                                     timeout=DEADLINE_S)
+        self.connection.request("GET", f"/v1/stream?on=kv:told/*&format=text&after={self.place}",
+                                headers=self.site.headers())
+        self.answer = self.connection.getresponse()
+
+    def next_event(self):
+        """Its kind and name; None if the stream has to be opened again."""
+        try:
+            if not self.answer:
+                self.connect()
+            while self.answer.status == 200 and (words := self.answer.readline().decode().split()):
+                if words[1] == "error":
+                    break
+                self.place = self.place if words[0] == "-" else words[0]
+                if words[1] != "bookmark":
+                    return words[1], words[-1]
+            failure = f"the stream has ended: {self.answer.status}"
+        except (OSError, http.client.HTTPException) as error:
+            failure = repr(error)
+        assert not self.site.was_calm_since(self.epoch), failure
+        self.close()
+        return None
+
+    def step(self):
+        if self.place is None:
+            self.place = self.client.must("GET", "/v1/stream?on=kv:none&once").json()["ID"]
+        epoch = self.site.epoch
+        self.written += 1
+        key = f"told/{self.written}"
+        self.client.must("PUT", f"/v1/kv/{key}", b"")
+        event = self.soon(self.next_event, "the stream does not go on")
+        if event[0] == "gap":
+            assert not self.site.was_calm_since(self.epoch), "a gap without a restore"
+            event = self.soon(self.next_event, "the stream does not go on after a gap")
+        assert event == ("kv", key), f"{event} instead of {key}"
+        self.epoch = epoch
+
+    def close(self):
+        if self.connection:
+            self.connection.close()
+        self.connection = self.answer = None
+
+    def probe(self, token):
+        return self.client.call("GET", "/v1/stream?once", token=token).status

@@ -1,0 +1,57 @@
+"""The recipes of the manual, as they are printed, on a site that has been through a circumstance.
+
+Only the address is another. A token reaches `curl` by its configuration file."""
+
+import pathlib
+import re
+import subprocess
+import time
+
+from examples import Page
+
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "api"
+# Each page from this heading on, up to that one.
+RECIPES = (("recipes.md", "# Recipes", None), ("locks.md", "# Locks", None),
+           ("once.md", "# Cron", None), ("queues.md", "# Queues", None),
+           ("stream.md", "## In a shell script", "## In a browser"))
+RULES = 'key_prefix "" { policy = "write" } session_prefix "" { policy = "write" }'
+SCHEDULED = re.compile(r"^(?:(?:[\d*]+ +){5}|ExecStart=)(conclave once .*)$", re.MULTILINE)
+
+
+def free_all_locks(site):
+    """The pages use the same names."""
+    for lock in site.client.must("GET", "/v1/locks").json():
+        for holder in lock["Holders"]:
+            site.client.call("DELETE", f"/v1/lock/{lock['Lock']}?all&fence={holder['Fence']}")
+
+
+def run_scheduled(page):
+    """The lines for cron and systemd, as if on two hosts."""
+    program = page.directory / "backup-shop"
+    program.write_text('#!/bin/sh\necho "$@"\n')
+    program.chmod(0o755)
+    environment = {**page.environment, "PATH": f"{page.directory}:{page.environment['PATH']}"}
+    for line, skipped in zip(SCHEDULED.findall(page.text), (0, 124), strict=True):
+        day = time.gmtime().tm_yday
+        runs = [subprocess.run(["sh", "-c", line], env=environment, capture_output=True, text=True,
+                               timeout=120, check=False) for _ in range(2)]
+        told = [(one.returncode, one.stdout) for one in runs]
+        assert told == [(0, "--full\n"), (skipped, "")] or day != time.gmtime().tm_yday, runs
+
+
+def run_recipes(site):
+    if site.manager:
+        site.client_token = site.new_token(RULES)["SecretID"]
+    home = site.scratch / "recipes"
+    home.mkdir()
+    (home / ".curlrc").write_text("".join(f'header = "{name}: {value}"\n'
+                                          for name, value in site.headers().items()))
+    environment = {"CURL_HOME": str(home), "CONSUL_HTTP_TOKEN": site.client_token}
+    for name, first, last in RECIPES:
+        free_all_locks(site)
+        page = Page(MANUAL / name, [("127.0.0.1:8500", site.entrance().address)], home, environment)
+        page.text = page.text[page.text.index(first):page.text.index(last) if last else None]
+        page.run()
+        assert not page.complaints, "\n".join([name, *page.complaints])
+        if name == "once.md":
+            run_scheduled(page)

@@ -1,0 +1,56 @@
+"""A client that asks for a lock over a connection of its own, and notes what it is told when."""
+
+import contextlib
+import http.client
+import socket
+import threading
+import time
+
+from server_process import START_DEADLINE_S
+
+
+class LockClient:
+    """`status` and `fence` are None until the answer begins. It held the lock from `began` until
+    `ended`. `is_told`: the answer broke off, or there was none, before the client had left."""
+
+    def __init__(self, address, target, headers=None):
+        self.status = self.fence = self.began = self.ended = None
+        self.is_told = False
+        self.refusal = ""
+        self._answered = threading.Event()
+        self._connection = http.client.HTTPConnection(address)
+        self._connection.request("PUT", target, headers=headers or {})
+        self._socket = self._connection.sock
+        self._reader = threading.Thread(target=self._read, daemon=True)
+        self._reader.start()
+
+    def _read(self):
+        try:
+            with self._connection.getresponse() as answer:
+                self.status = answer.status
+                if answer.status != 200:
+                    self.refusal = answer.read().decode()
+                    return
+                self.fence = int(answer.readline())
+                self.began = time.monotonic()
+                self._answered.set()
+                while answer.read(1):
+                    pass
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            self.refusal = repr(error)
+            self.is_told = self.ended is None
+        finally:
+            self.ended = self.ended or time.monotonic()
+            self._answered.set()
+
+    def token(self, timeout=2 * START_DEADLINE_S):
+        """Waits for the answer. None: it is a refusal."""
+        assert self._answered.wait(timeout), "the request for a lock is not answered"
+        return self.fence
+
+    def close(self):
+        self.ended = self.ended or time.monotonic()
+        with contextlib.suppress(OSError):
+            self._socket.shutdown(socket.SHUT_RDWR)
+        self._reader.join()
+        self._connection.close()
