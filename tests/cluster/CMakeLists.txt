@@ -60,6 +60,10 @@ conclave_cluster_test(cluster_quorum_requests quorum_requests_test.py 300)
 conclave_cluster_test(cluster_quorum_rolling_restart quorum_rolling_restart_test.py 300)
 conclave_cluster_test(cluster_quorum_sessions quorum_sessions_test.py 300)
 conclave_cluster_test(cluster_queued_locks queued_locks_test.py 300)
+conclave_cluster_test(cluster_carried_claims carried_claims_test.py 900)
+conclave_cluster_test(cluster_script_locks script_locks_test.py 300)
+conclave_cluster_test(cluster_once once_test.py 300)
+conclave_cluster_test(cluster_forgetting forgetting_test.py 300)
 conclave_cluster_test(cluster_quorum_shared_causes quorum_shared_causes_test.py 300)
 conclave_cluster_test(cluster_quorum_snapshot quorum_snapshot_test.py 300)
 conclave_cluster_test(cluster_quorum_failover quorum_failover_test.py 300)
@@ -84,4 +88,4 @@ set_tests_properties(cluster_closing cluster_secured_life PROPERTIES SKIP_RETURN
 # They take minutes, mostly waiting for leases and certificates to end.
 set_tests_properties(cluster_agent cluster_agent_hosts cluster_certificates cluster_large_lists
                      cluster_primitives_agent cluster_quorum_membership cluster_secured_life
-                     PROPERTIES COST 200)
+                     cluster_carried_claims PROPERTIES COST 200)

@@ -58,10 +58,12 @@ TASK_READS = ["/v1/queue/mails", "/v1/queues", "/v1/kv/soon", "/v1/operator/hist
 SHELF_READS = ["/v1/operator/history", HISTORY, LOCKS + "bucket", "/v1/queue/fenced"]
 # Since feature level 6. Snapshots leave changes behind.
 STREAM = "/v1/stream?on=service:gone&after=1&once"
+# Since feature level 8.
+ONCE_READS = ["/v1/once/nightly", LOCKS + "labelled", "/v1/history/key/purged"]
 # Fields of the running process, not of the data. Secrets are not in snapshots; that they work is
 # seen by the answers to the reader.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
-            "Nodes", "Done"}
+            "Nodes", "Done", "Missed"}
 WRITTEN_LAST = "last"  # Written after the answers were recorded, so it is only in the log.
 
 
@@ -221,6 +223,23 @@ def leave_versions(server):
     return reads
 
 
+def run_jobs(server):
+    for exit_code in (1, 0):
+        fence = server.change("PUT", "/v1/once/nightly?per=24h&host=web-1&retry").json()
+        server.change("PUT", f"/v1/once/nightly/end?fence={fence}&exit={exit_code}")
+    server.change("PUT", "/v1/once/unwanted?per=1h")
+    server.change("DELETE", "/v1/once/unwanted")
+    server.change("PUT", f"{LOCKS}labelled?ttl=1s")
+    server.change("PUT", f"{LOCKS}labelled?ttl=8000h&label=web-2&wait=1m")  # By a carrier.
+    server.change("PUT", "/v1/queue/twice", "work")
+    for query in ("lease=1s", "wait=1m"):
+        task = server.change("PUT", f"/v1/queue/twice/take?{query}").headers["X-Conclave-Task"]
+    server.change("DELETE", f"/v1/queue/twice?task={task}")
+    for value in ("secret", "public"):
+        server.change("PUT", "/v1/kv/purged", value)
+    server.change("DELETE", "/v1/history/key/purged")
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
@@ -229,13 +248,14 @@ def fill_all(server):
     put_tasks(server)
     fill_shelf(server)
     leave_trails(server)
+    run_jobs(server)
     return leave_versions(server)
 
 
 # What an archive may consist of: who writes it, and what is read of it.
 PARTS = {
     "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
-                       STREAM]),
+                       STREAM, *ONCE_READS]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),

@@ -5,6 +5,7 @@ conclave_test(
           filter_test.cc health_test.cc history_test.cc interface_test.cc kept_test.cc kv_test.cc
           large_list_test.cc lock_test.cc oidc_test.cc operator_test.cc parameters_test.cc
           pick_test.cc prepared_query_test.cc queue_test.cc read_test.cc request_id_test.cc
-          routes_test.cc server_fixture.cc session_test.cc status_test.cc stream_test.cc txn_test.cc
+          route_rights_test.cc routes_test.cc server_fixture.cc session_test.cc status_test.cc
+          stream_test.cc txn_test.cc
   DEPS daemon_http daemon_state daemon_store ZLIB::ZLIB)
 target_compile_definitions(unit_daemon_http PRIVATE CONCLAVE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

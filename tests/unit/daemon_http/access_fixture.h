@@ -29,6 +29,14 @@ inline std::string everything(std::string_view level) {
          "\"\n";
 }
 
+/// All that is read is called so, or is on a node that is.
+inline constexpr std::string_view hidden = "hidden";
+
+inline bool is_refused(const Answer& answer) {
+  return answer.status == 403 || answer.body.contains("Permission denied") ||
+         answer.body.contains("ACL not found");
+}
+
 class AccessTest : public ServerTest {
  protected:
   AccessTest() {

@@ -231,8 +231,7 @@ TEST_F(HistoryTest, an_undo_is_no_more_than_a_transaction_holds) {
   del("/v1/kv/few/?recurse");
   set("few/one", "too many");
   EXPECT_EQ(refusal(put("/v1/history/undo/few/?to=" + few)),
-            "400 more than 400 keys differ, and at most so many can be taken back at a time: name "
-            "a longer prefix");
+            "400 more than 400 keys differ, which is too many for one transaction: add ?batches");
   del("/v1/kv/few/one");
   EXPECT_EQ(put("/v1/history/undo/few/?to=" + few).body, "400");
 
@@ -240,6 +239,8 @@ TEST_F(HistoryTest, an_undo_is_no_more_than_a_transaction_holds) {
   del("/v1/kv/large/?recurse");
   EXPECT_EQ(put("/v1/history/undo/large/?to=" + large).status, 413);
   EXPECT_EQ(put("/v1/history/undo/large/1000?to=" + large).body, "10");
+  del("/v1/kv/large/?recurse");
+  EXPECT_EQ(put("/v1/history/undo/large/?batches&to=" + large).body, "11");
 }
 
 TEST_F(HistoryTest, nothing_of_a_long_list_is_sent_if_a_value_turns_out_to_be_missing) {

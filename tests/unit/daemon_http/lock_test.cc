@@ -147,7 +147,7 @@ TEST_F(LockTest, wrong_requests_are_refused_with_a_sentence) {
       {"/v1/lock/a?limit=0", "Invalid value for ?limit: it must be a number, 1 or greater"},
       {"/v1/lock/a?limit=2&shared", "?shared and ?limit exclude each other"},
       {"/v1/lock/a?ttl=5s&session=x", "?ttl and ?session exclude each other"},
-      {"/v1/lock/a/renew",
+      {"/v1/lock/a/renew?fence=",
        "Invalid value for ?fence: it must be the number that was the answer when the lock was "
        "taken"},
   };
@@ -257,6 +257,15 @@ TEST_F(LockTest, a_place_in_a_bucket_outlives_the_connection) {
        {"0s", "25h", "x", "1s&ttl=1s", "1s&owner=o", "1s&shared", "1s&with=c", "1s&session=s"}) {
     EXPECT_EQ(put("/v1/lock/b?refill=" + wrong).status, 400) << wrong;
   }
+}
+
+TEST_F(LockTest, a_name_of_release_0_2_stays_while_it_is_in_use) {
+  const std::string fence = put("/v1/lock/job/?ttl=1h").body;
+  replica_.apply_now(SetFeatureLevel{release_0_3_level});
+  EXPECT_EQ(put("/v1/lock/job/?ttl=1h").status, 409);
+  EXPECT_EQ(del("/v1/lock/job/?fence=" + std::to_string(std::stoull(fence))).status, 200);
+  EXPECT_EQ(put("/v1/lock/job/?ttl=1h").status, 200);
+  EXPECT_EQ(put("/v1/lock/job?ttl=1h").status, 409);
 }
 
 }  // namespace

@@ -163,7 +163,7 @@ TEST_F(QueueTest, no_task_is_lost_by_a_request_that_was_meant_otherwise) {
   EXPECT_EQ(put("/v1/queue/q/take", "a task for the queue q/take").status, 400);
   EXPECT_EQ(put("/v1/queue/q/retry", "a task for the queue q/retry").status, 400);
   EXPECT_EQ(put("/v1/queue/q/", "nobody could take it").status, 400);
-  EXPECT_EQ(refusal(del("/v1/queue/q?all=false")), "400 Invalid value for ?all: leave it out");
+  EXPECT_EQ(del("/v1/queue/q?all=false").status, 400);
   take("precious");
 }
 

@@ -71,16 +71,17 @@ class NoRpc final : public api::LastingRpc {
   }
 };
 
-/// A stream that never waits, read to its end.
-std::string read_stream(api::BodyStream& stream) {
+/// A stream that never waits, read to its end. Of that of a lock only the token is read.
+std::string read_stream(api::BodyStream& stream, bool is_of_lock) {
   std::string all;
   Loop loop("stream");
-  auto read = [](api::BodyStream* from, std::string* to) -> Task<void> {
+  auto read = [](api::BodyStream* from, std::string* to, bool once) -> Task<void> {
     for (Result<std::string> piece; (piece = co_await from->next()) && !piece->empty();) {
       *to += *piece;
+      if (once) break;
     }
   };
-  loop.spawn("read", read(&stream, &all));
+  loop.spawn("read", read(&stream, &all, is_of_lock));
   loop.run_ready();
   return all;
 }
@@ -96,7 +97,7 @@ Answer flattened(api::Response response) {
   }
   if (const auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {
     answer.length = (*stream)->length();
-    answer.body = read_stream(**stream);
+    answer.body = read_stream(**stream, !answer.header("X-Conclave-Fence").empty());
   }
   return answer;
 }

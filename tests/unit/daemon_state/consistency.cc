@@ -160,7 +160,7 @@ void expect_locks_consistent(const ReadRows& rows, const Meta& meta) {
       for (const std::string& session : {stake.session, stake.waits_by}) {
         if (session.empty()) continue;
         ++by_session;
-        EXPECT_TRUE(find_session(rows, session)) << "locks end with their sessions";
+        EXPECT_TRUE(can_keep_stakes(rows, session)) << "locks end with their sessions and carriers";
       }
     }
     return true;

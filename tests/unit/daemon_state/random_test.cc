@@ -9,6 +9,7 @@
 #include "daemon/store/overlay.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/locks.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/past.h"
 #include "daemon/tables/row.h"
@@ -29,6 +30,7 @@ class Author {
     if (rng_.chance(1, 20)) command.request_id = "r" + number(200);
     return command;
   }
+  bool is_newest_level = false;
   std::uint64_t newest_claim = 0;
   std::uint64_t newest_task = 0;
   std::uint64_t newest_take = 0;
@@ -120,6 +122,10 @@ class Author {
           take.ttl_ms = rng_.between(1000, 9000);
         }
         if (rng_.chance(3, 4)) take.waits_by = "s" + number(6);
+        if (is_newest_level && rng_.chance(1, 2)) {
+          take.waits_by = carrier();
+          take.is_provisional = take.refill_us == 0;
+        }
         return take;
       }
       case 3:
@@ -128,6 +134,9 @@ class Author {
                            .all = rng_.chance(1, 3),
                            .only_waiting = rng_.chance(1, 3)};
       case 4:
+        if (is_newest_level && rng_.chance(1, 2)) {
+          return RenewLock{.lock = lock, .fence = fence, .text = std::nullopt, .confirms = fence};
+        }
         return RenewLock{.lock = lock, .fence = fence, .text = "t" + number(3)};
       default:
         return EndOverdue{};
@@ -156,7 +165,29 @@ class Author {
     }
   }
 
+  std::string carrier() { return std::string(carrier_id_prefix) + number(3); }
+
+  CommandBody newest_command() {
+    const std::string job = "l" + number(4);
+    switch (rng_.below(8)) {
+      case 0:
+      case 1:
+        return OpenCarrier{.id = carrier(), .ttl = "5s"};
+      case 2:
+        return SessionEnd{.id = carrier()};
+      case 3:
+      case 4:
+      case 5:
+        return BeginRun{job, 1000, 1000 * rng_.below(9), "h", 2000, rng_.chance(1, 2)};
+      case 6:
+        return EndRun{job, newest_claim, rng_.below(2)};
+      default:
+        return ForgetRuns{job};
+    }
+  }
+
   CommandBody body() {
+    if (is_newest_level && rng_.chance(1, 10)) return newest_command();
     if (rng_.chance(1, 6)) return lock_command();
     if (rng_.chance(1, 6)) return queue_command();
     switch (rng_.below(12)) {
@@ -304,6 +335,7 @@ TEST_P(Random, equal_commands_give_equal_rows_and_consistent_indexes) {
   if (has_history) raise(history_level);
   for (int i = 0; i < 1500; ++i) {
     if (has_history && i == 500) raise(supported_feature_level);
+    author.is_newest_level = has_history && i >= 500;
     if (has_history && i % 50 == 0) states.emplace(revision, direct);
     const Command command = author.next();
     ChangeSet changes;
@@ -318,7 +350,9 @@ TEST_P(Random, equal_commands_give_equal_rows_and_consistent_indexes) {
       ASSERT_GT(outcome.fence, fence);
       fence = outcome.fence;
     }
-    if (body_as<TakeLock>(command.body) != nullptr && outcome.fence != 0) {
+    const bool is_claim =
+        body_as<TakeLock>(command.body) != nullptr || body_as<BeginRun>(command.body) != nullptr;
+    if (is_claim && outcome.fence != 0) {
       author.newest_claim = outcome.fence;
     }
     if (body_as<TakeTask>(command.body) != nullptr && outcome.done) {

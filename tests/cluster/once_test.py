@@ -1,0 +1,87 @@
+"""`conclave once` and /v1/once."""
+
+import datetime
+import unittest
+
+from scripted import ScriptedTest
+from server_process import wait_until
+
+# So long that no period ends during a test: the next begins half a year from now.
+YEAR_S = 366 * 24 * 3600
+OFFSET_S = int(datetime.datetime.now(datetime.UTC).timestamp() + YEAR_S / 2) % YEAR_S
+ONCE = f"conclave once -per 366d -offset {OFFSET_S}s"
+
+
+def clock(seconds):
+    return datetime.datetime.fromtimestamp(seconds, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+class Once(ScriptedTest):
+    def runs(self, name):
+        return [(run["Host"], run["State"], run.get("ExitCode"))
+                for run in reversed(self.server.get(f"/v1/once/{name}").json()["Runs"])]
+
+    def test_one_of_many_hosts_runs_it(self):
+        hosts = [self.begin(f"{ONCE} -label h{n} many -- sh -c 'echo h{n} >> log'")
+                 for n in range(6)]
+        self.assertEqual(sorted(map(self.end, hosts)), [(0, "")] + [(124, "")] * 5)
+        (host,) = self.words_in("log")
+        self.assertEqual(self.runs("many"), [(host, "succeeded", 0)])
+        self.assertIn(host, self.shell("conclave once -list many")[1].split())
+
+    def test_a_failed_run_is_repeated_only_if_asked(self):
+        told = [self.shell(f"{ONCE} {flags} failing -- sh -c 'exit {code}'")[0]
+                for flags, code in (("-label a", 3), ("-label b", 0), ("-label c -retry", 0),
+                                    ("-label d -retry", 0))]
+        self.assertEqual(told, [3, 124, 0, 124])
+        self.assertEqual(self.runs("failing"), [("a", "failed", 3), ("c", "succeeded", 0)])
+
+    def test_another_host_takes_over_when_the_first_has_died(self):
+        first = self.begin(f"exec {ONCE} -label a -ttl 5s dying -- "
+                           "sh -c 'echo $$ > pid; exec sleep 100'")
+        (pid,) = self.words_in("pid")
+        second = self.begin(f"{ONCE} -label b -retry dying -- sh -c '! grep -qs sleep "
+                            f"/proc/{pid}/cmdline'")
+        first.kill()
+        self.assertEqual(self.end(second), (0, ""))
+        self.assertEqual(self.runs("dying"), [("a", "lost", None), ("b", "succeeded", 0)])
+
+    def test_each_host_goes_by_its_own_clock_within_limits(self):
+        start = int(datetime.datetime.now(datetime.UTC).timestamp()) // 60 * 60
+
+        def begin(seconds):
+            return self.server.put(f"/v1/once/clocks?per=1m&now={clock(start + seconds)}")
+
+        self.server.put(f"/v1/once/clocks/end?fence={begin(0).json()}&exit=0")
+        self.assertEqual([begin(seconds).status for seconds in (59, -1, 3600, 60)],
+                         [409, 409, 400, 200])
+        self.assertEqual(begin(120).headers["X-Conclave-Run"], "busy")
+
+    def test_a_missed_period_shows_until_the_job_is_forgotten(self):
+        def shown():
+            lines = self.server.get("/metrics").text().splitlines()
+            return [float(line.split()[1]) for line in lines
+                    if line.startswith('conclave_once_missed_periods{name="missed"}')]
+
+        self.shell("conclave once -per 1s missed -- true")
+        wait_until(lambda: sum(shown()) >= 2)
+        self.assertEqual(self.shell("conclave once -forget missed")[0], 0)
+        wait_until(lambda: not any(value > 0 for value in shown()))
+        self.assertEqual(self.server.get("/v1/once/missed").status, 404)
+
+    def test_a_restore_does_not_make_a_period_run_twice(self):
+        self.shell("conclave snapshot save backup.snap")
+        self.assertEqual(self.shell(f"{ONCE} restored -- true")[0], 0)
+        self.assertEqual(self.shell("conclave snapshot restore backup.snap")[0], 0)
+        self.server.wait_for_leader()
+        self.assertEqual(self.shell(f"{ONCE} restored -- true")[0], 124)
+
+    def test_a_mistake_is_not_taken_for_another_hosts_turn(self):
+        for words in ("a -- true", "-per 1h a true", "-per 1ms a -- true", "-per 1h '' -- true",
+                      "-per 1h -offset 1h a -- true", "-per 1h a/end -- true", "-per 1h a --"):
+            code, said = self.shell(f"conclave once {words}")
+            self.assertEqual((code, bool(said)), (125, True), words)
+
+
+if __name__ == "__main__":
+    unittest.main()

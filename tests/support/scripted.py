@@ -1,0 +1,49 @@
+"""A base for tests that use one server as scripts do."""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from server_process import START_DEADLINE_S, ServerProcess, binary, wait_until
+
+
+class ScriptedTest(unittest.TestCase):
+    config = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(ServerProcess(cls.config))
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def begin(self, script):
+        """bash in the test's folder, without a terminal. $U is the server's URL."""
+        environment = {**os.environ, "CONSUL_HTTP_ADDR": self.server.address,
+                       "U": f"http://{self.server.address}",
+                       "PATH": f"{os.path.dirname(os.path.abspath(binary()))}:{os.environ['PATH']}"}
+        process = self.enterContext(subprocess.Popen(
+            ["bash", "-c", script], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True))
+        self.addCleanup(process.kill)
+        return process
+
+    def end(self, process):
+        """Its exit code and output."""
+        output = process.communicate(timeout=START_DEADLINE_S)[0]
+        return process.returncode, output.strip()
+
+    def shell(self, script):
+        return self.end(self.begin(script))
+
+    def words_in(self, name):
+        """Of a file that a script writes, as soon as it has any."""
+        path = self.folder / name
+        wait_until(lambda: path.exists() and path.read_text().strip())
+        return path.read_text().split()
+
+    def assert_answer(self, answer, status, part=""):
+        self.assertEqual(answer.status, status, answer.text())
+        self.assertIn(part, answer.text())
