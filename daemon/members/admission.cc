@@ -138,10 +138,17 @@ Task<Result<void>> LeaderDuties::let_go_in_turn(LeaveRequest request) {
     co_return fail(ErrorCode::not_found,
                    fmt::format("agent: No node found with name '{}'", request.name));
   }
-  const api::Member member = *found;
+  const api::Member& member = *found;
   const auto status = static_cast<Status>(member.status);
   if (!request.forced) co_return co_await remove_member(member);
-  if (member.id == parts_.card().node.id) co_return Result<void>();
+  const bool is_self = member.id == parts_.card().node.id;
+  if (is_self && request.shuts_out) {
+    co_return fail(ErrorCode::failed,
+                   request.name +
+                       " is the leader, and would issue itself a new certificate: run "
+                       "`conclave operator raft transfer-leader` first");
+  }
+  if (is_self) co_return Result<void>();
   // A server that is shut out must not keep its vote.
   const bool may_refute = !request.shuts_out || !is_server(member);
   if (may_refute && (status == Status::alive || status == Status::leaving)) {

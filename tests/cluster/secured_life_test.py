@@ -210,6 +210,10 @@ class Identities(SecuredLife):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
+    def test_the_leader_is_not_said_to_be_shut_out(self):
+        self.secure()
+        self.assertIn("transfer-leader", self.run_command("force-leave", "server-0", code=1))
+
     def test_the_metric_of_a_certificate_is_its_time_and_doctor_leaves_it_to_the_cluster(self):
         self.secure()
         for _ in range(3):
