@@ -9,6 +9,7 @@ extern "C" {  // Missing in the headers of glibc 2.36.
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <cerrno>
 #include <csignal>
@@ -112,6 +113,10 @@ void set_attributes(SpawnSettings& settings, const ProcessOptions& options) {
   posix_spawnattr_setflags(&settings.attributes, flags);
 }
 
+int last_descriptor(const ProcessOptions& options) {
+  return options.descriptors.empty() ? STDERR_FILENO : options.descriptors.back();
+}
+
 /// After fork(), so with nothing but system calls. Does what spawn() has posix_spawn do, and
 /// returns only with an error number.
 int announce_and_exec(const ProcessOptions& options, char** argv, char** environment,
@@ -125,8 +130,11 @@ int announce_and_exec(const ProcessOptions& options, char** argv, char** environ
   if (input) ::dup2(input.get(), STDIN_FILENO);
   if (output) ::dup2(output.get(), STDOUT_FILENO);
   if (output) ::dup2(output.get(), STDERR_FILENO);
-  for (int unwanted = STDERR_FILENO + 1; unwanted < errors; ++unwanted) ::close(unwanted);
-  ::closefrom(errors + 1);
+  const int last = std::max(errors, last_descriptor(options));
+  for (int one = STDERR_FILENO + 1; one < last; ++one) {
+    if (one != errors && !std::ranges::binary_search(options.descriptors, one)) ::close(one);
+  }
+  ::closefrom(last + 1);
   const std::string& directory = options.working_directory;
   if (!directory.empty() && ::chdir(directory.c_str()) != 0) return errno;
   take_default_signals();
@@ -165,7 +173,11 @@ Result<pid_t> spawn(ProcessOptions& options, const Descriptor& input, const Desc
     posix_spawn_file_actions_adddup2(&settings.actions, output.get(), STDOUT_FILENO);
     posix_spawn_file_actions_adddup2(&settings.actions, output.get(), STDERR_FILENO);
   }
-  posix_spawn_file_actions_addclosefrom_np(&settings.actions, STDERR_FILENO + 1);
+  for (int one = STDERR_FILENO + 1; one < last_descriptor(options); ++one) {
+    if (std::ranges::binary_search(options.descriptors, one)) continue;
+    posix_spawn_file_actions_addclose(&settings.actions, one);
+  }
+  posix_spawn_file_actions_addclosefrom_np(&settings.actions, last_descriptor(options) + 1);
   if (!options.working_directory.empty()) {
     posix_spawn_file_actions_addchdir_np(&settings.actions, options.working_directory.c_str());
   }
@@ -343,6 +355,15 @@ Task<Result<ProcessResult>> start_and_wait(Loop* loop, ProcessOptions options) {
 
 Task<Result<ProcessResult>> run_process(Loop& loop, ProcessOptions options) {
   return start_and_wait(&loop, std::move(options));
+}
+
+std::vector<int> inheritable_descriptors() {
+  constexpr int looked_at_max = 1024;  // Shells choose numbers below 256.
+  std::vector<int> found;
+  for (int one = STDERR_FILENO + 1; one < looked_at_max; ++one) {
+    if (::fcntl(one, F_GETFD) == 0) found.push_back(one);
+  }
+  return found;
 }
 
 bool ignores_hangups() {

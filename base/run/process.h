@@ -34,6 +34,8 @@ struct ProcessOptions {
   /// True: the child leads a process group of its own and signals go to all of it. False: it stays
   /// in ours, which an interactive child needs to read from the terminal.
   bool own_group = true;
+  /// Ours above 2 that the child gets as well, in ascending order.
+  std::vector<int> descriptors;
   /// A descriptor to which the child writes its pid_t before the program begins; -1 = none.
   int announce_to = -1;
   /// Only this many bytes at the end of the output are kept.
@@ -79,6 +81,10 @@ Task<Result<ProcessResult>> run_process(Loop& loop, ProcessOptions options);
 
 /// This process ignores SIGHUP, as under nohup. Its children then do so too.
 bool ignores_hangups();
+
+/// Those above 2 that an exec() would pass on, in ascending order. Before this program has opened a
+/// socket, they are those that its caller gave it.
+std::vector<int> inheritable_descriptors();
 
 /// Unblocks all signals and keeps the exit statuses of children. For main().
 void take_default_signals();

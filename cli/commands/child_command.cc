@@ -42,7 +42,8 @@ Result<CommandLine> read_command_line(const ParsedFlags& flags, const Terminal& 
                   ": flags must stand before the name");
   }
   const bool shell = !is_literal && flags.value("shell").value_or("true") == "true";
-  return CommandLine{child_argv(words, shell, terminal), is_literal};
+  return CommandLine{child_argv(words, shell, terminal), is_literal,
+                     is_literal ? inheritable_descriptors() : std::vector<int>()};
 }
 
 void add_signals(boost::asio::signal_set& set, std::span<const int> numbers) {
@@ -96,10 +97,10 @@ Task<void> ChildCommand::watch_terminal(pid_t child) {
 
 bool ChildCommand::is_any_left() { return runs_ || (family_ && family_->is_any_left()); }
 
-Task<bool> ChildCommand::end(Nanos grace) {
+Task<bool> ChildCommand::end(Nanos grace, int first_signal) {
   // Those who lose their parent become our children. In a container nobody else may collect them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  const bool was_in_time = co_await signal_and_wait(SIGTERM, grace);
+  const bool was_in_time = co_await signal_and_wait(first_signal, grace);
   if (!was_in_time) co_await signal_and_wait(SIGKILL, std::chrono::seconds(1));
   while (runs_) co_await changed_.wait_for(child_grace);
   ::prctl(PR_SET_CHILD_SUBREAPER, 0);

@@ -30,7 +30,10 @@ std::vector<std::string> child_argv(const std::vector<std::string>& words, bool 
 /// The COMMAND of `NAME COMMAND...` or `NAME -- COMMAND...`.
 struct CommandLine {
   std::vector<std::string> argv;
-  bool is_literal = false;  ///< It stood behind `--`: no shell sees it.
+  /// It stood behind `--`, and is run as by flock: without a shell, with our standard input and
+  /// `descriptors`, and with SIGINT for SIGINT.
+  bool is_literal = false;
+  std::vector<int> descriptors;
 
   /// The exit code if it cannot be started: for a literal one that of a shell, 126 or 127.
   int exit_code_for(const Error& error) const;
@@ -73,7 +76,7 @@ class ChildCommand {
   void send_signal(int number) { process_->send_signal(number); }
   /// Sends SIGTERM to it and its family, and SIGKILL after `grace`. Waits for all of them: a
   /// shell ends at once, and what it has started may go on. False: SIGKILL was needed.
-  Task<bool> end(Nanos grace);
+  Task<bool> end(Nanos grace, int first_signal = SIGTERM);
 
  private:
   Task<void> wait();

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cctype>
+#include <chrono>
 #include <climits>
 #include <fstream>
 #include <iterator>
@@ -204,7 +205,12 @@ AgentClient AgentClient::at_host(std::string_view host) const {
 }
 
 Result<std::string> AgentClient::node_name() const {
-  CONCLAVE_TRY_ASSIGN(const auto self, get<api::JsonValue>("/v1/agent/self"));
+  // An agent that stands still must not keep a command from cron waiting for ever.
+  api::ClientRequest question = request("GET", "/v1/agent/self");
+  question.timeout = std::chrono::seconds(30);
+  CONCLAVE_TRY_ASSIGN(const auto response, terminal_.http(question));
+  if (response.status != 200) return std::unexpected(unexpected_response(response));
+  CONCLAVE_TRY_ASSIGN(const auto self, decode_answer<api::JsonValue>(response.body));
   const api::JsonValue* config = self.find("Config");
   const api::JsonValue* name = config == nullptr ? nullptr : config->find("NodeName");
   if (name == nullptr || name->if_string() == nullptr) {

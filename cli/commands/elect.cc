@@ -102,7 +102,7 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
        {"timeout", false, "give up if not elected within this time, e.g. 10s [0s: never]"},
        {"follow", true, "print the value of each leader from now on"},
        {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
-       {"pass-stdin", true, "pass standard input to the command"},
+       {"pass-stdin", true, "without --: pass standard input to the command"},
        {"verbose", true, "print each step"}},
       arguments);
   if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;

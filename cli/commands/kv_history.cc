@@ -181,9 +181,16 @@ int run_kv_purge(Terminal& terminal, const Arguments& arguments) {
   if (command.exit_code) return *command.exit_code;
   const std::string key = key_argument(*command.flags);
   if (key.empty()) return complain_of_error(terminal, "This command takes one KEY");
-  const auto done =
-      command.client->expect_ok("DELETE", "/v1/history/key/" + escape_path(key),
-                                {{"recurse", command.flags->value("recurse").value_or("false")}});
+  const std::string path = "/v1/history/key/" + escape_path(key);
+  if (!command.flags->is_on("recurse")) {
+    const auto versions = command.client->get<std::vector<api::KeyVersion>>(path, {{"limit", "1"}});
+    if (versions && versions->empty()) {
+      return complain_of_error(
+          terminal, "The history has no key " + in_quotes(key) + ". For a prefix, add -recurse");
+    }
+  }
+  const auto done = command.client->expect_ok(
+      "DELETE", path, {{"recurse", command.flags->value("recurse").value_or("false")}});
   if (!done) return complain_of_error(terminal, done.error().message);
   terminal.out << "Success! The history has no values of: " << printable(key) << "\n";
   return exit_ok;

@@ -20,16 +20,24 @@ constexpr Nanos signal_time = std::chrono::milliseconds(1);
 
 }  // namespace
 
-LeasedCommand::LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded)
+LeasedCommand::LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded,
+                             const CommandLine& line)
     : loop_(loop),
       agent_(agent),
       changed_(loop),
       child_(loop, changed_),
       signals_(loop.context()),
-      forwarded_(forwarded) {
+      forwarded_(forwarded),
+      is_literal_(line.is_literal) {
   add_signals(signals_, std::array{SIGINT, SIGTERM, SIGHUP});
   add_signals(signals_, forwarded);
   loop_.spawn("signals", take_signals());
+}
+
+LeasedCommand::~LeasedCommand() {
+  if (!is_interrupted_) return;
+  std::signal(SIGINT, SIG_DFL);
+  std::raise(SIGINT);
 }
 
 /// The lease is renewed within a third of its time. The last quarter at most is for ending the
@@ -92,7 +100,8 @@ Task<LeasedCommand::End> LeasedCommand::supervise(Nanos grace) {
   }
   // If a signal has ended a shell, what that has started may go on.
   if (child_.runs() || !result() || result()->signal != 0) {
-    co_await child_.end(lost_because_.empty() ? child_grace : grace);
+    co_await child_.end(lost_because_.empty() ? child_grace : grace,
+                        is_interrupted_ ? SIGINT : SIGTERM);
     if (clock_.boot_now() >= good_until_) lose(not_renewed);
   }
   co_await sleep_for(loop_, signal_time);
@@ -150,6 +159,7 @@ Task<void> LeasedCommand::take_signals() {
       child_.send_signal(number);
       continue;
     }
+    is_interrupted_ = is_interrupted_ || (is_literal_ && number == SIGINT);
     const bool is_second = std::exchange(stopping_, true);
     changed_.notify_all();
     // A lease that is just being granted ends by itself.

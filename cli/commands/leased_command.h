@@ -29,7 +29,11 @@ class LeasedCommand {
  public:
   /// The `forwarded` signals, which outlive this object, are passed on to the command. SIGINT,
   /// SIGTERM and SIGHUP otherwise end it. Without a lease, all of them stop the loop.
-  LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded);
+  LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded,
+                const CommandLine& line);
+  /// After SIGINT, a program with a literal command dies of it here: only then does a shell end its
+  /// script too.
+  ~LeasedCommand();
 
   enum class End : std::uint8_t { by_itself, stopped, lost };
   /// Fails if the command was not started. Unless the lease is lost, finish() has to follow.
@@ -68,6 +72,8 @@ class LeasedCommand {
   std::optional<Watchdog> watchdog_;
   boost::asio::signal_set signals_;
   const std::span<const int> forwarded_;
+  const bool is_literal_;
+  bool is_interrupted_ = false;
   Phase phase_ = Phase::without_lease;
   std::uint64_t runs_ = 0;    ///< That have ended.
   Nanos good_until_{};        ///< The servers keep the lease at least until then.

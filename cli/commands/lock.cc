@@ -348,7 +348,10 @@ ProcessOptions locked_process(const LockOptions& options, const std::string& fen
   process.environment = {"CONSUL_LOCK_HELD=true"};
   if (!fence.empty()) process.environment.push_back("CONCLAVE_LOCK_FENCE=" + fence);
   process.capture_output = false;
-  if (options.pass_stdin) {
+  process.descriptors = options.command.descriptors;
+  if (options.command.is_literal) {
+    process.input = std::nullopt;
+  } else if (options.pass_stdin) {
     process.input = std::nullopt;
     // Only the foreground process group may read from our terminal, if we have one.
     process.own_group = !open_file("/dev/tty", O_RDONLY);
@@ -377,7 +380,7 @@ int run_lock(Terminal& terminal, const Arguments& arguments) {
        {"ttl", false, "with -fair: if this host fails, the lock is free after this time [20s]"},
        conflict_exit_flag,
        {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
-       {"pass-stdin", true, "pass standard input to the command"},
+       {"pass-stdin", true, "without --: pass standard input to the command"},
        {"verbose", true, "print each step"}},
       arguments);
   if (command.exit_code == exit_ok) return exit_ok;

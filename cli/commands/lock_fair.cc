@@ -32,7 +32,7 @@ class FairRun {
         path_("/v1/lock/" + escape_path(options.prefix)),
         owner_((options.name.empty() ? node : options.name) + " " + random_uuid()),
         agent_(loop, terminal, client),
-        command_(loop, agent_, forwarded_signals) {}
+        command_(loop, agent_, forwarded_signals, options.command) {}
 
   Task<void> run(int* exit_code) {
     tell("Attempting lock acquisition");
@@ -112,7 +112,8 @@ class FairRun {
     }
     if (!end) co_return options_.command.exit_code_for(end.error());
     const Result<ProcessResult>& result = command_.result();
-    if (const std::string how = describe_end(result); !how.empty()) {
+    if (const std::string how = describe_end(result);
+        !how.empty() && !(result && options_.command.is_literal)) {
       complain("Error running handler: " + how);
     }
     co_return result ? result->exit_code : exit_not_run;

@@ -70,7 +70,7 @@ class OnceRun {
             api::period_at(in_ms(started), in_ms(options.per), in_ms(options.offset)))),
         timeout_at_(options.lock.timeout > Nanos{} ? started + options.lock.timeout : Nanos::max()),
         agent_(loop, terminal, client),
-        command_(loop, agent_, forwarded_signals) {}
+        command_(loop, agent_, forwarded_signals, options.lock.command) {}
 
   Task<void> run(int* exit_code) {
     auto lease = co_await await_turn();
@@ -210,7 +210,6 @@ Result<OnceOptions> read_once_options(const ParsedFlags& flags, const Terminal& 
   CONCLAVE_TRY_ASSIGN(lock.ttl, read_lease_time(flags));
   CONCLAVE_TRY_ASSIGN(lock.conflict_exit_code, read_conflict_exit_code(flags));
   lock.label = flags.value("label").value_or("");
-  lock.pass_stdin = flags.is_on("pass-stdin");
   lock.verbose = flags.is_on("verbose");
   options.retries = flags.is_on("retry");
   return options;
@@ -219,10 +218,6 @@ Result<OnceOptions> read_once_options(const ParsedFlags& flags, const Terminal& 
 Result<int> run_in_turn(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags) {
   const Nanos started = system_clock().wall_now();
   CONCLAVE_TRY_ASSIGN(OnceOptions options, read_once_options(flags, terminal));
-  // A wrong address is no outage to wait out.
-  if (const auto reached = client.call("GET", "/v1/status/leader"); !reached) {
-    return std::unexpected(reached.error());
-  }
   int exit_code = exit_not_run;
   Loop loop("once");
   OnceRun run(loop, terminal, client, options, started);
@@ -282,7 +277,6 @@ int run_once(Terminal& terminal, const Arguments& arguments) {
        {"ttl", false, "if this host fails, its run counts as lost after this time [20s]"},
        {"label", false, "this host's name in the list of runs [the agent's node]"},
        conflict_exit_flag,
-       {"pass-stdin", true, "pass standard input to the command"},
        {"verbose", true, "say why the command was not run"},
        {"list", true, "show the last run of each job, or the last runs of NAME"},
        {"forget", true, "remove the job NAME with its runs, so that it is not missed any more"}},

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <ostream>
 #include <utility>
 
@@ -29,6 +30,8 @@ constexpr std::string_view queue_take_usage =
       $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4')";
 
 constexpr Nanos take_again_after = std::chrono::seconds(1);
+/// With -all the cluster may fail to answer for -wait, and at least for this time.
+constexpr Nanos take_outage_min = std::chrono::minutes(1);
 
 struct TakeOptions {
   std::string queue;
@@ -47,7 +50,7 @@ class TakeRun {
         options_(std::move(options)),
         path_("/v1/queue/" + escape_path(options_.queue)),
         agent_(loop, terminal, client),
-        command_(loop, agent_, {}) {}
+        command_(loop, agent_, {}, options_.command) {}
 
   Task<void> run(int* exit_code) {
     do {
@@ -67,10 +70,15 @@ class TakeRun {
     if (!options_.worker.empty()) query.push_back({"worker", options_.worker});
     const Nanos asked_at = system_clock().boot_now();
     auto task = co_await agent_.take_task(path_ + "/take", std::move(query), options_.wait);
-    if (task) co_return co_await work_on(std::move(*task), asked_at);
+    if (task) {
+      failing_since_.reset();
+      co_return co_await work_on(std::move(*task), asked_at);
+    }
     is_empty_ = task.error().code == ErrorCode::not_found;
     if (is_empty_) co_return exit_too_late;
-    is_refused_ = !may_pass(task.error());
+    failing_since_ = failing_since_.value_or(asked_at);
+    const Nanos outage = system_clock().boot_now() - *failing_since_;
+    is_refused_ = !may_pass(task.error()) || outage > std::max(options_.wait, take_outage_min);
     const int code = not_run(task.error().message);
     if (options_.all && !is_refused_) co_await sleep_for(loop_, take_again_after);
     co_return code;
@@ -83,6 +91,7 @@ class TakeRun {
     process.environment = {"CONCLAVE_TASK=" + task.name};
     process.input = std::move(task.body);
     process.capture_output = false;
+    process.descriptors = options_.command.descriptors;
     AgentTasks::Query query = {{"task", task.name}};
     Lease lease{path_ + "/renew", query, options_.lease, asked_at};
     const auto end = co_await command_.run(std::move(process), std::move(lease));
@@ -118,6 +127,7 @@ class TakeRun {
   const std::string path_;
   AgentTasks agent_;
   LeasedCommand command_;
+  std::optional<Nanos> failing_since_;
   int attempts_ = 0;
   int failures_ = 0;
   bool is_empty_ = false;    ///< There was no task in time.

@@ -27,6 +27,7 @@ class Forgetting(ScriptedTest):
 
     def test_a_purge_removes_the_values_of_just_those_keys(self):
         one, longer, below = map(self.leak, ("db/pw", "db/pw2", "db/x/y"))
+        self.assertIn("add -recurse", self.shell("conclave kv purge db/")[1])
         self.assertEqual(self.shell("conclave kv purge db/pw")[0], 0)
         self.assertEqual((one(), longer(), below()), (0, 4, 4))
         self.assertEqual(len(self.server.get("/v1/history/key/db/pw").json()), 2)

@@ -76,6 +76,13 @@ class Once(ScriptedTest):
         self.server.wait_for_leader()
         self.assertEqual(self.shell(f"{ONCE} restored -- true")[0], 124)
 
+    def test_it_waits_for_a_node_that_restarts(self):
+        self.server.stop()
+        host = self.begin(f"echo asks > log; {ONCE} patient -- echo ran")
+        self.words_in("log")
+        self.server.start()
+        self.assertEqual(self.end(host), (0, "ran"))
+
     def test_a_mistake_is_not_taken_for_another_hosts_turn(self):
         for words in ("a -- true", "-per 1h a true", "-per 1ms a -- true", "-per 1h '' -- true",
                       "-per 1h -offset 1h a -- true", "-per 1h a/end -- true", "-per 1h a --"):

@@ -75,9 +75,9 @@ class QueueCommands(unittest.TestCase):
 
     def test_a_name_that_is_the_path_of_something_else_is_refused(self):
         self.run_one("queue", "put", "named", "task")
-        for name in ("named/take", "named/retry", "named/", "/named"):
+        for name in ("named/take", "named/retry", "named/"):
             self.assertEqual(self.run_one("queue", "put", name), (1, ""))
-        self.assertEqual(self.run_one("queue", "take", "named", "cat"), (0, "task"))
+        self.assertEqual(self.run_one("queue", "take", "/named", "cat"), (0, "task"))
 
     def test_a_wrong_flag_does_not_look_like_a_command_that_failed(self):
         for words in (["queue", "take"], ["limit"], ["elect"], ["lock", "-fair"]):

@@ -116,6 +116,22 @@ class Commands(ScriptedTest):
         self.assertEqual(self.shell("conclave lock -fair a -- ./none")[0], 127)
         self.assertEqual(self.shell("touch plain; conclave lock -fair a -- ./plain")[0], 126)
 
+    def test_the_command_gets_our_input_and_open_files_and_no_others(self):
+        for runner in self.each_runner():
+            told = self.shell(f"echo piped | {runner} -- cat - <(echo more)")
+            self.assertEqual(told, (0, "workmore" if "take" in runner else "piped\nmore"), runner)
+        self.assertEqual(self.shell("conclave lock -fair a -- ls /proc/self/fd 7< /dev/null"),
+                         self.shell("ls /proc/self/fd 7< /dev/null"))
+
+    def test_an_interrupt_reaches_the_command_and_ends_the_caller(self):
+        job = self.begin("exec env --default-signal=INT conclave lock -fair a -- sh -c "
+                         "'trap \"echo interrupted; exit\" INT; echo 1 > on; "
+                         "while :; do sleep 1; done'")
+        self.words_in("on")
+        job.send_signal(signal.SIGINT)
+        self.assertEqual(self.end(job), (-signal.SIGINT, "interrupted"))
+        self.assertEqual(self.server.get("/v1/lock/a").json()["Holders"], [])
+
     def test_they_outlive_a_hangup_under_nohup(self):
         for number, runner in enumerate(self.each_runner()):
             job = self.begin(f"exec nohup {runner} -- sh -c 'echo 1 > on{number};"

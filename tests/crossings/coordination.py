@@ -6,6 +6,7 @@ In a disturbance it may, but it is told before another one takes its place."""
 import http.client
 import os
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from lock_client import LockClient
@@ -208,7 +209,7 @@ class Streams(Workload):
 
     rules = 'key_prefix "told/" { policy = "write" }'
     written = 0
-    connection = answer = place = epoch = None
+    connection = answer = place = epoch = token = None
 
     def connect(self):
         self.connection = http.client.HTTPConnection(self.site.entrance().address,
@@ -222,7 +223,9 @@ class Streams(Workload):
         try:
             if not self.answer:
                 self.connect()
+            deadline = time.monotonic() + DEADLINE_S
             while self.answer.status == 200 and (words := self.answer.readline().decode().split()):
+                assert time.monotonic() < deadline, "the stream has only bookmarks"
                 if words[1] == "error":
                     break
                 self.place = self.place if words[0] == "-" else words[0]
@@ -238,6 +241,9 @@ class Streams(Workload):
     def step(self):
         if self.place is None:
             self.place = self.client.must("GET", "/v1/stream?on=kv:none&once").json()["ID"]
+        if self.token != self.site.client_token:  # The old one may see nothing now.
+            self.token = self.site.client_token
+            self.close()
         epoch = self.site.epoch
         self.written += 1
         key = f"told/{self.written}"

@@ -12,7 +12,7 @@ from examples import Page
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "api"
 # Each page from this heading on, up to that one.
 RECIPES = (("recipes.md", "# Recipes", None), ("locks.md", "# Locks", None),
-           ("once.md", "# Cron", None), ("queues.md", "# Queues", None),
+           ("once.md", "# Cron", None), ("queues.md", "# Queues", "## Put a task"),
            ("stream.md", "## In a shell script", "## In a browser"))
 RULES = 'key_prefix "" { policy = "write" } session_prefix "" { policy = "write" }'
 SCHEDULED = re.compile(r"^(?:(?:[\d*]+ +){5}|ExecStart=)(conclave once .*)$", re.MULTILINE)
