@@ -23,7 +23,7 @@ constexpr std::string_view queue_take_usage =
   CONCLAVE_TASK in the command's environment names the task and the attempt.
 
   The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
-  wrong, or somebody else has the task by now. With -all it is 0 when there are no more tasks,
+  wrong, or another worker has the task by now. With -all it is 0 when there are no more tasks,
   and standard error says how many attempts failed.
 
       $ conclave queue take -wait=1h mails -- sendmail ann@example.com

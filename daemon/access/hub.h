@@ -59,7 +59,7 @@ class WatchHub {
   void publish(const ChangeSet& changes);
 
   /// Everybody who waits now is told as if his deadline had come, because queries are permitted by
-  /// other rules from now on, or the server is cut off: whoever wants to wait on subscribes anew.
+  /// other rules from now on, or the server is cut off: a caller that waits on subscribes anew.
   void end_waits();
 
   /// `told` is called after each batch that is published, whatever that changed: for one who

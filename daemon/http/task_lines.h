@@ -31,9 +31,9 @@ class TaskLines : public std::enable_shared_from_this<TaskLines> {
   /// Those of the context's loop.
   static std::shared_ptr<TaskLines> of(ServerContext& context);
 
-  /// Answers with a task as soon as there is one for him, or that there is none when `wait` is
-  /// over. A server that cannot know that answers 500. Requires: he may take one, and
-  /// `command` is a TakeTask.
+  /// Answers with a task as soon as there is one for the worker, or that there is none when `wait`
+  /// is over. A server that cannot know that answers 500. Requires: it may take one, and `command`
+  /// is a TakeTask.
   api::Response answer_waiter(Requester requester, Command command, Nanos wait);
 
  private:

@@ -49,7 +49,7 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
 
    private:
     friend class ChangeFeed;
-    /// There is something to take, he was dropped, his rights may have changed, or the server is
+    /// There is something to take, it was dropped, its rights may have changed, or the server is
     /// cut off.
     virtual void wake() = 0;
     void take(const std::shared_ptr<const ObjectChange>& change);
