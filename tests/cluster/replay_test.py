@@ -191,12 +191,13 @@ class Replay(unittest.TestCase):
             differing = [key for key in before | after if before.get(key) != after.get(key)]
             self.assertEqual([one["Key"] for one in differences], sorted(differing))
             now = self.server.get(TREE)
-            entries = now.json() if now.status == 200 else []
-            held = {one["Key"] for one in entries if "Session" in one}
-            # A key that a session holds is not deleted; any other is.
-            kept = {key: value for key, value in values_of(now).items() if key in held}
+            # A key that a session holds, now or then, stays as it is; any other is taken back.
+            held = {one["Key"] for tree in (now, self.server.get(f"{TREE}&at={first}"))
+                    for one in (tree.json() if tree.status == 200 else []) if "Session" in one}
+            expected = {key: value for key, value in values_of(now).items() if key in held}
+            expected |= {key: value for key, value in before.items() if key not in held}
             self.assertEqual(self.server.put(f"/v1/history/undo/?to={first}").status, 200)
-            self.assertEqual(values_of(self.server.get(TREE)), kept | before)
+            self.assertEqual(values_of(self.server.get(TREE)), expected)
 
 
 if __name__ == "__main__":
