@@ -10,6 +10,7 @@
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/snapshot/snapshot_writer.h"
 #include "daemon/state/restore.h"
+#include "raft/core/configuration.h"
 
 namespace conclave::daemon {
 namespace {
