@@ -51,7 +51,9 @@ class Issuers(Logins):
         with concurrent.futures.ThreadPoolExecutor(100) as pool:
             statuses = set(pool.map(lambda _: self.log_in("ci", token).status, range(100)))
         self.assertEqual(statuses, {200})
-        self.assertEqual(self.stand_in.asked.count("/keys"), 2)
+        # One is for the method. Logins that arrive during a fetch share the next one, because
+        # this one may have begun before their key existed.
+        self.assertIn(self.stand_in.asked.count("/keys"), (2, 3))
 
     def test_known_keys_work_while_the_issuer_is_down_and_the_log_says_why_it_is(self):
         self.start()
