@@ -7,8 +7,7 @@
 ///   once     A run begins only if neither its period nor a later one has a run. With
 ///            BeginRun::retries, one of the same period that failed or was lost does not count.
 ///   alone    A run holds the lock with the job's name (lock.h), so runs never overlap, and the
-///   lock
-///            ends if the host dies. Such a run is lost.
+///            lock ends if the host dies. Such a run is lost.
 ///
 /// A restore keeps the present row of a job: its runs have happened, whatever the snapshot says.
 
