@@ -32,7 +32,8 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
                shared.cluster,
                forwarder_,
                &shared.snapshots,
-               shared.keyring},
+               shared.keyring,
+               &shared.security},
       router_(shared.router_options),
       default_token_(shared.tokens, router_),
       server_(loop_, shared.limits, default_token_, shared.metrics) {

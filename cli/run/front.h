@@ -40,6 +40,7 @@ struct FrontShared {
   Metrics& metrics;
   daemon::SnapshotService& snapshots;
   daemon::KeyringOperations* keyring;  ///< nullptr: there is none.
+  daemon::SecurityOperations& security;
   std::shared_ptr<const daemon::ServerSettings> settings;
   api::RouterOptions router_options;
   api::HttpLimits limits;

@@ -194,9 +194,10 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                          return check_writing(rows, secret, resource, name);
                        },
                    .give_up = std::move(give_up)}),
+      cluster_security_(membership_.parts(), rpc_server_),
       security_(main, clock, tls, identity, config.node_name,
                 [this](const std::string&, daemon::SecurityCall call) {
-                  return membership_.security_upkeep().tell(std::move(call));
+                  return cluster_security_.controller().tell(std::move(call));
                 }),
       snapshot_service_(
           main, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
@@ -334,7 +335,7 @@ void ServerPart::enter(raft::Wal::Opened log) {
 
 /// Answers a node that has no certificate, which is all that it gets here.
 Task<void> ServerPart::enrol(std::shared_ptr<FramedStream> stream, std::string details) {
-  auto reply = co_await membership_.enrolment().on_stranger(
+  auto reply = co_await cluster_security_.enrolment().on_stranger(
       std::move(details), daemon::enrolment_binding(*stream->tls()));
   const std::string answer =
       reply ? encode_welcome(*reply)

@@ -37,6 +37,7 @@
 #include "daemon/locks/feature_demand.h"
 #include "daemon/members/keyring_changes.h"
 #include "daemon/members/membership.h"
+#include "daemon/members/server_security.h"
 #include "daemon/replica/raft_replica.h"
 #include "daemon/replica/snapshot_service.h"
 #include "daemon/snapshot/snapshots.h"
@@ -78,6 +79,7 @@ class ServerPart final : public agent::Cluster {
   daemon::Membership& membership() { return membership_; }
   daemon::SnapshotService& snapshots() { return snapshot_service_; }
   /// nullptr: nodes talk in the clear.
+  daemon::SecurityOperations& security_operations() { return cluster_security_.controller(); }
   daemon::KeyringChanges* keyring_changes() {
     return keyring_changes_ ? &*keyring_changes_ : nullptr;
   }
@@ -155,6 +157,7 @@ class ServerPart final : public agent::Cluster {
   HostControl raft_;
   daemon::FeatureDemand feature_demand_;
   daemon::Membership membership_;
+  daemon::ServerSecurity cluster_security_;
   SecurityKeeper security_;
   std::optional<daemon::KeyringChanges> keyring_changes_;
   daemon::SnapshotService snapshot_service_;

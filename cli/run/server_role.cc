@@ -90,6 +90,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
                            parts.metrics,
                            server_->snapshots(),
                            server_->keyring_changes(),
+                           server_->security_operations(),
                            settings_of(config),
                            std::move(parts.routes),
                            http_limits(config),

@@ -26,6 +26,7 @@ namespace conclave::daemon {
 class AuthServers;
 class ChangeFeed;
 class LeaderForwarder;
+class SecurityOperations;
 class SnapshotService;
 class TaskLines;
 
@@ -39,8 +40,9 @@ struct ServerContext : AccessContext {
   SessionRenewals& renewals;
   ClusterOperations& cluster;
   LeaderForwarder& forwarder;
-  SnapshotService* snapshots = nullptr;  ///< None in some tests, which do not ask for them.
-  KeyringOperations* keyring = nullptr;  ///< None: nodes talk in the clear.
+  SnapshotService* snapshots = nullptr;    ///< None in some tests, which do not ask for them.
+  KeyringOperations* keyring = nullptr;    ///< None: nodes talk in the clear.
+  SecurityOperations* security = nullptr;  ///< Null only in tests.
   GatheredCoordinates coordinates = {};
   PickMemories picks = {};
   std::shared_ptr<KnownServices> services = std::make_shared<KnownServices>();

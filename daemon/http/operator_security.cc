@@ -25,7 +25,7 @@ api::Response answer_of(const Result<void>& done) {
 }  // namespace
 
 Task<api::Response> security::report(ServerContext* context, Requester, api::Request, std::string) {
-  const auto report = co_await context->cluster.security()->security_report();
+  const auto report = co_await context->security->security_report();
   if (!report) co_return api::error_response(report.error());
   co_return api::json_response(api::to_json(*report));
 }
@@ -34,21 +34,21 @@ Task<api::Response> security::change(ServerContext* context, Requester, api::Req
                                      std::string) {
   auto wish = read_wish<api::SecurityWish>(request);
   if (!wish) co_return api::error_response(wish.error());
-  co_return answer_of(co_await context->cluster.security()->change_security(std::move(*wish)));
+  co_return answer_of(co_await context->security->change_security(std::move(*wish)));
 }
 
 Task<api::Response> security::make_pass(ServerContext* context, Requester, api::Request request,
                                         std::string) {
   auto wish = read_wish<api::JoinPassWish>(request);
   if (!wish) co_return api::error_response(wish.error());
-  const auto made = co_await context->cluster.security()->make_pass(std::move(*wish));
+  const auto made = co_await context->security->make_pass(std::move(*wish));
   if (!made) co_return api::error_response(made.error());
   co_return api::json_response(api::to_json(*made));
 }
 
 Task<api::Response> security::remove_pass(ServerContext* context, Requester, api::Request,
                                           std::string id) {
-  co_return answer_of(co_await context->cluster.security()->remove_pass(std::move(id)));
+  co_return answer_of(co_await context->security->remove_pass(std::move(id)));
 }
 
 }  // namespace conclave::daemon

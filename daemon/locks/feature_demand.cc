@@ -6,7 +6,7 @@
 #include "api/model/record.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
-#include "daemon/members/access_upkeep.h"
+#include "daemon/members/seal_exchange.h"
 
 namespace conclave::daemon {
 namespace {

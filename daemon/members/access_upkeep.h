@@ -19,24 +19,10 @@
 #include "daemon/command/command.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/node_tokens.h"
+#include "daemon/members/seal_exchange.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {
-
-/// The number that this exchange has among RpcMethod's. A server that does not know it knows
-/// nothing of access control.
-inline constexpr api::RpcMethod exchange_seal{14};
-
-/// Request and reply of exchange_seal. Fields are only ever added.
-struct SealCard {
-  std::uint64_t feature_level = 0;  ///< The largest that this version can apply.
-  std::vector<api::Bytes> keys;     ///< Of the seal (base/run/seal.h).
-
-  static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "FeatureLevel", &SealCard::feature_level),
-                           api::field(2, "Keys", &SealCard::keys)};
-  }
-};
 
 class AccessUpkeep {
  public:

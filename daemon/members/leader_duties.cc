@@ -28,7 +28,6 @@ using Status = api::MemberStatus;
 LeaderDuties::LeaderDuties(MembershipParts& parts)
     : parts_(parts),
       turns_(parts.main, parts.clock, turns_max, turn_patience),
-      access_(parts),
       leases_(parts.options.leases) {}
 
 void LeaderDuties::set_leading(bool leading) {
@@ -37,7 +36,6 @@ void LeaderDuties::set_leading(bool leading) {
   stability_.clear();
   blocked_.clear();
   ++leadership_;
-  access_.set_leading(leading);
   if (leading) {
     leases_.begin(parts_.clock.boot_now());
   } else {

@@ -14,7 +14,6 @@
 
 #include "base/core/result.h"
 #include "base/net/repeats.h"
-#include "daemon/members/access_upkeep.h"
 #include "daemon/members/autopilot_plan.h"
 #include "daemon/members/join_rules.h"
 #include "daemon/members/member_index.h"
@@ -42,7 +41,6 @@ class LeaderDuties {
   /// "" = whoever has most of the log. Returns when another server leads or it was given up.
   Task<Result<void>> transfer_leadership(std::string id);
 
-  AccessUpkeep& access() { return access_; }
   /// Which agents are alive, as their servers report it.
   NodeLeases& leases() { return leases_; }
   AutopilotFacts autopilot_facts();
@@ -91,7 +89,6 @@ class LeaderDuties {
 
   MembershipParts& parts_;
   TurnTaking turns_;
-  AccessUpkeep access_;
   NodeLeases leases_;
   MemberIndex index_;
   std::string looked_at_;  ///< The last key of the index whose turn it was.

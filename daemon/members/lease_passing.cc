@@ -47,7 +47,7 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
     counted_at_ = now;
   }
   reply.members = members_;
-  reply.security = security_.news_for(renewal->id);
+  reply.security = parts_.security->version_for(renewal->id);
   // One that comes back is not kept waiting.
   if (status != Status::alive) next_pass_ = Nanos{};
   co_return api::encode_record(reply);

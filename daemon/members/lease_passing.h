@@ -9,15 +9,13 @@
 #include "base/core/result.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/node_leases.h"
-#include "daemon/members/security_upkeep.h"
 
 namespace conclave::daemon {
 
 class LeasePassing {
  public:
   /// `leases`: of this server, for when it leads.
-  LeasePassing(MembershipParts& parts, NodeLeases& leases, SecurityUpkeep& security)
-      : parts_(parts), leases_(leases), security_(security) {}
+  LeasePassing(MembershipParts& parts, NodeLeases& leases) : parts_(parts), leases_(leases) {}
 
   /// An agent's renewal.
   Task<Result<std::string>> on_renew(api::RpcPeer peer, std::string body);
@@ -35,7 +33,6 @@ class LeasePassing {
 
   MembershipParts& parts_;
   NodeLeases& leases_;
-  SecurityUpkeep& security_;
   std::set<std::string> waiting_;
   bool passing_ = false;
   Nanos next_pass_{};

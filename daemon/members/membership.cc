@@ -30,9 +30,7 @@ Membership::Membership(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHa
     : parts_{main, clock, rpc, replica, raft, reader, std::move(options), std::move(callbacks)},
       discovery_(parts_),
       duties_(parts_),
-      security_(parts_, duties_.access()),
-      enrolment_(parts_, security_),
-      passing_(parts_, duties_.leases(), security_) {
+      passing_(parts_, duties_.leases()) {
   using api::RpcMethod;
   handlers.add(RpcMethod::introduce, [this](api::RpcPeer, std::string body) {
     return discovery_.on_introduce(std::move(body));
@@ -53,30 +51,16 @@ Membership::Membership(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHa
     return passing_.on_pass(std::move(body));
   });
   handlers.add(api::list_members, [this](api::RpcPeer, const std::string&) { return on_list(); });
-  handlers.add(exchange_seal, [this](api::RpcPeer peer, std::string body) {
-    return duties_.access().on_exchange(std::move(peer), std::move(body));
-  });
-  handlers.add(RpcMethod::tell_security, [this](api::RpcPeer peer, std::string body) {
-    return security_.on_tell(std::move(peer), std::move(body));
-  });
-  handlers.add(RpcMethod::pass_security, [this](const api::RpcPeer&, std::string body) {
-    return security_.on_pass(std::move(body));
-  });
-  handlers.add(RpcMethod::list_security,
-               [this](const api::RpcPeer&, const std::string&) { return security_.on_list(); });
-  handlers.add(RpcMethod::enrol, [this](const api::RpcPeer&, std::string body) {
-    return enrolment_.on_pass(std::move(body));
-  });
   replica.on_leadership([this](bool leading) {
     duties_.set_leading(leading);
-    if (!leading) return;
-    parts_.main.spawn("member upkeep", duties_.round());
-    parts_.main.spawn("access upkeep", duties_.access().round());
+    if (leading) parts_.main.spawn("member upkeep", duties_.round());
+    parts_.security->set_leading(leading);
   });
 }
 
 Result<void> Membership::start() {
   CONCLAVE_TRY(discovery_.start());
+  CONCLAVE_ASSERT(parts_.security != nullptr);
   parts_.main.spawn("membership timer", keep_ticking());
   return {};
 }
@@ -104,13 +88,12 @@ void Membership::tick() {
   tell_leader();
   discovery_.tick();
   passing_.tick();
-  security_.tick();
+  parts_.security->tick();
   const Nanos now = parts_.clock.boot_now();
   if (parts_.stopped || now < next_round_) return;
   next_round_ = now + round_period;
   parts_.main.spawn("member upkeep", duties_.round());
-  parts_.main.spawn("access upkeep", duties_.access().round());
-  parts_.main.spawn("security upkeep", security_.round());
+  parts_.security->start_round();
 }
 
 template <class T>
@@ -185,9 +168,9 @@ Task<Result<std::string>> Membership::on_leave(api::RpcPeer peer, std::string bo
 /// Who was sent away does not come back with the certificate that it has.
 Task<Result<void>> Membership::let_go(LeaveRequest request) {
   const std::string name = request.forced ? request.name : "";
-  request.shuts_out = request.forced && security_.revocation_shuts_out();
+  request.shuts_out = request.forced && parts_.security->revocation_shuts_out();
   auto done = co_await duties_.let_go(std::move(request));
-  if (done && !name.empty()) done = co_await security_.revoke(name);
+  if (done && !name.empty()) done = co_await parts_.security->revoke(name);
   co_return done;
 }
 

@@ -28,12 +28,10 @@
 #include "base/core/result.h"
 #include "base/run/loop.h"
 #include "daemon/members/discovery.h"
-#include "daemon/members/enrolment.h"
 #include "daemon/members/leader_duties.h"
 #include "daemon/members/lease_passing.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/operations.h"
-#include "daemon/members/security_upkeep.h"
 
 namespace conclave::daemon {
 
@@ -62,11 +60,10 @@ class Membership final : public ClusterOperations {
   /// Of another node; carried out by the leader.
   Task<Result<void>> force_leave(std::string name, bool prune);
 
-  SecurityUpkeep& security_upkeep() { return security_; }
-  Enrolment& enrolment() { return enrolment_; }
+  /// For the SecurityPort, which is built on the same parts.
+  MembershipParts& parts() { return parts_; }
 
   // ClusterOperations
-  SecurityOperations* security() override { return &security_; }
   Task<RaftConfigurationView> raft_configuration() override;
   Task<Result<void>> remove_peer(std::string id, std::string address) override;
   Task<Result<void>> transfer_leadership(std::string id) override;
@@ -98,8 +95,6 @@ class Membership final : public ClusterOperations {
   MembershipParts parts_;
   Discovery discovery_;
   LeaderDuties duties_;
-  SecurityUpkeep security_;
-  Enrolment enrolment_;
   LeasePassing passing_;
   Nanos next_round_{};
   std::string leader_told_;  ///< Id.

@@ -8,6 +8,7 @@
 #include "daemon/members/node_names.h"
 #include "daemon/members/options.h"
 #include "daemon/members/raft_control.h"
+#include "daemon/members/security_port.h"
 #include "daemon/replica/replica.h"
 #include "daemon/store/store.h"
 
@@ -24,6 +25,7 @@ struct MembershipParts {
   MembershipCallbacks callbacks;
   bool stopped = false;
   NodeNames names{reader};
+  SecurityPort* security = nullptr;  ///< Set before Membership::start().
 
   const NodeCard& card() const { return options.card; }
 };

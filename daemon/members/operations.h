@@ -50,13 +50,9 @@ struct AutopilotReport {
   std::vector<ServerHealth> servers;
 };
 
-class SecurityOperations;
-
 class ClusterOperations {
  public:
   virtual ~ClusterOperations() = default;
-  /// nullptr only in tests that do not ask for it.
-  virtual SecurityOperations* security() { return nullptr; }
   /// As this server knows it; a leader knows the others' last index too.
   virtual Task<RaftConfigurationView> raft_configuration() = 0;
   // The following are the leader's: ErrorCode::no_leader elsewhere.

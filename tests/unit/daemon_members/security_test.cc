@@ -36,7 +36,7 @@ class SecurityTest : public MembershipTest {
     ASSERT_EQ(voters(node(1)), static_cast<std::size_t>(count));
   }
   SecurityUpkeep& security(int n) {
-    return node(static_cast<std::size_t>(n)).membership->security_upkeep();
+    return node(static_cast<std::size_t>(n)).security->controller();
   }
 
   /// Server n says how far it is, as its keeper would.
@@ -82,7 +82,7 @@ class SecurityTest : public MembershipTest {
     const std::string binding = "what both ends know";
     call.proof = {sign(key, binding)};
     const auto reply = finish(node(static_cast<std::size_t>(n))
-                                  .membership->enrolment()
+                                  .security->enrolment()
                                   .on_stranger(api::encode_record(call), binding));
     if (!reply) return std::unexpected(reply.error());
     return api::decode_record<EnrolReply>(*reply);

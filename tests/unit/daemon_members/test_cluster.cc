@@ -177,6 +177,7 @@ TestNode& TestCluster::start(MembershipOptions given, raft::Configuration log) {
   callbacks.give_up = [at = &node](const std::string& why) { at->gave_up = why; };
   node.membership = std::make_unique<Membership>(loop, clock, node, node, node, node, node,
                                                  node.options, std::move(callbacks));
+  node.security = std::make_unique<ServerSecurity>(node.membership->parts(), node);
   const auto started = node.membership->start();
   EXPECT_TRUE(started) << started.error().message;
   loop.run_ready();

@@ -16,6 +16,7 @@
 #include "base/run/file.h"
 #include "base/run/random.h"
 #include "daemon/members/membership.h"
+#include "daemon/members/server_security.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/memory_rows.h"
 #include "daemon/tables/checks.h"
@@ -102,6 +103,7 @@ class TestNode final : public api::Rpc,
   std::map<api::RpcMethod, api::RpcHandler> handlers;
   std::vector<std::function<void(bool)>> leadership;
   std::unique_ptr<Membership> membership;
+  std::unique_ptr<ServerSecurity> security;
   std::optional<std::string> gave_up;
   bool up = true;
   Nanos down_since{};

@@ -1,0 +1,28 @@
+#pragma once
+
+/// The call by which the leader shares the seal's keys with a server and learns its feature level.
+
+#include <cstdint>
+#include <vector>
+
+#include "api/model/field.h"
+#include "api/rpc/rpc.h"
+
+namespace conclave::daemon {
+
+/// The number that this exchange has among RpcMethod's. A server that does not know it knows
+/// nothing of access control.
+inline constexpr api::RpcMethod exchange_seal{14};
+
+/// Request and reply of exchange_seal. Fields are only ever added.
+struct SealCard {
+  std::uint64_t feature_level = 0;  ///< The largest that this version can apply.
+  std::vector<api::Bytes> keys;     ///< Of the seal (base/run/seal.h).
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "FeatureLevel", &SealCard::feature_level),
+                           api::field(2, "Keys", &SealCard::keys)};
+  }
+};
+
+}  // namespace conclave::daemon
