@@ -1,6 +1,6 @@
 # conclave_library(DEPS base_core fmt::fmt ...)
-#   The static library of all sources in the current folder but main.cc; base/core becomes target
-#   base_core.
+#   The static library of all sources in the current folder and its subfolders but main.cc;
+#   base/core becomes target base_core.
 # conclave_program(NAME name SOURCES a.cc ... DEPS base_core ...)
 #   A program that is no test itself.
 # conclave_test(NAME name LABEL unit SOURCES a_test.cc ... DEPS raft_core ... [TIMEOUT seconds])
@@ -34,7 +34,7 @@ function(conclave_library)
   cmake_parse_arguments(ARG "HOT" "" "ALONE;DEPS" ${ARGN})
   file(RELATIVE_PATH folder "${CMAKE_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}")
   string(REPLACE "/" "_" target "${folder}")
-  file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cc)
   list(REMOVE_ITEM sources main.cc ${ARG_ALONE})
   add_library(${target} STATIC)
   target_link_libraries(${target} PUBLIC ${ARG_DEPS})

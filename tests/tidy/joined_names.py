@@ -6,6 +6,8 @@ import os
 import re
 from collections import defaultdict
 
+from tree import folder_of
+
 OUTER = re.compile(r"^namespace ([\w:]+) \{$", re.MULTILINE)
 PRIVATE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
 # At the beginning of a line: a return type, the name, the parameters.
@@ -41,7 +43,8 @@ def accidental_overloads(tree):
         outer = OUTER.search(text)
         visible = text if path.endswith(".h") else "".join(PRIVATE.findall(text))
         for name, parameters in FUNCTION.findall(visible):
-            places[os.path.dirname(path), outer and outer[1], name, kinds_of(parameters)].add(path)
+            library = folder_of(path) or os.path.dirname(path)
+            places[library, outer and outer[1], name, kinds_of(parameters)].add(path)
     for (_, _, name, _), paths in places.items():
         if len(paths) > 1 and any(path.endswith(".cc") for path in paths):
             yield f"{' and '.join(sorted(paths))}: a call of {name}() may reach either; rename one"

@@ -29,8 +29,8 @@ def unbuilt_sources(tree):
             continue
         folder = os.path.dirname(list_file)
         text = tree.text(list_file)
-        if folder == os.path.dirname(path) and "conclave_library(" in text:
-            continue  # It takes all sources of its folder.
+        if "conclave_library(" in text:
+            continue  # It takes all sources below its folder.
         if os.path.relpath(path, folder) not in listed_words(text):
             yield f"{path}: {list_file} does not list it"
 
