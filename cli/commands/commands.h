@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/commands/acl_objects.h"
+#include "cli/commands/acl/acl_objects.h"
 #include "cli/commands/command.h"
 
 namespace conclave::cli {

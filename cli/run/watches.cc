@@ -13,9 +13,9 @@
 #include "base/run/log.h"
 #include "base/run/process.h"
 #include "base/run/sleep.h"
+#include "cli/commands/catalog/watch_follower.h"
+#include "cli/commands/catalog/watch_types.h"
 #include "cli/commands/child_command.h"
-#include "cli/commands/watch_follower.h"
-#include "cli/commands/watch_types.h"
 #include "cli/run/options.h"
 
 namespace conclave::cli {

@@ -3,7 +3,7 @@
 #include <functional>
 
 #include "api/model/member.h"
-#include "cli/commands/doctor_rules.h"
+#include "cli/commands/diagnose/doctor_rules.h"
 #include "cli/commands/plain_words.h"
 #include "tests/unit/cli_commands/agent_shell.h"
 

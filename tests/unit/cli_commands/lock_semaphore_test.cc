@@ -1,4 +1,4 @@
-#include "cli/commands/lock_semaphore.h"
+#include "cli/commands/locks/lock_semaphore.h"
 #include "api/rest/names.h"
 
 #include <gtest/gtest.h>

@@ -3,9 +3,9 @@
 #include "api/codec/writer.h"
 #include "api/model/event.h"
 #include "cli/commands/agent_tasks.h"
+#include "cli/commands/catalog/watch_follower.h"
+#include "cli/commands/catalog/watch_types.h"
 #include "cli/commands/child_command.h"
-#include "cli/commands/watch_follower.h"
-#include "cli/commands/watch_types.h"
 #include "tests/unit/cli_commands/shell.h"
 
 namespace conclave::cli::lock_watch_test {

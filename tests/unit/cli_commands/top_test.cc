@@ -1,6 +1,6 @@
 // `conclave top`: the screen that it makes of what it has seen. tests/cluster runs it.
 
-#include "cli/commands/top_screen.h"
+#include "cli/commands/diagnose/top_screen.h"
 #include "tests/unit/cli_commands/agent_shell.h"
 
 namespace conclave::cli {

@@ -1,0 +1,341 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ostream>
+
+#include "api/acl/rules.h"
+#include "api/codec/writer.h"
+#include "base/core/printable.h"
+#include "cli/commands/acl/acl_objects.h"
+#include "cli/commands/acl/acl_settings.h"
+#include "cli/commands/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+using api::JsonValue;
+using enum AclAction;
+using enum AclKind;
+
+bool has_id(AclKind kind) { return kind != auth_method; }
+bool has_name(AclKind kind) { return kind == policy || kind == role || kind == auth_method; }
+
+/// The flags that say which one is meant.
+void add_which(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) {
+  if (kind == token) {
+    specs.push_back({"id", false, "its AccessorID, or the beginning of it"});
+    specs.push_back({"accessor-id", false, "the same"});
+  } else if (has_id(kind)) {
+    specs.push_back({"id", false, "its ID, or the beginning of it"});
+  }
+  // `update` has -name among the settings.
+  if (has_name(kind) && action != update) specs.push_back({"name", false, "its name"});
+}
+
+void add_settings(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) {
+  for (const AclSetting& one : acl_settings(kind)) {
+    if (action == update && one.only_created) continue;
+    if (action == clone && one.flag != "description") continue;
+    specs.push_back({std::string(one.flag), one.value == AclValue::on, std::string(one.help)});
+  }
+  if (action != clone && (kind == token || kind == role)) {
+    specs.push_back({"var", false, "a variable of -templated-policy, as name:value; repeatable"});
+  }
+  if (action != update) return;
+  if (kind != token) {
+    specs.push_back({"no-merge", true, "start anew instead of keeping what no flag names"});
+    return;
+  }
+  for (const AclSetting& one : acl_settings(kind)) {
+    if (!one.is_list()) continue;
+    specs.push_back({"append-" + std::string(one.flag), false, "the same, added to what it has"});
+  }
+  for (const AclMerge& merge : acl_merges) {
+    specs.push_back({std::string(merge.flag), true, "older way to add instead of replacing"});
+  }
+}
+
+std::vector<FlagSpec> flags_of(AclKind kind, AclAction action) {
+  std::vector<FlagSpec> specs;
+  if (action != create && action != list) add_which(kind, action, specs);
+  if (action == create || action == update || action == clone) add_settings(kind, action, specs);
+  if (kind == token && action == read) {
+    specs.push_back({"self", true, "the token of the request"});
+    specs.push_back({"expanded", true, "with the rules of all its policies and roles"});
+  }
+  if (kind == binding_rule && action == list) {
+    specs.push_back({"method", false, "only those of this auth method"});
+  }
+  if (action == erase) return specs;
+  specs.push_back({"format", false, "pretty or json [pretty]"});
+  specs.push_back({"meta", true, "show hash and indexes too"});
+  return specs;
+}
+
+/// One command while it runs.
+struct Call {
+  Terminal& terminal;
+  const AclObjects& objects;
+  const AgentClient& client;
+  const ParsedFlags& flags;
+  AclFormat format;
+
+  std::string flag(std::string_view name) const { return flags.value(name).value_or(""); }
+  std::string id() const {
+    const std::string accessor = flag("accessor-id");
+    return accessor.empty() ? flag("id") : accessor;
+  }
+  int complain(std::string_view sentence) const {
+    return cli::complain(terminal, printable(sentence));
+  }
+  int print(const JsonValue& object) const {
+    terminal.out << show_acl_object(objects, object, format);
+    return exit_ok;
+  }
+  std::string path_of(std::string_view id) const {
+    return std::string(objects.path) + "/" + escape_query(id);
+  }
+  std::string capital_noun() const {
+    std::string noun(objects.noun);
+    noun[0] = static_cast<char>(noun[0] - 'a' + 'A');
+    return noun;
+  }
+};
+
+/// Whether the flags name an object. The -name of `role update` is the new one.
+bool says_which(const Call& call, AclAction action) {
+  const AclKind kind = call.objects.kind;
+  const bool by_name = has_name(kind) && !(kind == role && action == update);
+  return !call.id().empty() || (by_name && !call.flag("name").empty()) || call.flags.is_on("self");
+}
+
+/// `Must specify the -id parameter`, or that of an update.
+std::string says_not_which(AclKind kind, AclAction action) {
+  const std::string_view flag = has_id(kind) ? "id" : "name";
+  if ((action == update && kind != policy) || action == clone) {
+    const std::string_view noun = acl_objects(kind).noun;
+    return fmt::format("Cannot update {} {} without specifying the -{} parameter",
+                       noun.starts_with('a') ? "an" : "a", noun, flag);
+  }
+  if (has_id(kind) && has_name(kind)) return "Must specify either the -id or -name parameters";
+  return fmt::format("Must specify the -{} parameter", flag);
+}
+
+/// One object, or null if there is none: some kinds are a 404 then, others an error.
+Result<JsonValue> fetch(const Call& call, const std::string& path) {
+  CONCLAVE_TRY_ASSIGN(const auto response, call.client.call("GET", path));
+  if (response.status == 404) return JsonValue();
+  if (response.status != 200) return std::unexpected(unexpected_response(response));
+  return decode_answer<JsonValue>(response.body);
+}
+
+Result<JsonValue> fetch_by_name(const Call& call, const std::string& name) {
+  auto found = fetch(call, std::string(call.objects.path) + "/name/" + escape_query(name));
+  if (found) return found;
+  return fail(found.error().code, fmt::format("Failed to find {} with name {}: {}",
+                                              call.objects.noun, name, found.error().message));
+}
+
+/// The id for paths of the object that the flags name.
+Result<std::string> find_id(const Call& call) {
+  std::string name = call.flag("name");
+  if (call.objects.kind == auth_method) return name;
+  if (!call.id().empty()) return complete_acl_id(call.client, call.objects.kind, call.id());
+  CONCLAVE_TRY_ASSIGN(const JsonValue found, fetch_by_name(call, name));
+  if (!found.is_null()) return acl_text(found, call.objects.id);
+  return fail(ErrorCode::not_found,
+              fmt::format("No such {} with name {}", call.objects.noun, name));
+}
+
+std::string says_not_found(const Call& call, const std::string& word, bool by_name) {
+  return fmt::format("{} not found with {} {}", call.capital_noun(), by_name ? "name" : "ID",
+                     in_quotes(word));
+}
+
+int print_self(const Call& call) {
+  const auto found = call.client.get<JsonValue>(call.path_of("self"));
+  if (!found) return call.complain("Error reading token: " + found.error().message);
+  return call.print(*found);
+}
+
+int run_read(const Call& call) {
+  if (call.flags.is_on("self")) return print_self(call);
+  const std::string noun(call.objects.noun);
+  const bool by_name = call.id().empty();
+  std::string word = call.flag("name");
+  if (!by_name) {
+    const auto id = find_id(call);
+    if (!id) {
+      return call.complain(fmt::format("Error determining {} ID: {}", noun, id.error().message));
+    }
+    word = *id;
+  }
+  const bool expanded = call.flags.is_on("expanded");
+  const auto found = by_name && has_id(call.objects.kind)
+                         ? fetch_by_name(call, word)
+                         : fetch(call, call.path_of(word) + (expanded ? "?expanded=true" : ""));
+  if (!found) {
+    const std::string_view prefix = call.objects.kind != policy ? "" : by_name ? "name:" : "id:";
+    return call.complain(fmt::format("Error reading {} {}: {}", noun,
+                                     in_quotes(std::string(prefix) + word), found.error().message));
+  }
+  if (found->is_null()) return call.complain(says_not_found(call, word, by_name));
+  if (!expanded || call.format.json) return call.print(*found);
+  call.terminal.out << show_expanded_token(*found, call.format);
+  return exit_ok;
+}
+
+int run_list(const Call& call) {
+  std::vector<AgentClient::Query> query;
+  if (const std::string method = call.flag("method"); !method.empty()) {
+    query.push_back({"authmethod", method});
+  }
+  const auto found =
+      call.client.get<JsonValue>(std::string(call.objects.list_path), std::move(query));
+  if (!found) {
+    return call.complain(fmt::format("Failed to retrieve the {} list: {}", call.objects.noun,
+                                     found.error().message));
+  }
+  call.terminal.out << show_acl_list(call.objects, *found, call.format);
+  return exit_ok;
+}
+
+int run_delete(const Call& call) {
+  const auto id = find_id(call);
+  if (!id) {
+    return call.complain(
+        fmt::format("Error determining {} ID: {}", call.objects.noun, id.error().message));
+  }
+  const auto done = call.client.expect_ok("DELETE", call.path_of(*id));
+  if (!done) {
+    return call.complain(fmt::format("Error deleting {} {}: {}", call.objects.noun, in_quotes(*id),
+                                     done.error().message));
+  }
+  call.terminal.out << fmt::format("{} {} deleted successfully\n", call.capital_noun(),
+                                   in_quotes(*id));
+  return exit_ok;
+}
+
+/// Sends an object and prints what became of it. `failed` begins the complaint.
+int write(const Call& call, const std::string& path, const JsonValue::Object& object,
+          const std::string& failed) {
+  for (const auto& [name, value] : object) {
+    if (name != "Rules" || value.if_string() == nullptr) continue;
+    for (const std::string& doubt : api::doubts_about_rules(*value.if_string())) {
+      call.terminal.err << "Warning: " << printable(doubt) << "\n";
+    }
+  }
+  const auto answer = call.client.expect_ok("PUT", path, {}, api::to_json(JsonValue(object)));
+  const auto written = answer ? decode_answer<JsonValue>(*answer)
+                              : Result<JsonValue>(std::unexpected(answer.error()));
+  if (!written) return call.complain(failed + ": " + written.error().message);
+  return call.print(*written);
+}
+
+/// A token or a role without any right is a mistake.
+std::optional<std::string> grants_nothing(const Call& call) {
+  if (call.objects.kind != token && call.objects.kind != role) return std::nullopt;
+  std::vector<std::string> flags;
+  for (const AclSetting& one : acl_settings(call.objects.kind)) {
+    if (!one.is_list()) continue;
+    if (call.flags.value(one.flag)) return std::nullopt;
+    // The sentence is Consul's, and older than templates.
+    if (one.member != "TemplatedPolicies") flags.push_back("-" + std::string(one.flag));
+  }
+  flags.back() = "or " + flags.back();
+  return fmt::format("Cannot create a {} without specifying {} at least once", call.objects.noun,
+                     fmt::join(flags, ", "));
+}
+
+void set_defaults(const Call& call, JsonValue::Object& object) {
+  for (const AclSetting& one : acl_settings(call.objects.kind)) {
+    if (!one.otherwise.empty()) {
+      set_member(object, one.member, JsonValue(std::string(one.otherwise)));
+    }
+  }
+}
+
+int run_create(const Call& call) {
+  for (const AclSetting& one : acl_settings(call.objects.kind)) {
+    if (!one.required || !call.flag(one.flag).empty()) continue;
+    return call.complain(fmt::format("Missing required '-{}' flag", one.flag));
+  }
+  if (const auto complaint = grants_nothing(call)) return call.complain(*complaint);
+  JsonValue::Object object;
+  set_defaults(call, object);
+  const auto made = apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
+                                       AclLists::replace, object);
+  if (!made) return call.complain(made.error().message);
+  return write(call, std::string(call.objects.path), object,
+               fmt::format("Failed to create new {}", call.objects.noun));
+}
+
+/// What an update begins with: the object as it is, or with -no-merge only what cannot change.
+JsonValue::Object begin_update(const Call& call, const JsonValue& current) {
+  JsonValue::Object object = *current.if_object();
+  const bool anew = call.flags.is_on("no-merge");
+  std::erase_if(object, [&](const JsonValue::Member& member) {
+    const bool fixed = member.first == call.objects.id || member.first == "Name" ||
+                       member.first == "AuthMethod" || member.first == "Type";
+    // The secret need not travel, and hash and indexes are the server's.
+    return member.first == "SecretID" || member.first == "Hash" || (anew && !fixed);
+  });
+  if (anew) set_defaults(call, object);
+  return object;
+}
+
+int run_update(const Call& call) {
+  const std::string noun(call.objects.noun);
+  const auto id = find_id(call);
+  if (!id) {
+    return call.complain(fmt::format("Error determining {} ID: {}", noun, id.error().message));
+  }
+  const auto current = fetch(call, call.path_of(*id));
+  if (!current) {
+    return call.complain(
+        fmt::format("Error when retrieving current {}: {}", noun, current.error().message));
+  }
+  if (current->if_object() == nullptr) {
+    return call.complain(says_not_found(call, *id, !has_id(call.objects.kind)));
+  }
+  JsonValue::Object object = begin_update(call, *current);
+  const auto made =
+      apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
+                         call.objects.kind == role ? AclLists::add : AclLists::replace, object);
+  if (!made) return call.complain(made.error().message);
+  return write(call, call.path_of(*id), object,
+               fmt::format("Error updating {} {}", noun, in_quotes(*id)));
+}
+
+int run_clone(const Call& call) {
+  const auto id = find_id(call);
+  if (!id) return call.complain("Error determining token ID: " + id.error().message);
+  JsonValue::Object object;
+  if (const auto text = call.flags.value("description")) {
+    set_member(object, "Description", JsonValue(*text));
+  }
+  return write(call, call.path_of(*id) + "/clone", object, "Error cloning token");
+}
+
+}  // namespace
+
+int run_acl(AclKind kind, AclAction action, Terminal& terminal, const Arguments& arguments) {
+  auto command =
+      begin_client_command(terminal, acl_usage(kind, action), flags_of(kind, action), arguments);
+  if (command.exit_code) return *command.exit_code;
+  const bool only_reads = action == AclAction::list || action == AclAction::read;
+  if (const auto alone = refuse_arguments(*command.flags); !alone && !only_reads) {
+    return complain(terminal, alone.error().message);
+  }
+  const auto format = read_acl_format(*command.flags);
+  if (!format) return complain(terminal, printable(format.error().message));
+  const Call call{terminal, acl_objects(kind), *command.client, *command.flags, *format};
+  if (action == create) return run_create(call);
+  if (action == list) return run_list(call);
+  if (!says_which(call, action)) return call.complain(says_not_which(kind, action));
+  if (action == read) return run_read(call);
+  if (action == erase) return run_delete(call);
+  return action == update ? run_update(call) : run_clone(call);
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,193 @@
+// Templated policies: as flags and files name them, and the commands that show them.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ostream>
+
+#include "api/codec/indent.h"
+#include "api/codec/writer.h"
+#include "api/hcl/document.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/run/file.h"
+#include "cli/commands/acl/acl_settings.h"
+#include "cli/commands/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+using api::JsonValue;
+
+constexpr std::string_view list_usage = R"(Usage: conclave acl templated-policy list [flags]
+
+  Lists the built-in templates of policies.)";
+
+constexpr std::string_view read_usage = R"(Usage: conclave acl templated-policy read [flags]
+
+  Shows what a template is for, and what it needs.
+
+      $ conclave acl templated-policy read -name builtin/service)";
+
+constexpr std::string_view preview_usage = R"(Usage: conclave acl templated-policy preview [flags]
+
+  Shows the policy that a template makes.
+
+      $ conclave acl templated-policy preview -name builtin/service -var name:shop)";
+
+constexpr std::string_view template_path = "/v1/acl/templated-policy";
+
+/// Servers know them in small letters.
+JsonValue make_template(std::string name, const JsonValue::Object& variables) {
+  JsonValue::Object policy{{"TemplateName", JsonValue(std::move(name))}};
+  JsonValue::Object lowered;
+  for (const auto& [variable, value] : variables) {
+    lowered.emplace_back(to_lower_ascii(variable), value);
+  }
+  if (!lowered.empty()) policy.emplace_back("TemplateVariables", JsonValue(std::move(lowered)));
+  return JsonValue(std::move(policy));
+}
+
+/// The bodies below a label, or a list of them.
+void add_templates(const JsonValue& value, const std::string& name, JsonValue::Array& found) {
+  if (const auto* list = value.if_array()) {
+    for (const JsonValue& one : *list) add_templates(one, name, found);
+    return;
+  }
+  const auto* members = value.if_object();
+  if (members == nullptr) return;
+  if (!name.empty()) {
+    found.push_back(make_template(name, *members));
+    return;
+  }
+  for (const auto& [label, body] : *members) add_templates(body, label, found);
+}
+
+/// What `preview` is asked for.
+Result<JsonValue::Array> named_templates(const ParsedFlags& flags) {
+  const std::string name = flags.value("name").value_or("");
+  const std::string file = flags.value("file").value_or("");
+  if (!file.empty()) return read_template_file(file);
+  if (name.empty()) {
+    return refuse("Cannot preview a templated policy without specifying -name or -file");
+  }
+  CONCLAVE_TRY_ASSIGN(JsonValue policy, read_policy_template(flags, name));
+  return JsonValue::Array{std::move(policy)};
+}
+
+void show_pretty(std::ostream& out, const JsonValue& found, bool meta) {
+  const std::string schema = acl_text(found, "Schema");
+  out << fmt::format("Name:            {}\nDescription:     {}\nInput variables: {}\n",
+                     printable(acl_text(found, "TemplateName")),
+                     printable(acl_text(found, "Description")), schema.empty() ? "none" : "name");
+  if (!meta) return;
+  if (!schema.empty()) out << "Schema:\n" << printable_lines(schema) << "\n";
+  out << "Raw Template:\n" << printable_lines(acl_text(found, "Template")) << "\n";
+}
+
+}  // namespace
+
+Result<JsonValue> read_policy_template(const ParsedFlags& flags, const std::string& name) {
+  JsonValue::Object variables;
+  for (const std::string& word : flags.all("var")) {
+    const auto colon = word.find(':');
+    if (colon == std::string::npos) {
+      return fail(ErrorCode::bad_request,
+                  fmt::format("Malformed -var argument: {}; write name:value", in_quotes(word)));
+    }
+    set_member(variables, word.substr(0, colon), JsonValue(word.substr(colon + 1)));
+  }
+  return make_template(name, variables);
+}
+
+Result<JsonValue::Array> read_template_file(const std::string& file) {
+  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(file));
+  const auto document = api::hcl::parse_document(text, api::hcl::Format::hcl);
+  if (!document) return fail(file, document.error());
+  JsonValue::Array found;
+  if (const JsonValue* policies = document->find("TemplatedPolicy")) {
+    add_templates(*policies, "", found);
+  }
+  if (found.empty()) return refuse(file + ": there is no TemplatedPolicy in it");
+  return found;
+}
+
+int run_acl_template_list(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(terminal, list_usage,
+                                      {{"format", false, "pretty or json [pretty]"}}, arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto format = read_acl_format(*command.flags);
+  if (!format) return complain(terminal, printable(format.error().message));
+  const auto found = command.client->get<JsonValue>("/v1/acl/templated-policies");
+  if (!found) {
+    return complain(terminal, "Failed to retrieve the templated policies list: " +
+                                  printable(found.error().message));
+  }
+  if (format->json) {
+    terminal.out << api::indent_json(api::to_json(*found));
+    return exit_ok;
+  }
+  const auto* templates = found->if_object();
+  if (templates == nullptr) return exit_ok;
+  for (const auto& [name, one] : *templates) terminal.out << printable(name) << "\n";
+  return exit_ok;
+}
+
+int run_acl_template_read(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(terminal, read_usage,
+                                      {{"name", false, "its name"},
+                                       {"format", false, "pretty or json [pretty]"},
+                                       {"meta", true, "show schema and rules too"}},
+                                      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto format = read_acl_format(*command.flags);
+  if (!format) return complain(terminal, printable(format.error().message));
+  const std::string name = command.flags->value("name").value_or("");
+  if (name.empty()) return complain(terminal, "Must specify the -name parameter");
+  const auto found =
+      command.client->get<JsonValue>(fmt::format("{}/name/{}", template_path, escape_path(name)));
+  if (!found) {
+    return complain(terminal, printable(fmt::format("Error reading templated policy {}: {}",
+                                                    in_quotes(name), found.error().message)));
+  }
+  if (format->json) {
+    terminal.out << api::indent_json(api::to_json(*found));
+  } else {
+    show_pretty(terminal.out, *found, format->meta);
+  }
+  return exit_ok;
+}
+
+int run_acl_template_preview(Terminal& terminal, const Arguments& arguments) {
+  auto command =
+      begin_client_command(terminal, preview_usage,
+                           {{"name", false, "its name"},
+                            {"var", false, "a variable, as name:value; repeatable"},
+                            {"file", false, "a file that names the template and its variables"},
+                            {"format", false, "pretty or json [pretty]"}},
+                           arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto format = read_acl_format(*command.flags);
+  if (!format) return complain(terminal, printable(format.error().message));
+  const auto policies = named_templates(*command.flags);
+  if (!policies) return complain(terminal, printable(policies.error().message));
+  if (policies->size() != 1) {
+    return complain(terminal, "Can only preview a single templated policy at a time.");
+  }
+  const JsonValue& policy = policies->front();
+  const JsonValue* variables = policy.find("TemplateVariables");
+  const std::string where =
+      fmt::format("{}/preview/{}", template_path, escape_path(acl_text(policy, "TemplateName")));
+  const auto answer = command.client->expect_ok(
+      "POST", where, {}, variables == nullptr ? "{}" : api::to_json(*variables));
+  const auto made = answer ? decode_answer<JsonValue>(*answer)
+                           : Result<JsonValue>(std::unexpected(answer.error()));
+  if (!made) {
+    return complain(terminal, "Failed to generate the templated policy preview: " +
+                                  printable(made.error().message));
+  }
+  terminal.out << show_acl_object(acl_objects(AclKind::policy), *made, *format);
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

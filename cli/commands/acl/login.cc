@@ -1,0 +1,135 @@
+#include <fmt/format.h>
+
+#include <map>
+
+#include "api/codec/encoding.h"
+#include "api/codec/writer.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/run/file.h"
+#include "cli/commands/acl/acl_objects.h"
+#include "cli/commands/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view login_usage = R"(Usage: conclave login [flags]
+
+  Gets a token from an auth method for somebody whom it knows: the bearer token is his proof, for
+  instance that of a CI job or of a Kubernetes service account. The secret of the new token is
+  written to a file that only its owner can read. `conclave logout` deletes the token.
+
+      $ conclave login -method ci -bearer-token-file job.jwt -token-sink-file token
+      $ conclave kv get -token-file token shop/motd
+      $ conclave logout -token-file token
+
+  With -type=oidc a person logs in with a browser, and with -type=tls the client certificate is the
+  proof.
+
+      $ conclave login -type oidc -method people -token-sink-file token)";
+
+constexpr std::string_view logout_usage = R"(Usage: conclave logout [flags]
+
+  Deletes the token of the request, which `conclave login` made.
+
+      $ conclave logout -token-file token)";
+
+/// The values of -meta.
+Result<std::map<std::string, std::string>> read_meta(const ParsedFlags& flags) {
+  std::map<std::string, std::string> meta;
+  for (const std::string& pair : flags.all("meta")) {
+    const auto equals = pair.find('=');
+    if (equals == std::string::npos) {
+      return fail(ErrorCode::bad_request, fmt::format("-meta={}: write key=value", pair));
+    }
+    meta.insert_or_assign(pair.substr(0, equals), pair.substr(equals + 1));
+  }
+  return meta;
+}
+
+/// What there is instead of a bearer token.
+enum class Proof : std::uint8_t { bearer_token, browser, certificate };
+
+Proof proof_of(const ParsedFlags& flags) {
+  const std::string type = flags.value("type").value_or("");
+  return type == "oidc" ? Proof::browser : type == "tls" ? Proof::certificate : Proof::bearer_token;
+}
+
+Result<std::string> read_bearer_token(const ParsedFlags& flags) {
+  const std::string file = flags.value("bearer-token-file").value_or("");
+  CONCLAVE_TRY_ASSIGN(const std::string content, read_file(file));
+  const std::string_view text = api::without_byte_order_mark(content);
+  if (trim_spaces(text).empty()) return refuse("No bearer token found in " + file);
+  return std::string(trim_spaces(text));
+}
+
+Result<api::JsonValue> log_in(const AgentClient& client, const std::string& method,
+                              const std::string& bearer_token,
+                              const std::map<std::string, std::string>& meta) {
+  std::string body;
+  api::JsonObject(body)
+      .add("AuthMethod", method)
+      .add("BearerToken", bearer_token)
+      .add("Meta", meta)
+      .end();
+  CONCLAVE_TRY_ASSIGN(const std::string answer,
+                      client.expect_ok("POST", "/v1/acl/login", {}, std::move(body)));
+  return decode_answer<api::JsonValue>(answer);
+}
+
+}  // namespace
+
+int run_login(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, login_usage,
+      {{"method", false, "name of the auth method"},
+       {"type", false, "oidc or tls for those; every other auth method knows its type"},
+       {"bearer-token-file", false, "file with the proof"},
+       {"token-sink-file", false, "file for the secret of the new token"},
+       {"oidc-callback-listen-addr", false,
+        "where the browser comes back to, on this machine [localhost:8550]"},
+       {"oidc-skip-browser", true, "accepted without effect: no browser is started"},
+       {"meta", false, "a word for the token's description, as key=value; repeatable"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const ParsedFlags& flags = *command.flags;
+  const Proof proof = proof_of(flags);
+  for (const char* flag : {"method", "token-sink-file", "bearer-token-file"}) {
+    const bool is_needed =
+        std::string_view(flag) != "bearer-token-file" || proof == Proof::bearer_token;
+    if (is_needed && flags.value(flag).value_or("").empty()) {
+      return complain(terminal, fmt::format("Missing required '-{}' flag", flag));
+    }
+  }
+  const auto bearer =
+      proof == Proof::bearer_token ? read_bearer_token(flags) : Result<std::string>("");
+  if (!bearer) return complain(terminal, printable(bearer.error().message));
+  const auto meta = read_meta(flags);
+  if (!meta) return complain(terminal, printable(meta.error().message));
+  const AgentClient client = command.client->without_token();
+  const std::string method = *flags.value("method");
+  const auto token =
+      proof == Proof::browser
+          ? log_in_with_browser(terminal, client, method,
+                                flags.value("oidc-callback-listen-addr").value_or("localhost:8550"),
+                                *meta)
+          : log_in(client, method, *bearer, *meta);
+  if (!token) {
+    return complain(terminal, "Error logging in: " + printable(token.error().message));
+  }
+  const auto written =
+      write_file_atomically(*command.flags->value("token-sink-file"), acl_text(*token, "SecretID"));
+  if (written) return exit_ok;
+  return complain(terminal,
+                  "Error writing token to file sink: " + printable(written.error().message));
+}
+
+int run_logout(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(terminal, logout_usage, {}, arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto done = command.client->expect_ok("POST", "/v1/acl/logout");
+  if (done) return exit_ok;
+  return complain(terminal, "Error destroying token: " + printable(done.error().message));
+}
+
+}  // namespace conclave::cli

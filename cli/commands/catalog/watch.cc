@@ -1,0 +1,183 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+#include <ostream>
+
+#include "api/codec/indent.h"
+#include "base/run/sleep.h"
+#include "base/run/waiter.h"
+#include "cli/commands/catalog/watch_follower.h"
+#include "cli/commands/catalog/watch_types.h"
+#include "cli/commands/child_command.h"
+#include "cli/commands/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view watch_usage = R"(Usage: conclave watch -type=TYPE [flags] [COMMAND...]
+
+  Without a command, prints the watched data once as JSON. With a command, runs it now and after
+  each change, with the JSON on standard input and the index in CONSUL_INDEX, until the command
+  fails or this program is stopped. Changes that happen while the command runs are combined into
+  one more run. If the agent cannot be reached, it keeps trying.
+
+  Types and their flags:
+      key        -key=KEY              one key, null while it does not exist
+      keyprefix  -prefix=PREFIX        all keys below a prefix
+      services   [-filter]             names and tags of all services
+      nodes      [-filter]             all nodes
+      service    -service=NAME [-tag] [-passingonly] [-filter]
+                                       instances of a service with their nodes and checks
+      checks     [-service | -state] [-filter]
+                                       checks of a service, or in one state [any]
+      event      [-name]               user events; a command gets only the new ones
+
+      $ conclave watch -type=service -service=web
+      $ conclave watch -type=key -key=app/config ./reload.sh)";
+
+/// Shorter than the time after which proxies and NAT drop an idle connection.
+constexpr Nanos wait_at_once = std::chrono::minutes(5);
+
+/// One watch, on a loop of its own.
+class WatchRun {
+ public:
+  WatchRun(Loop& loop, Terminal& terminal, const AgentClient& client, std::string type,
+           WatchQuery plan, std::vector<std::string> argv)
+      : loop_(loop),
+        terminal_(terminal),
+        follower_({loop, terminal, client}, std::move(plan), wait_at_once),
+        type_(std::move(type)),
+        argv_(std::move(argv)),
+        child_ended_(loop),
+        signals_(loop.context()) {
+    for (const int number : {SIGINT, SIGTERM}) signals_.add(number);
+    add_signals(signals_, forwarded_signals);
+  }
+
+  Task<void> run(int* exit_code) {
+    loop_.spawn("signals", take_signals());
+    *exit_code = co_await follow();
+    loop_.stop();
+  }
+
+ private:
+  Task<int> follow() {
+    std::uint64_t failures = 0;
+    for (;;) {
+      const auto news = co_await follower_.next();
+      if (!news) {
+        const Nanos pause = watch_retry_pause(++failures);
+        terminal_.err << fmt::format("Watch (type: {}) errored: {}, retry in {}", type_,
+                                     news.error().message, format_duration(pause))
+                      << std::endl;
+        co_await sleep_for(loop_, pause);
+        continue;
+      }
+      failures = 0;
+      const std::optional<int> end = co_await handle(news->index, news->json);
+      if (end) co_return *end;
+    }
+  }
+
+  /// Returns an exit code if the watch must end.
+  Task<std::optional<int>> handle(std::uint64_t index, std::string json) {
+    if (argv_.empty()) {
+      terminal_.out << api::indent_json(json) << std::flush;
+      co_return exit_ok;
+    }
+    ProcessOptions process;
+    process.argv = argv_;
+    process.environment = {"CONSUL_INDEX=" + std::to_string(index)};
+    process.input = json + "\n";
+    process.capture_output = false;
+    auto child = Process::start(loop_, std::move(process));
+    if (!child) {
+      terminal_.err << "Error starting handler: " << child.error().message << std::endl;
+      co_return exit_failed;
+    }
+    child_ = &*child;
+    const Result<ProcessResult> result = co_await child->wait();
+    child_ = nullptr;
+    child_ended_.notify_all();
+    if (stopping_) co_return exit_ok;
+    const std::string end = describe_end(result);
+    if (end.empty()) co_return std::nullopt;
+    terminal_.err << "Error executing handler: " << end << std::endl;
+    co_return exit_failed;
+  }
+
+  Task<void> take_signals() {
+    for (;;) {
+      const auto [error, number] = co_await signals_.async_wait(as_result);
+      if (error) co_return;
+      if (child_ != nullptr) child_->send_signal(number);
+      if (number != SIGINT && number != SIGTERM) continue;
+      // With a child, follow() ends as soon as the child does; without one the loop can stop at
+      // once.
+      stopping_ = true;
+      if (child_ != nullptr) co_await child_ended_.wait_for(child_grace);
+      if (child_ != nullptr) child_->send_signal(SIGKILL);
+      if (child_ == nullptr) loop_.stop();
+    }
+  }
+
+  Loop& loop_;
+  Terminal& terminal_;
+  WatchFollower follower_;
+  const std::string type_;
+  const std::vector<std::string> argv_;  ///< Empty: print and end.
+  Process* child_ = nullptr;             ///< While it runs.
+  Waiter child_ended_;
+  boost::asio::signal_set signals_;
+  bool stopping_ = false;
+};
+
+}  // namespace
+
+int run_watch(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, watch_usage,
+      {{"type", false, "what to watch: key, keyprefix, services, nodes, service, checks or event"},
+       {"key", false, "the key, for key"},
+       {"prefix", false, "the prefix, for keyprefix"},
+       {"service", false, "the service, for service and checks"},
+       {"tag", false, "only instances with this tag, for service; repeatable"},
+       {"passingonly", false, "true for only instances that pass all checks, for service [false]"},
+       {"state", false, "passing, warning, critical or any, for checks"},
+       {"filter", false, "filter expression"},
+       {"name", false, "only events of this name, for event"},
+       {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const ParsedFlags& flags = *command.flags;
+  const std::string type = flags.value("type").value_or("");
+  if (type.empty()) {
+    terminal.err << "Watch type must be specified\n\n" << watch_usage << "\n";
+    return exit_failed;
+  }
+  auto plan = plan_watch(flags);
+  if (!plan) {
+    terminal.err << plan.error().message << "\n";
+    return exit_failed;
+  }
+  const auto node = command.client->node_name();
+  if (!node) {
+    terminal.err << "Error querying Consul agent: " << node.error().message << "\n";
+    return exit_failed;
+  }
+  std::vector<std::string> argv;
+  if (!flags.positionals().empty()) {
+    const bool shell = flags.value("shell").value_or("true") == "true";
+    argv = child_argv(flags.positionals(), shell, terminal);
+  }
+  int exit_code = exit_ok;
+  Loop loop("watch");
+  WatchRun run(loop, terminal, *command.client, type, std::move(*plan), std::move(argv));
+  loop.spawn("watch", run.run(&exit_code));
+  loop.run();
+  return exit_code;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,140 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ostream>
+
+#include "base/run/clock.h"
+#include "base/run/file.h"
+#include "cli/commands/client_flags.h"
+#include "cli/commands/cluster/tls_files.h"
+#include "cli/commands/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view certificate_usage =
+    R"(Usage: conclave tls cert create -server|-client|-cli [flags]
+
+  Makes a certificate that the authority of `conclave tls ca create` signs. Servers need their own
+  kind: with verify_server_hostname nobody else may act as a server.
+
+      $ conclave tls cert create -server
+      $ conclave tls cert create -client
+      ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
+      ==> Saved dc1-client-consul-0.pem
+      ==> Saved dc1-client-consul-0-key.pem
+
+Flags:
+
+)";
+
+constexpr std::string_view server_warning =
+    "==> WARNING: Server Certificates grants authority to become a\n"
+    "    server and access all state in the cluster including root keys\n"
+    "    and all ACL tokens. Do not distribute them to production hosts\n"
+    "    that are not server nodes. Store them as securely as CA keys.\n";
+
+constexpr std::uint64_t days_of_certificate = 365;
+
+std::vector<FlagSpec> certificate_flags() {
+  return {
+      {"additional-dnsname", false, "another DNS name of the holder; may be repeated"},
+      {"additional-ipaddress", false, "another IP address of the holder; may be repeated"},
+      {"ca", false, "file of the authority [<domain>-agent-ca.pem]"},
+      {"cli", true, "for the command line"},
+      {"client", true, "for an agent that is not a server"},
+      {"days", false, "for how many days it is valid [365]"},
+      {"dc", false, "datacenter [dc1]"},
+      {"domain", false, "domain of the cluster [consul]"},
+      {"key", false, "file of the authority's key [<domain>-agent-ca-key.pem]"},
+      {"node", false, "with -server: name of the node, for <node>.server.<dc>.<domain>"},
+      {"server", true, "for a server"},
+  };
+}
+
+/// "server", "client" or "cli"; "" if not exactly one of them is given.
+std::string kind_of(const ParsedFlags& flags) {
+  std::string found;
+  for (const char* kind : {"server", "client", "cli"}) {
+    if (!flags.is_on(kind)) continue;
+    if (!found.empty()) return {};
+    found = kind;
+  }
+  return found;
+}
+
+Result<std::string> read_pem(const std::string& path, std::string_view what) {
+  auto bytes = read_file(path);
+  if (bytes) return bytes;
+  const bool missing = bytes.error().code == ErrorCode::not_found;
+  return refuse(fmt::format(
+      "Error reading {}: {}", what,
+      missing ? "open " + path + ": no such file or directory" : bytes.error().message));
+}
+
+/// The first number that no earlier certificate has.
+TlsFileNames free_names(const std::string& prefix) {
+  for (std::size_t n = 0;; ++n) {
+    TlsFileNames names{fmt::format("{}-{}.pem", prefix, n),
+                       fmt::format("{}-{}-key.pem", prefix, n)};
+    if (!path_exists(names.certificate) && !path_exists(names.key)) return names;
+  }
+}
+
+LeafWish wish_for(const std::string& kind, const std::string& place, const ParsedFlags& flags) {
+  LeafWish wish;
+  wish.common_name = kind + "." + place;
+  wish.names = flags.all("additional-dnsname");
+  if (const auto node = flags.value("node"); node && !node->empty()) {
+    wish.names.push_back(*node + "." + wish.common_name);
+  }
+  wish.names.insert(wish.names.end(), {wish.common_name, "localhost"});
+  wish.addresses = flags.all("additional-ipaddress");
+  if (kind == "cli") return wish;
+  wish.addresses.emplace_back("127.0.0.1");
+  wish.use =
+      kind == "server" ? CertificateUse::server_and_client : CertificateUse::client_and_server;
+  return wish;
+}
+
+Result<void> create(const std::string& kind, const ParsedFlags& flags, std::ostream& out) {
+  const std::string domain = flags.value("domain").value_or("consul");
+  const std::string dc = flags.value("dc").value_or("dc1");
+  const std::string ca = flags.value("ca").value_or(domain + "-agent-ca.pem");
+  const std::string key = flags.value("key").value_or(domain + "-agent-ca-key.pem");
+  LeafWish wish = wish_for(kind, dc + "." + domain, flags);
+  CONCLAVE_TRY_ASSIGN(wish.valid_for, read_days(flags, days_of_certificate));
+  CertifiedKey authority;
+  CONCLAVE_TRY_ASSIGN(authority.certificate, read_pem(ca, "CA"));
+  CONCLAVE_TRY_ASSIGN(authority.key, read_pem(key, "CA key"));
+  if (kind == "server") out << server_warning;
+  out << fmt::format("==> Using {} and {}\n", ca, key);
+  CONCLAVE_TRY_ASSIGN(const CertifiedKey made,
+                      make_certificate(wish, authority, system_clock().wall_now()));
+  return save(made, free_names(fmt::format("{}-{}-{}", dc, kind, domain)), out);
+}
+
+}  // namespace
+
+int run_tls_cert_create(Terminal& terminal, const Arguments& arguments) {
+  const std::vector<FlagSpec> specs = certificate_flags();
+  const auto flags = parse_flags(specs, arguments);
+  if (!flags) {
+    terminal.err << flags.error().message << "\n" << certificate_usage << describe_flags(specs);
+    return exit_failed;
+  }
+  if (flags->help()) {
+    terminal.out << certificate_usage << describe_flags(specs);
+    return exit_ok;
+  }
+  if (!flags->positionals().empty()) {
+    return complain(terminal, "Unexpected extra argument: " + flags->positionals().front());
+  }
+  const std::string kind = kind_of(*flags);
+  if (kind.empty()) return complain(terminal, "Please provide either -server, -client, or -cli");
+  if (kind != "server" && flags->value("node")) return complain(terminal, "-node requires -server");
+  const auto done = create(kind, *flags, terminal.out);
+  return done ? exit_ok : complain(terminal, done.error().message);
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,269 @@
+// Asks the agent, looks at the files of this host, and says what is wrong.
+
+#include <fmt/format.h>
+#include <pwd.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+#include <ostream>
+#include <system_error>
+
+#include "api/codec/indent.h"
+#include "api/codec/writer.h"
+#include "api/model/catalog.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/run/clock.h"
+#include "base/run/file.h"
+#include "cli/commands/client_flags.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/diagnose/doctor_rules.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view doctor_usage = R"(Usage: conclave doctor [flags]
+
+  Says what is wrong with the cluster and this host, the most urgent first, and which command mends
+  it. Looks at configuration, disk, clocks, certificates, versions, servers and services. Exit
+  codes: 0 nothing is wrong, 2 something is.
+
+      $ conclave doctor
+      $ conclave doctor -servers -http-addr=10.0.0.1:8500)";
+
+/// An agent that is in trouble may accept a request and never answer it.
+constexpr Nanos doctor_patience = std::chrono::seconds(10);
+constexpr std::string_view usual_configuration = "/etc/conclave";
+constexpr std::string_view usual_data_dir = "/var/lib/conclave";
+/// Of a data directory; a larger one is not looked through to the end.
+constexpr int files_max = 10'000;
+
+/// What a header `Date` says; it has whole seconds.
+std::optional<Nanos> read_date(std::string_view text) {
+  std::tm parts{};
+  if (::strptime(std::string(text).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) == nullptr) {
+    return std::nullopt;
+  }
+  return std::chrono::seconds(::timegm(&parts));
+}
+
+/// How far a clock is ahead that showed `date` at some time between `before` and `after`.
+Nanos certainly_ahead(Nanos date, Nanos before, Nanos after) {
+  const Nanos at_least = date - after;
+  const Nanos at_most = date + std::chrono::seconds(1) - before;
+  if (at_least > Nanos{}) return at_least;
+  return std::min(at_most, Nanos{});
+}
+
+std::string owner_name(uid_t user) {
+  const passwd* entry = ::getpwuid(user);
+  return entry == nullptr ? std::to_string(user) : entry->pw_name;
+}
+
+void look_at_owners(LocalFiles& files) {
+  struct stat own{};
+  if (::stat(files.data_dir.c_str(), &own) != 0) return;
+  files.owner = owner_name(own.st_uid);
+  if (own.st_uid == 0) return;
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator at(files.data_dir, error);
+  for (int n = 0; !error && at != end(at) && n < files_max; ++n, at.increment(error)) {
+    struct stat one{};
+    if (::lstat(at->path().c_str(), &one) != 0 || one.st_uid == own.st_uid) continue;
+    files.stranger = at->path();
+    return;
+  }
+}
+
+class Examination {
+ public:
+  Examination(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags)
+      : terminal_(terminal), client_(client), flags_(flags) {}
+
+  DoctorFacts run() {
+    facts_.now = system_clock().wall_now();
+    facts_.agent = client_.address();
+    look_at_agent();
+    look_at_files();
+    return std::move(facts_);
+  }
+
+ private:
+  Result<api::ClientResponse> ask(const AgentClient& client, const std::string& path) {
+    api::ClientRequest request = client.request("GET", path);
+    request.timeout = doctor_patience;
+    return terminal_.http(request);
+  }
+
+  /// Decodes an answer of the agent. `what` begins a sentence about it, should it fail.
+  template <class T>
+  std::optional<T> read(const std::string& path, std::string_view what) {
+    const auto response = ask(client_, path);
+    // Earlier versions do not know all paths.
+    if (response && response->status == 404) return std::nullopt;
+    auto decoded = !response ? Result<T>(std::unexpected(response.error()))
+                   : response->status != 200
+                       ? Result<T>(std::unexpected(unexpected_response(*response)))
+                       : decode_answer<T>(response->body);
+    if (decoded) return std::move(*decoded);
+    facts_.unseen.push_back({.what = std::string(what),
+                             .why = decoded.error().message,
+                             .is_denied = response && response->status == 403});
+    return std::nullopt;
+  }
+
+  void look_at_agent() {
+    const auto leader = ask(client_, "/v1/status/leader");
+    if (!leader) {
+      facts_.silence = leader.error().message;
+      return;
+    }
+    if (leader->status != 200) {
+      facts_.cut_off = trim_spaces(leader->body);
+    } else {
+      facts_.has_leader = decode_answer<std::string>(leader->body).value_or("") != "";
+    }
+    const auto self = read<api::JsonValue>("/v1/agent/self", "The agent");
+    if (self) look_at_self(*self);
+    if (auto unseen = look_at_node(client_, name_)) facts_.unseen.push_back(std::move(*unseen));
+    facts_.members = read<std::vector<api::AgentMember>>("/v1/agent/members", "The list of members")
+                         .value_or(std::vector<api::AgentMember>{});
+    if (!facts_.cut_off.empty()) return;
+    facts_.peers = read<std::vector<std::string>>("/v1/status/peers", "The list of servers")
+                       .value_or(std::vector<std::string>{});
+    if (flags_.is_on("servers")) look_at_servers();
+    // Without a leader, the rest would wait for one and fail.
+    if (!facts_.has_leader) return;
+    facts_.servers =
+        read<api::AutopilotState>("/v1/operator/autopilot/state", "The health of the servers");
+    facts_.security = read<api::SecurityReport>("/v1/operator/security", "Certificates");
+    const auto configuration =
+        read<api::ConfigurationReport>("/v1/operator/configuration", "The servers' configuration");
+    if (configuration) facts_.differences = configuration->differences;
+    facts_.services = read<std::vector<ServiceState>>("/v1/internal/ui/services", "Services")
+                          .value_or(std::vector<ServiceState>{});
+    // Earlier releases do not answer the first, and what a token may not see was named above.
+    const auto levels = client_.get<api::FeatureLevelReport>("/v1/operator/feature-level");
+    if (levels) facts_.feature_level = *levels;
+    const auto alive = client_.get<std::vector<api::HealthCheck>>(
+        "/v1/health/state/passing", {{"filter", "CheckID == serfHealth"}});
+    if (!alive) return;
+    for (const api::HealthCheck& check : *alive) facts_.nodes_shown_alive.push_back(check.node);
+  }
+
+  void look_at_self(const api::JsonValue& self) {
+    const auto text = [&](const char* group, const char* name) -> std::string {
+      const api::JsonValue* in = self.find(group);
+      const api::JsonValue* value = in == nullptr ? nullptr : in->find(name);
+      const std::string* found = value == nullptr ? nullptr : value->if_string();
+      return found == nullptr ? "" : *found;
+    };
+    name_ = text("Config", "NodeName");
+    id_ = text("Config", "NodeID");
+    facts_.files.data_dir = text("DebugConfig", "DataDir");
+  }
+
+  /// Returns why it did not tell; nullopt: it did.
+  std::optional<Unseen> look_at_node(const AgentClient& client, const std::string& name) {
+    const Nanos before = system_clock().wall_now();
+    const auto response = ask(client, "/metrics");
+    const Nanos after = system_clock().wall_now();
+    if (!response || response->status != 200) {
+      const Error why = response ? unexpected_response(*response) : response.error();
+      const bool is_denied = response && response->status == 403;
+      return Unseen{.what = "Metrics", .why = why.message, .is_denied = is_denied};
+    }
+    const auto date = read_date(response->header("date"));
+    facts_.nodes.push_back({.name = name,
+                            .metrics = MetricReadings(response->body),
+                            .clock_ahead = date ? certainly_ahead(*date, before, after) : Nanos{}});
+    return std::nullopt;
+  }
+
+  void look_at_servers() {
+    for (const api::AgentMember& member : facts_.members) {
+      const auto role = member.tags.find("role");
+      const bool is_server = role != member.tags.end() && role->second == "consul";
+      const bool is_alive = member.status == static_cast<std::uint64_t>(api::MemberStatus::alive);
+      if (!is_server || !is_alive || member.name == name_) continue;
+      const AgentClient server = client_.at_host(member.address);
+      const auto unseen = look_at_node(server, member.name);
+      if (!unseen) continue;
+      terminal_.err << fmt::format("{} does not answer at {}: {}\n", printable(member.name),
+                                   server.address(), printable(unseen->why));
+    }
+  }
+
+  void look_at_files() {
+    LocalFiles& files = facts_.files;
+    files.configuration = flags_.value("config").value_or(std::string(usual_configuration));
+    if (path_exists(files.configuration) && terminal_.check_configuration) {
+      const Result<void> checked = terminal_.check_configuration(files.configuration);
+      // What we may not read says nothing about the agent, which is another user.
+      const bool is_refused = !checked && checked.error().code != ErrorCode::io;
+      if (is_refused) files.configuration_error = checked.error().message;
+    }
+    const auto chosen = flags_.value("data-dir");
+    if (chosen) {
+      files.data_dir = *chosen;
+    } else if (!facts_.silence.empty()) {
+      files.data_dir = usual_data_dir;
+    } else if (!is_here(files.data_dir)) {
+      return;
+    }
+    if (!path_exists(files.data_dir)) return;
+    if (const auto free = free_disk_bytes(files.data_dir)) files.free_bytes = *free;
+    look_at_owners(files);
+  }
+
+  /// The agent may be on another host, which has a directory of the same name.
+  bool is_here(const std::string& data_dir) const {
+    const auto id = read_file(data_dir + "/node-id");
+    return id && !id_.empty() && equal_ignoring_case(trim_spaces(*id), id_);
+  }
+
+  Terminal& terminal_;
+  const AgentClient& client_;
+  const ParsedFlags& flags_;
+  DoctorFacts facts_;
+  std::string name_;
+  std::string id_;
+};
+
+}  // namespace
+
+int run_doctor(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, doctor_usage,
+      {{"servers", true, "also ask the HTTP APIs of the other servers, at the port of -http-addr"},
+       {"config", false, "configuration file or directory of this host [/etc/conclave]"},
+       {"data-dir", false, "data directory of this host [that of the agent]"},
+       {"format", false, "pretty or json [pretty]"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const std::string format = command.flags->value("format").value_or("pretty");
+  if (format != "pretty" && format != "json") {
+    return complain(terminal, "-format must be pretty or json");
+  }
+  if (!command.flags->positionals().empty()) {
+    return complain(terminal, "Too many arguments (expected 0)");
+  }
+  const DoctorFacts facts = Examination(terminal, *command.client, *command.flags).run();
+  const std::vector<Finding> findings = diagnose(facts);
+  if (format == "json") {
+    terminal.out << api::indent_json(api::to_json(findings));
+  } else if (findings.empty()) {
+    terminal.out << "Nothing is wrong: " << summary_of(facts) << ".\n";
+  }
+  if (format == "pretty") {
+    for (const Finding& finding : findings) {
+      terminal.out << fmt::format("{} {}\n    {}\n", finding.is_urgent ? "!" : "-", finding.problem,
+                                  finding.command);
+    }
+  }
+  return findings.empty() ? exit_ok : exit_nothing_matched;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,185 @@
+// Looks at the agent again and again, and shows what happened meanwhile.
+
+#include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+#include <iostream>
+#include <ostream>
+
+#include "base/core/printable.h"
+#include "base/run/clock.h"
+#include "base/run/sleep.h"
+#include "cli/commands/agent_tasks.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/diagnose/top_screen.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view top_usage = R"(Usage: conclave top [flags]
+
+  Shows leader and servers, rates and latencies, the keys that are written most and by whom, and
+  critical checks, refreshed in place until it is interrupted. Rates and latencies are those of the
+  agent that it asks.
+
+      $ conclave top
+      $ conclave top -once -interval=10s)";
+
+constexpr Nanos interval_min = std::chrono::milliseconds(100);
+/// A screen without an answer is better than none.
+constexpr Nanos answer_max = std::chrono::seconds(5);
+
+class TopRun {
+ public:
+  struct Options {
+    Nanos interval{};
+    bool once = false;
+  };
+  TopRun(Loop& loop, Terminal& terminal, const AgentClient& client, Options options)
+      : loop_(loop),
+        terminal_(terminal),
+        agent_(loop, terminal, client),
+        options_(options),
+        signals_(loop.context(), SIGINT, SIGTERM, SIGHUP) {}
+
+  Task<void> run(int* exit_code) {
+    loop_.spawn("signals", take_signal());
+    *exit_code = co_await show();
+    loop_.stop();
+  }
+
+ private:
+  Task<void> take_signal() {
+    [[maybe_unused]] const auto [error, number] = co_await signals_.async_wait(as_result);
+    if (!error) loop_.stop();
+  }
+
+  Task<int> show() {
+    if (!options_.once) make_room();
+    for (bool is_first = true;; is_first = false) {
+      const Result<void> looked = co_await look();
+      if (!looked && (options_.once || is_first)) {
+        terminal_.err << "Error: " << printable(looked.error().message) << "\n";
+        co_return exit_failed;
+      }
+      if (!looked) {
+        draw({"No answer: " + printable(looked.error().message), "", "Trying again."});
+      } else if (!is_first) {
+        co_await look_at_cluster();
+        draw(top_lines(facts_));
+        if (options_.once) co_return exit_ok;
+      }
+      co_await sleep_for(loop_, options_.interval);
+    }
+  }
+
+  Task<Result<void>> look() {
+    const auto answer = co_await agent_.get("/metrics", {}, answer_max);
+    if (!answer) co_return std::unexpected(answer.error());
+    const Nanos now = system_clock().boot_now();
+    TwoLooks& metrics = facts_.metrics;
+    metrics.before = std::exchange(metrics.now, MetricReadings(answer->body));
+    metrics.between = now - std::exchange(looked_at_, now);
+    co_await look_at_changes();
+    co_return Result<void>{};
+  }
+
+  /// What has changed since the last look. Older servers do not tell.
+  Task<void> look_at_changes() {
+    AgentTasks::Query query = {{.name = "once", .value = "", .bare = true},
+                               {.name = "keys", .value = "", .bare = true}};
+    if (!seen_through_.empty()) query.push_back({"after", seen_through_});
+    const auto answer = co_await agent_.get("/v1/stream", std::move(query), answer_max);
+    facts_.changes.clear();
+    if (!answer || !answer->exists) co_return;
+    facts_.changes = read_events(answer->body);
+    // The last one is a bookmark.
+    if (!facts_.changes.empty()) seen_through_ = facts_.changes.back().id;
+  }
+
+  Task<void> look_at_cluster() {
+    facts_.now = system_clock().wall_now();
+    facts_.servers = co_await read<api::AutopilotState>("/v1/operator/autopilot/state");
+    facts_.critical = (co_await read<std::vector<api::HealthCheck>>("/v1/health/state/critical"))
+                          .value_or(std::vector<api::HealthCheck>{});
+    if (!facts_.agent.empty()) co_return;
+    facts_.agent = "the agent";
+    const auto self = co_await read<api::JsonValue>("/v1/agent/self");
+    const api::JsonValue* config = self ? self->find("Config") : nullptr;
+    const api::JsonValue* name = config == nullptr ? nullptr : config->find("NodeName");
+    if (name != nullptr && name->if_string() != nullptr) facts_.agent = *name->if_string();
+  }
+
+  /// nullopt: it is not known now.
+  template <class T>
+  Task<std::optional<T>> read(std::string path) {
+    const auto answer = co_await agent_.get(std::move(path), {}, answer_max);
+    if (!answer || !answer->exists) co_return std::nullopt;
+    auto decoded = decode_answer<T>(answer->body);
+    if (!decoded) co_return std::nullopt;
+    co_return std::move(*decoded);
+  }
+
+  static winsize size_of_terminal() {
+    winsize size{.ws_row = 24, .ws_col = 80, .ws_xpixel = 0, .ws_ypixel = 0};
+    winsize found{};
+    if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &found) == 0 && found.ws_row > 0) size = found;
+    return size;
+  }
+
+  /// Moves what the terminal shows out of the way, where it can be scrolled back to.
+  void make_room() { terminal_.out << std::string(size_of_terminal().ws_row, '\n') << std::flush; }
+
+  void draw(const std::vector<std::string>& lines) {
+    if (options_.once) {
+      for (const std::string& line : lines) terminal_.out << line << "\n";
+      return;
+    }
+    const winsize size = size_of_terminal();
+    terminal_.out << draw_over(lines, size.ws_col, size.ws_row) << std::flush;
+  }
+
+  Loop& loop_;
+  Terminal& terminal_;
+  AgentTasks agent_;
+  const Options options_;
+  boost::asio::signal_set signals_;
+  Nanos looked_at_{};
+  std::string seen_through_;  ///< The ID of the last change that was counted.
+  TopFacts facts_;
+};
+
+}  // namespace
+
+int run_top(Terminal& terminal, const Arguments& arguments) {
+  auto command =
+      begin_client_command(terminal, top_usage,
+                           {{"once", true, "print one screen and end, as without a terminal"},
+                            {"interval", false, "time between two looks [2s; with -once 1s]"}},
+                           arguments);
+  if (command.exit_code) return *command.exit_code;
+  if (!command.flags->positionals().empty()) {
+    return complain(terminal, "Too many arguments (expected 0)");
+  }
+  const bool is_terminal = &terminal.out == &std::cout && ::isatty(STDOUT_FILENO) == 1;
+  const bool once = command.flags->is_on("once") || !is_terminal;
+  const auto interval =
+      parse_duration(command.flags->value("interval").value_or(once ? "1s" : "2s"));
+  if (!interval || *interval < interval_min) {
+    return complain(terminal, interval ? "-interval must be at least 100ms"
+                                       : "-interval: " + interval.error().message);
+  }
+  Loop loop("top");
+  TopRun run(loop, terminal, *command.client, {.interval = *interval, .once = once});
+  // Interrupted is how it ends.
+  int exit_code = exit_ok;
+  loop.spawn("top", run.run(&exit_code));
+  loop.run();
+  return exit_code;
+}
+
+}  // namespace conclave::cli

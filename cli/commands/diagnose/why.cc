@@ -1,0 +1,257 @@
+// Finds out what a name stands for, and tells about it.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <ostream>
+#include <set>
+
+#include "api/model/agent_member.h"
+#include "base/core/printable.h"
+#include "base/core/similar.h"
+#include "base/core/text.h"
+#include "base/run/clock.h"
+#include "cli/commands/client_flags.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/diagnose/why_sentences.h"
+#include "cli/commands/plain_words.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view why_usage = R"(Usage: conclave why [flags] NAME
+
+  Says in one paragraph why a service or node is critical, who holds a key or lock, or why something
+  is not there. If the name stands for several things, it tells about each; -type chooses one. Exit
+  code 2 if there is nothing of that name.
+
+      $ conclave why web
+      $ conclave why -type=node host-7
+      $ conclave why backup/shop)";
+
+constexpr Nanos why_patience = std::chrono::seconds(15);
+
+/// Of which the past is asked for at a time.
+constexpr std::size_t subjects_max = 50;
+
+/// The answer of /v1/catalog/node.
+struct CatalogNode {
+  std::optional<api::Node> node;
+  std::map<std::string, api::NodeService> services;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Node", &CatalogNode::node),
+                           api::field(0, "Services", &CatalogNode::services)};
+  }
+};
+
+/// One kind of thing that a name can stand for.
+struct Meaning {
+  std::string_view type;
+  std::string paragraph;
+};
+
+class Inquiry {
+ public:
+  Inquiry(Terminal& terminal, const AgentClient& client, std::string name)
+      : terminal_(terminal), client_(client), name_(std::move(name)) {
+    context_.agent = client_.address();
+    context_.now = system_clock().wall_now();
+  }
+
+  /// Nothing if there is no such thing.
+  Result<std::vector<Meaning>> look(std::string_view type) {
+    using Look = Result<std::string> (Inquiry::*)();
+    constexpr std::array<std::pair<std::string_view, Look>, 4> looks = {{
+        {"service", &Inquiry::service},
+        {"node", &Inquiry::node},
+        {"key", &Inquiry::key},
+        {"lock", &Inquiry::lock},
+    }};
+    std::vector<Meaning> meanings;
+    for (const auto& [kind, look] : looks) {
+      if (!type.empty() && type != kind) continue;
+      CONCLAVE_TRY_ASSIGN(std::string paragraph, (this->*look)());
+      if (!paragraph.empty()) meanings.push_back({kind, std::move(paragraph)});
+    }
+    return meanings;
+  }
+
+  /// Access control kept something from us.
+  bool is_hidden() const { return is_hidden_; }
+
+  /// ` Did you mean "web"?`, or "".
+  std::string suggestion() {
+    const auto services =
+        find<std::map<std::string, std::vector<std::string>>>("/v1/catalog/services");
+    const auto nodes = find<std::vector<api::Node>>("/v1/catalog/nodes");
+    const std::string folder = name_.substr(0, name_.rfind('/') + 1);
+    const auto keys = find<std::vector<std::string>>(
+        "/v1/kv/" + escape_path(folder),
+        {{.name = "keys", .value = "", .bare = true}, {.name = "separator", .value = "/"}});
+    std::vector<std::string> known;
+    if (services && *services) {
+      for (const auto& [name, _] : **services) known.push_back(name);
+    }
+    if (nodes && *nodes) {
+      for (const api::Node& node : **nodes) known.push_back(node.node);
+    }
+    if (keys && *keys) known.insert(known.end(), (*keys)->begin(), (*keys)->end());
+    const std::vector<std::string_view> words(known.begin(), known.end());
+    const std::string_view meant = most_similar(name_, words);
+    return meant.empty() ? "" : fmt::format(" Did you mean {}?", in_quotes(meant));
+  }
+
+ private:
+  /// What happened to these lately: kinds and names, as /v1/stream takes them. Nothing from servers
+  /// that do not know it.
+  void learn_events(const std::set<std::string>& subjects) {
+    std::vector<AgentClient::Query> query = {{"after", "1"},
+                                             {.name = "once", .value = "", .bare = true}};
+    for (const std::string& subject : subjects) {
+      // A star at the end would stand for anything.
+      if (!subject.ends_with('*')) query.push_back({"on", subject});
+    }
+    if (query.size() == 2) return;
+    api::ClientRequest request = client_.request("GET", "/v1/stream", std::move(query));
+    request.timeout = why_patience;
+    const auto response = terminal_.http(request);
+    context_.events.clear();
+    if (response && response->status == 200) context_.events = read_events(response->body);
+  }
+
+  /// nullopt: there is no such thing, or it is hidden.
+  template <class T>
+  Result<std::optional<T>> find(const std::string& path,
+                                std::vector<AgentClient::Query> query = {}) {
+    api::ClientRequest request = client_.request("GET", path, std::move(query));
+    request.timeout = why_patience;
+    CONCLAVE_TRY_ASSIGN(const api::ClientResponse response, terminal_.http(request));
+    if (response.status == 403) is_hidden_ = true;
+    if (response.status == 403 || response.status == 404) return std::nullopt;
+    if (response.status != 200) return std::unexpected(unexpected_response(response));
+    CONCLAVE_TRY_ASSIGN(T found, decode_answer<T>(response.body));
+    return std::optional<T>(std::move(found));
+  }
+
+  Result<std::string> service() {
+    CONCLAVE_TRY_ASSIGN(const auto found, find<std::vector<api::ServiceEntry>>(
+                                              "/v1/health/service/" + escape_query(name_)));
+    if (!found || found->empty()) return "";
+    std::set<std::string> subjects = {"check:" + name_};
+    for (const api::ServiceEntry& instance : *found) {
+      for (const api::HealthCheck& check : instance.checks) {
+        const bool is_of_node = check.service_id.empty() && check.status != "passing";
+        if (is_of_node && subjects.size() < subjects_max) subjects.insert("check:" + check.node);
+      }
+    }
+    learn_events(subjects);
+    return why_service(*found, context_);
+  }
+
+  Result<std::string> node() {
+    NodeStory story{.name = name_};
+    CONCLAVE_TRY_ASSIGN(const auto found,
+                        find<CatalogNode>("/v1/catalog/node/" + escape_query(name_)));
+    CONCLAVE_TRY_ASSIGN(const auto members,
+                        find<std::vector<api::AgentMember>>("/v1/agent/members"));
+    const auto is_named = [&](const api::AgentMember& member) {
+      return equal_ignoring_case(member.name, name_);
+    };
+    const std::vector<api::AgentMember> all = members.value_or(std::vector<api::AgentMember>{});
+    const auto member = std::ranges::find_if(all, is_named);
+    if (member != all.end()) {
+      story.name = member->name;
+      story.membership = static_cast<api::MemberStatus>(member->status);
+    }
+    if (!found || !found->node) {
+      return story.membership == api::MemberStatus::left ? why_node(story, context_) : "";
+    }
+    story.node = found->node;
+    story.name = found->node->node;
+    std::set<std::string> names;
+    for (const auto& [_, service] : found->services) names.insert(service.service);
+    story.services.assign(names.begin(), names.end());
+    CONCLAVE_TRY_ASSIGN(const auto checks, find<std::vector<api::HealthCheck>>(
+                                               "/v1/health/node/" + escape_query(name_)));
+    if (checks) story.checks = *checks;
+    std::set<std::string> subjects = {"check:" + story.name};
+    for (const api::HealthCheck& check : story.checks) {
+      if (check.status == "passing" || check.service_name.empty()) continue;
+      if (subjects.size() < subjects_max) subjects.insert("check:" + check.service_name);
+    }
+    learn_events(subjects);
+    return why_node(story, context_);
+  }
+
+  Result<std::string> key() {
+    // `conclave lock shop` holds the key shop/.lock.
+    for (const std::string& key : {name_, name_ + "/.lock"}) {
+      CONCLAVE_TRY_ASSIGN(const auto found,
+                          find<std::vector<api::KvEntry>>("/v1/kv/" + escape_path(key)));
+      if (!found || found->empty()) continue;
+      KeyStory story{.entry = found->front(), .session = std::nullopt};
+      if (!story.entry.session.empty()) {
+        CONCLAVE_TRY_ASSIGN(const auto sessions, find<std::vector<api::Session>>(
+                                                     "/v1/session/info/" + story.entry.session));
+        if (sessions && !sessions->empty()) story.session = sessions->front();
+      }
+      learn_events({"kv:" + key});
+      return why_key(story, context_);
+    }
+    learn_events({"kv:" + name_});
+    return why_no_key(name_, context_);
+  }
+
+  Result<std::string> lock() {
+    CONCLAVE_TRY_ASSIGN(const auto found, find<api::LockInfo>("/v1/lock/" + escape_path(name_)));
+    const bool is_used = found && (!found->holders.empty() || found->waiting > 0);
+    return is_used ? why_lock(*found, context_) : "";
+  }
+
+  Terminal& terminal_;
+  const AgentClient& client_;
+  const std::string name_;
+  WhyContext context_;
+  bool is_hidden_ = false;
+};
+
+}  // namespace
+
+int run_why(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(terminal, why_usage,
+                                      {{"type", false, "service, node, key or lock [all of them]"}},
+                                      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto& names = command.flags->positionals();
+  const std::string type = command.flags->value("type").value_or("");
+  constexpr std::array<std::string_view, 5> types = {"", "service", "node", "key", "lock"};
+  if (std::ranges::find(types, type) == types.end()) {
+    return complain(terminal, "-type must be service, node, key or lock");
+  }
+  if (names.size() != 1 || names.front().empty()) {
+    return complain(terminal, "Name one service, node, key or lock");
+  }
+  Inquiry inquiry(terminal, *command.client, names.front());
+  const auto meanings = inquiry.look(type);
+  if (!meanings) return complain(terminal, printable("Error: " + meanings.error().message));
+  const std::string name = printable(in_quotes(names.front()));
+  if (meanings->empty()) {
+    terminal.out << fmt::format(
+        "There is no {} called {}{}.{}\n", type.empty() ? "service, node, key or lock" : type, name,
+        inquiry.is_hidden() ? " that this token may see" : "", inquiry.suggestion());
+    return exit_nothing_matched;
+  }
+  if (meanings->size() > 1) {
+    std::vector<std::string> kinds;
+    for (const Meaning& meaning : *meanings) kinds.push_back("a " + std::string(meaning.type));
+    terminal.out << fmt::format("{} is {}.\n\n", name, in_words(kinds));
+  }
+  for (const Meaning& meaning : *meanings) {
+    terminal.out << (&meaning == &meanings->front() ? "" : "\n") << meaning.paragraph << "\n";
+  }
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

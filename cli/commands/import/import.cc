@@ -1,0 +1,222 @@
+#include <fmt/format.h>
+
+#include <csignal>
+#include <ostream>
+#include <thread>
+
+#include "base/core/printable.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/import/import_catalog.h"
+#include "cli/commands/import/import_keys.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDRESS
+
+  Copies the cluster at ADDRESS to this agent's cluster over the HTTP API: keys with their flags,
+  prepared queries, and catalog nodes without an agent. It then keeps copying changes until you
+  press Ctrl-C, copies what is still missing, compares both clusters and lists every difference.
+  The old cluster is only read; the token for it must be able to read all of that.
+
+  Agents bring their services and checks when they join the new cluster. Sessions and locks are not
+  copied: clients must acquire them again.
+
+      $ conclave import -dry-run http://old-consul:8500
+      $ conclave import http://old-consul:8500
+
+  Exit codes: 0 no differences, 2 differences found, 1 error.)";
+
+/// How long one request to the old cluster blocks, and so how long Ctrl-C may take.
+constexpr Nanos change_wait = std::chrono::seconds(2);
+/// Catalog and queries are compared once in this many waits.
+constexpr unsigned waits_per_catalog = 5;
+constexpr int exit_differs = 2;
+
+volatile std::sig_atomic_t told_to_end = 0;
+
+/// "1 change", "2 changes".
+std::string counted(std::uint64_t count, std::string_view what) {
+  return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
+}
+
+/// The second Ctrl-C ends the program at once.
+void catch_signals() {
+  told_to_end = 0;
+  struct sigaction action{};
+  action.sa_handler = [](int) { told_to_end = 1; };
+  action.sa_flags = static_cast<int>(SA_RESETHAND) | SA_RESTART;
+  for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
+}
+
+class Import {
+ public:
+  Import(Terminal& terminal, ImportEnds ends, std::string from, std::string prefix)
+      : terminal_(terminal),
+        ends_(std::move(ends)),
+        from_(std::move(from)),
+        prefix_(std::move(prefix)),
+        keys_(ends_, prefix_),
+        catalog_(ends_, prefix_) {}
+
+  Result<void> refuse_itself() const {
+    const std::string path = "/v1/status/leader";
+    CONCLAVE_TRY_ASSIGN(const auto from, ends_.read(ImportEnds::Side::from, path));
+    CONCLAVE_TRY_ASSIGN(const auto to, ends_.read(ImportEnds::Side::to, path));
+    if (from.body != to.body || from.body.size() <= std::string_view(R"("")").size()) return {};
+    return fail(ErrorCode::bad_request,
+                fmt::format("{} and this agent belong to the same cluster: its leader is {}", from_,
+                            from.body));
+  }
+
+  Result<ImportEnds::Sight> check_sight() const { return ends_.check_sight(prefix_); }
+
+  Result<std::uint64_t> copy() {
+    CONCLAVE_TRY(check_sight());
+    Progress progress(terminal_.err, "Copying");
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t keys, keys_.copy(progress));
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t others, catalog_.copy());
+    return keys + others;
+  }
+
+  /// Until Ctrl-C. While either cluster cannot be reached, it keeps trying. It stops when the
+  /// token loses a permission, and before a mass deletion.
+  Result<void> follow() {
+    for (unsigned waits = 1; told_to_end == 0; ++waits) {
+      const Result<std::uint64_t> changes = follow_once(waits % waits_per_catalog == 0);
+      if (!changes) {
+        const ErrorCode code = changes.error().code;
+        if (code == ErrorCode::denied || code == ErrorCode::conflict)
+          return std::unexpected(changes.error());
+        terminal_.err << changes.error().message << "; retrying" << std::endl;
+        std::this_thread::sleep_for(change_wait);
+      } else if (*changes > 0) {
+        terminal_.out << fmt::format("{} copied; in sync with {}", counted(*changes, "change"),
+                                     from_)
+                      << std::endl;
+      }
+    }
+    return {};
+  }
+
+  /// "12 keys, 1 node and 0 prepared queries"
+  std::string compared() const {
+    const CatalogImport::Compared others = catalog_.compared();
+    return fmt::format("{}, {} and {} prepared {}", counted(keys_.compared(), "key"),
+                       counted(others.nodes, "node"), others.queries,
+                       others.queries == 1 ? "query" : "queries");
+  }
+
+  Result<std::vector<std::string>> compare() {
+    Progress progress(terminal_.err, "Comparing");
+    CONCLAVE_TRY_ASSIGN(std::vector<std::string> differences, keys_.compare(progress));
+    CONCLAVE_TRY_ASSIGN(const std::vector<std::string> others, catalog_.compare());
+    differences.insert(differences.end(), others.begin(), others.end());
+    return differences;
+  }
+
+  Result<std::size_t> sessions() const {
+    CONCLAVE_TRY_ASSIGN(const auto all, ends_.get<std::vector<api::Session>>(ImportEnds::Side::from,
+                                                                             "/v1/session/list"));
+    return all.size();
+  }
+
+ private:
+  Result<std::uint64_t> follow_once(bool with_catalog) {
+    CONCLAVE_TRY(keys_.wait_for_change(change_wait));
+    Progress progress(terminal_.err, "Copying");
+    CONCLAVE_TRY_ASSIGN(std::uint64_t changes, keys_.copy(progress));
+    if (with_catalog) {
+      CONCLAVE_TRY_ASSIGN(const std::uint64_t others, catalog_.copy());
+      changes += others;
+    }
+    return changes;
+  }
+
+  Terminal& terminal_;
+  ImportEnds ends_;
+  const std::string from_;
+  const std::string prefix_;
+  KeyImport keys_;
+  CatalogImport catalog_;
+};
+
+Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool once, bool dry_run) {
+  CONCLAVE_TRY(job.refuse_itself());
+  CONCLAVE_TRY_ASSIGN(const std::uint64_t changes, job.copy());
+  if (dry_run) {
+    terminal.out << fmt::format("{} would be made. Nothing was written.\n",
+                                counted(changes, "change"));
+    return exit_ok;
+  }
+  terminal.out << fmt::format("{} copied; in sync with {}", counted(changes, "change"), from)
+               << std::endl;
+  if (!once) {
+    catch_signals();
+    terminal.out << "Copying further changes. Press Ctrl-C to finish." << std::endl;
+    CONCLAVE_TRY(job.follow());
+    CONCLAVE_TRY(job.copy());
+  }
+  CONCLAVE_TRY_ASSIGN(const std::vector<std::string> differences, job.compare());
+  for (const std::string& difference : differences) {
+    terminal.out << printable(difference) << "\n";
+  }
+  CONCLAVE_TRY_ASSIGN(const std::size_t sessions, job.sessions());
+  if (sessions > 0) {
+    terminal.out << fmt::format("Not copied: {} and all locks. Clients must acquire them again.\n",
+                                counted(sessions, "session"));
+  }
+  CONCLAVE_TRY_ASSIGN(const ImportEnds::Sight sight, job.check_sight());
+  if (sight == ImportEnds::Sight::by_rules) {
+    terminal.out << "The token for the old cluster is no management token. Consul before 1.11 "
+                    "does not say if a rule hides single names from it.\n";
+  }
+  terminal.out << fmt::format("Compared {}.\n", job.compared());
+  if (differences.empty()) {
+    terminal.out << "Nothing differs.\n";
+    return exit_ok;
+  }
+  terminal.out << fmt::format("{}.\n", counted(differences.size(), "difference"));
+  return exit_differs;
+}
+
+int import_failed(Terminal& terminal, const Error& error) {
+  terminal.err << "Error importing: " << error.message << "\n";
+  return exit_failed;
+}
+
+}  // namespace
+
+int run_import(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, import_usage,
+      {{"from-token", false, "token for the old cluster [the value of -token]"},
+       {"prefix", false, "copy only keys with this prefix"},
+       {"once", true, "copy and compare once, without following changes"},
+       {"allow-mass-deletion", true, "follow even if more than half of what was copied disappears"},
+       {"dry-run", true, "only count the changes, write nothing"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const ParsedFlags& flags = *command.flags;
+  if (flags.positionals().size() != 1) {
+    terminal.err << "Expected the address of the old cluster, such as http://old-consul:8500\n";
+    return exit_failed;
+  }
+  const std::string& from = flags.positionals().front();
+  std::vector<FlagValue> from_flags = flags.values();
+  std::erase_if(from_flags, [](const FlagValue& flag) { return flag.name == "datacenter"; });
+  from_flags.push_back({"http-addr", from});
+  if (const auto token = flags.value("from-token")) from_flags.push_back({"token", *token});
+  const auto options = read_client_options(ParsedFlags(from_flags, {}, false), terminal);
+  if (!options) return import_failed(terminal, options.error());
+  const bool dry_run = flags.is_on("dry-run");
+  Import job(terminal,
+             {AgentClient(terminal, *options),
+              *command.client,
+              {.dry_run = dry_run, .allows_mass_deletion = flags.is_on("allow-mass-deletion")}},
+             from, flags.value("prefix").value_or(""));
+  const Result<int> code = run(terminal, job, from, flags.is_on("once"), dry_run);
+  return code ? *code : import_failed(terminal, code.error());
+}
+
+}  // namespace conclave::cli

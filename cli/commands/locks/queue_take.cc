@@ -1,0 +1,178 @@
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <ostream>
+#include <utility>
+
+#include "api/rest/names.h"
+#include "base/run/sleep.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/locks/leased_command.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view queue_take_usage =
+    R"(Usage: conclave queue take [flags] QUEUE -- COMMAND [ARGUMENT...]
+
+  Takes a task and runs COMMAND with it on standard input. If the command succeeds, the task is
+  done; if it fails, the task is given back and comes again after a pause. The lease is renewed
+  while the command runs. If that fails, or this program is killed, the command is ended, and the
+  task comes again when the lease ends. SIGINT, SIGTERM and SIGHUP end the command, too, and
+  whatever its exit code, the task is given back as if it had not been taken.
+  CONCLAVE_TASK in the command's environment names the task and the attempt.
+
+  The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
+  wrong, or another worker has the task by now. With -all it is 0 when there are no more tasks,
+  and standard error says how many attempts failed.
+
+      $ conclave queue take -wait=1h mails -- sendmail ann@example.com
+      $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4')";
+
+constexpr Nanos take_again_after = std::chrono::seconds(1);
+/// With -all the cluster may fail to answer for -wait, and at least for this time.
+constexpr Nanos take_outage_min = std::chrono::minutes(1);
+
+struct TakeOptions {
+  std::string queue;
+  CommandLine command;
+  std::string worker;
+  Nanos wait{};
+  Nanos lease{};
+  bool all = false;
+};
+
+class TakeRun {
+ public:
+  TakeRun(Loop& loop, Terminal& terminal, const AgentClient& client, TakeOptions options)
+      : loop_(loop),
+        terminal_(terminal),
+        options_(std::move(options)),
+        path_("/v1/queue/" + escape_path(options_.queue)),
+        agent_(loop, terminal, client),
+        command_(loop, agent_, {}, options_.command) {}
+
+  Task<void> run(int* exit_code) {
+    do {
+      *exit_code = co_await do_one();
+    } while (options_.all && !command_.is_stopping() && !is_empty_ && !is_refused_);
+    if (options_.all && is_empty_) *exit_code = exit_ok;
+    if (options_.all && failures_ > 0) {
+      terminal_.err << "Attempts that failed: " << failures_ << " of " << attempts_ << std::endl;
+    }
+    loop_.stop();
+  }
+
+ private:
+  /// Takes a task and has it done; returns the exit code.
+  Task<int> do_one() {
+    AgentTasks::Query query = {{"lease", wait_text(options_.lease)}};
+    if (!options_.worker.empty()) query.push_back({"worker", options_.worker});
+    const Nanos asked_at = system_clock().boot_now();
+    auto task = co_await agent_.take_task(path_ + "/take", std::move(query), options_.wait);
+    if (task) {
+      failing_since_.reset();
+      co_return co_await work_on(std::move(*task), asked_at);
+    }
+    is_empty_ = task.error().code == ErrorCode::not_found;
+    if (is_empty_) co_return exit_too_late;
+    failing_since_ = failing_since_.value_or(asked_at);
+    const Nanos outage = system_clock().boot_now() - *failing_since_;
+    is_refused_ = !may_pass(task.error()) || outage > std::max(options_.wait, take_outage_min);
+    const int code = not_run(task.error().message);
+    if (options_.all && !is_refused_) co_await sleep_for(loop_, take_again_after);
+    co_return code;
+  }
+
+  Task<int> work_on(TaskInHand task, Nanos asked_at) {
+    using End = LeasedCommand::End;
+    ProcessOptions process;
+    process.argv = options_.command.argv;
+    process.environment = {"CONCLAVE_TASK=" + task.name};
+    process.input = std::move(task.body);
+    process.capture_output = false;
+    process.descriptors = options_.command.descriptors;
+    AgentTasks::Query query = {{"task", task.name}};
+    Lease lease{path_ + "/renew", query, options_.lease, asked_at};
+    const auto end = co_await command_.run(std::move(process), std::move(lease));
+    if (end == End::lost) {
+      co_return not_run("The lease of task " + task.name + " was lost: " + command_.lost_because());
+    }
+    const Result<ProcessResult>& result = command_.result();
+    // Who is told to stop may exit with 0 in the middle of his work.
+    const bool was_tried = end == End::by_itself;
+    const bool is_done = was_tried && result && result->exit_code == 0;
+    attempts_ += was_tried ? 1 : 0;
+    failures_ += was_tried && !is_done ? 1 : 0;
+    if (!was_tried) query.push_back({.name = "untried", .value = "", .bare = true});
+    const auto told = co_await command_.finish(is_done ? "DELETE" : "PUT",
+                                               is_done ? path_ : path_ + "/return", query);
+    is_refused_ = !end;
+    if (!end) {
+      not_run("Error starting the command: " + end.error().message);
+      co_return options_.command.exit_code_for(end.error());
+    }
+    if (!told) co_return not_run(told.error().message);
+    co_return result ? result->exit_code : exit_not_run;
+  }
+
+  int not_run(const std::string& why) {
+    terminal_.err << why << std::endl;
+    return exit_not_run;
+  }
+
+  Loop& loop_;
+  Terminal& terminal_;
+  const TakeOptions options_;
+  const std::string path_;
+  AgentTasks agent_;
+  LeasedCommand command_;
+  std::optional<Nanos> failing_since_;
+  int attempts_ = 0;
+  int failures_ = 0;
+  bool is_empty_ = false;    ///< There was no task in time.
+  bool is_refused_ = false;  ///< It would be the same the next time.
+};
+
+Result<TakeOptions> read_take_options(const ParsedFlags& flags, const Terminal& terminal) {
+  TakeOptions options;
+  const auto& words = flags.positionals();
+  if (words.size() < 2) return refuse("QUEUE and COMMAND must be specified");
+  CONCLAVE_TRY_ASSIGN(options.queue, api::parse_name(words.front(), api::NameOf::queue));
+  CONCLAVE_TRY_ASSIGN(options.command, read_command_line(flags, terminal));
+  options.worker = flags.value("worker").value_or("");
+  options.all = flags.is_on("all");
+  CONCLAVE_TRY_ASSIGN(options.wait, parse_duration(flags.value("wait").value_or("0s")));
+  CONCLAVE_TRY_ASSIGN(options.lease, parse_duration(flags.value("lease").value_or("30s")));
+  options.wait = std::clamp(options.wait, Nanos{}, server_wait_max);
+  if (options.lease < std::chrono::seconds(1)) return refuse("-lease must be at least 1s");
+  return options;
+}
+
+}  // namespace
+
+int run_queue_take(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, queue_take_usage,
+      {{"all", true, "go on with the next task until there are none"},
+       {"lease", false, "if this host fails, the task comes again after this time [30s]"},
+       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
+       {"wait", false, "how long to wait for a task, up to 24h [0s]"},
+       {"worker", false, "our name, for those who look"}},
+      arguments);
+  if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
+  auto options = read_take_options(*command.flags, terminal);
+  if (!options) {
+    terminal.err << options.error().message << "\n";
+    return exit_not_run;
+  }
+  terminal.out.flush();
+  int exit_code = exit_not_run;
+  Loop loop("queue take");
+  TakeRun run(loop, terminal, *command.client, std::move(*options));
+  loop.spawn("queue take", run.run(&exit_code));
+  loop.run();
+  return exit_code;
+}
+
+}  // namespace conclave::cli
