@@ -20,9 +20,9 @@ foreach(folder
     api/model api/codec api/msgpack api/query api/hcl api/acl api/http api/http2 api/audit
     api/rest api/ui api/rpc api/claims api/archive
     daemon/command daemon/store daemon/tables daemon/state daemon/read
-    daemon/snapshot daemon/consul daemon/replica daemon/access daemon/leases
-    daemon/members daemon/locks daemon/stream daemon/http
-    agent/rules agent/local agent/access agent/link agent/checks agent/sync agent/dns agent/http
+    daemon/snapshot daemon/consul daemon/replica daemon/access daemon/expiry
+    daemon/members daemon/security daemon/stream daemon/http
+    agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns
     cli/sockaddr cli/config cli/commands cli/offline cli/run
     packaging tests)

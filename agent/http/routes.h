@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "agent/access/grants.h"
+#include "agent/acl/grants.h"
 #include "agent/checks/check_runners.h"
 #include "agent/http/host.h"
 #include "agent/http/options.h"

@@ -1,2 +1,2 @@
 conclave_library(
-  DEPS base_core base_run api_model api_codec agent_rules agent_local agent_access agent_link)
+  DEPS base_core base_run api_model api_codec agent_rules agent_local agent_acl agent_link)

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/access/own_tokens.h"
+#include "agent/acl/own_tokens.h"
 #include "agent/link/catalog_client.h"
 #include "agent/local/local_state.h"
 #include "agent/rules/sync_plan.h"

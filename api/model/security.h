@@ -1,8 +1,8 @@
 #pragma once
 
 /// How far a cluster is closed, one replicated value for all of it: `conclave cluster secure` leads
-/// it from step to step (daemon/members/security_upkeep.h). The cluster's own certificate authority
-/// is in it, its key sealed.
+/// it from step to step (daemon/security/security_upkeep.h). The cluster's own certificate
+/// authority is in it, its key sealed.
 
 #include <cstdint>
 #include <string>
@@ -27,7 +27,7 @@ enum class SecurityStep : std::uint8_t {
 template <>
 inline constexpr std::uint64_t enum_end<SecurityStep> = 6;
 
-/// The phases of replacing the CA (daemon/members/rotation.h), in their order. The numbers are
+/// The phases of replacing the CA (daemon/security/rotation.h), in their order. The numbers are
 /// stored.
 enum class RotationPhase : std::uint8_t {
   done = 0,     ///< There is one CA.

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "api/rest/access.h"
+#include "api/rest/origins.h"
 #include "api/rest/respond.h"
 #include "api/rest/token.h"
 #include "api/rest/urgency.h"

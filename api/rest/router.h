@@ -13,8 +13,8 @@
 
 #include "api/audit/audit_log.h"
 #include "api/http/server.h"
-#include "api/rest/access.h"
 #include "api/rest/loop_delay.h"
+#include "api/rest/origins.h"
 #include "api/rest/request_limits.h"
 #include "api/rest/shared_forms.h"
 #include "base/core/result.h"
@@ -48,10 +48,11 @@ struct RouterOptions {
   std::vector<Header> response_headers;            ///< http_config.response_headers.
   std::vector<std::string> block_endpoints;        ///< Path prefixes answered 403.
   std::vector<std::string> allow_write_http_from;  ///< CIDRs; empty = anybody.
-  std::vector<std::string> host_names;  ///< For browsers (access.h); in small letters, no last dot.
-  std::vector<std::string> own_sites;   ///< Those of them that the operator has named.
-  std::string ui_path;                  ///< Where "/" leads: to the web interface; "" = it is off.
-  bool filter_unprintable = true;       ///< 400 for non-printable characters in the path.
+  std::vector<std::string>
+      host_names;                      ///< For browsers (origins.h); in small letters, no last dot.
+  std::vector<std::string> own_sites;  ///< Those of them that the operator has named.
+  std::string ui_path;                 ///< Where "/" leads: to the web interface; "" = it is off.
+  bool filter_unprintable = true;      ///< 400 for non-printable characters in the path.
   std::string default_acl_policy = "allow";  ///< X-Consul-Default-ACL-Policy.
   bool translate_addresses = false;          ///< X-Consul-Translate-Addresses: true.
 };
@@ -60,7 +61,7 @@ struct RouterOptions {
 /// the process had when it was made.
 class Router final : public HttpServer::Handler {
  public:
-  /// Requires: the address ranges in the options parse (access.h).
+  /// Requires: the address ranges in the options parse (origins.h).
   explicit Router(RouterOptions options);
   /// Replaces the options; they apply to requests under way too. Requires: as above. Loop thread.
   void reconfigure(RouterOptions options);

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "api/rest/access.h"
+#include "api/rest/origins.h"
 
 namespace conclave::api {
 namespace {

@@ -18,14 +18,14 @@ namespace conclave::api {
 enum class RpcMethod : std::uint8_t {
   propose = 1,        ///< A command for the leader; daemon/replica.
   read_index = 2,     ///< Up to where a follower must have applied before it reads; daemon/replica.
-  renew_session = 3,  ///< daemon/leases.
+  renew_session = 3,  ///< daemon/expiry.
   introduce = 4,      ///< Who are you, whom do you know: joining and discovery; daemon/members.
   join = 5,           ///< Let this node in; the leader's; daemon/members.
   leave = 6,          ///< This node goes; the leader's; daemon/members.
   bootstrap = 7,      ///< Proposing and accepting a first configuration; daemon/members.
   http = 8,           ///< Answer this HTTP request as if a client had sent it to you.
   snapshot_file = 9,  ///< A piece of a file that a restore command names.
-  // 10 to 12: lasting_calls.h. 13: cluster_keyring.h. 14: daemon/members/access_upkeep.h.
+  // 10 to 12: lasting_calls.h. 13: cluster_keyring.h. 14: daemon/security/access_upkeep.h.
   tell_security = 15,  ///< How far a node has closed itself, and what is new; daemon/members.
   pass_security = 16,  ///< The same, passed on by the node's server to the leader.
   list_security = 17,  ///< What nodes have told this server; for the leader.

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/access/options.h"
+#include "agent/acl/options.h"
 #include "agent/dns/options.h"
 #include "api/audit/options.h"
 #include "api/model/agent_check.h"

@@ -9,7 +9,7 @@
 #include <cctype>
 
 #include "agent/rules/validate.h"
-#include "api/rest/access.h"
+#include "api/rest/origins.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/core/uuid.h"

@@ -8,8 +8,8 @@
 #include <memory>
 #include <thread>
 
-#include "agent/access/grants.h"
-#include "agent/access/own_tokens.h"
+#include "agent/acl/grants.h"
+#include "agent/acl/own_tokens.h"
 #include "agent/checks/check_runners.h"
 #include "agent/http/host.h"
 #include "agent/http/routes.h"

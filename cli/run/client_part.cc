@@ -11,7 +11,7 @@
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/run/enrol.h"
-#include "daemon/members/keyring_changes.h"
+#include "daemon/security/keyring_changes.h"
 
 namespace conclave::cli {
 namespace {

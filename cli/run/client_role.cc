@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "agent/access/default_token.h"
+#include "agent/acl/default_token.h"
 #include "agent/dns/link_directory.h"
 #include "agent/http/claims.h"
 #include "agent/http/forward.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/access/own_tokens.h"
+#include "agent/acl/own_tokens.h"
 #include "agent/link/server_list.h"
 #include "api/model/record.h"
 #include "api/rpc/cluster_keyring.h"
@@ -23,9 +23,9 @@
 #include "cli/run/data_dir.h"
 #include "cli/run/host_interfaces.h"
 #include "cli/run/node_security.h"
-#include "daemon/members/certification.h"
-#include "daemon/members/enrolment.h"
-#include "daemon/members/join_token.h"
+#include "daemon/security/certification.h"
+#include "daemon/security/enrolment.h"
+#include "daemon/security/join_token.h"
 
 namespace conclave::cli {
 namespace {

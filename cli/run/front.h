@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "agent/access/default_token.h"
+#include "agent/acl/default_token.h"
 #include "api/http/server.h"
 #include "api/rest/router.h"
 #include "api/rpc/lasting_calls.h"
@@ -21,8 +21,8 @@
 #include "daemon/access/large_reads.h"
 #include "daemon/http/context.h"
 #include "daemon/http/forwarding.h"
-#include "daemon/members/keyring_operations.h"
 #include "daemon/replica/snapshot_service.h"
+#include "daemon/security/keyring_operations.h"
 #include "daemon/store/store.h"
 
 namespace conclave::cli {

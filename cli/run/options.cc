@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "api/rest/access.h"
+#include "api/rest/origins.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
 #include "base/core/version.h"

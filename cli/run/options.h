@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "agent/access/grants.h"
+#include "agent/acl/grants.h"
 #include "agent/local/options.h"
 #include "api/codec/json_value.h"
 #include "api/http/server.h"
@@ -14,8 +14,8 @@
 #include "cli/config/agent_config.h"
 #include "daemon/access/large_reads.h"
 #include "daemon/http/context.h"
-#include "daemon/members/security_records.h"
 #include "daemon/replica/options.h"
+#include "daemon/security/security_records.h"
 #include "daemon/store/store.h"
 
 namespace conclave::cli {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/access/own_tokens.h"
+#include "agent/acl/own_tokens.h"
 #include "agent/http/host.h"
 #include "api/rest/router.h"
 #include "api/rpc/upstream.h"

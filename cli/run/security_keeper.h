@@ -17,7 +17,7 @@
 #include "cli/run/node_security.h"
 #include "cli/run/options.h"
 #include "cli/run/tls_part.h"
-#include "daemon/members/security_records.h"
+#include "daemon/security/security_records.h"
 
 namespace conclave::cli {
 

@@ -11,11 +11,11 @@
 #include "base/run/metrics.h"
 #include "base/run/seal.h"
 #include "daemon/access/context.h"
+#include "daemon/expiry/renewals.h"
 #include "daemon/http/pick_choice.h"
-#include "daemon/leases/renewals.h"
-#include "daemon/members/keyring_operations.h"
 #include "daemon/members/operations.h"
 #include "daemon/read/known_services.h"
+#include "daemon/security/keyring_operations.h"
 
 namespace conclave::api {
 class ClaimCarrier;

@@ -7,7 +7,7 @@
 #include "api/rest/respond.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
-#include "daemon/members/security_operations.h"
+#include "daemon/security/security_operations.h"
 
 namespace conclave::daemon {
 

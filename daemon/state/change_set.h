@@ -43,7 +43,7 @@ struct ChangeSet {
   std::uint64_t revision = 0;       ///< After the last command; 0 = nothing changed.
   std::uint64_t feature_level = 0;  ///< Of the state then.
   std::vector<Topic> topics;        ///< In the order touched; may repeat.
-  /// Sessions that began (id and TTL) and ended in this batch, for daemon/leases.
+  /// Sessions that began (id and TTL) and ended in this batch, for daemon/expiry.
   struct SessionBegan {
     std::string id;
     std::string ttl;

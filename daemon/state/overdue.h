@@ -2,7 +2,7 @@
 
 /// What ends or begins by itself: stakes in locks, leases and delays of tasks, and keys with a time
 /// of their own. All of it has a deadline in cluster time (daemon/tables/deadlines.h), and the
-/// leader proposes EndOverdue when the first one has come (daemon/locks/deadline_timer.h).
+/// leader proposes EndOverdue when the first one has come (daemon/expiry/deadline_timer.h).
 
 #include <cstdint>
 

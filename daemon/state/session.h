@@ -17,7 +17,7 @@ void put_session(Step& step, api::Session session);
 /// held and arms lock-delays. Does nothing if there is no such session.
 void end_session(Step& step, const std::string& id);
 
-/// All sessions: what a new leader starts its timers from (daemon/leases).
+/// All sessions: what a new leader starts its timers from (daemon/expiry).
 std::vector<ChangeSet::SessionBegan> live_sessions(const ReadRows& rows);
 
 }  // namespace conclave::daemon

@@ -1,5 +1,5 @@
 conclave_test(NAME released_protocol LABEL unit SOURCES protocol_test.cc
-  DEPS api_rpc daemon_members daemon_replica raft_net)
+  DEPS api_rpc daemon_members daemon_security daemon_replica raft_net)
 target_compile_definitions(released_protocol PRIVATE
   RELEASED_PROTOCOL="${CMAKE_CURRENT_SOURCE_DIR}/protocol-1.txt")
 

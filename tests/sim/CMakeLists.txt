@@ -11,7 +11,7 @@ conclave_test(
           mutants_test.cc network.cc number_client.cc observer.cc operator.cc ports.cc
           queue_client.cc queues.cc replica.cc replica_write.cc seeds.cc server.cc sim_test.cc
           store.cc task_client.cc tasks.cc truth.cc world.cc
-  DEPS base_core raft_core raft_host raft_net daemon_leases daemon_read daemon_replica daemon_state
+  DEPS base_core raft_core raft_host raft_net daemon_expiry daemon_read daemon_replica daemon_state
        tests_raft_cluster fmt::fmt
   TIMEOUT 900)
 target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)

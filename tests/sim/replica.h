@@ -1,6 +1,6 @@
 #pragma once
 
-/// Does what daemon/replica, daemon/leases and daemon/access do on a server, in simulated time:
+/// Does what daemon/replica, daemon/expiry and daemon/access do on a server, in simulated time:
 /// proposes commands, permits reads, times sessions and wakes watches. Decisions are made by the
 /// real objects (Proposals, ClusterClock, LeaseClock, SessionTimers, apply); the coroutines and
 /// timers around them are replaced by callbacks.
@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "daemon/leases/session_timers.h"
+#include "daemon/expiry/session_timers.h"
 #include "daemon/replica/cluster_clock.h"
 #include "daemon/replica/lease_clock.h"
 #include "daemon/replica/proposals.h"

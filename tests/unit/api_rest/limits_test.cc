@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "api/rest/access.h"
 #include "api/rest/loop_delay.h"
+#include "api/rest/origins.h"
 #include "api/rest/request_limits.h"
 #include "api/rest/urgency.h"
 #include "base/run/sleep.h"

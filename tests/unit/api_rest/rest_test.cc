@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "api/http/request_parser.h"
-#include "api/rest/access.h"
 #include "api/rest/forms.h"
+#include "api/rest/origins.h"
 #include "api/rest/path_rules.h"
 #include "api/rest/respond.h"
 #include "api/rest/router.h"

@@ -1,10 +1,10 @@
 // The tokens that nodes get for themselves while their cluster is being closed.
 
-#include "daemon/members/node_tokens.h"
+#include "daemon/security/node_tokens.h"
 
 #include <chrono>
 
-#include "daemon/members/access_upkeep.h"
+#include "daemon/security/access_upkeep.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"

@@ -16,7 +16,7 @@
 #include "base/run/file.h"
 #include "base/run/random.h"
 #include "daemon/members/membership.h"
-#include "daemon/members/server_security.h"
+#include "daemon/security/server_security.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/memory_rows.h"
 #include "daemon/tables/checks.h"

@@ -1,0 +1,206 @@
+#include "agent/acl/grants.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <iterator>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/codec/json_value.h"
+#include "api/codec/reader.h"
+#include "api/model/field.h"
+#include "base/core/hash.h"
+#include "base/run/log.h"
+
+namespace conclave::agent {
+
+namespace {
+
+constexpr std::string_view grant_path = "/v1/internal/acl/grant";
+/// While servers are away, they are asked again after this; until then nobody waits for them.
+constexpr Nanos ask_again_after = std::chrono::seconds(5);
+
+/// As servers write it.
+struct GrantAnswer {
+  std::string accessor_id;
+  std::vector<std::string> rules;
+  std::string default_policy;
+  std::string expiration_time;  ///< RFC 3339, UTC; "" = it does not end.
+
+  static constexpr auto fields() {
+    using A = GrantAnswer;
+    return api::FieldTable{api::field(0, "AccessorID", &A::accessor_id),
+                           api::field(0, "Rules", &A::rules),
+                           api::field(0, "DefaultPolicy", &A::default_policy),
+                           api::field(0, "ExpirationTime", &A::expiration_time)};
+  }
+};
+
+/// "2026-03-01T10:00:00Z", with or without a fraction of the second.
+Result<Nanos> read_utc(std::string_view text) {
+  int parts[6] = {};
+  constexpr std::string_view form = "0000-00-00T00:00:00";
+  bool good = text.size() > form.size() && text.ends_with('Z');
+  for (std::size_t at = 0, part = 0; good && at < form.size(); ++part) {
+    const std::size_t digits = part == 0 ? 4 : 2;
+    const char* const begin = text.data() + at;
+    const auto [end, error] = std::from_chars(begin, begin + digits, parts[part]);
+    at += digits;
+    good = error == std::errc() && end == begin + digits &&
+           (at == form.size() || text[at] == form[at]);
+    ++at;
+  }
+  const std::chrono::year_month_day day{std::chrono::year(parts[0]),
+                                        std::chrono::month(static_cast<unsigned>(parts[1])),
+                                        std::chrono::day(static_cast<unsigned>(parts[2]))};
+  if (!good || !day.ok()) return fail(ErrorCode::corrupt, "a grant ends at no readable time");
+  return Nanos(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(parts[3]) +
+               std::chrono::minutes(parts[4]) + std::chrono::seconds(parts[5]));
+}
+
+std::string text_body(api::Response& response) {
+  if (auto* text = std::get_if<std::string>(&response.body)) return std::move(*text);
+  if (auto* shared = std::get_if<api::SharedBody>(&response.body)) {
+    return *shared ? **shared : std::string();
+  }
+  return {};
+}
+
+api::SharedGrant make_grant(std::string accessor_id, const std::vector<api::Rule>& rules) {
+  return std::make_shared<const api::Grant>(
+      api::Grant{.accessor_id = std::move(accessor_id), .permissions = {rules, api::Level::deny}});
+}
+
+/// As in Consul: everything at this agent, and reading all nodes.
+api::SharedGrant recovery_grant(const std::string& node) {
+  return make_grant("agent-recovery:" + node, {{.resource = api::Resource::agent,
+                                                .is_prefix = false,
+                                                .name = node,
+                                                .level = api::Level::write},
+                                               {.resource = api::Resource::node,
+                                                .is_prefix = true,
+                                                .name = "",
+                                                .level = api::Level::read}});
+}
+
+bool is_denied(const Result<api::SharedGrant>& grant) {
+  return !grant && grant.error().code == ErrorCode::denied;
+}
+
+}  // namespace
+
+Result<api::SharedGrant> read_grant(const std::string& json) {
+  CONCLAVE_TRY_ASSIGN(const auto answer, api::decode_body<GrantAnswer>(json));
+  std::vector<api::Rule> rules;
+  for (const std::string& text : answer.rules) {
+    CONCLAVE_TRY_ASSIGN(std::vector<api::Rule> more, api::parse_rules(text));
+    std::ranges::move(more, std::back_inserter(rules));
+  }
+  const api::Level otherwise =
+      answer.default_policy == "allow" ? api::Level::write : api::Level::deny;
+  api::Grant grant{.accessor_id = answer.accessor_id, .permissions = {rules, otherwise}};
+  if (!answer.expiration_time.empty()) {
+    CONCLAVE_TRY_ASSIGN(grant.expires_at, read_utc(answer.expiration_time));
+  }
+  return std::make_shared<const api::Grant>(std::move(grant));
+}
+
+Grants::Grants(Loop& loop, const Clock& clock, api::Upstream& upstream, OwnTokens& tokens,
+               GrantOptions options)
+    : loop_(loop), clock_(clock), upstream_(upstream), tokens_(tokens) {
+  reconfigure(std::move(options));
+}
+
+void Grants::reconfigure(GrantOptions options) {
+  options_ = std::move(options);
+  recovery_ = recovery_grant(options_.node);
+  for (auto& [key, kept] : kept_) kept.good_until = Nanos{};
+}
+
+Task<Result<api::SharedGrant>> Grants::of(std::string secret) {
+  if (!is_on()) co_return api::unlimited_grant();
+  if (tokens_.is_recovery(secret)) co_return recovery_;
+  std::string key = sha256(secret);
+  const auto kept = kept_.find(key);
+  const bool is_good = kept != kept_.end() && clock_.boot_now() < kept->second.good_until;
+  const bool may_wait = kept != kept_.end() && options_.down == DownPolicy::async_cache;
+  if (!is_good && !may_wait) {
+    Result<api::SharedGrant> told = co_await refresh(std::move(secret), std::move(key));
+    co_return told;
+  }
+  const api::SharedGrant grant = kept->second.grant;
+  if (!is_good) {
+    kept->second.good_until = clock_.boot_now() + ask_again_after;
+    loop_.spawn("grant", refresh_later(std::move(secret), std::move(key)));
+  }
+  if (clock_.wall_now() >= grant->expires_at) co_return fail(ErrorCode::denied, "ACL not found");
+  co_return grant;
+}
+
+Task<void> Grants::refresh_later(std::string secret, std::string key) {
+  co_await refresh(std::move(secret), std::move(key));
+}
+
+Task<Result<api::SharedGrant>> Grants::refresh(std::string secret, std::string key) {
+  Result<api::SharedGrant> told = co_await ask(std::move(secret));
+  if (told) {
+    keep(key, *told);
+  } else if (is_denied(told)) {
+    kept_.erase(key);
+  } else {
+    told = without_servers(key, told.error());
+  }
+  co_return told;
+}
+
+/// Any server knows most tokens, also one without a leader; it may not have heard of the latest.
+Task<Result<api::SharedGrant>> Grants::ask(std::string secret) {
+  Result<api::SharedGrant> told = co_await ask_once(secret, std::string(grant_path) + "?stale");
+  if (!is_denied(told)) co_return told;
+  Result<api::SharedGrant> latest = co_await ask_once(std::move(secret), std::string(grant_path));
+  co_return latest || is_denied(latest) ? std::move(latest) : std::move(told);
+}
+
+Task<Result<api::SharedGrant>> Grants::ask_once(std::string secret, std::string target) {
+  api::Request request;
+  request.method = api::Method::get;
+  request.method_text = "GET";
+  request.path = grant_path;
+  if (target.size() > grant_path.size()) request.query.push_back({"stale", ""});
+  request.target = std::move(target);
+  if (!secret.empty()) request.headers.push_back({"x-consul-token", std::move(secret)});
+  api::Response response = co_await upstream_.call(std::move(request));
+  std::string text = text_body(response);
+  if (response.status == 200) co_return read_grant(text);
+  // Without access control at the servers there is nothing to decide by.
+  if (response.status == 401) co_return api::unlimited_grant();
+  co_return fail(response.status == 403 ? ErrorCode::denied : ErrorCode::failed, std::move(text));
+}
+
+void Grants::keep(const std::string& key, const api::SharedGrant& grant) {
+  if (kept_.size() >= kept_max && !kept_.contains(key)) {
+    kept_.erase(std::ranges::min_element(
+        kept_, {}, [](const auto& entry) { return entry.second.good_until; }));
+  }
+  kept_[key] = {grant, clock_.boot_now() + options_.keep};
+}
+
+api::SharedGrant Grants::without_servers(const std::string& key, const Error& error) {
+  if (said_.is_new("down", clock_.boot_now())) {
+    log_warn("agent", "No server says what tokens grant, so acl.down_policy decides: {}",
+             error.message);
+  }
+  if (options_.down == DownPolicy::allow) return api::unlimited_grant();
+  const auto kept = kept_.find(key);
+  if (options_.down == DownPolicy::deny || kept == kept_.end() ||
+      clock_.wall_now() >= kept->second.grant->expires_at) {
+    return make_grant("primary-dc-down", {});
+  }
+  kept->second.good_until = clock_.boot_now() + ask_again_after;
+  return kept->second.grant;
+}
+
+}  // namespace conclave::agent

@@ -1,0 +1,119 @@
+#include "agent/acl/own_tokens.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/codec/json_file.h"
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "base/core/hash.h"
+#include "base/run/file.h"
+
+namespace conclave::agent {
+
+namespace {
+
+struct NamedUse {
+  std::string_view name;
+  TokenUse use;
+};
+
+/// The first name of each use is the one in the file.
+constexpr NamedUse named_uses[] = {
+    {"default", TokenUse::standard},
+    {"agent", TokenUse::agent},
+    {"agent_recovery", TokenUse::agent_recovery},
+    {"dns", TokenUse::dns},
+    {"replication", TokenUse::replication},
+    {"config_file_service_registration", TokenUse::config_files},
+    {"agent_master", TokenUse::agent_recovery},
+    {"acl_token", TokenUse::standard},
+    {"acl_agent_token", TokenUse::agent},
+    {"acl_agent_master_token", TokenUse::agent_recovery},
+    {"acl_replication_token", TokenUse::replication},
+};
+
+constexpr std::size_t tokens_file_bytes_max = 64 << 10;
+
+}  // namespace
+
+std::optional<TokenUse> token_use_named(std::string_view name) {
+  const auto* at = std::ranges::find(named_uses, name, &NamedUse::name);
+  return at == std::end(named_uses) ? std::nullopt : std::optional(at->use);
+}
+
+OwnTokens::OwnTokens(const AccessOptions& options, std::string file)
+    : file_(std::move(file)),
+      is_on_(options.enabled),
+      is_kept_(options.token_persistence),
+      configured_(options.tokens) {}
+
+Result<void> OwnTokens::load() {
+  const std::lock_guard lock(mutex_);
+  return read_kept();
+}
+
+Result<void> OwnTokens::read_kept() {
+  if (file_.empty() || !is_kept_ || !path_exists(file_)) return {};
+  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(file_, tokens_file_bytes_max));
+  // Errors of the parser could quote what they found.
+  const auto json = api::parse_json_file(text);
+  std::map<std::string, std::string> tokens;
+  if (!json || !api::read_json(*json, tokens)) {
+    return fail(ErrorCode::corrupt, file_ + " cannot be read: remove it, and set the tokens again");
+  }
+  for (auto& [name, secret] : tokens) {
+    if (const auto use = token_use_named(name)) set_.try_emplace(*use, std::move(secret));
+  }
+  return {};
+}
+
+Result<void> OwnTokens::reconfigure(const AccessOptions& options) {
+  const std::lock_guard lock(mutex_);
+  configured_ = options.tokens;
+  is_on_.store(options.enabled, std::memory_order_relaxed);
+  const bool was_kept = std::exchange(is_kept_, options.token_persistence);
+  if (was_kept || !is_kept_) return {};
+  CONCLAVE_TRY(read_kept());
+  return set_.empty() ? Result<void>() : save();
+}
+
+std::string OwnTokens::find(TokenUse use) const {
+  if (const auto at = set_.find(use); at != set_.end()) return at->second;
+  const auto at = configured_.find(use);
+  return at == configured_.end() ? std::string() : at->second;
+}
+
+std::string OwnTokens::secret_for(TokenUse use) const {
+  if (!is_on()) return {};
+  const std::lock_guard lock(mutex_);
+  std::string secret = find(use);
+  if (secret.empty() && use == TokenUse::agent) secret = find(TokenUse::own);
+  return secret.empty() && use != TokenUse::own ? find(TokenUse::standard) : secret;
+}
+
+bool OwnTokens::is_recovery(std::string_view secret) const {
+  if (!is_on() || secret.empty()) return false;
+  const std::lock_guard lock(mutex_);
+  const std::string recovery = find(TokenUse::agent_recovery);
+  // Hashes: how long it takes says nothing about the secret.
+  return !recovery.empty() && sha256(recovery) == sha256(secret);
+}
+
+Result<void> OwnTokens::set(TokenUse use, std::string secret) {
+  const std::lock_guard lock(mutex_);
+  set_[use] = std::move(secret);
+  return save();
+}
+
+Result<void> OwnTokens::save() const {
+  if (file_.empty() || !is_kept_) return {};
+  std::map<std::string, std::string> tokens;
+  for (const auto& [use, secret] : set_) {
+    const auto* at = std::ranges::find(named_uses, use, &NamedUse::use);
+    if (!secret.empty()) tokens.emplace(at->name, secret);
+  }
+  return write_file_atomically(file_, api::to_json(tokens));
+}
+
+}  // namespace conclave::agent

@@ -1,0 +1,68 @@
+#include "api/rest/origins.h"
+
+#include <algorithm>
+
+#include "base/core/text.h"
+
+namespace conclave::api {
+
+namespace {
+
+/// "https://host:1/x" → "host:1".
+std::string_view authority_of(std::string_view origin) {
+  const std::size_t scheme = origin.find("://");
+  if (scheme != std::string_view::npos) origin.remove_prefix(scheme + 3);
+  return origin.substr(0, origin.find('/'));
+}
+
+/// Domains in which nobody can have a name for the whole world (RFC 6761, RFC 6762, RFC 8375, and
+/// `internal`, which ICANN keeps free).
+constexpr std::string_view unregistrable[] = {"localhost", "local", "internal", "home.arpa",
+                                              "test"};
+
+/// "a.example" of "A.example.:8500"; IPv6 addresses without their brackets.
+std::string host_name_of(std::string_view host) {
+  if (host.starts_with('[')) return std::string(host.substr(1, host.find(']') - 1));
+  std::string name = to_lower_ascii(host.substr(0, host.find(':')));
+  if (name.ends_with('.')) name.pop_back();
+  return name;
+}
+
+}  // namespace
+
+bool is_cross_site_write(const Request& request, std::span<const std::string> own_sites) {
+  if (!is_write(request.method)) return false;
+  const std::string_view site = request.header("sec-fetch-site");
+  if (site == "cross-site") return true;
+  // "none": the user's own doing, such as an address typed in.
+  if (site == "same-origin" || site == "none") return false;
+  const std::string_view origin = request.header("origin");
+  if (origin.empty() || equal_ignoring_case(authority_of(origin), request.header("host")))
+    return false;
+  // A proxy changes Host. A browser that says `same-site` knows that the page is another one.
+  const std::string page = host_name_of(authority_of(origin));
+  return !site.empty() || std::ranges::none_of(own_sites, [&](const std::string& domain) {
+    return is_name_below(page, domain);
+  });
+}
+
+bool is_rebound(const Request& request, std::span<const std::string> own_names) {
+  // A page can make its value empty, but not go without.
+  const bool is_of_browser = std::ranges::any_of(request.headers, [](const Header& header) {
+    return header.name == "accept-language" || header.name == "origin";
+  });
+  // The fetch() of Node.js sends Accept-Language too, with Sec-Fetch-Mode.
+  const bool has_fetch_metadata =
+      !request.header("sec-fetch-site").empty() || !request.header("sec-fetch-mode").empty();
+  if (!is_of_browser || has_fetch_metadata) return false;
+  const std::string name = host_name_of(request.header("host"));
+  if (!name.contains('.') || is_ip_address(name)) return false;
+  const auto is_below = [&](std::string_view domain) { return is_name_below(name, domain); };
+  return std::ranges::none_of(unregistrable, is_below) && std::ranges::none_of(own_names, is_below);
+}
+
+bool is_write(Method method) {
+  return method != Method::get && method != Method::head && method != Method::options;
+}
+
+}  // namespace conclave::api

@@ -1,2 +1,0 @@
-conclave_library(
-  DEPS base_core base_run api_model api_rpc daemon_command daemon_state daemon_replica)

@@ -1,0 +1,154 @@
+#include "daemon/security/certification.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/core/text.h"
+#include "daemon/members/reconcile.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos authority_ttl = std::chrono::hours(24 * 3650);
+/// For nodes whose clocks are late. Certificates are good from half of their time ago, for the same
+/// reason, but no earlier than their authority.
+constexpr Nanos authority_backdated = std::chrono::hours(24 * 365);
+/// Limits of X.509 and DNS.
+constexpr std::size_t common_name_max = 64;
+constexpr std::size_t label_max = 63;
+constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
+
+/// Other node names cannot be asked for in DNS, and '*' would stand for all nodes.
+bool is_label(std::string_view name) {
+  return !name.empty() && name.size() <= label_max &&
+         std::ranges::all_of(name, [](char c) { return is_letter(c) || is_digit(c) || c == '-'; });
+}
+
+constexpr std::size_t name_max = 253;
+constexpr std::size_t more_names_max = 32;
+
+/// Adds what is not there yet, without names that it cannot have.
+void add_more(const NodeCertificate& wish, LeafWish& leaf) {
+  const auto add = [](const std::string& one, std::vector<std::string>& list) {
+    const bool has_room = list.size() < more_names_max;
+    if (has_room && std::ranges::find(list, one) == list.end()) list.push_back(one);
+  };
+  for (const std::string& name : wish.more.names) {
+    if (may_ask_for(name, wish.domain)) add(name, leaf.names);
+  }
+  for (const std::string& address : wish.more.addresses) add(address, leaf.addresses);
+}
+
+LeafWish leaf_of(const NodeCertificate& wish, const api::ClusterSecurity& security) {
+  const api::Member& member = wish.member;
+  const auto tag = member.tags.find("dc");
+  const std::string datacenter = tag == member.tags.end() ? "dc1" : tag->second;
+  LeafWish leaf{.common_name = member.name.size() <= common_name_max ? member.name : member.id,
+                .names = {"localhost"},
+                .addresses = {"127.0.0.1", "::1"},
+                .uri = node_uri({.name = member.name, .id = member.id, .revision = wish.revision}),
+                .use = CertificateUse::server_and_client,
+                .valid_for = security.certificate_ttl,
+                .backdated = security.certificate_ttl / 2,
+                .public_key = wish.public_key};
+  if (is_server(member)) leaf.names.push_back(server_name(datacenter, wish.domain));
+  if (is_label(member.name)) {
+    leaf.names.push_back(fmt::format("{}.node.{}.{}", member.name, datacenter, wish.domain));
+  }
+  const bool is_new = std::ranges::find(leaf.addresses, member.address) == leaf.addresses.end();
+  if (is_new && !member.address.empty()) leaf.addresses.push_back(member.address);
+  add_more(wish, leaf);
+  return leaf;
+}
+
+/// The certificate is this member's, and none of those that were revoked.
+bool is_of(const api::Member& member, const CertificateFacts& facts,
+           const api::ClusterSecurity& security) {
+  if (!facts.node || facts.node->name != member.name || facts.node->id != member.id) return false;
+  return std::ranges::none_of(security.revoked, [&](const api::RevokedNode& one) {
+    return equal_ignoring_case(one.node, member.name) && facts.node->revision < one.before;
+  });
+}
+
+}  // namespace
+
+Result<void> add_authority(api::ClusterSecurity& security, Seal& seal,
+                           const std::string& datacenter, Nanos unix_now) {
+  CONCLAVE_TRY_ASSIGN(
+      const CertifiedKey made,
+      make_authority({.common_name = fmt::format("Conclave cluster authority {}", datacenter),
+                      .uri = {},
+                      .domains = {},
+                      .valid_for = authority_ttl + authority_backdated},
+                     unix_now - authority_backdated));
+  CONCLAVE_TRY_ASSIGN(security.sealed_key.data, seal.close(made.key));
+  security.authorities = made.certificate + security.authorities;
+  return {};
+}
+
+bool may_ask_for(std::string_view name, std::string_view domain) {
+  std::string plain = to_lower_ascii(name);
+  if (plain.starts_with("*.")) plain.erase(0, 2);
+  const bool is_name = !plain.empty() && plain.size() <= name_max && !plain.starts_with('.') &&
+                       !plain.ends_with('.') && std::ranges::all_of(plain, [](char c) {
+                         return is_letter(c) || is_digit(c) || c == '-' || c == '_' || c == '.';
+                       });
+  const std::string own = to_lower_ascii(domain);
+  return is_name && plain != own && !plain.ends_with("." + own);
+}
+
+std::string server_name(const std::string& datacenter, const std::string& domain) {
+  return fmt::format("server.{}.{}", datacenter, domain);
+}
+
+Result<std::string> certify(const NodeCertificate& wish, const std::string& present,
+                            const api::ClusterSecurity& security, const Seal& seal,
+                            Nanos unix_now) {
+  const LeafWish leaf = leaf_of(wish, security);
+  const std::string authority = security.authorities.substr(
+      0, security.authorities.find(end_of_certificate) + end_of_certificate.size());
+  if (const auto facts = read_certificate(present)) {
+    // One that is good for much longer was made before the lifetime was shortened.
+    const bool is_too_long = facts->until - unix_now > 2 * security.certificate_ttl;
+    const bool will_do = is_of(wish.member, *facts, security) && !is_too_long &&
+                         facts->node->revision >= security.rotated_at &&
+                         renewal_due(present, security, unix_now) > Nanos{} &&
+                         fulfils(present, leaf, authority);
+    if (will_do) return std::string();
+  }
+  const auto key = seal.reveal(security.sealed_key.data);
+  if (!key) {
+    return fail(ErrorCode::unavailable,
+                "this server cannot open the key of the cluster's authority yet: the leader has to "
+                "share the seal's keys with it");
+  }
+  CONCLAVE_TRY_ASSIGN(const CertifiedKey made,
+                      make_certificate(leaf, {.certificate = authority, .key = *key}, unix_now));
+  return made.certificate + authority;
+}
+
+Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& security,
+                  Nanos unix_now) {
+  const auto facts = read_certificate(certificate);
+  if (!facts) return {};
+  return std::max(facts->until - security.certificate_ttl / 2 - unix_now, Nanos{});
+}
+
+bool is_shut_out(const api::ClusterSecurity& security, const std::string& node,
+                 const std::string& certificate, const std::string& public_key) {
+  const auto revoked = std::ranges::find_if(security.revoked, [&](const api::RevokedNode& one) {
+    return equal_ignoring_case(one.node, node);
+  });
+  if (revoked == security.revoked.end() || security.step < api::SecurityStep::enclosed)
+    return false;
+  const auto facts = read_certificate(certificate);
+  return !facts || !facts->node || !equal_ignoring_case(facts->node->name, node) ||
+         facts->node->revision < revoked->before ||
+         !is_issued_by(certificate, security.authorities, public_key);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,221 @@
+#include "daemon/security/enrolment.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "api/model/record.h"
+#include "base/core/hash.h"
+#include "base/core/text.h"
+#include "base/net/hello.h"
+#include "base/run/log.h"
+#include "daemon/members/reconcile.h"
+#include "daemon/security/certification.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/tables/members.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// Everybody who reaches the port can ask; others wait for their next attempt.
+constexpr std::size_t strangers_max = 32;
+/// Each fails only because another node was enrolled meanwhile.
+constexpr int attempts_max = 20;
+constexpr std::size_t name_bytes_max = 256;
+
+/// Says the same about a wrong id, a wrong secret and a pass whose time is over.
+std::unexpected<Error> bad_pass() {
+  return fail(ErrorCode::denied,
+              "the join token is not good (any more): make one with `conclave cluster join-token`");
+}
+
+/// Takes one use off the pass. Changes `security` only if there is something to write.
+Result<void> use_pass(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) {
+  const auto pass = std::ranges::find(security.passes, call.pass, &api::JoinPass::id);
+  // Hashes: how long it takes says nothing about the secret.
+  const bool is_good = pass != security.passes.end() && pass->expires_at > now &&
+                       pass->secret_hash.data == sha256(call.secret.data);
+  if (!is_good) return bad_pass();
+  if (call.server && !pass->for_servers) {
+    return fail(ErrorCode::denied,
+                "this join token is not for servers: make one with `conclave cluster join-token "
+                "-server`");
+  }
+  if (pass->uses_left == 1) {
+    security.passes.erase(pass);
+  } else if (pass->uses_left > 1) {
+    --pass->uses_left;
+  }
+  return {};
+}
+
+/// Whether the certificate that the node had still speaks for it.
+Result<void> judge_former(const EnrolCall& call, const api::ClusterSecurity& security, Nanos now) {
+  const auto facts = read_certificate(call.certificate);
+  const bool is_its_own = call.is_proven && facts && facts->node &&
+                          facts->node->name == call.name && facts->node->id == call.id &&
+                          is_issued_by(call.certificate, security.authorities, call.public_key);
+  const bool is_revoked =
+      is_its_own && std::ranges::any_of(security.revoked, [&](const api::RevokedNode& one) {
+        return equal_ignoring_case(one.node, call.name) && facts->node->revision < one.before;
+      });
+  if (is_its_own && !is_revoked && now < facts->until + return_max && !call.server) return {};
+  return fail(ErrorCode::denied,
+              fmt::format("{} needs a join token to come back: its certificate {}", call.name,
+                          is_revoked ? "was revoked" : "ended too long ago, or is not its own"));
+}
+
+/// Enrolling with a join token revokes the certificates of that name, so it must not be in use.
+/// `unavailable`: the living member has the caller's address. Then it is probably the caller's
+/// former self, and counts as failed soon.
+Result<void> check_place(const ReadRows& rows, const EnrolCall& call) {
+  Result<void> free;
+  visit_members(rows, [&](const api::Member& member) {
+    const bool has_name = equal_ignoring_case(member.name, call.name);
+    const bool has_id = member.id == call.id;
+    const bool is_alive = static_cast<api::MemberStatus>(member.status) == api::MemberStatus::alive;
+    const bool is_same_host = member.address == call.address;
+    const bool is_itself = has_id && (is_same_host || call.pass.empty());
+    if (!is_alive || !(has_name || has_id) || is_itself) return true;
+    if (is_same_host) {
+      free = fail(ErrorCode::unavailable, std::string(former_self_is_alive));
+    } else if (has_id) {
+      free = fail(ErrorCode::denied,
+                  fmt::format("node {} is alive at {}, so this is a copy of it: start it with an "
+                              "empty data directory",
+                              member.id, member.address));
+    } else {
+      free = fail(ErrorCode::denied,
+                  fmt::format("the name {} belongs to another node, {}, which is alive: choose "
+                              "another with -node",
+                              call.name, member.id));
+    }
+    return false;
+  });
+  return free;
+}
+
+bool is_sound(const EnrolCall& call) {
+  return !call.name.empty() && call.name.size() <= name_bytes_max && !call.id.empty() &&
+         call.id.size() <= name_bytes_max;
+}
+
+}  // namespace
+
+std::string enrolment_binding(const TlsStream& tls) {
+  return tls.shared_secret("EXPORTER-conclave-enrolment");
+}
+
+Task<Result<std::string>> Enrolment::on_stranger(std::string details, std::string binding) {
+  auto call = api::decode_record<EnrolCall>(details);
+  if (!call || !is_sound(*call)) co_return refuse("the question cannot be read");
+  if (strangers_ >= strangers_max) {
+    co_return fail(ErrorCode::too_many, "too many nodes want to be enrolled: try again");
+  }
+  call->is_proven = is_signed(call->public_key, binding, call->proof.data);
+  if (!call->is_proven) co_return fail(ErrorCode::denied, "the node does not have its own key");
+  ++strangers_;
+  auto reply = co_await enrol(std::move(*call));
+  --strangers_;
+  co_return reply;
+}
+
+Task<Result<std::string>> Enrolment::on_pass(std::string body) {
+  auto call = api::decode_record<EnrolCall>(body);
+  if (!call) co_return std::unexpected(call.error());
+  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  co_return co_await enrol_as_leader(std::move(*call));
+}
+
+Task<Result<std::string>> Enrolment::enrol(EnrolCall call) {
+  if (parts_.raft.is_leader()) co_return co_await enrol_as_leader(std::move(call));
+  std::string leader = parts_.replica.leader().leader_address;
+  if (leader.empty()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  co_return co_await parts_.rpc.call(std::move(leader), api::RpcMethod::enrol,
+                                     api::encode_record(call), membership_call_timeout);
+}
+
+/// With `auto_encrypt` every agent gets one that may register itself. But a node that is there has
+/// its name and id for itself.
+Result<void> Enrolment::judge_agent(const EnrolCall& call) const {
+  if (call.server) {
+    return fail(ErrorCode::denied,
+                "auto_encrypt is for agents: a server needs a certificate of its own");
+  }
+  const ReadSnapshot snapshot = parts_.reader.open();
+  std::string owner;
+  visit_members(snapshot.rows(), [&](const api::Member& member) {
+    const bool is_same = member.id == call.id || equal_ignoring_case(member.name, call.name);
+    const bool is_alive = static_cast<api::MemberStatus>(member.status) == api::MemberStatus::alive;
+    if (is_same && is_alive) owner = member.name;
+    return owner.empty();
+  });
+  if (!owner.empty()) {
+    return fail(ErrorCode::denied,
+                fmt::format("{} is alive, and only itself can renew its certificate", owner));
+  }
+  const auto& check = parts_.callbacks.check_writing;
+  return check ? check(snapshot.rows(), call.token, api::Resource::node, call.name)
+               : Result<void>();
+}
+
+Result<void> Enrolment::judge(const EnrolCall& call, api::ClusterSecurity& security,
+                              Nanos now) const {
+  if (!call.pass.empty()) return use_pass(call, security, now);
+  auto former = judge_former(call, security, now);
+  return former || !parts_.options.certifies_agents ? former : judge_agent(call);
+}
+
+Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
+  const Nanos now = parts_.clock.wall_now();
+  for (int attempt = 0;; ++attempt) {
+    const api::ClusterSecurity before = security_.read();
+    if (before.authorities.empty()) {
+      co_return fail(ErrorCode::failed,
+                     parts_.options.certifies_agents
+                         ? "this cluster is making its authority: try again"
+                         : "this cluster is open: start the node with -retry-join instead");
+    }
+    api::ClusterSecurity security = before;
+    const auto allowed = judge(call, security, now);
+    if (!allowed) co_return std::unexpected(allowed.error());
+    const auto known = find_member(parts_.reader.open().rows(), call.name);
+    if (const auto free = check_place(parts_.reader.open().rows(), call); !free) {
+      co_return std::unexpected(free.error());
+    }
+    // Whoever had the name, or the key, before speaks for it no more.
+    if (known && !call.pass.empty()) security_.add_revoked(security, call.name);
+    if (security == before) break;
+    const auto written = co_await security_.write(std::move(security));
+    if (written) break;
+    if (written.error().code != ErrorCode::unavailable || attempt == attempts_max) {
+      co_return std::unexpected(written.error());
+    }
+  }
+  const ReadSnapshot snapshot = parts_.reader.open();
+  const api::ClusterSecurity security = security_.read();
+  const api::Member member{
+      .id = call.id,
+      .name = call.name,
+      .address = call.address,
+      .tags = {{"dc", parts_.card().node.datacenter}, {"role", call.server ? "consul" : "node"}}};
+  auto certificate =
+      certify({.member = member,
+               .domain = parts_.options.domain,
+               .public_key = call.public_key,
+               .revision = stored_revision(snapshot.rows()),
+               .more = parts_.options.certifies_agents ? call.more : CertificateNames{}},
+              "", security, *parts_.options.access.seal, now);
+  if (!certificate) co_return std::unexpected(certificate.error());
+  std::string reply = api::encode_record(EnrolReply{.certificate = std::move(*certificate),
+                                                    .number = security.modify_index,
+                                                    .step = security.step});
+  if (reply.size() + 1 >= hello_bytes_max) co_return refuse("the name of the node is too long");
+  log_info("server", "enrolled a node: name={} id={} server={} {}", call.name, call.id, call.server,
+           call.pass.empty() ? "without a join token" : "token=" + call.pass);
+  co_return reply;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,187 @@
+#include "daemon/security/node_tokens.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/acl/built_in.h"
+#include "base/core/hash.h"
+#include "base/core/text.h"
+#include "base/core/uuid.h"
+#include "base/run/random.h"
+#include "daemon/command/command.h"
+#include "daemon/tables/acl.h"
+#include "daemon/tables/members.h"
+#include "daemon/tables/services.h"
+#include "daemon/tables/single_rows.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// Each attempt fails only because somebody else has changed the same token.
+constexpr int token_attempts_max = 10;
+
+/// The name becomes part of a rule, between quotes.
+bool fits_into_rule(std::string_view name) {
+  return !name.empty() && std::ranges::all_of(name, [](char c) {
+    return static_cast<unsigned char>(c) >= ' ' && c != '"' && c != '\\' && c != '$' && c != '\x7f';
+  });
+}
+
+void add_services(const ReadRows& rows, std::string_view node, api::AclToken& token) {
+  std::vector<api::AclServiceIdentity>& known = token.service_identities;
+  visit_node_services(rows, node, [&](const api::NodeService& service) {
+    const std::string& name = service.service;
+    const bool is_new =
+        std::ranges::find(known, name, &api::AclServiceIdentity::service_name) == known.end();
+    if (is_new && fits_into_rule(name)) known.push_back({.service_name = name, .datacenters = {}});
+    return true;
+  });
+}
+
+/// Afterwards services need tokens of their own.
+bool is_closed(const ReadRows& rows) {
+  const auto security = read_security(rows);
+  return security && security->step == api::SecurityStep::closed;
+}
+
+/// Returns the token's new secret.
+Result<std::string> give_secret(api::AclToken& token, Seal& seal) {
+  std::string secret = random_uuid();
+  CONCLAVE_TRY_ASSIGN(token.sealed_secret.data, seal.close(secret));
+  token.secret_hash = {hash_of_secret(secret)};
+  return secret;
+}
+
+std::unexpected<Error> too_busy() {
+  return fail(ErrorCode::unavailable, "the tokens of nodes are being changed by somebody else");
+}
+
+}  // namespace
+
+Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
+  if (!fits_into_rule(node)) {
+    co_return fail(ErrorCode::failed, "the name of node " + node + " cannot be part of a rule");
+  }
+  Seal& seal = *parts_.options.access.seal;
+  for (int attempt = 0; attempt < token_attempts_max; ++attempt) {
+    std::optional<std::string> secret;
+    api::AclToken token;
+    {
+      const ReadSnapshot snapshot = parts_.reader.open();
+      const auto before = find_acl_token(snapshot.rows(), node_token_id(node));
+      token = before.value_or(api::AclToken{
+          .accessor_id = node_token_id(node),
+          .description = "Of node " + node + ", made when the cluster was closed",
+          .node_identities = {{.node_name = node, .datacenter = parts_.card().node.datacenter}},
+          .local = true,
+          .created_at = parts_.clock.wall_now()});
+      if (!is_closed(snapshot.rows())) add_services(snapshot.rows(), node, token);
+      if (before) secret = seal.reveal(before->sealed_secret.data);
+      if (secret && token == *before) co_return *secret;
+    }
+    if (!secret) {
+      auto given = give_secret(token, seal);
+      if (!given) co_return std::unexpected(given.error());
+      secret = std::move(*given);
+    }
+    const Result<bool> done = co_await write({std::move(token)});
+    if (!done) co_return std::unexpected(done.error());
+    if (*done) co_return *secret;
+  }
+  co_return too_busy();
+}
+
+bool NodeTokens::has(const std::string& node) const {
+  const auto token = find_acl_token(parts_.reader.open().rows(), node_token_id(node));
+  return token && !token->sealed_secret.data.empty();
+}
+
+std::optional<std::string> NodeTokens::known_secret(const std::string& node) const {
+  const auto token = find_acl_token(parts_.reader.open().rows(), node_token_id(node));
+  return token ? parts_.options.access.seal->reveal(token->sealed_secret.data) : std::nullopt;
+}
+
+Task<Result<void>> NodeTokens::replace_secrets() {
+  std::vector<api::AclToken> tokens;
+  visit_acl_tokens(parts_.reader.open().rows(), [&](const api::AclToken& token) {
+    if (node_of_token(token) != nullptr) tokens.push_back(token);
+    return true;
+  });
+  while (!tokens.empty()) {
+    std::vector<api::AclObject> batch;
+    for (; !tokens.empty() && batch.size() < acl_objects_max; tokens.pop_back()) {
+      const auto secret = give_secret(tokens.back(), *parts_.options.access.seal);
+      if (!secret) co_return std::unexpected(secret.error());
+      batch.emplace_back(std::move(tokens.back()));
+    }
+    const Result<bool> done = co_await write(std::move(batch));
+    if (!done) co_return std::unexpected(done.error());
+    if (!*done) co_return too_busy();
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> NodeTokens::remove(std::string node) {
+  for (int attempt = 0; attempt < token_attempts_max; ++attempt) {
+    if (!find_acl_token(parts_.reader.open().rows(), node_token_id(node))) co_return Result<void>();
+    const Result<bool> done = co_await write({}, {{AclKind::token, node_token_id(node)}});
+    if (!done) co_return std::unexpected(done.error());
+    if (*done) co_return Result<void>();
+  }
+  co_return too_busy();
+}
+
+Task<Result<void>> NodeTokens::complete() {
+  // A member that is away has not asked for one. It will need it for the services that it has now.
+  std::vector<std::string> absent;
+  {
+    const ReadSnapshot snapshot = parts_.reader.open();
+    visit_members(snapshot.rows(), [&](const api::Member& member) {
+      const bool has_failed =
+          static_cast<api::MemberStatus>(member.status) == api::MemberStatus::failed;
+      if (has_failed && fits_into_rule(member.name)) absent.push_back(member.name);
+      return true;
+    });
+  }
+  for (std::string& node : absent) {
+    const auto made = co_await secret_of(std::move(node));
+    if (!made) co_return std::unexpected(made.error());
+  }
+  for (int failures = 0; failures < token_attempts_max;) {
+    std::vector<api::AclObject> changed;
+    {
+      const ReadSnapshot snapshot = parts_.reader.open();
+      visit_acl_tokens(snapshot.rows(), [&](const api::AclToken& before) {
+        const std::string* node = node_of_token(before);
+        if (node == nullptr) return true;
+        api::AclToken token = before;
+        add_services(snapshot.rows(), *node, token);
+        if (token != before) changed.emplace_back(std::move(token));
+        return changed.size() < acl_objects_max;
+      });
+    }
+    if (changed.empty()) co_return Result<void>();
+    const bool is_last = changed.size() < acl_objects_max;
+    const Result<bool> done = co_await write(std::move(changed));
+    if (!done) co_return std::unexpected(done.error());
+    if (*done && is_last) co_return Result<void>();
+    if (!*done) ++failures;
+  }
+  co_return too_busy();
+}
+
+Task<Result<bool>> NodeTokens::write(std::vector<api::AclObject> tokens,
+                                     std::vector<AclRemoval> removed) {
+  for (api::AclObject& object : tokens) api::set_hash(std::get<api::AclToken>(object));
+  const auto outcome = co_await parts_.replica.propose_as_leader(
+      {.body = WriteAcl{.objects = std::move(tokens), .removed = std::move(removed)},
+       .request_id = {}});
+  if (!outcome) co_return std::unexpected(outcome.error());
+  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
+  co_return outcome->done;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,39 @@
+#pragma once
+
+/// The parts of a server that secure its cluster, and their RPC handlers. Main thread.
+
+#include "daemon/members/membership_parts.h"
+#include "daemon/members/security_port.h"
+#include "daemon/security/access_upkeep.h"
+#include "daemon/security/enrolment.h"
+#include "daemon/security/security_upkeep.h"
+
+namespace conclave::daemon {
+
+class ServerSecurity final : public SecurityPort {
+ public:
+  /// Sets MembershipParts::security, so construct it before Membership::start().
+  ServerSecurity(MembershipParts& parts, api::RpcHandlers& handlers);
+
+  SecurityUpkeep& controller() { return controller_; }
+  Enrolment& enrolment() { return enrolment_; }
+
+ private:
+  void set_leading(bool leading) override;
+  void tick() override { controller_.tick(); }
+  void start_round() override;
+  std::uint64_t version_for(const std::string& node_id) override {
+    return controller_.news_for(node_id);
+  }
+  bool revocation_shuts_out() override { return controller_.revocation_shuts_out(); }
+  Task<Result<void>> revoke(std::string node) override {
+    return controller_.revoke(std::move(node));
+  }
+
+  Loop& main_;
+  AccessUpkeep acl_;
+  SecurityUpkeep controller_;
+  Enrolment enrolment_;
+};
+
+}  // namespace conclave::daemon

@@ -1,5 +1,0 @@
-conclave_test(
-  NAME unit_agent_access
-  LABEL unit
-  SOURCES default_token_test.cc grants_test.cc own_tokens_test.cc
-  DEPS agent_access agent_local)

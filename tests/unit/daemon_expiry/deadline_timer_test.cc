@@ -1,0 +1,84 @@
+// The leader ends stakes in locks in time, and proposes nothing else.
+
+#include "daemon/expiry/deadline_timer.h"
+
+#include <gtest/gtest.h>
+
+#include "daemon/tables/deadlines.h"
+#include "daemon/tables/locks.h"
+#include "tests/unit/daemon_expiry/fake_replica.h"
+
+namespace conclave::daemon {
+namespace {
+
+class DeadlineTimerTest : public testing::Test {
+ protected:
+  DeadlineTimerTest() {
+    ends.start();
+    replica.lead(true);
+    loop.run_ready();
+  }
+  ~DeadlineTimerTest() override {
+    ends.stop();
+    loop.run_ready();
+  }
+  std::uint64_t take(std::uint64_t ttl_ms) {
+    const std::string name = "l" + std::to_string(++taken);
+    const Outcome outcome =
+        replica.apply_now({.body = TakeLock{.locks = {name}, .ttl_ms = ttl_ms}, .request_id = {}});
+    loop.run_ready();
+    return outcome.fence;
+  }
+  bool holds(std::uint64_t fence) { return find_lock_request(replica.rows, fence).has_value(); }
+  void pass(std::uint64_t ms) {
+    replica.now_ms += ms;
+    ends.look();
+    loop.run_ready();
+  }
+  std::size_t proposals() { return replica.proposed_of<EndOverdue>().size(); }
+
+  Loop loop{"main"};
+  FakeReplica replica{loop};
+  DeadlineTimer ends{loop, replica, [this]() -> std::optional<std::uint64_t> {
+                       return next_deadline_ms(replica.rows);
+                     }};
+  int taken = 0;
+};
+
+TEST_F(DeadlineTimerTest, each_ends_when_its_time_is_over) {
+  const std::uint64_t late = take(5000);
+  const std::uint64_t early = take(1000);
+  pass(999);
+  EXPECT_TRUE(holds(early));
+  EXPECT_EQ(proposals(), 0u);
+  pass(1);
+  EXPECT_FALSE(holds(early));
+  EXPECT_TRUE(holds(late));
+  pass(4000);
+  EXPECT_FALSE(holds(late));
+  EXPECT_EQ(proposals(), 2u);
+}
+
+TEST_F(DeadlineTimerTest, a_renewal_costs_no_proposal) {
+  const std::uint64_t fence = take(1000);
+  pass(900);
+  replica.apply_now({.body = RenewLock{.lock = "l1", .fence = fence}, .request_id = {}});
+  pass(900);
+  EXPECT_TRUE(holds(fence));
+  EXPECT_EQ(proposals(), 0u);
+  pass(100);
+  EXPECT_FALSE(holds(fence));
+}
+
+TEST_F(DeadlineTimerTest, only_a_leader_ends_them_and_a_new_one_goes_on) {
+  replica.lead(false);
+  const std::uint64_t fence = take(1000);
+  pass(2000);
+  EXPECT_TRUE(holds(fence));
+  replica.lead(true);
+  loop.run_ready();
+  EXPECT_FALSE(holds(fence));
+}
+
+}  // namespace
+}  // namespace conclave::daemon
