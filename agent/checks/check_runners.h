@@ -14,7 +14,7 @@
 #include "agent/local/local_state.h"
 #include "agent/rules/definitions.h"
 #include "base/core/rng.h"
-#include "base/net/tls_context.h"
+#include "base/net/tls/tls_context.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 

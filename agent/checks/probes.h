@@ -17,7 +17,7 @@
 #include "agent/rules/sync_image.h"
 #include "api/model/agent_check.h"
 #include "base/core/duration.h"
-#include "base/net/tls_context.h"
+#include "base/net/tls/tls_context.h"
 #include "base/run/loop.h"
 
 namespace conclave::agent {

@@ -10,7 +10,7 @@
 #include "agent/checks/probes.h"
 #include "base/core/host_port.h"
 #include "base/net/names.h"
-#include "base/net/tls_error.h"
+#include "base/net/tls/tls_error.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 

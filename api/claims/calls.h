@@ -23,7 +23,7 @@ namespace conclave::api {
 /// The leader ends a lease after twice this time without a renewal.
 inline constexpr Nanos carrier_ttl = std::chrono::seconds(5);
 
-/// One request's share in a claim to locks (daemon/state/lock.h).
+/// One request's share in a claim to locks (daemon/state/locks/lock.h).
 struct ClaimStake {
   std::string lock;  ///< One of the claim's.
   std::uint64_t fence = 0;

@@ -17,7 +17,7 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/net/connection.h"
-#include "base/net/tls_context.h"
+#include "base/net/tls/tls_context.h"
 #include "base/run/loop.h"
 
 namespace conclave::api {

@@ -11,7 +11,7 @@
 
 #include "api/http/message.h"
 #include "base/core/result.h"
-#include "base/net/listener_tls.h"
+#include "base/net/tls/listener_tls.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 

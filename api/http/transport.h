@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "api/http/readiness.h"
-#include "base/net/listener_tls.h"
-#include "base/net/tls_socket.h"
+#include "base/net/tls/listener_tls.h"
+#include "base/net/tls/tls_socket.h"
 #include "base/run/loop.h"
 
 namespace conclave::api {

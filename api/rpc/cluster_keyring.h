@@ -16,7 +16,7 @@
 #include "api/model/field.h"
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
-#include "base/net/tls_keyring.h"
+#include "base/net/tls/tls_keyring.h"
 
 namespace conclave::api {
 

@@ -8,8 +8,8 @@
 
 #include "base/core/result.h"
 #include "base/core/uuid.h"
-#include "base/net/certified_node.h"
 #include "base/net/hello.h"
+#include "base/net/tls/certified_node.h"
 
 namespace conclave::api {
 

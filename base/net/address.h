@@ -8,7 +8,7 @@
 
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "base/net/tls_stream.h"
+#include "base/net/tls/tls_stream.h"
 
 struct sockaddr_storage;
 

@@ -19,7 +19,7 @@
 
 #include "base/core/host_port.h"
 #include "base/net/names.h"
-#include "base/net/tls_error.h"
+#include "base/net/tls/tls_error.h"
 #include "base/run/clock.h"
 
 namespace conclave {

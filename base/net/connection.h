@@ -21,8 +21,8 @@
 
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "base/net/tls_context.h"
-#include "base/net/tls_stream.h"
+#include "base/net/tls/tls_context.h"
+#include "base/net/tls/tls_stream.h"
 #include "base/run/file.h"
 #include "base/run/loop.h"
 #include "base/run/sleep.h"

@@ -7,7 +7,7 @@
 #include "base/core/host_port.h"
 #include "base/net/address.h"
 #include "base/net/connection.h"
-#include "base/net/key_proof.h"
+#include "base/net/tls/key_proof.h"
 #include "base/run/clock.h"
 
 namespace conclave {

@@ -9,7 +9,7 @@
 #include "base/core/assert.h"
 #include "base/net/address.h"
 #include "base/net/hello.h"
-#include "base/net/tls_error.h"
+#include "base/net/tls/tls_error.h"
 
 namespace conclave {
 

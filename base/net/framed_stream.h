@@ -15,8 +15,8 @@
 
 #include "base/core/result.h"
 #include "base/net/frame.h"
-#include "base/net/node_tls.h"
-#include "base/net/tls_stream.h"
+#include "base/net/tls/node_tls.h"
+#include "base/net/tls/tls_stream.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "base/run/sleep.h"

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/net/address.h"
-#include "base/net/key_proof.h"
 #include "base/net/repeats.h"
+#include "base/net/tls/key_proof.h"
 #include "base/run/clock.h"
 #include "base/run/log.h"
 

@@ -11,7 +11,7 @@ namespace conclave {
 enum class TlsVersion : std::uint8_t { v1_0, v1_1, v1_2, v1_3 };
 
 /// The certificates that a cluster gave its node before that revision of the state
-/// (base/net/certified_node.h).
+/// (base/net/tls/certified_node.h).
 struct RevokedCertificates {
   std::string node;
   std::uint64_t before = 0;

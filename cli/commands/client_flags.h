@@ -11,7 +11,7 @@
 
 #include "api/codec/reader.h"
 #include "base/core/result.h"
-#include "base/net/tls_context.h"
+#include "base/net/tls/tls_context.h"
 #include "cli/commands/command.h"
 #include "cli/commands/flags.h"
 

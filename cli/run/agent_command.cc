@@ -11,9 +11,9 @@
 #include "base/run/log.h"
 #include "cli/commands/flags.h"
 #include "cli/config/load_config.h"
-#include "cli/run/enrol.h"
 #include "cli/run/host_interfaces.h"
-#include "cli/run/node_security.h"
+#include "cli/run/security/enrol.h"
+#include "cli/run/security/node_security.h"
 
 namespace conclave::cli {
 namespace {

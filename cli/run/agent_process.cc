@@ -24,8 +24,8 @@
 #include "cli/run/host_interfaces.h"
 #include "cli/run/listeners.h"
 #include "cli/run/role.h"
+#include "cli/run/security/tls_part.h"
 #include "cli/run/surroundings.h"
-#include "cli/run/tls_part.h"
 
 namespace conclave::cli {
 namespace {

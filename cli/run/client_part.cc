@@ -10,7 +10,7 @@
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
-#include "cli/run/enrol.h"
+#include "cli/run/security/enrol.h"
 #include "daemon/security/keyring_changes.h"
 
 namespace conclave::cli {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "base/net/node_tls.h"
+#include "base/net/tls/node_tls.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "daemon/store/store.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "base/net/listener_tls.h"
+#include "base/net/tls/listener_tls.h"
 #include "base/run/file.h"
 #include "cli/config/agent_config.h"
 #include "cli/run/surroundings.h"

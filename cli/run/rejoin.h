@@ -22,7 +22,7 @@
 
 #include "api/rpc/identity.h"
 #include "base/core/result.h"
-#include "base/net/node_tls.h"
+#include "base/net/tls/node_tls.h"
 
 namespace conclave::cli {
 

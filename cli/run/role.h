@@ -21,7 +21,7 @@
 #include "cli/run/dns_part.h"
 #include "cli/run/listeners.h"
 #include "cli/run/options.h"
-#include "cli/run/tls_part.h"
+#include "cli/run/security/tls_part.h"
 
 namespace conclave::cli {
 

@@ -13,11 +13,12 @@
 #include "api/model/security.h"
 #include "daemon/access/value_rights.h"
 #include "daemon/tables/acl.h"
-#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/deadlines.h"
+#include "daemon/tables/history/catalog_versions.h"
+#include "daemon/tables/history/shelves.h"
 #include "daemon/tables/jobs.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
@@ -32,7 +33,6 @@
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
-#include "daemon/tables/shelves.h"
 #include "daemon/tables/topic_index.h"
 
 namespace conclave::daemon {

@@ -14,7 +14,8 @@ inline constexpr std::uint64_t first_feature_level = 1;
 inline constexpr std::uint64_t supported_feature_level = 8;
 /// From here on the state may hold what access control consists of, and the cluster's authority.
 inline constexpr std::uint64_t access_control_level = 2;
-/// From here on it may hold locks with a queue (daemon/state/lock.h), and keys may be added to.
+/// From here on it may hold locks with a queue (daemon/state/locks/lock.h), and keys may be added
+/// to.
 inline constexpr std::uint64_t locks_level = 3;
 /// From here on changes keep what was before them, who made them and when
 /// (daemon/tables/changes.h).
@@ -25,13 +26,13 @@ inline constexpr std::uint64_t queues_level = 4;
 inline constexpr std::uint64_t fenced_commands_level = 5;
 /// From here on a lock may be a token bucket.
 inline constexpr std::uint64_t buckets_level = 5;
-/// From here on prefixes may have a longer past (daemon/tables/shelves.h).
+/// From here on prefixes may have a longer past (daemon/tables/history/shelves.h).
 inline constexpr std::uint64_t shelves_level = 5;
 /// From here on the change of a service instance names its node (ChangeRow::node).
 inline constexpr std::uint64_t named_nodes_level = 6;
-/// From here on keys have trails (daemon/tables/trail.h).
+/// From here on keys have trails (daemon/tables/history/trail.h).
 inline constexpr std::uint64_t trails_level = 6;
-/// From here on rows of the catalog leave versions (daemon/tables/catalog_versions.h).
+/// From here on rows of the catalog leave versions (daemon/tables/history/catalog_versions.h).
 inline constexpr std::uint64_t catalog_versions_level = 7;
 /// Release 0.3.0. A request id belongs to its token, a restore takes its revision from the clock
 /// (Restore::revision_floor), and the CA may be replaced. There are carriers, provisional and

@@ -14,8 +14,8 @@
 
 namespace conclave::daemon {
 
-/// A request for one or more locks, all or none: a claim. daemon/state/lock.h says who gets them
-/// when.
+/// A request for one or more locks, all or none: a claim. daemon/state/locks/lock.h says who gets
+/// them when.
 ///
 /// Outcome::done: it holds them, under the token Outcome::fence. Not done: it waits in the queue
 /// under that number, or, if that is 0, was refused. Its stake has the number Outcome::revision.

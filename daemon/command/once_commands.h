@@ -1,7 +1,7 @@
 #pragma once
 
 /// The commands about jobs that run once in each period, which are part of the log's schema like
-/// those in command.h. daemon/state/once.h has their rules.
+/// those in command.h. daemon/state/locks/once.h has their rules.
 
 #include <cstdint>
 #include <string>

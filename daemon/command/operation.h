@@ -45,7 +45,8 @@ enum class KvVerb : std::uint8_t {
   remove_tree,
   remove_cas,
   // Since locks_level.
-  check_fence,  ///< Somebody holds the lock `key` with the token `index` (daemon/state/lock.h).
+  check_fence,  ///< Somebody holds the lock `key` with the token `index`
+                ///< (daemon/state/locks/lock.h).
   add,          ///< Adds the number in `value` to the one in the key; a missing key has 0.
   // Since queues_level.
   touch,  ///< The key ends `index` ms from now, unless it is touched again; 0 = as it was told

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The commands about queues of tasks, which are part of the log's schema like those in command.h.
-/// daemon/state/queue.h says what becomes of a task.
+/// daemon/state/locks/queue.h says what becomes of a task.
 
 #include <cstdint>
 #include <string>

@@ -7,7 +7,7 @@
 
 #include "api/http/url.h"
 #include "base/core/printable.h"
-#include "base/net/tls_context.h"
+#include "base/net/tls/tls_context.h"
 #include "base/run/log.h"
 #include "base/run/loop_thread.h"
 #include "base/run/sleep.h"

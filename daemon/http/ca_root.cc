@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "api/codec/writer.h"
-#include "base/net/self_signed.h"
+#include "base/net/tls/self_signed.h"
 #include "base/run/random.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"

@@ -12,7 +12,7 @@
 #include "daemon/http/read.h"
 #include "daemon/http/routes.h"
 #include "daemon/read/lock_read.h"
-#include "daemon/state/lock.h"
+#include "daemon/state/locks/lock.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/locks.h"
 

@@ -1,4 +1,4 @@
-// /v1/lock: locks with a queue. daemon/state/lock.h has their rules.
+// /v1/lock: locks with a queue. daemon/state/locks/lock.h has their rules.
 
 #include <algorithm>
 #include <chrono>
@@ -20,7 +20,7 @@
 #include "daemon/http/write.h"
 #include "daemon/read/lock_read.h"
 #include "daemon/read/small_tables.h"
-#include "daemon/state/lock.h"
+#include "daemon/state/locks/lock.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 

@@ -1,4 +1,4 @@
-// /v1/once: jobs that run once in each period. daemon/state/once.h has their rules.
+// /v1/once: jobs that run once in each period. daemon/state/locks/once.h has their rules.
 
 #include "api/model/once.h"
 
@@ -16,8 +16,8 @@
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
-#include "daemon/state/lock.h"
-#include "daemon/state/once.h"
+#include "daemon/state/locks/lock.h"
+#include "daemon/state/locks/once.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/once.h"
 

@@ -14,7 +14,7 @@
 #include "base/run/loop.h"
 #include "daemon/access/read.h"
 #include "daemon/http/context.h"
-#include "daemon/tables/past.h"
+#include "daemon/tables/history/past.h"
 
 namespace conclave::daemon {
 

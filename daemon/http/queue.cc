@@ -1,4 +1,4 @@
-// /v1/queue and /v1/queues: queues of tasks. daemon/state/queue.h has their rules.
+// /v1/queue and /v1/queues: queues of tasks. daemon/state/locks/queue.h has their rules.
 
 #include <algorithm>
 #include <array>
@@ -19,7 +19,7 @@
 #include "daemon/http/task_lines.h"
 #include "daemon/http/write.h"
 #include "daemon/read/queue_read.h"
-#include "daemon/state/queue.h"
+#include "daemon/state/locks/queue.h"
 
 namespace conclave::daemon {
 

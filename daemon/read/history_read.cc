@@ -11,8 +11,8 @@
 #include "base/core/bytes.h"
 #include "base/core/utc.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/history/past.h"
 #include "daemon/tables/kv.h"
-#include "daemon/tables/past.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {

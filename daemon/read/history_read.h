@@ -7,7 +7,7 @@
 
 #include "api/model/past.h"
 #include "daemon/store/rows.h"
-#include "daemon/tables/past.h"
+#include "daemon/tables/history/past.h"
 
 namespace conclave::daemon {
 

@@ -4,11 +4,11 @@
 #include <optional>
 
 #include "api/model/member.h"
-#include "daemon/tables/catalog_versions.h"
+#include "daemon/tables/history/catalog_versions.h"
+#include "daemon/tables/history/shelves.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/shelves.h"
 
 namespace conclave::daemon {
 

@@ -8,7 +8,7 @@
 #include "api/model/record.h"
 #include "base/core/assert.h"
 #include "base/run/log.h"
-#include "daemon/state/lock.h"
+#include "daemon/state/locks/lock.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {

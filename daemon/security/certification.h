@@ -10,7 +10,7 @@
 #include "api/model/security.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/seal.h"
 #include "daemon/security/security_records.h"
 

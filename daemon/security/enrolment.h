@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/core/result.h"
-#include "base/net/tls_stream.h"
+#include "base/net/tls/tls_stream.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/security/security_records.h"
 #include "daemon/security/security_upkeep.h"

@@ -8,7 +8,7 @@
 #include "base/core/duration.h"
 #include "base/core/hash.h"
 #include "base/core/utc.h"
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/random.h"
 #include "daemon/security/join_token.h"
 #include "daemon/security/security_upkeep.h"

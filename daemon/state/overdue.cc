@@ -2,8 +2,8 @@
 
 #include "daemon/state/commands.h"
 #include "daemon/state/kv.h"
-#include "daemon/state/lock.h"
-#include "daemon/state/queue.h"
+#include "daemon/state/locks/lock.h"
+#include "daemon/state/locks/queue.h"
 #include "daemon/state/removal.h"
 #include "daemon/tables/deadlines.h"
 

@@ -6,7 +6,7 @@
 #include "base/core/assert.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/step.h"
-#include "daemon/tables/catalog_versions.h"
+#include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/row.h"

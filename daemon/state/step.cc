@@ -5,7 +5,7 @@
 
 #include "base/core/text.h"
 #include "daemon/state/trimming.h"
-#include "daemon/tables/catalog_versions.h"
+#include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"

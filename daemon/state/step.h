@@ -17,9 +17,9 @@
 #include "daemon/state/change_set.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/history/trail.h"
 #include "daemon/tables/jobs.h"
 #include "daemon/tables/meta.h"
-#include "daemon/tables/trail.h"
 
 namespace conclave::daemon {
 

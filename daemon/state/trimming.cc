@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "daemon/command/feature_level.h"
-#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/history/catalog_versions.h"
+#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/shelves.h"
 #include "daemon/tables/key.h"
-#include "daemon/tables/past.h"
 #include "daemon/tables/row.h"
-#include "daemon/tables/shelves.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {

@@ -7,7 +7,7 @@
 /// Since history_level a change also says what was there before it. An old row holds the revision
 /// at which it was written (ModifyIndex), where the change before it is. So an object's versions
 /// are a chain, and the state at revision R, for every R from Meta::changes_floor on, is the
-/// present one without the changes after R (daemon/tables/past.h).
+/// present one without the changes after R (daemon/tables/history/past.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 #include "api/model/field.h"
 #include "base/core/duration.h"
-#include "daemon/tables/trail.h"
+#include "daemon/tables/history/trail.h"
 
 namespace conclave::daemon {
 

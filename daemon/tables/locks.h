@@ -1,7 +1,7 @@
 #pragma once
 
-/// The tables of locks with a queue. daemon/state/lock.h says what claims and stakes are, and by
-/// which rules they change.
+/// The tables of locks with a queue. daemon/state/locks/lock.h says what claims and stakes are, and
+/// by which rules they change.
 
 #include <algorithm>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The table of jobs that run once in each period. daemon/state/once.h has their rules.
+/// The table of jobs that run once in each period. daemon/state/locks/once.h has their rules.
 
 #include <cstdint>
 #include <optional>

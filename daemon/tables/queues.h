@@ -1,6 +1,7 @@
 #pragma once
 
-/// The tables of queues of tasks. daemon/state/queue.h says how a task goes from state to state.
+/// The tables of queues of tasks. daemon/state/locks/queue.h says how a task goes from state to
+/// state.
 
 #include <cstdint>
 #include <optional>

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "base/core/result.h"
-#include "base/net/certified_node.h"
 #include "base/net/hello.h"
+#include "base/net/tls/certified_node.h"
 #include "raft/core/types.h"
 
 namespace conclave::raft {

@@ -18,8 +18,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CONCLAVE_SANITIZE)
   conclave_program(NAME bench_locks
     SOURCES driver.cc etcd_lock_session.cc histogram.cc http_lock_session.cc lock_load.cc machine.cc
     DEPS base_core fmt::fmt CLI11::CLI11 OpenSSL::SSL PkgConfig::NGHTTP2)
-  conclave_program(NAME bench_http_probe SOURCES http_probe.cc DEPS api_http)
-  conclave_program(NAME bench_apply_probe SOURCES apply_probe.cc machine.cc
+  conclave_program(NAME bench_http_probe SOURCES probes/http_probe.cc DEPS api_http)
+  conclave_program(NAME bench_apply_probe SOURCES probes/apply_probe.cc machine.cc
     DEPS daemon_state fmt::fmt)
-  conclave_program(NAME bench_past_probe SOURCES past_probe.cc DEPS daemon_state fmt::fmt)
+  conclave_program(NAME bench_past_probe SOURCES probes/past_probe.cc DEPS daemon_state fmt::fmt)
 endif()

@@ -1,7 +1,7 @@
 #pragma once
 
-/// A second, simple implementation of locks with a queue (daemon/state/lock.h): all claims in the
-/// order in which they arrived, gone through from the front after every change.
+/// A second, simple implementation of locks with a queue (daemon/state/locks/lock.h): all claims in
+/// the order in which they arrived, gone through from the front after every change.
 
 #include <cstdint>
 #include <string>

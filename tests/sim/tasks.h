@@ -1,7 +1,7 @@
 #pragma once
 
-/// A second, simple implementation of queues of tasks (daemon/state/queue.h): all tasks in the
-/// order in which they were put, gone through from the front.
+/// A second, simple implementation of queues of tasks (daemon/state/locks/queue.h): all tasks in
+/// the order in which they were put, gone through from the front.
 
 #include <cstdint>
 #include <string>

@@ -8,7 +8,7 @@
 
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "cli/commands/flags.h"
 
 namespace conclave::cli {

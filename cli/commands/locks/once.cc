@@ -1,4 +1,4 @@
-// `once`: a command on one host, once in each period. daemon/state/once.h has the rules.
+// `once`: a command on one host, once in each period. daemon/state/locks/once.h has the rules.
 
 #include "api/model/once.h"
 

@@ -1,10 +1,10 @@
 // Certificates of `conclave tls`, judged by OpenSSL.
 
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 
 #include <gtest/gtest.h>
 
-#include "base/net/listener_tls.h"
+#include "base/net/tls/listener_tls.h"
 #include "base/run/clock.h"
 #include "tests/tls_server/authority.h"
 

@@ -1,10 +1,10 @@
 // Which node a certificate is for, and whether it was revoked.
 
-#include "base/net/certified_node.h"
+#include "base/net/tls/certified_node.h"
 
 #include <gtest/gtest.h>
 
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/clock.h"
 
 namespace conclave {

@@ -1,6 +1,6 @@
 // Certificates between nodes, with and without the cluster's key, over real sockets.
 
-#include "base/net/node_tls.h"
+#include "base/net/tls/node_tls.h"
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -9,9 +9,9 @@
 #include <functional>
 #include <optional>
 
-#include "base/net/certificates.h"
 #include "base/net/dial.h"
 #include "base/net/listener.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/clock.h"
 #include "tests/tls_server/authority.h"
 

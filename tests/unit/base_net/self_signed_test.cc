@@ -1,5 +1,5 @@
 // Oracle: OpenSSL's own verification, and RFC 5280 for what a root must say.
-#include "base/net/self_signed.h"
+#include "base/net/tls/self_signed.h"
 
 #include <gtest/gtest.h>
 #include <openssl/pem.h>

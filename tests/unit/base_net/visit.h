@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/net/connection.h"
-#include "base/net/tls_context.h"
+#include "base/net/tls/tls_context.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 

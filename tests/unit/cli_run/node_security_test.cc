@@ -1,4 +1,4 @@
-#include "cli/run/node_security.h"
+#include "cli/run/security/node_security.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

@@ -1,11 +1,11 @@
-#include "cli/run/security_keeper.h"
+#include "cli/run/security/security_keeper.h"
 
 #include <gtest/gtest.h>
 
 #include <filesystem>
 #include <functional>
 
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/clock.h"
 
 namespace conclave::cli {

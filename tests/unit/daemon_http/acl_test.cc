@@ -5,7 +5,7 @@
 #include "api/acl/built_in.h"
 #include "api/codec/json_value.h"
 #include "base/core/printable.h"
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -1,7 +1,7 @@
 // /v1/queue, and keys with a time of their own.
 #include "api/model/queue.h"
 #include "api/codec/reader.h"
-#include "daemon/state/queue.h"
+#include "daemon/state/locks/queue.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
 namespace conclave::daemon {

@@ -5,7 +5,7 @@
 #include "api/model/record.h"
 #include "api/model/security_step.h"
 #include "api/rpc/lasting_calls.h"
-#include "base/net/certificates.h"
+#include "base/net/tls/certificates.h"
 #include "daemon/security/certification.h"
 #include "daemon/security/enrolment.h"
 #include "daemon/security/join_token.h"

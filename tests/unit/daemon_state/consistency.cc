@@ -6,10 +6,11 @@
 #include <set>
 
 #include "base/core/text.h"
-#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/coordinates.h"
 #include "daemon/tables/deadlines.h"
+#include "daemon/tables/history/catalog_versions.h"
+#include "daemon/tables/history/shelves.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"
@@ -20,7 +21,6 @@
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
-#include "daemon/tables/shelves.h"
 #include "daemon/tables/topic_index.h"
 
 namespace conclave::daemon {

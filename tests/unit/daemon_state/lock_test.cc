@@ -1,6 +1,6 @@
-// Locks with a queue, by the rules in daemon/state/lock.h.
+// Locks with a queue, by the rules in daemon/state/locks/lock.h.
 
-#include "daemon/state/lock.h"
+#include "daemon/state/locks/lock.h"
 
 #include "daemon/tables/key.h"
 #include "daemon/tables/locks.h"

@@ -1,10 +1,10 @@
 // Nodes, services and checks as they were. random_test.cc compares all rows with those of then.
 
-#include "daemon/tables/catalog_versions.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/history/catalog_versions.h"
+#include "daemon/tables/history/past.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/nodes.h"
-#include "daemon/tables/past.h"
 #include "daemon/tables/services.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/counted_rows.h"

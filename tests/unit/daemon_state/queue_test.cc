@@ -1,6 +1,6 @@
-// Queues of tasks, by the rules in daemon/state/queue.h, and keys with a time of their own.
+// Queues of tasks, by the rules in daemon/state/locks/queue.h, and keys with a time of their own.
 
-#include "daemon/state/queue.h"
+#include "daemon/state/locks/queue.h"
 
 #include "daemon/state/kv.h"
 #include "daemon/tables/deadlines.h"

@@ -3,9 +3,9 @@
 #include <map>
 
 #include "base/core/rng.h"
+#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/shelves.h"
 #include "daemon/tables/key.h"
-#include "daemon/tables/past.h"
-#include "daemon/tables/shelves.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/machine.h"
 

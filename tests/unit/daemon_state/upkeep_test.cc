@@ -2,8 +2,8 @@
 // feature level.
 
 #include "daemon/tables/changes.h"
+#include "daemon/tables/history/past.h"
 #include "daemon/tables/members.h"
-#include "daemon/tables/past.h"
 #include "daemon/tables/requests.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"

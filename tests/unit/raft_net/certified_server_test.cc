@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "base/net/certificates.h"
 #include "base/net/dial.h"
 #include "base/net/listener.h"
+#include "base/net/tls/certificates.h"
 #include "base/run/clock.h"
 #include "raft/net/peer_links.h"
 #include "tests/tls_server/authority.h"

@@ -1,0 +1,84 @@
+#include "base/net/tls/key_proof.h"
+
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/core/assert.h"
+#include "base/net/hello.h"
+
+namespace conclave {
+namespace {
+
+constexpr std::string_view caller_label = "EXPORTER-conclave-key-of-caller";
+constexpr std::string_view called_label = "EXPORTER-conclave-key-of-called";
+constexpr std::size_t proof_bytes = 32;
+
+std::string proof(const FramedStream& stream, const TlsKeyring::Shared& key,
+                  std::string_view label) {
+  const std::string secret = stream.tls()->shared_secret(label);
+  std::string made(proof_bytes, '\0');
+  unsigned int size = 0;
+  const auto* result = HMAC(EVP_sha256(), key.secret.data(), static_cast<int>(key.secret.size()),
+                            reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
+                            reinterpret_cast<unsigned char*>(made.data()), &size);
+  CONCLAVE_ASSERT(result != nullptr && size == proof_bytes);
+  return made;
+}
+
+bool is_proof(std::string_view given, const std::string& expected) {
+  return given.size() == expected.size() &&
+         CRYPTO_memcmp(given.data(), expected.data(), expected.size()) == 0;
+}
+
+/// Exactly so many bytes; fewer if the peer closes.
+Task<std::string> read_raw(FramedStream* stream, std::size_t size) {
+  for (;;) {
+    if (const auto bytes = stream->take_raw(size)) co_return std::string(*bytes);
+    const Result<bool> more = co_await stream->receive();
+    if (!more || !*more) co_return std::string();
+  }
+}
+
+}  // namespace
+
+Task<Result<void>> show_key(std::shared_ptr<FramedStream> stream,
+                            std::shared_ptr<TlsKeyring> keyring) {
+  const TlsKeyring::Shared key = keyring->shared().front();
+  const std::string bytes = key.identity + proof(*stream, key, caller_label);
+  const Result<void> sent = co_await stream->write(bytes);
+  if (!sent) co_return sent;
+  const std::string answer = co_await read_raw(stream.get(), proof_bytes);
+  if (is_proof(answer, proof(*stream, key, called_label))) co_return Result<void>();
+  co_return fail(ErrorCode::denied,
+                 "the other side does not accept our `encrypt` key: it has another, or none, "
+                 "or it has refused this node's certificate");
+}
+
+Task<Result<void>> ask_for_key(std::shared_ptr<FramedStream> stream,
+                               std::shared_ptr<TlsKeyring> keyring) {
+  const std::string own_name = keyring->shared().front().identity;
+  const std::size_t name_bytes = own_name.size();
+  // A caller without a key begins with its hello and says no more.
+  std::string given = co_await read_raw(stream.get(), preamble_bytes);
+  if (own_name.starts_with(given)) {
+    given += co_await read_raw(stream.get(), name_bytes + proof_bytes - preamble_bytes);
+  }
+  const std::string_view name = std::string_view(given).substr(0, name_bytes);
+  const auto& keys = keyring->shared();
+  const auto at = std::ranges::find(keys, name, &TlsKeyring::Shared::identity);
+  if (at == keys.end() ||
+      !is_proof(std::string_view(given).substr(name_bytes), proof(*stream, *at, caller_label))) {
+    co_return fail(ErrorCode::denied,
+                   "this cluster has `encrypt` set, and the caller has not shown its key");
+  }
+  const std::string answer = proof(*stream, *at, called_label);
+  co_return co_await stream->write(answer);
+}
+
+}  // namespace conclave

@@ -1,0 +1,62 @@
+#include "base/net/tls/node_tls.h"
+
+#include <fmt/format.h>
+
+#include "base/core/assert.h"
+
+namespace conclave {
+namespace {
+
+bool has_authorities(const TlsOptions& options) {
+  return !options.ca_file.empty() || !options.ca_path.empty();
+}
+
+}  // namespace
+
+Result<std::shared_ptr<NodeCertificates>> NodeCertificates::open(const NodeTlsOptions& options) {
+  std::shared_ptr<NodeCertificates> made(new NodeCertificates());
+  CONCLAVE_TRY(made->reload(options));
+  return made;
+}
+
+std::shared_ptr<NodeCertificates> NodeCertificates::of_stranger() {
+  auto made = open({});
+  CONCLAVE_ASSERT_WHY(made.has_value(), "there are no files to read");
+  (*made)->is_stranger_ = true;
+  return std::move(*made);
+}
+
+Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
+  if (options.verify_outgoing && !has_authorities(options.tls)) {
+    return refuse("VerifyOutgoing set but no CA certificates were provided");
+  }
+  TlsOptions incoming = options.tls;
+  incoming.verify = options.verify_incoming;
+  TlsOptions outgoing = options.tls;
+  outgoing.verify = options.verify_outgoing;
+  // Agents are called too, by those who join: who may act as a server is asked after the hello.
+  outgoing.verify_name = false;
+  if (outgoing.certificate_file.empty() || outgoing.key_file.empty()) {
+    outgoing.certificate_file.clear();
+    outgoing.key_file.clear();
+  }
+  CONCLAVE_TRY_ASSIGN(auto listener, ListenerTls::open(incoming));
+  const bool is_tighter = options.verify_outgoing && !options_.verify_outgoing;
+  options_ = options;
+  listener_ = std::move(listener);
+  caller_ = std::make_unique<TlsContext>(std::move(outgoing));
+  if (!is_tighter) return {};
+  for (const auto& told : tightened_) told();
+  return {};
+}
+
+bool NodeCertificates::calls_with_tls() const {
+  return is_stranger_ || has_authorities(options_.tls);
+}
+
+std::string no_server_certificate(const NodeTls& tls) {
+  return fmt::format("its certificate is not for {}, so it may not act as a server",
+                     tls.certificates ? tls.certificates->options().server_name : "a server");
+}
+
+}  // namespace conclave

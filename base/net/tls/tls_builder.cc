@@ -1,0 +1,309 @@
+#include "base/net/tls/tls_builder.h"
+
+#include <fmt/format.h>
+#include <openssl/bio.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+
+#include <openssl/x509v3.h>
+#include <cstring>
+#include <filesystem>
+#include <memory>
+#include <vector>
+
+#include "base/core/bytes.h"
+#include "base/core/pem.h"
+#include "base/net/tls/certified_node.h"
+#include "base/run/file.h"
+
+namespace conclave {
+namespace {
+
+/// Most intermediate authorities in a chain; the public web needs two or three.
+constexpr int chain_depth_max = 8;
+/// OpenSSL's level 1: no RSA below 1024 bits and no SHA-1, as in Go.
+constexpr int security_level = 1;
+/// TLS before 1.2 signs with SHA-1. Only for those who ask for it.
+constexpr int security_level_of_old_versions = 0;
+/// For TLS 1.2, the best first. The list includes what older versions of Go offered, because
+/// checked services are often old.
+constexpr const char* suites_of_go =
+    "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA1:kRSA+AESGCM:kRSA+AES+SHA1";
+/// For TLS 1.3, in Go's order. OpenSSL's own begins with the longer key, which takes more time.
+constexpr const char* suites_13 =
+    "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
+constexpr const char* groups = "X25519:P-256:P-384:P-521";
+
+int number_of(TlsVersion version) {
+  switch (version) {
+    case TlsVersion::v1_0:
+      return TLS1_VERSION;
+    case TlsVersion::v1_1:
+      return TLS1_1_VERSION;
+    case TlsVersion::v1_2:
+      return TLS1_2_VERSION;
+    case TlsVersion::v1_3:
+      return TLS1_3_VERSION;
+  }
+  return TLS1_2_VERSION;
+}
+
+struct Fault {
+  std::string reason;
+  bool unreadable = false;  ///< The file cannot be opened: `reason` is that of errno.
+};
+
+/// Why the last call failed: errno for files that cannot be opened, otherwise OpenSSL's own text.
+Fault last_fault() {
+  const unsigned long code = ERR_peek_last_error();
+  for (unsigned long each = ERR_get_error(); each != 0; each = ERR_get_error()) {
+    if (ERR_SYSTEM_ERROR(each)) {
+      ERR_clear_error();
+      return {std::strerror(ERR_GET_REASON(each)), true};
+    }
+  }
+  const char* reason = ERR_reason_error_string(code);
+  return {reason == nullptr ? "unknown reason" : reason};
+}
+
+/// The same for a file that could not be loaded. OpenSSL's reason for most mistakes is "PEM lib".
+Fault fault_of(const std::string& path, PemKind kind) {
+  constexpr std::size_t pem_bytes_max = 1 << 20;
+  Fault fault = last_fault();
+  const auto content = read_file(path, pem_bytes_max);
+  const std::string_view problem = content ? pem_problem(*content, kind) : "";
+  if (!problem.empty()) fault = {fmt::format("the file {}", problem)};
+  return fault;
+}
+
+std::unexpected<Error> set_up_failed() {
+  return fail(ErrorCode::failed, "tls: set-up failed: " + last_fault().reason);
+}
+
+/// "open ca.pem: no such file or directory", as Go says it.
+std::string go_words(const std::string& path, Fault fault) {
+  if (!fault.unreadable) return path + ": " + fault.reason;
+  if (!fault.reason.empty()) fault.reason[0] = static_cast<char>(std::tolower(fault.reason[0]));
+  return "open " + path + ": " + fault.reason;
+}
+
+Result<void> trust_file(SSL_CTX* context, const std::string& path, TlsSide side) {
+  if (SSL_CTX_load_verify_file(context, path.c_str()) == 1) return {};
+  const Fault fault = last_fault();
+  if (side == TlsSide::client) {
+    return fail(ErrorCode::bad_request,
+                fmt::format("Error loading CA File: {}: {}", path, fault.reason));
+  }
+  return fail(
+      ErrorCode::bad_request,
+      fault.unreadable
+          ? fmt::format("Error loading from {}: {}", path, go_words(path, fault))
+          : fmt::format("failed to parse PEM {}: it has no certificate that can be read", path));
+}
+
+Result<void> trust_text(SSL_CTX* context, const std::string& pem) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text(
+      BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &BIO_free);
+  std::size_t added = 0;
+  while (text != nullptr) {
+    const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+        PEM_read_bio_X509(text.get(), nullptr, refuse_pass_phrase, nullptr), &X509_free);
+    if (certificate == nullptr) break;
+    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate.get());
+    ++added;
+  }
+  ERR_clear_error();
+  if (added > 0) return {};
+  return refuse("failed to parse PEM: it has no certificate that can be read");
+}
+
+/// OpenSSL reads directories only if files are named by hashes, which users' files are not.
+Result<void> trust_directory(SSL_CTX* context, const std::string& path, TlsSide side) {
+  std::error_code error;
+  std::size_t files = 0;
+  for (auto entry = std::filesystem::recursive_directory_iterator(path, error);
+       !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
+    if (!entry->is_regular_file(error)) continue;
+    CONCLAVE_TRY(trust_file(context, entry->path().string(), side));
+    ++files;
+  }
+  if (error || files == 0) {
+    return fail(ErrorCode::bad_request, fmt::format("Error loading CA Path: {}: {}", path,
+                                                    error ? error.message() : "no files"));
+  }
+  return {};
+}
+
+Result<void> trust(SSL_CTX* context, const TlsOptions& options, TlsSide side) {
+  const bool client = side == TlsSide::client;
+  if (client && !options.verify) return {};
+  if (!options.ca_text.empty()) return trust_text(context, options.ca_text);
+  if (!options.ca_file.empty()) return trust_file(context, options.ca_file, side);
+  if (!options.ca_path.empty()) return trust_directory(context, options.ca_path, side);
+  if (!client) {
+    // The system's authorities would let in everybody with a web site.
+    if (options.verify) return refuse("VerifyIncoming set but no CA certificates were provided");
+    return {};
+  }
+  if (SSL_CTX_set_default_verify_paths(context) == 1) return {};
+  return fail(ErrorCode::failed, "Error loading the system's CAs: " + last_fault().reason);
+}
+
+Result<void> identify_client(SSL_CTX* context, const TlsOptions& options) {
+  if (options.certificate_file.empty() != options.key_file.empty()) {
+    return fail(ErrorCode::bad_request,
+                "both client cert and client key must be provided, or neither");
+  }
+  if (options.certificate_file.empty()) return {};
+  if (SSL_CTX_use_certificate_chain_file(context, options.certificate_file.c_str()) != 1) {
+    return fail(ErrorCode::bad_request,
+                fmt::format("Error loading client cert {}: {}", options.certificate_file,
+                            fault_of(options.certificate_file, PemKind::certificate).reason));
+  }
+  if (SSL_CTX_use_PrivateKey_file(context, options.key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(context) != 1) {
+    return fail(ErrorCode::bad_request,
+                fmt::format("Error loading client key {}: {}", options.key_file,
+                            fault_of(options.key_file, PemKind::private_key).reason));
+  }
+  return {};
+}
+
+/// As in Consul, one file without the other means that there is no certificate.
+Result<void> identify_server(SSL_CTX* context, const TlsOptions& options) {
+  const std::string& certificate = options.certificate_file;
+  const std::string& key = options.key_file;
+  if (certificate.empty() || key.empty()) {
+    if (!options.verify) return {};
+    return refuse(
+        "VerifyIncoming requires either a Cert and Key pair in the configuration file, or "
+        "auto_encrypt/auto_config be enabled");
+  }
+  const auto cannot_load = [](const std::string& why) {
+    return refuse("Failed to load cert/key pair: " + why);
+  };
+  if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
+    return cannot_load(go_words(certificate, fault_of(certificate, PemKind::certificate)));
+  }
+  if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) == 1 &&
+      SSL_CTX_check_private_key(context) == 1) {
+    return {};
+  }
+  const int reason = ERR_GET_REASON(ERR_peek_last_error());
+  if (ERR_GET_LIB(ERR_peek_last_error()) == ERR_LIB_X509 &&
+      (reason == X509_R_KEY_VALUES_MISMATCH || reason == X509_R_KEY_TYPE_MISMATCH)) {
+    ERR_clear_error();
+    return cannot_load(fmt::format(
+        "tls: private key does not match public key: {} is not the key of {}", key, certificate));
+  }
+  return cannot_load(go_words(key, fault_of(key, PemKind::private_key)));
+}
+
+Result<void> offer(SSL_CTX* context, const std::vector<std::string>& protocols) {
+  std::string wire;
+  for (const std::string& name : protocols) {
+    append_u8(wire, static_cast<std::uint8_t>(name.size()));
+    wire += name;
+  }
+  const auto* bytes = reinterpret_cast<const unsigned char*>(wire.data());
+  // Unlike similar functions this one returns 0 on success.
+  if (wire.empty() ||
+      SSL_CTX_set_alpn_protos(context, bytes, static_cast<unsigned>(wire.size())) == 0)
+    return {};
+  return set_up_failed();
+}
+
+/// Go's rule: of the usages only the extended ones count, in every certificate that lists some.
+bool allows_use(X509_STORE_CTX* chain) {
+  const auto* session = static_cast<const SSL*>(
+      X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const std::uint32_t wanted = SSL_is_server(session) == 1 ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+  const STACK_OF(X509)* certificates = X509_STORE_CTX_get0_chain(chain);
+  for (int i = 0; i < sk_X509_num(certificates); ++i) {
+    // All bits are set if it lists none.
+    const std::uint32_t usages = X509_get_extended_key_usage(sk_X509_value(certificates, i));
+    if ((usages & (wanted | XKU_ANYEKU)) == 0) return false;
+  }
+  return true;
+}
+
+/// Verification as usual, then the usages, and whether the cluster has revoked the certificate.
+int verify_chain(X509_STORE_CTX* chain, void* list) {
+  const int good = X509_verify_cert(chain);
+  if (good != 1) return good;
+  const auto reject = [chain](int error) {
+    X509_STORE_CTX_set_error(chain, error);
+    return X509_STORE_CTX_get_verify_cb(chain)(0, chain);
+  };
+  if (!allows_use(chain)) return reject(X509_V_ERR_INVALID_PURPOSE);
+  const auto& revoked = *static_cast<const std::vector<RevokedCertificates>*>(list);
+  if (revoked.empty()) return 1;
+  const auto node = certified_node(X509_STORE_CTX_get0_cert(chain));
+  return node && is_revoked(*node, revoked) ? reject(X509_V_ERR_CERT_REVOKED) : 1;
+}
+
+void free_revoked(void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
+  delete static_cast<std::vector<RevokedCertificates>*>(list);
+}
+
+/// The list lives as long as the context, which connections share.
+bool verify_as_go_does(SSL_CTX* context, const std::vector<RevokedCertificates>& revoked) {
+  static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_revoked);
+  auto list = std::make_unique<std::vector<RevokedCertificates>>(revoked);
+  if (SSL_CTX_set_ex_data(context, index, list.get()) != 1) return false;
+  SSL_CTX_set_cert_verify_callback(context, verify_chain, list.release());
+  // Every trusted certificate is an anchor, also an intermediate CA without its root.
+  return X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
+         SSL_CTX_set_purpose(context, X509_PURPOSE_ANY) == 1;
+}
+
+/// The file may come later than the process.
+Result<void> trust_more(SSL_CTX* context, const TlsOptions& options, TlsSide side) {
+  std::error_code unknown;
+  const std::string& path = options.also_ca_file;
+  const bool is_there = !path.empty() && std::filesystem::exists(path, unknown);
+  return options.verify && is_there ? trust_file(context, path, side) : Result<void>();
+}
+
+int verify_mode(const TlsOptions& options, TlsSide side) {
+  if (!options.verify) return SSL_VERIFY_NONE;
+  return side == TlsSide::client ? SSL_VERIFY_PEER
+                                 : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+}
+
+}  // namespace
+
+Result<TlsContextPtr> build_tls_context(const TlsOptions& options, TlsSide side) {
+  ERR_clear_error();
+  const bool client = side == TlsSide::client;
+  TlsContextPtr context(SSL_CTX_new(client ? TLS_client_method() : TLS_server_method()));
+  SSL_CTX* raw = context.get();
+  const char* suites = options.suites.empty() ? suites_of_go : options.suites.c_str();
+  if (raw == nullptr || SSL_CTX_set_min_proto_version(raw, number_of(options.oldest)) != 1 ||
+      SSL_CTX_set_cipher_list(raw, suites) != 1 || SSL_CTX_set_ciphersuites(raw, suites_13) != 1 ||
+      SSL_CTX_set1_groups_list(raw, groups) != 1 || SSL_CTX_set_num_tickets(raw, 0) != 1) {
+    return set_up_failed();
+  }
+  SSL_CTX_set_security_level(
+      raw, options.oldest < TlsVersion::v1_2 ? security_level_of_old_versions : security_level);
+  // Servers without secure renegotiation are safe here, because we never renegotiate.
+  SSL_CTX_set_options(
+      raw, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
+               (client ? SSL_OP_LEGACY_SERVER_CONNECT : SSL_OP_CIPHER_SERVER_PREFERENCE));
+  SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
+  // Frees the 34 KiB of buffers of idle connections.
+  SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
+                            SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_verify_depth(raw, chain_depth_max);
+  SSL_CTX_set_verify(raw, verify_mode(options, side), nullptr);
+  SSL_CTX_set_default_passwd_cb(raw, refuse_pass_phrase);
+  if (!verify_as_go_does(raw, options.revoked)) return set_up_failed();
+  CONCLAVE_TRY(offer(raw, options.protocols));
+  CONCLAVE_TRY(trust(raw, options, side));
+  CONCLAVE_TRY(trust_more(raw, options, side));
+  CONCLAVE_TRY(client ? identify_client(raw, options) : identify_server(raw, options));
+  return context;
+}
+
+}  // namespace conclave

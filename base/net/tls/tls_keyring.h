@@ -1,0 +1,63 @@
+#pragma once
+
+/// The cluster's keys (`encrypt`): only nodes that have one can connect, and nobody else can read
+/// the traffic. TLS 1.3 with an external pre-shared key and ECDHE (RFC 8446 section 2.2), so that
+/// recorded traffic stays secret even if a key is stolen later; no certificates.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/net/tls/tls_context.h"
+
+namespace conclave {
+
+/// From the configuration: base64 of 16, 24 or 32 bytes. The error does not repeat the key.
+Result<std::string> decode_encrypt_key(std::string_view base64);
+
+/// Several keys are valid at once, so that a key can be replaced server by server: add the new one
+/// everywhere, use it everywhere, remove the old one everywhere. Changes affect new connections
+/// only. One loop at a time.
+class TlsKeyring {
+ public:
+  /// `keys`: at least one, as returned by decode_encrypt_key(). The first is the one we use
+  /// ourselves.
+  explicit TlsKeyring(std::vector<std::string> keys);
+  ~TlsKeyring();
+  TlsKeyring(const TlsKeyring&) = delete;
+  TlsKeyring& operator=(const TlsKeyring&) = delete;
+
+  void set_keys(std::vector<std::string> keys);
+  const std::vector<std::string>& keys() const { return keys_; }
+
+  Result<TlsContext::Session> new_client();
+  Result<TlsContext::Session> new_server();
+  /// Lets a server's session with a certificate take callers with one of our keys instead.
+  bool accept_keys(ssl_st* session) const;
+
+  /// What OpenSSL gets for each key: a name that reveals nothing about it, and the secret derived
+  /// from it.
+  struct Shared {
+    std::string identity;
+    std::string secret;
+  };
+  const std::vector<Shared>& shared() const { return shared_; }
+
+ private:
+  using ContextPtr = std::unique_ptr<ssl_ctx_st, TlsContext::Release>;
+  Result<TlsContext::Session> new_session(ContextPtr& context, bool server);
+
+  std::vector<std::string> keys_;
+  std::vector<Shared> shared_;
+  ContextPtr client_;
+  ContextPtr server_;
+};
+
+/// Explains a failed handshake between members of a cluster: which side lacks which
+/// key.
+Error keyed_handshake_error(const Error& error, bool server);
+/// The same for certificates.
+Error certified_handshake_error(const Error& error, bool server);
+
+}  // namespace conclave

@@ -1,0 +1,104 @@
+#include "cli/run/security/node_security.h"
+
+#include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/codec/json_file.h"
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "api/model/security_step.h"
+#include "base/run/file.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::size_t file_bytes_max = 4 << 20;
+
+/// node.json. Members are only ever added.
+struct KeptSecurity {
+  std::uint64_t number = 0;
+  std::string step;
+  std::vector<api::RevokedNode> revoked;
+  std::string token;
+
+  static constexpr auto fields() {
+    using K = KeptSecurity;
+    return api::FieldTable{api::field(0, "Number", &K::number), api::field(0, "Step", &K::step),
+                           api::field(0, "Revoked", &K::revoked),
+                           api::field(0, "Token", &K::token)};
+  }
+};
+
+/// "" if there is no such file.
+Result<std::string> read_if_there(const std::string& path) {
+  if (!path_exists(path)) return std::string();
+  return read_file(path, file_bytes_max);
+}
+
+Result<void> write_if_changed(const std::string& path, const std::string& text) {
+  CONCLAVE_TRY_ASSIGN(const std::string before, read_if_there(path));
+  return before == text ? Result<void>() : write_file_atomically(path, text);
+}
+
+}  // namespace
+
+SecurityFiles::SecurityFiles(const std::string& data_dir)
+    : directory(data_dir + "/security"),
+      state(directory + "/node.json"),
+      certificate(directory + "/node.pem"),
+      key(directory + "/node-key.pem"),
+      authorities(directory + "/authorities.pem") {}
+
+Result<NodeSecurity> load_node_security(const std::string& data_dir) {
+  const SecurityFiles files(data_dir);
+  if (!path_exists(files.state)) return NodeSecurity{};
+  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(files.state, file_bytes_max));
+  // Errors of the parser could quote the token.
+  const auto json = api::parse_json_file(text);
+  KeptSecurity kept;
+  const bool is_read = json.has_value() && api::read_json(*json, kept).has_value();
+  const auto step = api::parse_step(kept.step);
+  if (!is_read || !step) {
+    const char* problem =
+        is_read && !kept.step.empty()
+            ? " has an unknown step, so a later version wrote it: run that version"
+            : " cannot be read: put back a copy of it";
+    return fail(ErrorCode::corrupt, files.state + problem + ", or remove " + files.directory +
+                                        " and let this node join again with a join token");
+  }
+  return NodeSecurity{.number = kept.number,
+                      .step = *step,
+                      .revoked = std::move(kept.revoked),
+                      .token = std::move(kept.token)};
+}
+
+Result<void> store_node_security(const std::string& data_dir, const NodeSecurity& security) {
+  const SecurityFiles files(data_dir);
+  CONCLAVE_TRY(make_directories(files.directory));
+  const KeptSecurity kept{.number = security.number,
+                          .step = std::string(api::step_text(security.step)),
+                          .revoked = security.revoked,
+                          .token = security.token};
+  return write_file_atomically(files.state, api::to_json(kept) + "\n");
+}
+
+Result<NodePapers> load_node_papers(const std::string& data_dir) {
+  const SecurityFiles files(data_dir);
+  NodePapers papers;
+  CONCLAVE_TRY_ASSIGN(papers.certificate, read_if_there(files.certificate));
+  CONCLAVE_TRY_ASSIGN(papers.key, read_if_there(files.key));
+  CONCLAVE_TRY_ASSIGN(papers.authorities, read_if_there(files.authorities));
+  return papers;
+}
+
+Result<void> store_node_papers(const std::string& data_dir, const NodePapers& papers) {
+  const SecurityFiles files(data_dir);
+  CONCLAVE_TRY(make_directories(files.directory));
+  CONCLAVE_TRY(write_if_changed(files.authorities, papers.authorities));
+  CONCLAVE_TRY(write_if_changed(files.key, papers.key));
+  return write_if_changed(files.certificate, papers.certificate);
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,42 @@
+#pragma once
+
+/// Nodes, services, checks and their indexes as they were at a revision: for each row the present
+/// one or one of its earlier versions (catalog_versions.h). Only these tables may be asked for.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "daemon/store/rows.h"
+#include "daemon/tables/history/catalog_versions.h"
+
+namespace conclave::daemon {
+
+class PastCatalog final : public ReadRows {
+ public:
+  /// Requires: every row that ended after `revision` has its version. `rows` outlive this object.
+  PastCatalog(const ReadRows& rows, std::uint64_t revision) : rows_(rows), revision_(revision) {}
+
+  std::optional<std::string_view> get(std::string_view key) const override;
+  void scan(std::string_view from, Visitor visit) const override {
+    scan_prefix_from(from.substr(0, 1), from, visit);
+  }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override;
+
+ private:
+  using OwnedRows = std::vector<std::pair<std::string, std::string>>;
+
+  std::optional<std::string_view> ended_by(ChangeOp end, std::string_view key) const;
+  std::optional<std::string_view> row_of(const CatalogVersion& version,
+                                         std::uint64_t ended_at) const;
+  OwnedRows erased_since(std::string_view prefix, std::string_view from) const;
+
+  const ReadRows& rows_;
+  const std::uint64_t revision_;
+};
+
+}  // namespace conclave::daemon
