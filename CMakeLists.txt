@@ -18,7 +18,7 @@ foreach(folder
     base/core base/run base/net
     raft/core raft/wal raft/net raft/host
     api/model api/codec api/msgpack api/query api/hcl api/acl api/http api/http2 api/audit
-    api/rest api/ui api/rpc api/claims api/archive
+    api/rest api/ui api/rpc api/locks api/archive
     daemon/command daemon/store daemon/tables daemon/state daemon/read
     daemon/snapshot daemon/consul daemon/replica daemon/access daemon/expiry
     daemon/members daemon/security daemon/stream daemon/http

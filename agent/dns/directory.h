@@ -1,7 +1,7 @@
 #pragma once
 
 /// The source of the data that DNS serves: a server reads its own state (daemon/dns), an agent asks
-/// a server (link_directory.h). DNS keeps the findings in views (agent/dns/views.h) until the
+/// a server (link_directory.h). DNS keeps the findings in views (agent/dns/dns_cache.h) until the
 /// directory reports a change. Everything here runs on the DNS loop.
 
 #include <compare>

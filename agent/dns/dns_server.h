@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "agent/dns/directory.h"
+#include "agent/dns/dns_cache.h"
 #include "agent/dns/options.h"
 #include "agent/dns/recursor.h"
 #include "agent/dns/resolver.h"
 #include "agent/dns/tcp_service.h"
 #include "agent/dns/udp_service.h"
-#include "agent/dns/views.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"

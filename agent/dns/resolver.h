@@ -10,11 +10,11 @@
 #include <string_view>
 
 #include "agent/dns/answer.h"
+#include "agent/dns/dns_cache.h"
 #include "agent/dns/options.h"
 #include "agent/dns/question.h"
 #include "agent/dns/recursor.h"
 #include "agent/dns/trim.h"
-#include "agent/dns/views.h"
 #include "base/core/rng.h"
 #include "base/net/repeats.h"
 #include "base/run/clock.h"

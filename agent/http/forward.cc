@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "agent/http/claims.h"
 #include "agent/http/held_upload.h"
+#include "agent/http/lock_calls.h"
 #include "agent/http/relay.h"
 #include "agent/link/repeat.h"
 #include "api/audit/entry.h"

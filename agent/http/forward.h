@@ -8,9 +8,9 @@
 
 #include "agent/http/shared_stream.h"
 #include "agent/link/link.h"
+#include "agent/link/read_cache.h"
 #include "agent/link/shared_queries.h"
-#include "agent/link/views.h"
-#include "api/claims/carrier.h"
+#include "api/locks/connection_locks.h"
 #include "api/rest/router.h"
 #include "base/core/duration.h"
 

@@ -18,8 +18,8 @@
 
 #include "agent/http/stream_source.h"
 #include "api/http/message.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 
 namespace conclave::agent {
 

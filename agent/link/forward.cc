@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
-#include "agent/link/impatience.h"
 #include "agent/link/link.h"
 #include "agent/link/repeat.h"
+#include "agent/link/stall_detector.h"
 #include "api/http/body_stream.h"
 #include "api/model/agent_catalog.h"
 #include "api/rpc/forwarded.h"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/link/impatience.h"
+#include "agent/link/stall_detector.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {

@@ -23,9 +23,9 @@
 #include "base/core/rng.h"
 #include "base/net/repeats.h"
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "base/run/waiter.h"
 
 namespace conclave::agent {
 

@@ -24,8 +24,8 @@
 #include "agent/rules/validate.h"
 #include "base/core/rng.h"
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 
 namespace conclave::agent {
 

@@ -19,8 +19,8 @@
 #include "base/core/duration.h"
 #include "base/core/rng.h"
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 
 namespace conclave::agent {
 

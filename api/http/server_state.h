@@ -19,8 +19,8 @@
 #include "api/http/server.h"
 #include "api/http/server_metrics.h"
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/sleep.h"
-#include "base/run/waiter.h"
 
 namespace conclave::api {
 

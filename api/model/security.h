@@ -1,7 +1,7 @@
 #pragma once
 
 /// How far a cluster is closed, one replicated value for all of it: `conclave cluster secure` leads
-/// it from step to step (daemon/security/security_upkeep.h). The cluster's own certificate
+/// it from step to step (daemon/security/security_controller.h). The cluster's own certificate
 /// authority is in it, its key sealed.
 
 #include <cstdint>

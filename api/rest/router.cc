@@ -12,7 +12,7 @@
 #include "api/codec/indent.h"
 #include "api/http/response_head.h"
 #include "api/http/target.h"
-#include "api/rest/forms.h"
+#include "api/rest/encodings.h"
 #include "api/rest/parameters.h"
 #include "api/rest/path_rules.h"
 #include "api/rest/respond.h"

@@ -13,10 +13,10 @@
 
 #include "api/audit/audit_log.h"
 #include "api/http/server.h"
+#include "api/rest/encoding_cache.h"
 #include "api/rest/loop_delay.h"
 #include "api/rest/origins.h"
 #include "api/rest/request_limits.h"
-#include "api/rest/shared_forms.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 

@@ -11,7 +11,7 @@
 
 #include "api/http/message.h"
 #include "api/rpc/rpc_frame.h"
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 
 namespace conclave::api {
 

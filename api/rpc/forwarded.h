@@ -25,7 +25,7 @@ inline constexpr std::string_view takes_body_header = "x-conclave-takes-body";
 /// A request id that an agent has made up, so that it can repeat a request for a lock or a task.
 /// Unlike a client's id it is never refused: a server that cannot honour it ignores it.
 inline constexpr std::string_view ticket_header = "x-conclave-ticket";
-/// The agent carries the claim that the request makes: the id of its lease (api/claims/calls.h).
+/// The agent carries the claim that the request makes: the id of its lease (api/locks/calls.h).
 inline constexpr std::string_view carrier_header = "x-conclave-carrier";
 
 /// What clients are told when nothing was done because there is no leader.

@@ -15,7 +15,7 @@ namespace {
 constexpr unsigned patience_factor = 3;
 constexpr Nanos look_again = std::chrono::minutes(1);
 
-/// The exchange of the keys that secrets are sealed with (daemon/security/access_upkeep.h).
+/// The exchange of the keys that secrets are sealed with (daemon/security/acl_reconciler.h).
 constexpr RpcMethod exchange_seal{14};
 
 /// What only servers have reason to call: it goes past the rules for clients.

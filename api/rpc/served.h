@@ -9,7 +9,7 @@
 #include "api/rpc/bodies.h"
 #include "api/rpc/lasting_calls.h"
 #include "api/rpc/rpc_setting.h"
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 
 namespace conclave::api {
 

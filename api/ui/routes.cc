@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "api/http/target.h"
-#include "api/rest/forms.h"
+#include "api/rest/encodings.h"
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 

@@ -16,8 +16,8 @@
 #include <utility>
 
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/log.h"
-#include "base/run/waiter.h"
 
 namespace conclave {
 namespace {

@@ -7,8 +7,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 
 namespace conclave {
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 
 namespace conclave {
 

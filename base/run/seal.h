@@ -2,7 +2,7 @@
 
 /// Seals secrets that are kept in the replicated state: those who have the state, a log, a snapshot
 /// or a backup of them, but not this file, cannot read them. Servers share their keys
-/// (daemon/security/access_upkeep.h). Any thread.
+/// (daemon/security/acl_reconciler.h). Any thread.
 ///
 /// AES-256-GCM, whose nonce is made of key and secret: the same secret is sealed alike, and two
 /// different ones never share a nonce.

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "base/run/condition.h"
 #include "base/run/process.h"
 #include "base/run/process_family.h"
-#include "base/run/waiter.h"
 #include "cli/commands/child_terminal.h"
 #include "cli/commands/command.h"
 #include "cli/commands/flags.h"

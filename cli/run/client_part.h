@@ -23,7 +23,7 @@
 #include "cli/config/agent_config.h"
 #include "cli/run/cluster_ports.h"
 #include "cli/run/options.h"
-#include "cli/run/security/security_keeper.h"
+#include "cli/run/security/certificate_renewer.h"
 #include "cli/run/security/tls_part.h"
 #include "daemon/members/agent_membership.h"
 

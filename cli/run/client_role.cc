@@ -4,10 +4,10 @@
 
 #include "agent/acl/default_token.h"
 #include "agent/dns/link_directory.h"
-#include "agent/http/claims.h"
 #include "agent/http/forward.h"
+#include "agent/http/lock_calls.h"
+#include "agent/link/read_cache.h"
 #include "agent/link/shared_queries.h"
-#include "agent/link/views.h"
 #include "api/http/server.h"
 #include "base/core/assert.h"
 #include "base/run/random.h"

@@ -6,7 +6,7 @@
 #include "base/run/random.h"
 #include "base/run/run_on.h"
 #include "daemon/access/contact.h"
-#include "daemon/http/claims.h"
+#include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
 
 namespace conclave::cli {

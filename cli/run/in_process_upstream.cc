@@ -7,8 +7,8 @@
 
 #include "api/http/body_stream.h"
 #include "api/rest/respond.h"
+#include "base/run/condition.h"
 #include "base/run/run_on.h"
-#include "base/run/waiter.h"
 
 namespace conclave::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "cli/offline/rebuild.h"
 #include "cli/run/client_part.h"
 #include "cli/run/rejoin.h"
-#include "daemon/expiry/history_upkeep.h"
+#include "daemon/expiry/history_trimmer.h"
 #include "daemon/state/session.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/deadlines.h"

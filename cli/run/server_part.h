@@ -29,7 +29,7 @@
 #include "cli/run/consensus.h"
 #include "cli/run/host_control.h"
 #include "cli/run/options.h"
-#include "cli/run/security/security_keeper.h"
+#include "cli/run/security/certificate_renewer.h"
 #include "cli/run/security/tls_part.h"
 #include "cli/run/server_gauges.h"
 #include "daemon/expiry/deadline_timer.h"

@@ -16,8 +16,8 @@
 #include "daemon/access/key_quotas.h"
 #include "daemon/access/large_reads.h"
 #include "daemon/dns/store_directory.h"
-#include "daemon/http/claims.h"
 #include "daemon/http/forwarding.h"
+#include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
 
 namespace conclave::cli {

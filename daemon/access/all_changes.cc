@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "daemon/access/permissions.h"
 #include "daemon/access/permitted_rows.h"
-#include "daemon/access/rights.h"
 
 namespace conclave::daemon {
 

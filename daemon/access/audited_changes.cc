@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/audit/entry.h"
-#include "daemon/access/command_rights.h"
+#include "daemon/access/command_permissions.h"
 
 namespace conclave::daemon {
 

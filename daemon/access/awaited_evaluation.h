@@ -6,8 +6,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 #include "daemon/access/subscriber.h"
 
 namespace conclave::daemon {

@@ -19,7 +19,7 @@
 #include "daemon/access/grants.h"
 #include "daemon/access/guarded.h"
 #include "daemon/access/hub.h"
-#include "daemon/access/kept_grants.h"
+#include "daemon/access/token_cache.h"
 #include "daemon/replica/replica.h"
 #include "daemon/store/store.h"
 

@@ -11,8 +11,8 @@
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "daemon/access/metered_rows.h"
+#include "daemon/access/time_slice.h"
 #include "daemon/access/topic_index.h"
-#include "daemon/access/turn_share.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

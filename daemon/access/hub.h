@@ -19,8 +19,8 @@
 #include "base/run/metrics.h"
 #include "daemon/access/evaluation.h"
 #include "daemon/access/interest.h"
-#include "daemon/access/kept_answers.h"
 #include "daemon/access/large_reads.h"
+#include "daemon/access/response_cache.h"
 #include "daemon/access/subscriber.h"
 #include "daemon/state/change_set.h"
 #include "daemon/store/store.h"
@@ -32,7 +32,7 @@ struct WatchedQuery {
   std::string identity;
   Interest interest;
   Evaluate evaluate;
-  /// Its answers are kept as this (kept_answers.h), if nothing but `interest` can change them.
+  /// Its answers are kept as this (response_cache.h), if nothing but `interest` can change them.
   AnswerKey kept_as = {};
   /// Set: `kept_as` is for the holder of a token, and holds while nothing of access control
   /// changes, until then (boot-time clock).

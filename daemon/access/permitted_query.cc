@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "daemon/access/rights.h"
+#include "daemon/access/permissions.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

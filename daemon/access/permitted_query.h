@@ -13,9 +13,9 @@
 #include "base/run/clock.h"
 #include "daemon/access/context.h"
 #include "daemon/access/evaluation.h"
-#include "daemon/access/kept_grants.h"
 #include "daemon/access/permitted_rows.h"
 #include "daemon/access/requester.h"
+#include "daemon/access/token_cache.h"
 
 namespace conclave::daemon {
 

@@ -6,7 +6,7 @@
 
 #include "api/audit/entry.h"
 #include "daemon/access/awaited_evaluation.h"
-#include "daemon/access/command_rights.h"
+#include "daemon/access/command_permissions.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/meta.h"
 

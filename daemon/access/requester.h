@@ -2,7 +2,7 @@
 
 /// Who asks a server for something. Every read and every write takes a Requester, whatever the
 /// protocol it came by: his token decides what he sees (permitted_rows.h) and what he may write
-/// (command_rights.h).
+/// (command_permissions.h).
 
 #include <string>
 

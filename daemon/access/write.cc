@@ -7,10 +7,10 @@
 #include "base/core/text.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
-#include "daemon/access/command_rights.h"
+#include "daemon/access/command_permissions.h"
 #include "daemon/access/key_quotas.h"
+#include "daemon/access/permissions.h"
 #include "daemon/access/read.h"
-#include "daemon/access/rights.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/nodes.h"
 

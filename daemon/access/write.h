@@ -13,7 +13,7 @@
 
 namespace conclave::daemon {
 
-/// Commits the command, if the requester may do all of it (command_rights.h; else
+/// Commits the command, if the requester may do all of it (command_permissions.h; else
 /// ErrorCode::denied), and returns its outcome. What the state machine refuses is an Error with
 /// ErrorCode::failed and its text, or ErrorCode::conflict if Command::lock is lost; a condition
 /// that did not hold is an Outcome with done == false. What needs a higher feature level than the

@@ -26,11 +26,11 @@ inline constexpr std::uint64_t queues_level = 4;
 inline constexpr std::uint64_t fenced_commands_level = 5;
 /// From here on a lock may be a token bucket.
 inline constexpr std::uint64_t buckets_level = 5;
-/// From here on prefixes may have a longer past (daemon/tables/history/shelves.h).
+/// From here on prefixes may have a longer past (daemon/tables/history/retention.h).
 inline constexpr std::uint64_t shelves_level = 5;
 /// From here on the change of a service instance names its node (ChangeRow::node).
 inline constexpr std::uint64_t named_nodes_level = 6;
-/// From here on keys have trails (daemon/tables/history/trail.h).
+/// From here on keys have trails (daemon/tables/history/version_chain.h).
 inline constexpr std::uint64_t trails_level = 6;
 /// From here on rows of the catalog leave versions (daemon/tables/history/catalog_versions.h).
 inline constexpr std::uint64_t catalog_versions_level = 7;

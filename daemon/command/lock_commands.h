@@ -108,8 +108,8 @@ struct RenewLock {
 };
 
 /// Begins a carrier: the lease by which a node keeps the claims of its clients' connections alive
-/// (api/claims/carrier.h). TakeLock names it like a session, and the leader renews and ends it like
-/// one. No client can see, use or destroy it.
+/// (api/locks/connection_locks.h). TakeLock names it like a session, and the leader renews and ends
+/// it like one. No client can see, use or destroy it.
 struct OpenCarrier {
   static constexpr std::uint32_t record_tag = 30;
   static constexpr CommandMetrics metrics = {};

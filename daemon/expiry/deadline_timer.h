@@ -10,8 +10,8 @@
 #include <limits>
 #include <optional>
 
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 #include "daemon/replica/replica.h"
 
 namespace conclave::daemon {

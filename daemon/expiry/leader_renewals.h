@@ -12,9 +12,9 @@
 #include "api/model/field.h"
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "base/run/waiter.h"
 
 namespace conclave::daemon {
 

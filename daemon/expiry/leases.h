@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "base/run/waiter.h"
 #include "daemon/expiry/leader_renewals.h"
 #include "daemon/expiry/renewals.h"
 #include "daemon/expiry/session_timers.h"

@@ -19,7 +19,7 @@
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "daemon/access/grants.h"
-#include "daemon/access/rights.h"
+#include "daemon/access/permissions.h"
 #include "daemon/http/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"

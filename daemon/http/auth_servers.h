@@ -17,8 +17,8 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/run/clock.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 
 namespace conclave::daemon {
 

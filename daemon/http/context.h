@@ -47,11 +47,11 @@ struct ServerContext : AccessContext {
   PickMemories picks = {};
   std::shared_ptr<KnownServices> services = std::make_shared<KnownServices>();
   std::shared_ptr<Seal> seal = nullptr;  ///< Not null with access control.
-  /// Made when it is first needed (claims.h).
+  /// Made when it is first needed (lock_calls.h).
   std::shared_ptr<api::ClaimCarrier> carrier = nullptr;
   /// Made when somebody first follows changes (daemon/stream/feed.h).
   std::shared_ptr<ChangeFeed> change_feed = nullptr;
-  std::shared_ptr<TaskLines> task_lines = nullptr;      ///< The same (task_lines.h).
+  std::shared_ptr<TaskLines> task_lines = nullptr;      ///< The same (wait_queues.h).
   std::shared_ptr<AuthServers> auth_servers = nullptr;  ///< The same (auth_servers.h).
   Counter& streams =
       metrics.counter("conclave.stream.begun", "Clients who began to follow changes.");

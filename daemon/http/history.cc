@@ -7,7 +7,7 @@
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/model/history.h"
-#include "api/model/past.h"
+#include "api/model/history_report.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "daemon/http/handlers.h"

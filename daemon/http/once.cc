@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "api/claims/carrier.h"
 #include "api/codec/writer.h"
+#include "api/locks/connection_locks.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"

@@ -9,7 +9,7 @@
 
 #include "api/codec/writer.h"
 #include "base/run/random.h"
-#include "daemon/access/value_rights.h"
+#include "daemon/access/value_permissions.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"

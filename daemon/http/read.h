@@ -24,7 +24,7 @@
 /// Further members that a Query may have:
 ///
 ///   static constexpr bool is_kept = true;     The answer is kept while nothing changes it
-///                                             (daemon/access/kept_answers.h). For what is about
+///                                             (daemon/access/response_cache.h). For what is about
 ///                                             nodes, services and checks. It may not ask whose
 ///                                             rows they are, only which of them there are.
 ///   bool may_be_kept() const;                 False: not this answer.
@@ -52,8 +52,8 @@
 #include "base/core/result.h"
 #include "daemon/access/read.h"
 #include "daemon/http/context.h"
+#include "daemon/http/historical_query.h"
 #include "daemon/http/parameters.h"
-#include "daemon/http/past.h"
 
 namespace conclave::daemon {
 

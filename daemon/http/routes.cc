@@ -9,7 +9,7 @@
 
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
-#include "daemon/access/rights.h"
+#include "daemon/access/permissions.h"
 #include "daemon/http/acl_login.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/names.h"

@@ -14,7 +14,7 @@
 #include "daemon/http/write.h"
 #include "daemon/read/kv_read.h"
 #include "daemon/read/small_tables.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 
 namespace conclave::daemon {
 

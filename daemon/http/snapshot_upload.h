@@ -12,8 +12,8 @@
 #include "api/archive/archive_reader.h"
 #include "api/http/message.h"
 #include "api/model/restore_plan.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 #include "daemon/access/restored_access.h"
 #include "daemon/replica/snapshot_service.h"
 

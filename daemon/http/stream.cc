@@ -18,8 +18,8 @@
 #include "daemon/access/contact.h"
 #include "daemon/access/read.h"
 #include "daemon/http/handlers.h"
-#include "daemon/http/past.h"
-#include "daemon/stream/follower.h"
+#include "daemon/http/historical_query.h"
+#include "daemon/stream/watcher.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

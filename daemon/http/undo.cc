@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/past.h"
+#include "api/model/history_report.h"
 #include "api/model/record.h"
 #include "base/core/bytes.h"
 #include "base/core/printable.h"

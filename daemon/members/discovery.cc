@@ -7,10 +7,10 @@
 
 #include "api/model/record.h"
 #include "base/core/host_port.h"
+#include "base/run/condition.h"
 #include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
-#include "base/run/waiter.h"
 #include "daemon/members/join_rules.h"
 #include "raft/core/configuration.h"
 

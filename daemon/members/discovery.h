@@ -81,7 +81,7 @@ class Discovery {
   std::vector<std::string> addresses_to_try() const;
   void forget_silent();
 
-  // own_place.cc
+  // address_change.cc
   Result<void> check_copy() const;
   void begin_with_log();
   bool has_moved() const;

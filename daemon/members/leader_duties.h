@@ -14,12 +14,12 @@
 
 #include "base/core/result.h"
 #include "base/net/repeats.h"
+#include "daemon/members/async_mutex.h"
 #include "daemon/members/autopilot_plan.h"
 #include "daemon/members/join_rules.h"
 #include "daemon/members/member_index.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/node_leases.h"
-#include "daemon/members/turn.h"
 
 namespace conclave::daemon {
 

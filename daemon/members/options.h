@@ -21,7 +21,7 @@
 
 namespace conclave::daemon {
 
-/// Access control, as far as the leader sees to it (access_upkeep.h).
+/// Access control, as far as the leader sees to it (acl_reconciler.h).
 struct AccessUpkeepOptions {
   bool enabled = false;
   std::string initial_management;  ///< Secret of a token that may do everything; "" = none.
@@ -34,7 +34,7 @@ struct MembershipOptions {
   NodeCard card;
   std::string promise_path;             ///< "<data_dir>/raft/bootstrap".
   std::string left_path;                ///< "<data_dir>/raft/left": left and not come back.
-  std::string copy_path;                ///< "<data_dir>/raft/copy": own_place.cc.
+  std::string copy_path;                ///< "<data_dir>/raft/copy": address_change.cc.
   raft::Configuration recorded;         ///< What the log says at the start; empty without one.
   std::vector<std::string> start_join;  ///< As written; tried once.
   std::vector<std::string> retry_join;  ///< Tried until one answers.

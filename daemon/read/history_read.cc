@@ -11,7 +11,7 @@
 #include "base/core/bytes.h"
 #include "base/core/utc.h"
 #include "daemon/tables/changes.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/row.h"
 

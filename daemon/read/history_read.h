@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "api/model/past.h"
+#include "api/model/history_report.h"
 #include "daemon/store/rows.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 
 namespace conclave::daemon {
 

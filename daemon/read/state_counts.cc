@@ -5,7 +5,7 @@
 
 #include "api/model/member.h"
 #include "daemon/tables/history/catalog_versions.h"
-#include "daemon/tables/history/shelves.h"
+#include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"

@@ -13,8 +13,8 @@
 
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
+#include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "base/run/waiter.h"
 #include "daemon/snapshot/snapshots.h"
 #include "raft/core/types.h"
 

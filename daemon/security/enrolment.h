@@ -9,8 +9,8 @@
 #include "base/core/result.h"
 #include "base/net/tls/tls_stream.h"
 #include "daemon/members/membership_parts.h"
+#include "daemon/security/security_controller.h"
 #include "daemon/security/security_records.h"
-#include "daemon/security/security_upkeep.h"
 
 namespace conclave::daemon {
 

@@ -8,7 +8,7 @@
 
 #include "base/run/log.h"
 #include "daemon/security/certification.h"
-#include "daemon/security/security_upkeep.h"
+#include "daemon/security/security_controller.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {

@@ -4,9 +4,9 @@
 
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/security_port.h"
-#include "daemon/security/access_upkeep.h"
+#include "daemon/security/acl_reconciler.h"
 #include "daemon/security/enrolment.h"
-#include "daemon/security/security_upkeep.h"
+#include "daemon/security/security_controller.h"
 
 namespace conclave::daemon {
 

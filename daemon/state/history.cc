@@ -7,7 +7,7 @@
 
 #include "daemon/state/commands.h"
 #include "daemon/state/removal.h"
-#include "daemon/tables/history/shelves.h"
+#include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/single_rows.h"

@@ -25,7 +25,7 @@
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/history/catalog_versions.h"
-#include "daemon/tables/history/shelves.h"
+#include "daemon/tables/history/retention.h"
 #include "daemon/tables/jobs.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"

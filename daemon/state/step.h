@@ -17,7 +17,7 @@
 #include "daemon/state/change_set.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/changes.h"
-#include "daemon/tables/history/trail.h"
+#include "daemon/tables/history/version_chain.h"
 #include "daemon/tables/jobs.h"
 #include "daemon/tables/meta.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Keeps the past within its limits, a little with each command: the oldest changes go from the
-/// changes table, or move to the shelf of their prefix (daemon/tables/history/shelves.h), and the
+/// changes table, or move to the shelf of their prefix (daemon/tables/history/retention.h), and the
 /// oldest of each shelf go by its own limits. The shelf of a prefix that is not configured any more
 /// is emptied in the same way. Versions of the catalog follow their changes.
 

@@ -7,7 +7,7 @@
 /// Since history_level a change also says what was there before it. An old row holds the revision
 /// at which it was written (ModifyIndex), where the change before it is. So an object's versions
 /// are a chain, and the state at revision R, for every R from Meta::changes_floor on, is the
-/// present one without the changes after R (daemon/tables/history/past.h).
+/// present one without the changes after R (daemon/tables/history/history.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 #include "api/model/field.h"
 #include "base/core/duration.h"
-#include "daemon/tables/history/trail.h"
+#include "daemon/tables/history/version_chain.h"
 
 namespace conclave::daemon {
 
@@ -94,7 +94,7 @@ std::uint64_t change_revision(std::string_view change_key);
 
 /// An index of the changes of KV keys, by key and revision: of every deletion, so that deleted keys
 /// are found again, and of every eighth version of a key, whose trail leads to the seven before it
-/// (trail.h). It costs writers little, because most changes have no row in it.
+/// (version_chain.h). It costs writers little, because most changes have no row in it.
 struct KeyVersionRow {
   std::uint64_t sub_index = 0;  ///< Of the change at that revision.
   std::string_view trail = {};  ///< Of the row that it wrote.

@@ -26,7 +26,7 @@ struct KvView {
   std::uint64_t fence = 0;
   std::uint64_t end_ms = 0;
   std::uint64_t ttl_ms = 0;
-  std::string_view trail;  ///< As in trail.h; empty if it was written below trails_level.
+  std::string_view trail;  ///< As in version_chain.h; empty if it was written below trails_level.
 
   friend bool operator==(const KvView&, const KvView&) = default;
   static constexpr auto fields() {

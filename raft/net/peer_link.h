@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/net/framed_stream.h"
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 #include "raft/net/lane.h"
 #include "raft/net/link_setting.h"
 

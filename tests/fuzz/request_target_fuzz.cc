@@ -8,7 +8,7 @@
 #include "api/http/target.h"
 #include "api/http/url.h"
 #include "api/query/options.h"
-#include "api/rest/forms.h"
+#include "api/rest/encodings.h"
 #include "api/rest/origins.h"
 #include "api/rest/path_rules.h"
 #include "base/core/assert.h"

@@ -15,10 +15,10 @@
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
+#include "api/model/history_report.h"
 #include "api/model/kv.h"
 #include "api/model/lock.h"
 #include "api/model/once.h"
-#include "api/model/past.h"
 #include "api/model/prepared_query.h"
 #include "api/model/queue.h"
 

@@ -6,8 +6,8 @@
 #include <ostream>
 
 #include "api/codec/indent.h"
+#include "base/run/condition.h"
 #include "base/run/sleep.h"
-#include "base/run/waiter.h"
 #include "cli/commands/catalog/watch_follower.h"
 #include "cli/commands/catalog/watch_types.h"
 #include "cli/commands/child_command.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "api/codec/writer.h"
-#include "api/model/past.h"
+#include "api/model/history_report.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/client_flags.h"

@@ -13,7 +13,7 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/diagnose/doctor_certificates.h"
-#include "cli/commands/plain_words.h"
+#include "cli/commands/humanize.h"
 
 namespace conclave::cli {
 namespace {

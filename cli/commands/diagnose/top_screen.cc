@@ -13,7 +13,7 @@
 #include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/plain_words.h"
+#include "cli/commands/humanize.h"
 
 namespace conclave::cli {
 namespace {

@@ -11,8 +11,8 @@
 #include "api/model/catalog.h"
 #include "api/model/operator.h"
 #include "base/core/duration.h"
+#include "cli/commands/diagnose/history_events.h"
 #include "cli/commands/diagnose/metric_readings.h"
-#include "cli/commands/diagnose/past_events.h"
 
 namespace conclave::cli {
 

@@ -15,7 +15,7 @@
 #include "cli/commands/client_flags.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/diagnose/why_sentences.h"
-#include "cli/commands/plain_words.h"
+#include "cli/commands/humanize.h"
 
 namespace conclave::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "cli/commands/client_flags.h"
-#include "cli/commands/plain_words.h"
+#include "cli/commands/humanize.h"
 
 namespace conclave::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "api/model/lock.h"
 #include "api/model/member.h"
 #include "base/core/duration.h"
-#include "cli/commands/diagnose/past_events.h"
+#include "cli/commands/diagnose/history_events.h"
 
 namespace conclave::cli {
 

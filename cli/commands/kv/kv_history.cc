@@ -3,7 +3,7 @@
 #include <ostream>
 #include <vector>
 
-#include "api/model/past.h"
+#include "api/model/history_report.h"
 #include "base/core/duration.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/run/clock.h"
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 #include "base/run/watchdog.h"
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"

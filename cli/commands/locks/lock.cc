@@ -9,9 +9,9 @@
 
 #include "api/rest/names.h"
 #include "base/core/text.h"
+#include "base/run/condition.h"
 #include "base/run/file.h"
 #include "base/run/sleep.h"
-#include "base/run/waiter.h"
 #include "cli/commands/child_command.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/locks/lock_claim.h"

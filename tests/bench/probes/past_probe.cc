@@ -21,7 +21,7 @@
 #include "daemon/command/command.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/store.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/meta.h"
 

@@ -9,8 +9,8 @@
 #include <map>
 #include <set>
 
+#include "agent/dns/dns_cache.h"
 #include "agent/dns/finding_record.h"
-#include "agent/dns/views.h"
 #include "api/rpc/forwarded.h"
 #include "base/run/sleep.h"
 #include "tests/unit/agent_dns/sample.h"

@@ -1,6 +1,6 @@
 // How long findings are cached, and what invalidates them.
 
-#include "agent/dns/views.h"
+#include "agent/dns/dns_cache.h"
 
 #include <gtest/gtest.h>
 

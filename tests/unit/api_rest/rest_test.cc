@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "api/http/request_parser.h"
-#include "api/rest/forms.h"
+#include "api/rest/encodings.h"
 #include "api/rest/origins.h"
 #include "api/rest/path_rules.h"
 #include "api/rest/respond.h"

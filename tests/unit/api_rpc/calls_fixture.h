@@ -15,7 +15,7 @@
 #include "api/rpc/rpc_server.h"
 #include "base/net/listener.h"
 #include "base/run/clock.h"
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 
 namespace conclave::api {
 

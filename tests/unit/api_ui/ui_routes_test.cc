@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "api/rest/forms.h"
+#include "api/rest/encodings.h"
 #include "api/ui/routes.h"
 
 namespace conclave::api {

@@ -1,4 +1,4 @@
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 
 #include "api/model/member.h"
 #include "cli/commands/diagnose/doctor_rules.h"
-#include "cli/commands/plain_words.h"
+#include "cli/commands/humanize.h"
 #include "tests/unit/cli_commands/agent_shell.h"
 
 namespace conclave::cli {

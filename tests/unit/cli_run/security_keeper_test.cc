@@ -1,4 +1,4 @@
-#include "cli/run/security/security_keeper.h"
+#include "cli/run/security/certificate_renewer.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "daemon/access/kept_answers.h"
+#include "daemon/access/response_cache.h"
 
 namespace conclave::daemon {
 namespace {

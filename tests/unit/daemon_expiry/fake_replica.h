@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 #include "daemon/replica/replica.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/memory_rows.h"

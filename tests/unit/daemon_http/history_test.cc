@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "api/codec/reader.h"
-#include "api/model/past.h"
-#include "daemon/access/rights.h"
+#include "api/model/history_report.h"
+#include "daemon/access/permissions.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"

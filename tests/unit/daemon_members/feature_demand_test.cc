@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/security/access_upkeep.h"
+#include "daemon/security/acl_reconciler.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {

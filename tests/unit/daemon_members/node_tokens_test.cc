@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-#include "daemon/security/access_upkeep.h"
+#include "daemon/security/acl_reconciler.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"

@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-#include "base/run/waiter.h"
+#include "base/run/condition.h"
 #include "daemon/replica/leader_calls.h"
 #include "daemon/state/state_machine.h"
 #include "tests/unit/daemon_replica/fixture.h"

@@ -10,7 +10,7 @@
 #include "daemon/tables/coordinates.h"
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/history/catalog_versions.h"
-#include "daemon/tables/history/shelves.h"
+#include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"

@@ -2,7 +2,7 @@
 
 #include "daemon/tables/checks.h"
 #include "daemon/tables/history/catalog_versions.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"

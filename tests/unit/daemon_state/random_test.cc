@@ -8,7 +8,7 @@
 #include "daemon/state/state_machine.h"
 #include "daemon/store/overlay.h"
 #include "daemon/tables/checks.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/nodes.h"

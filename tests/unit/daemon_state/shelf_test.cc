@@ -3,8 +3,8 @@
 #include <map>
 
 #include "base/core/rng.h"
-#include "daemon/tables/history/past.h"
-#include "daemon/tables/history/shelves.h"
+#include "daemon/tables/history/history.h"
+#include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"
 #include "tests/unit/daemon_state/consistency.h"
 #include "tests/unit/daemon_state/machine.h"

@@ -2,7 +2,7 @@
 // feature level.
 
 #include "daemon/tables/changes.h"
-#include "daemon/tables/history/past.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/requests.h"
 #include "daemon/tables/row.h"

@@ -1,0 +1,112 @@
+#pragma once
+
+/// Caches findings until the directory reports that they have changed. The cache is bounded, and
+/// drops what nobody has asked about for a while. While the directory is unavailable, the last
+/// known finding remains the answer. DNS loop only.
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+#include "agent/dns/directory.h"
+#include "agent/dns/options.h"
+#include "base/core/result.h"
+#include "base/run/clock.h"
+#include "base/run/condition.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+
+namespace conclave::dns {
+
+struct ViewLimits {
+  /// Cached findings of existing subjects. Beyond this the least recently used one is dropped.
+  std::size_t found_max = 4096;
+  /// The same for negative answers and for owners of addresses.
+  std::size_t fleeting_max = 4096;
+  /// The size of all findings of existing subjects, as counted by bytes_of(). The one used last is
+  /// always kept.
+  std::uint64_t found_bytes_max = 64ull << 20;
+  Nanos idle_max = std::chrono::minutes(10);
+  /// How long negative answers and owners of addresses are cached.
+  Nanos fleeting_age_max = std::chrono::seconds(1);
+};
+
+using Known = std::shared_ptr<const Finding>;
+
+class Views final : public ChangeListener {
+ public:
+  /// References must outlive this object.
+  Views(Loop& loop, const Clock& clock, Directory& directory, ViewLimits limits, Metrics& metrics);
+  ~Views() override;
+  Views(const Views&) = delete;
+  Views& operator=(const Views&) = delete;
+
+  /// Applies new options and drops all findings.
+  void set_options(const DnsOptions& options);
+
+  /// The cached finding; nullptr if the directory must be asked.
+  Known at_hand(const Subject& subject);
+  /// Asks the directory, once for all callers that wait for the same subject. If that fails, it
+  /// returns the last known finding, unless there is none or it is older than max_stale.
+  Task<Result<Known>> find(Subject subject);
+  /// Drops idle findings. Call it now and then.
+  void sweep();
+
+  void changed(const Subject& subject, std::uint64_t revision) override;
+  void queries_changed(std::uint64_t revision) override;
+  void everything_changed() override;
+
+ private:
+  struct View {
+    Subject subject;
+    Known known;
+    bool outdated = false;
+    Nanos found_at{};
+    Nanos used_at{};
+    std::uint64_t bytes = 0;
+  };
+  /// The most recently used view is first.
+  using Order = std::list<View>;
+  /// A lookup in progress.
+  struct Look {
+    explicit Look(Loop& loop) : done(loop) {}
+    Waiter done;
+    bool over = false;
+    Result<Known> result = Known();
+    std::uint64_t changed_at = 0;  ///< The revision of the last change reported since it began.
+    bool useless = false;          ///< Everything has changed since it began.
+  };
+
+  static bool is_fleeting(const View& view);
+  Order& order_of(const View& view) { return is_fleeting(view) ? fleeting_ : found_; }
+  Task<Result<Known>> look(Subject subject, std::shared_ptr<Look> look);
+  void keep(const Subject& subject, const Known& known);
+  void erase(Order::iterator view);
+  void drop(Order::iterator view);
+  void forget_all();
+  Result<Known> known_last(const Subject& subject, Error error);
+
+  Loop& loop_;
+  const Clock& clock_;
+  Directory& directory_;
+  const ViewLimits limits_;
+  Freshness freshness_;
+  bool only_passing_ = false;
+  Order found_;
+  Order fleeting_;
+  std::uint64_t found_bytes_ = 0;
+  struct SubjectHash {
+    std::size_t operator()(const Subject& subject) const {
+      return std::hash<std::string>()(subject.name) * 4 + static_cast<std::size_t>(subject.kind);
+    }
+  };
+  std::unordered_map<Subject, Order::iterator, SubjectHash> views_;
+  std::unordered_map<Subject, std::shared_ptr<Look>, SubjectHash> looks_;
+  Gauge& kept_;
+  Counter& looked_;
+  Counter& stale_;
+};
+
+}  // namespace conclave::dns

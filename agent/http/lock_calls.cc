@@ -1,0 +1,157 @@
+#include "agent/http/lock_calls.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "agent/http/relay.h"
+#include "agent/link/repeat.h"
+#include "api/http/target.h"
+#include "api/model/record.h"
+#include "api/rest/respond.h"
+#include "api/rest/token.h"
+#include "api/rpc/forwarded.h"
+#include "base/core/text.h"
+#include "base/run/random.h"
+
+namespace conclave::agent {
+namespace {
+
+using api::ClaimStake;
+using api::Standing;
+
+void set_header(api::Request& request, std::string_view name, std::string value) {
+  std::erase_if(request.headers, [&](const api::Header& header) { return header.name == name; });
+  request.headers.push_back({std::string(name), std::move(value)});
+}
+
+/// The link may repeat it at another server.
+api::Request claim_call(api::Method method, const std::string& target, std::string body,
+                        std::string_view token = {}) {
+  api::Request request{.method = method,
+                       .method_text = method == api::Method::get ? "GET" : "PUT",
+                       .target = target,
+                       .body = std::move(body)};
+  api::parse_target(target, request);
+  set_header(request, api::ticket_header, "again");
+  set_header(request, "x-consul-token", std::string(token));
+  return request;
+}
+
+/// The body of a 200. Errors as in api/locks/calls.h.
+Result<std::string> body_or_error(api::Response response) {
+  using enum ErrorCode;
+  auto* text = std::get_if<std::string>(&response.body);
+  std::string body = text != nullptr ? std::move(*text) : std::string();
+  if (response.status == 200) return body;
+  for (const ErrorCode code :
+       {bad_request, denied, not_found, conflict, too_large, too_many, unavailable}) {
+    if (api::http_status(code) == response.status) return fail(code, std::move(body));
+  }
+  const bool is_final =
+      response.status != 500 ||
+      std::ranges::count(response.headers, api::final_header, &api::Header::name) > 0;
+  return fail(is_final ? failed : unknown_outcome, std::move(body));
+}
+
+Task<Result<std::string>> ask_server(Link* link, api::Request request) {
+  co_return body_or_error(co_await link->call_until(std::move(request), nullptr));
+}
+
+Task<Result<bool>> ask_whether(Link* link, api::Request request) {
+  const auto answer = co_await ask_server(link, std::move(request));
+  if (!answer) co_return std::unexpected(answer.error());
+  co_return answer->starts_with("true");
+}
+
+class RemoteLeaseCalls final : public api::LeaseCalls {
+ public:
+  explicit RemoteLeaseCalls(Link& link) : link_(link) {}
+
+  Task<Result<std::string>> open() override {
+    auto id = co_await ask_server(&link_, claim_call(api::Method::put, api::open_lease_path, ""));
+    if (!id && id.error().code == ErrorCode::not_found) id.error().code = ErrorCode::not_allowed;
+    co_return id;
+  }
+  Task<Result<bool>> renew(std::string lease) override {
+    return ask_whether(&link_,
+                       claim_call(api::Method::put, api::renew_lease_path, std::move(lease)));
+  }
+
+ private:
+  Link& link_;
+};
+
+class RemoteClaimCalls final : public api::ClaimCalls {
+ public:
+  RemoteClaimCalls(Link& link, api::Request request) : link_(link), request_(std::move(request)) {}
+
+  Task<Result<ClaimStake>> take(std::string lease, std::string id) override {
+    api::Request request = request_;
+    set_header(request, api::carrier_header, std::move(lease));
+    set_header(request, api::ticket_header, std::move(id));
+    const auto record = co_await ask_server(&link_, std::move(request));
+    if (!record) co_return std::unexpected(record.error());
+    co_return api::decode_record<ClaimStake>(*record);
+  }
+
+  Task<Result<Standing>> watch(ClaimStake stake, Standing known,
+                               std::shared_ptr<api::CallCancel> cancel) override {
+    const std::string index = std::to_string(static_cast<int>(known));
+    api::Response response = co_await link_.call_until(
+        about(stake, api::Method::get, api::watch_claim_path + ("?index=" + index)), cancel);
+    const auto header = std::ranges::find(response.headers, "X-Consul-Index", &api::Header::name);
+    const auto standing =
+        header == response.headers.end() ? std::nullopt : parse_u64(header->value);
+    const auto answered = body_or_error(std::move(response));
+    if (answered && standing) co_return static_cast<Standing>(*standing);
+    if (!answered && answered.error().code == ErrorCode::denied)
+      co_return std::unexpected(answered.error());
+    co_return fail(ErrorCode::unavailable, "no server says what has become of the claim");
+  }
+
+  Task<Result<bool>> confirm(ClaimStake stake) override {
+    return ask_whether(&link_, about(stake, api::Method::put, api::confirm_claim_path));
+  }
+  Task<Result<std::string>> release(ClaimStake stake) override {
+    return ask_server(&link_, about(stake, api::Method::put, api::release_claim_path));
+  }
+
+ private:
+  api::Request about(const ClaimStake& stake, api::Method method, const std::string& target) const {
+    return claim_call(method, target, api::encode_record(stake), api::token_of(request_));
+  }
+
+  Link& link_;
+  const api::Request request_;
+};
+
+/// Whether it is for a lock that is awaited or lasts as long as the connection.
+bool needs_carrier(const api::Request& request, Nanos wait) {
+  const auto has = [&](const char* name) { return request.has_parameter(name); };
+  const bool is_lasting = has("ttl") || has("session") || has("refill");
+  return request.path.starts_with("/v1/lock/") && (wait > Nanos{} || !is_lasting);
+}
+
+}  // namespace
+
+std::unique_ptr<api::ClaimCarrier> make_carrier(Link& link, const Clock& clock) {
+  return std::make_unique<api::ClaimCarrier>(link.loop(), clock,
+                                             std::make_unique<RemoteLeaseCalls>(link));
+}
+
+Task<api::Response> take_for_client(Link* link, api::ClaimCarrier* carrier, api::Request request) {
+  const Nanos wait = wait_of(request, {}).value_or(Nanos{});
+  if (!needs_carrier(request, wait)) {
+    set_header(request, api::ticket_header, random_uuid());
+    co_return relay_waiting(*link, std::move(request));
+  }
+  auto response = co_await carrier->take(std::make_shared<RemoteClaimCalls>(*link, request), wait);
+  if (response) co_return std::move(*response);
+  // Until the feature level is raised, the server carries the claim.
+  if (response.error().code == ErrorCode::not_allowed)
+    co_return relay_waiting(*link, std::move(request));
+  co_return api::error_response(response.error());
+}
+
+}  // namespace conclave::agent

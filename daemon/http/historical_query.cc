@@ -1,0 +1,88 @@
+#include "daemon/http/historical_query.h"
+
+#include <re2/re2.h>
+
+#include <string>
+
+#include "base/core/printable.h"
+#include "base/core/text.h"
+#include "base/core/utc.h"
+#include "daemon/access/write.h"
+#include "daemon/read/history_read.h"
+#include "daemon/tables/meta.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+/// RFC 3339 of the other ways in which `date` and people write a time with a zone: a blank for T,
+/// no seconds, an offset without a colon, and a + that a query string has turned into a blank.
+std::string as_rfc_3339(std::string_view text) {
+  static const RE2 spelling(
+      R"((\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(?:[Zz]|([-+ ])(\d\d):?(\d\d)))");
+  std::string date, minute, second, sign, hours, minutes;
+  if (!RE2::FullMatch(std::string(text), spelling, &date, &minute, &second, &sign, &hours,
+                      &minutes)) {
+    return std::string(text);
+  }
+  const std::string zone = sign.empty() ? "Z" : (sign == "-" ? "-" : "+") + hours + ":" + minutes;
+  return date + "T" + minute + (second.empty() ? ":00" : second) + zone;
+}
+
+}  // namespace
+
+Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
+  if (const auto revision = parse_u64(text)) return PointInTime{.revision = *revision};
+  if (text.starts_with('-')) {
+    const auto ago = parse_duration_with_days(text);
+    if (ago) return PointInTime{.unix_ms = to_unix_ms(now + *ago)};
+  } else if (const auto time = parse_utc(as_rfc_3339(text))) {
+    return PointInTime{.unix_ms = to_unix_ms(*time)};
+  }
+  return refuse(in_quotes(text) +
+                " is no point in time: it takes a revision like 4711, a time like "
+                "2026-03-01T10:00:00Z, or -10m for ten minutes ago");
+}
+
+Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
+  if (kept.meta().feature_level < history_level) {
+    return refuse(
+        "history is not enabled yet: when all servers are upgraded, run `conclave operator "
+        "feature-level -raise`");
+  }
+  if (unix_ms) return kept.revision_at(*unix_ms);
+  Result<void> is_kept = kept.check(revision);
+  if (is_kept) return revision;
+  const bool looks_like_unix_time = revision >= 1'500'000'000 && revision < 4'000'000'000;
+  if (looks_like_unix_time) {
+    is_kept.error().message += " (a number is a revision; write a time as 2026-03-01T10:00:00Z)";
+  }
+  return std::unexpected(std::move(is_kept).error());
+}
+
+Result<std::optional<PointInTime>> point_of(const ServerContext& context,
+                                            const api::Request& request, std::string_view name) {
+  const auto text = request.parameter(name);
+  if (!text) return std::nullopt;
+  return PointInTime::parse(*text, context.clock.wall_now());
+}
+
+bool compare_revisions(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
+                       std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit) {
+  const PastRows first(kept, from);
+  const PastRows second(kept, to);
+  return rows.ask_of(first, [&](const PermittedRows& before) {
+    return rows.ask_of(second, [&](const PermittedRows& after) {
+      visit_differences(before, after, kept.keys(), visit);
+      return !first.lacks_values() && !second.lacks_values();
+    });
+  });
+}
+
+Evaluation gone(std::string text, ListOutput& output) {
+  output.clear();
+  output.text() = std::move(text) + "\n";
+  return {.form = Form::gone_text};
+}
+
+}  // namespace conclave::daemon

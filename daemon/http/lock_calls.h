@@ -1,0 +1,27 @@
+#pragma once
+
+/// A server's answers to the calls of carriers (api/locks/calls.h): those of its own loops, and
+/// those of agents.
+
+#include <memory>
+
+#include "api/locks/connection_locks.h"
+#include "api/rest/router.h"
+#include "daemon/access/requester.h"
+#include "daemon/command/command.h"
+#include "daemon/http/context.h"
+
+namespace conclave::daemon {
+
+/// That of the context's loop.
+api::ClaimCarrier& carrier_of(ServerContext& context);
+
+/// For one request. `command` is a TakeLock that names neither a carrier nor `waits_by` yet. Only
+/// the first take() is written to the audit log.
+std::shared_ptr<api::ClaimCalls> claim_calls(ServerContext& context, Requester requester,
+                                             Command command, bool waits);
+
+/// For the router that answers other nodes; clients cannot reach these routes.
+void add_claim_routes(api::Router& router, ServerContext& context);
+
+}  // namespace conclave::daemon

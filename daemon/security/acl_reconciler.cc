@@ -1,0 +1,301 @@
+#include "daemon/security/acl_reconciler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/acl/built_in.h"
+#include "api/model/record.h"
+#include "base/run/log.h"
+#include "base/run/random.h"
+#include "daemon/consul/access_records.h"
+#include "daemon/tables/acl.h"
+#include "daemon/tables/consul_records.h"
+#include "daemon/tables/meta.h"
+#include "daemon/tables/single_rows.h"
+
+namespace conclave::daemon {
+namespace {
+
+SealCard card_of(const Seal& seal) {
+  SealCard card{.feature_level = supported_feature_level};
+  for (std::string& key : seal.keys()) card.keys.push_back({std::move(key)});
+  return card;
+}
+
+std::vector<std::string> keys_of(const SealCard& card) {
+  std::vector<std::string> keys;
+  for (const api::Bytes& key : card.keys) keys.push_back(key.data);
+  return keys;
+}
+
+Result<std::vector<api::AclObject>> read_consul_records(const ReadRows& rows, Seal& seal) {
+  std::vector<api::AclObject> objects;
+  for (const std::uint8_t type : consul_access_control_types) {
+    Result<void> result;
+    visit_consul_records(rows, type, [&](const ConsulRecordRow& row) {
+      auto object = read_access_record(static_cast<ConsulType>(type), row.value, seal);
+      if (!object) {
+        result = std::unexpected(object.error());
+        return false;
+      }
+      objects.push_back(std::move(*object));
+      return true;
+    });
+    CONCLAVE_TRY(result);
+  }
+  arrange_access(objects);
+  return objects;
+}
+
+bool has_consul_records(const ReadRows& rows) {
+  return std::ranges::any_of(consul_access_control_types, [&](std::uint8_t type) {
+    bool found = false;
+    visit_consul_records(rows, type, [&](const ConsulRecordRow&) {
+      found = true;
+      return false;
+    });
+    return found;
+  });
+}
+
+/// Whether the state has it already, under this id or under this name or secret.
+bool is_there(const ReadRows& rows, const api::AclObject& object) {
+  if (const auto* token = std::get_if<api::AclToken>(&object)) {
+    return find_acl_token(rows, token->accessor_id) ||
+           rows.get(acl_secret_key(token->secret_hash.data));
+  }
+  if (const auto* policy = std::get_if<api::AclPolicy>(&object)) {
+    return find_acl_policy(rows, policy->id) || find_acl_policy_by_name(rows, policy->name);
+  }
+  if (const auto* role = std::get_if<api::AclRole>(&object)) {
+    return find_acl_role(rows, role->id) || find_acl_role_by_name(rows, role->name);
+  }
+  if (const auto* rule = std::get_if<api::AclBindingRule>(&object)) {
+    return find_acl_binding_rule(rows, rule->id).has_value();
+  }
+  return find_acl_auth_method(rows, std::get<api::AclAuthMethod>(object).name).has_value();
+}
+
+}  // namespace
+
+void AccessUpkeep::set_leading(bool leading) {
+  leading_ = leading;
+  told_.clear();
+  may_have_orphans_ = leading;
+}
+
+bool AccessUpkeep::is_needed() {
+  return parts_.options.access.enabled || read_security(parts_.reader.open().rows());
+}
+
+Task<void> AccessUpkeep::round() {
+  if (in_round_ || !leading_ || parts_.stopped || !is_needed()) co_return;
+  in_round_ = true;
+  co_await look();
+  in_round_ = false;
+}
+
+Task<void> AccessUpkeep::look() {
+  if (const auto kept = parts_.options.access.seal->ensure_key(); !kept) {
+    tell_failure("cannot keep the key for the secrets of tokens", kept.error());
+    co_return;
+  }
+  const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
+  const bool is_new = level < access_control_level;
+  if (is_new && !co_await tell_servers()) co_return;
+  if (!parts_.options.access.enabled) {
+    co_await tell_servers();
+    co_return;
+  }
+  using Duty = Task<Result<void>> (AccessUpkeep::*)();
+  constexpr Duty duties[] = {&AccessUpkeep::raise_level, &AccessUpkeep::take_over_consul_records,
+                             &AccessUpkeep::write_what_is_missing, &AccessUpkeep::remove_ended,
+                             &AccessUpkeep::remove_orphans};
+  for (const Duty duty : duties) {
+    if (!leading_ || parts_.stopped) co_return;
+    const auto done = co_await (this->*duty)();
+    if (!done) {
+      tell_failure("cannot see to access control yet", done.error());
+      co_return;
+    }
+  }
+  // Last, because one that is away is waited for.
+  if (!is_new) co_await tell_servers();
+}
+
+Task<Result<void>> AccessUpkeep::prepare(api::SecurityStep step) {
+  if (step == api::SecurityStep::certified) {
+    if (auto kept = parts_.options.access.seal->ensure_key(); !kept) co_return kept;
+    if (auto told = co_await tell_servers(); !told) co_return told;
+    co_return co_await raise_level();
+  }
+  // So that the first token can be made as soon as the step is taken.
+  if (step == api::SecurityStep::known) co_return co_await write_what_is_missing();
+  if (step == api::SecurityStep::closed) co_return co_await node_tokens_.complete();
+  co_return Result<void>();
+}
+
+Task<Result<void>> AccessUpkeep::tell_servers() {
+  Result<void> all;
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    const std::string& id = server.id.value;
+    if (id == parts_.card().node.id) continue;
+    const auto told = told_.find(id);
+    if (told != told_.end() && told->second == parts_.options.access.seal->keys()) continue;
+    const auto done = co_await tell(server);
+    if (done) continue;
+    const std::string what =
+        "server " + parts_.names.name_of(id) + " takes no part in access control yet";
+    tell_failure(what, done.error());
+    if (all) all = fail(what, done.error());
+  }
+  co_return all;
+}
+
+Task<Result<void>> AccessUpkeep::tell(raft::Server server) {
+  Seal& seal = *parts_.options.access.seal;
+  const auto reply = co_await parts_.rpc.call(
+      server.address, exchange_seal, api::encode_record(card_of(seal)), membership_call_timeout);
+  if (!reply) co_return std::unexpected(reply.error());
+  const auto card = api::decode_record<SealCard>(*reply);
+  if (!card) co_return std::unexpected(card.error());
+  if (card->feature_level < access_control_level) {
+    co_return fail(ErrorCode::failed, "it has an earlier version");
+  }
+  const std::vector<std::string> keys = keys_of(*card);
+  const auto adopted = seal.adopt(keys);
+  if (adopted) told_[server.id.value] = keys;
+  co_return adopted;
+}
+
+Task<Result<std::string>> AccessUpkeep::on_exchange(api::RpcPeer peer, std::string body) {
+  const auto card = api::decode_record<SealCard>(body);
+  if (!card) co_return std::unexpected(card.error());
+  if (parts_.replica.leader().leader_id != peer.node_id) {
+    co_return fail(ErrorCode::denied, "only the leader is told the keys of the seal");
+  }
+  Seal* seal = parts_.options.access.seal.get();
+  if (seal == nullptr) {
+    co_return fail(ErrorCode::failed, "this server keeps no keys");
+  }
+  const auto adopted = seal->adopt(keys_of(*card));
+  if (!adopted) co_return std::unexpected(adopted.error());
+  co_return api::encode_record(card_of(*seal));
+}
+
+Task<Result<void>> AccessUpkeep::write(WriteAcl body) {
+  const auto outcome =
+      co_await parts_.replica.propose_as_leader({.body = std::move(body), .request_id = {}});
+  if (!outcome) co_return std::unexpected(outcome.error());
+  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
+  // Not done: somebody else was faster, and the next round looks again.
+  co_return Result<void>();
+}
+
+Task<Result<void>> AccessUpkeep::raise_level() {
+  const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
+  if (level >= access_control_level) co_return Result<void>();
+  const auto outcome = co_await parts_.replica.propose_as_leader(
+      {.body = SetFeatureLevel{access_control_level}, .request_id = {}});
+  if (!outcome) co_return std::unexpected(outcome.error());
+  co_return Result<void>();
+}
+
+/// What a restore kept while there was no access control.
+Task<Result<void>> AccessUpkeep::take_over_consul_records() {
+  std::vector<api::AclObject> objects;
+  {
+    const ReadSnapshot snapshot = parts_.reader.open();
+    if (!has_consul_records(snapshot.rows())) co_return Result<void>();
+    auto read = read_consul_records(snapshot.rows(), *parts_.options.access.seal);
+    if (!read) co_return std::unexpected(read.error());
+    objects = std::move(*read);
+    std::erase_if(objects, [&](const auto& object) { return is_there(snapshot.rows(), object); });
+  }
+  log_info("server", "objects of access control taken over from a Consul: {}", objects.size());
+  for (std::size_t begin = 0; begin < objects.size(); begin += acl_objects_max) {
+    WriteAcl body;
+    const std::size_t end = std::min(objects.size(), begin + acl_objects_max);
+    for (std::size_t at = begin; at < end; ++at) body.objects.push_back(std::move(objects[at]));
+    if (auto done = co_await write(std::move(body)); !done) co_return done;
+  }
+  co_return co_await write({.replaces_consul_records = true});
+}
+
+Task<Result<void>> AccessUpkeep::write_what_is_missing() {
+  const AccessUpkeepOptions& options = parts_.options.access;
+  const Nanos now = parts_.clock.wall_now();
+  WriteAcl body;
+  {
+    const ReadSnapshot snapshot = parts_.reader.open();
+    const ReadRows& rows = snapshot.rows();
+    if (!find_acl_policy(rows, api::management_policy_id)) {
+      body.objects.emplace_back(api::management_policy());
+    }
+    if (!find_acl_policy(rows, api::read_only_policy_id)) {
+      body.objects.emplace_back(api::read_only_policy());
+    }
+    if (!find_acl_token(rows, api::anonymous_token_id)) {
+      body.objects.emplace_back(api::anonymous_token(now));
+    }
+    const std::string& secret = options.initial_management;
+    if (!secret.empty() && !find_acl_token_by_secret(rows, secret)) {
+      auto sealed = options.seal->close(secret);
+      if (!sealed) co_return std::unexpected(sealed.error());
+      api::AclToken token{.accessor_id = random_uuid(),
+                          .secret_hash = {hash_of_secret(secret)},
+                          .sealed_secret = {std::move(*sealed)},
+                          .description = "Initial Management Token",
+                          .policies = {{.id = std::string(api::management_policy_id)}},
+                          .created_at = now};
+      api::set_hash(token);
+      body.objects.emplace_back(std::move(token));
+      if (read_meta(rows).acl_bootstrap_index == 0) body.bootstrap = 0;
+    }
+  }
+  if (body.objects.empty()) co_return Result<void>();
+  co_return co_await write(std::move(body));
+}
+
+Task<Result<void>> AccessUpkeep::remove_ended() {
+  for (;;) {
+    const Nanos now = parts_.clock.wall_now();
+    WriteAcl body;
+    visit_acl_token_ends(parts_.reader.open().rows(), [&](Nanos ends, const AclTokenRef& ref) {
+      if (ends > now || body.removed.size() == acl_objects_max) return false;
+      body.removed.push_back({AclKind::token, ref.id});
+      return true;
+    });
+    const bool is_last = body.removed.size() < acl_objects_max;
+    if (body.removed.empty()) co_return Result<void>();
+    if (auto done = co_await write(std::move(body)); !done || is_last) co_return done;
+  }
+}
+
+/// Tokens of an auth method that was removed by a server that did not live to remove them, too.
+Task<Result<void>> AccessUpkeep::remove_orphans() {
+  while (may_have_orphans_) {
+    WriteAcl body;
+    {
+      const ReadSnapshot snapshot = parts_.reader.open();
+      visit_acl_tokens(snapshot.rows(), [&](const api::AclToken& token) {
+        if (!token.auth_method.empty() &&
+            !find_acl_auth_method(snapshot.rows(), token.auth_method)) {
+          body.removed.push_back({AclKind::token, token.accessor_id});
+        }
+        return body.removed.size() < acl_objects_max;
+      });
+    }
+    may_have_orphans_ = body.removed.size() == acl_objects_max;
+    if (body.removed.empty()) break;
+    if (auto done = co_await write(std::move(body)); !done) co_return done;
+  }
+  co_return Result<void>();
+}
+
+void AccessUpkeep::tell_failure(const std::string& what, const Error& error) {
+  const std::string text = what + ": " + error.message;
+  if (said_.is_new(text, parts_.clock.boot_now())) log_warn("acl", "{}", text);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,71 @@
+// Join tokens, as far as the leader makes and removes them.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/core/duration.h"
+#include "base/core/hash.h"
+#include "base/core/utc.h"
+#include "base/net/tls/certificates.h"
+#include "base/run/random.h"
+#include "daemon/security/join_token.h"
+#include "daemon/security/security_controller.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos pass_ttl = std::chrono::hours(24);
+constexpr std::size_t passes_max = 1000;
+constexpr std::size_t secret_bytes = 32;
+
+}  // namespace
+
+Task<Result<api::NewJoinPass>> SecurityUpkeep::make_pass_on_main(api::JoinPassWish wish) {
+  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  api::ClusterSecurity security = read();
+  if (security.step == api::SecurityStep::open) {
+    co_return fail(ErrorCode::failed,
+                   "an open cluster needs no join tokens: whoever reaches it joins");
+  }
+  if (security.passes.size() >= passes_max) {
+    co_return fail(ErrorCode::too_many, "there are too many join tokens: remove some");
+  }
+  Nanos ttl = pass_ttl;
+  if (!wish.ttl.empty()) {
+    const auto given = parse_duration(wish.ttl);
+    if (!given) co_return std::unexpected(given.error());
+    if (*given <= Nanos{}) co_return refuse("the TTL of a join token must be positive");
+    ttl = *given;
+  }
+  JoinToken token{.authority = {fingerprint_of(security.authorities)},
+                  .id = random_uuid(),
+                  .secret = {random_bytes(secret_bytes)}};
+  for (const raft::Server& server : parts_.raft.configuration().servers) {
+    token.servers.push_back(server.address);
+  }
+  const api::JoinPass pass{.id = token.id,
+                           .secret_hash = {sha256(token.secret.data)},
+                           .description = std::move(wish.description),
+                           .for_servers = wish.for_servers,
+                           .uses_left = wish.uses,
+                           .expires_at = parts_.clock.wall_now() + ttl};
+  security.passes.push_back(pass);
+  if (auto done = co_await write(std::move(security)); !done)
+    co_return std::unexpected(done.error());
+  co_return api::NewJoinPass{
+      .id = pass.id, .token = encode_join_token(token), .expires = format_utc(pass.expires_at)};
+}
+
+Task<Result<void>> SecurityUpkeep::remove_pass_on_main(std::string id) {
+  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  api::ClusterSecurity security = read();
+  if (std::erase_if(security.passes, [&](const auto& pass) { return pass.id == id; }) == 0) {
+    co_return fail(ErrorCode::not_found,
+                   fmt::format("there is no join token with the ID \"{}\"", id));
+  }
+  co_return co_await write(std::move(security));
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,446 @@
+#include "daemon/security/security_controller.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "api/model/record.h"
+#include "api/model/security_step.h"
+#include "base/core/text.h"
+#include "base/core/utc.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "base/run/run_together.h"
+#include "daemon/members/reconcile.h"
+#include "daemon/security/certification.h"
+#include "daemon/security/rotation.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/tables/members.h"
+#include "daemon/tables/single_rows.h"
+
+namespace conclave::daemon {
+namespace {
+
+using Status = api::MemberStatus;
+
+constexpr Nanos standings_timeout = std::chrono::seconds(3);
+/// Nodes renew their leases several times in this time, and are then with another server.
+constexpr Nanos forget_after = std::chrono::minutes(2);
+constexpr Nanos cleaning_period = std::chrono::seconds(10);
+/// A node that has nothing to renew asks again nevertheless.
+constexpr Nanos ask_again_max = std::chrono::hours(1);
+constexpr Nanos ask_again_min = std::chrono::milliseconds(100);
+constexpr Nanos certificate_ttl_min = std::chrono::seconds(5);
+/// More nodes than one server has agents.
+constexpr std::size_t heard_max = 131'072;
+constexpr std::size_t nodes_named_max = 10;
+
+std::unexpected<Error> no_leader() { return fail(ErrorCode::no_leader, "No cluster leader"); }
+
+bool needs_token(api::SecurityStep step) { return step >= api::SecurityStep::known; }
+
+/// One up or one down.
+bool is_next(api::SecurityStep from, api::SecurityStep to) {
+  const int difference = static_cast<int>(to) - static_cast<int>(from);
+  return difference == 1 || difference == -1;
+}
+
+Result<api::SecurityStep> read_step(const std::string& text) {
+  const auto step = api::parse_step(text);
+  if (step) return *step;
+  return refuse(fmt::format("\"{}\" is not a step: there are {}", text,
+                            fmt::join(api::security_step_names, ", ")));
+}
+
+/// Why the cluster cannot take a step yet; "" = it can. Nodes that are at the next one are no
+/// hindrance: on the way back these are those that never took the present one.
+std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
+  std::vector<std::string> behind;
+  std::size_t count = 0;
+  for (const api::NodeSecurityReport& node : report.nodes) {
+    const bool is_ready = node.step == report.step || node.step == api::step_text(next);
+    if (node.status != api::status_text(Status::alive) || is_ready) continue;
+    if (++count > nodes_named_max) continue;
+    std::string why = node.problem;
+    if (why.empty()) why = node.step.empty() ? "has an earlier version, or was not heard yet" : "";
+    behind.push_back(why.empty() ? fmt::format("{} (is {})", node.name, node.step)
+                                 : fmt::format("{} ({})", node.name, why));
+  }
+  if (count == 0) return {};
+  return fmt::format("{} of {} nodes have yet to become {}: {}{}", count, report.nodes.size(),
+                     report.step, fmt::join(behind, ", "), count > behind.size() ? ", ..." : "");
+}
+
+}  // namespace
+
+template <class T>
+Task<T> SecurityUpkeep::on_main(Task<T> task) {
+  if (parts_.main.is_here()) co_return co_await std::move(task);
+  co_return co_await run_on(parts_.main, std::move(task));
+}
+
+api::ClusterSecurity SecurityUpkeep::read() {
+  return read_security(parts_.reader.open().rows()).value_or(api::ClusterSecurity{});
+}
+
+// --- nodes
+
+void SecurityUpkeep::tick() {
+  number_ = read().modify_index;
+  // A certificate names the address on record, which may change after this server got one.
+  const auto own = find_member(parts_.reader.open().rows(), parts_.card().node.node);
+  const bool has_moved = own && std::exchange(own_address_, own->address) != own->address;
+  if (parts_.callbacks.security_news) parts_.callbacks.security_news(has_moved ? 0 : number_);
+  const Nanos now = parts_.clock.boot_now();
+  if (const auto self = heard_.find(parts_.card().node.id); self != heard_.end()) {
+    self->second.at = now;
+  }
+  if (now < next_cleaning_) return;
+  next_cleaning_ = now + cleaning_period;
+  const std::string key = parts_.raft.is_leader() ? read().sealed_key.data : "";
+  if (!key.empty() && !parts_.options.access.seal->reveal(key) && said_.is_new("seal.key", now)) {
+    log_error("server", "seal.key does not open the CA's key: put back a copy of that file");
+  }
+  std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > forget_after; });
+}
+
+std::uint64_t SecurityUpkeep::news_for(const std::string& id) {
+  const auto at = heard_.find(id);
+  if (at == heard_.end()) return 0;
+  at->second.at = parts_.clock.boot_now();
+  return number_;
+}
+
+void SecurityUpkeep::note(const SecurityCall& call) {
+  if (heard_.size() >= heard_max && !heard_.contains(call.id)) return;
+  const auto facts = read_certificate(call.certificate);
+  heard_[call.id] = {.standing = {.id = call.id,
+                                  .step = call.step,
+                                  .version = call.version,
+                                  .problem = call.problem,
+                                  .certificate_ends = facts ? facts->until : Nanos{}},
+                     .at = parts_.clock.boot_now()};
+  if (facts && facts->node && read().rotated_at != 0) {
+    heard_[call.id].standing.certificate_revision = facts->node->revision;
+  }
+}
+
+Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
+  SecurityReply reply{.ask_again = ask_again_max};
+  const ReadSnapshot snapshot = parts_.reader.open();
+  const auto security = read_security(snapshot.rows());
+  if (!security) return reply;
+  const auto member = find_member(snapshot.rows(), call.name);
+  const bool is_member =
+      member && member->id == call.id && static_cast<Status>(member->status) != Status::left;
+  if (!is_member) {
+    return fail(ErrorCode::denied,
+                member && member->id != call.id
+                    ? fmt::format("the name {} belongs to node {}", call.name, member->id)
+                    : fmt::format("{} is not a member of this cluster yet", call.name));
+  }
+  reply.security = {.number = security->modify_index,
+                    .step = security->step,
+                    .revoked = security->revoked,
+                    .token = {}};
+  for (api::RevokedNode& one : reply.security.revoked) one.until = Nanos{};
+  if (security->authorities.empty()) return reply;
+  reply.authorities = security->authorities;
+  const Nanos now = parts_.clock.wall_now();
+  CONCLAVE_TRY_ASSIGN(
+      reply.certificate,
+      certify({.member = *member,
+               .domain = parts_.options.domain,
+               .public_key = call.public_key,
+               .revision = stored_revision(snapshot.rows()),
+               .more = parts_.options.certifies_agents ? call.more : CertificateNames{}},
+              call.certificate, *security, *parts_.options.access.seal, now));
+  const Nanos due =
+      renewal_due(reply.certificate.empty() ? call.certificate : reply.certificate, *security, now);
+  reply.ask_again = std::clamp(due, ask_again_min, ask_again_max);
+  // Its next call shows that it has the new certificate, which a rotation waits for.
+  if (security->rotated_at != 0 && !reply.certificate.empty()) reply.ask_again = ask_again_min;
+  return reply;
+}
+
+/// Tokens are made by the leader, and a node must not become `known` without its own.
+Task<Result<SecurityReply>> SecurityUpkeep::tell(SecurityCall call) {
+  note(call);
+  auto reply = answer(call);
+  if (!reply || !needs_token(reply->security.step)) co_return reply;
+  // With every answer, because the secret may have been replaced since the node got it.
+  if (auto secret = access_.node_tokens().known_secret(call.name)) {
+    reply->security.token = std::move(*secret);
+    co_return reply;
+  }
+  // A node that was sent away and is back has one that was removed.
+  if (call.has_token && access_.node_tokens().has(call.name)) co_return reply;
+  if (!parts_.raft.is_leader()) {
+    auto passed = co_await pass_on(std::move(call));
+    if (passed) co_return passed;
+    // It has its certificate meanwhile, whoever leads.
+    reply->security = {};
+    reply->ask_again = std::chrono::seconds(1);
+    co_return reply;
+  }
+  auto token = co_await access_.node_tokens().secret_of(call.name);
+  if (!token) co_return std::unexpected(token.error());
+  reply->security.token = std::move(*token);
+  co_return reply;
+}
+
+Task<Result<SecurityReply>> SecurityUpkeep::pass_on(SecurityCall call) {
+  std::string leader = parts_.replica.leader().leader_address;
+  if (leader.empty()) co_return no_leader();
+  const auto reply = co_await parts_.rpc.call(std::move(leader), api::RpcMethod::pass_security,
+                                              api::encode_record(call), membership_call_timeout);
+  if (!reply) co_return std::unexpected(reply.error());
+  co_return api::decode_record<SecurityReply>(*reply);
+}
+
+Task<Result<std::string>> SecurityUpkeep::on_tell(api::RpcPeer peer, std::string body) {
+  auto call = api::decode_record<SecurityCall>(body);
+  if (!call) co_return std::unexpected(call.error());
+  if (call->id != peer.node_id || call->name != peer.name) {
+    co_return fail(ErrorCode::denied, "a node asks for itself only");
+  }
+  // Servers have the authority's key themselves, so whoever asks as one is none.
+  const auto member = find_member(parts_.reader.open().rows(), call->name);
+  if (member && is_server(*member)) {
+    co_return fail(ErrorCode::denied, call->name + " is a server, which certifies itself");
+  }
+  // Its connection may be older than the revocation.
+  if (is_shut_out(read(), call->name, call->certificate, call->public_key)) {
+    co_return fail(ErrorCode::denied,
+                   fmt::format("the certificate of {} was revoked: start it with a join token "
+                               "(`conclave cluster join-token`)",
+                               call->name));
+  }
+  const auto reply = co_await tell(std::move(*call));
+  if (!reply) co_return std::unexpected(reply.error());
+  co_return api::encode_record(*reply);
+}
+
+Task<Result<std::string>> SecurityUpkeep::on_pass(std::string body) {
+  auto call = api::decode_record<SecurityCall>(body);
+  if (!call) co_return std::unexpected(call.error());
+  if (!parts_.raft.is_leader()) co_return no_leader();
+  const auto reply = co_await tell(std::move(*call));
+  if (!reply) co_return std::unexpected(reply.error());
+  co_return api::encode_record(*reply);
+}
+
+// --- the leader
+
+Task<void> SecurityUpkeep::round() {
+  const bool is_due = parts_.options.certifies_agents && parts_.raft.is_leader() && !in_round_;
+  if (!is_due || !read().authorities.empty()) co_return;
+  in_round_ = true;
+  if (auto done = co_await found_authority(); !done) {
+    if (said_.is_new(done.error().message, parts_.clock.boot_now())) {
+      log_warn("server", "agents cannot get certificates yet: {}", done.error().message);
+    }
+  }
+  in_round_ = false;
+}
+
+Task<Result<void>> SecurityUpkeep::found_authority() {
+  if (auto done = co_await access_.prepare(api::SecurityStep::certified); !done) co_return done;
+  api::ClusterSecurity security = read();
+  if (!security.authorities.empty()) co_return Result<void>();
+  auto made = add_authority(security, *parts_.options.access.seal, parts_.card().node.datacenter,
+                            parts_.clock.wall_now());
+  if (made) made = co_await write(std::move(security));
+  co_return made;
+}
+
+std::vector<NodeStanding> SecurityUpkeep::standings() const {
+  const Nanos now = parts_.clock.boot_now();
+  std::vector<NodeStanding> all;
+  for (const auto& [id, heard] : heard_) {
+    all.push_back(heard.standing);
+    all.back().silent_for = now - heard.at;
+  }
+  return all;
+}
+
+Task<Result<std::string>> SecurityUpkeep::on_list() {
+  co_return api::encode_record(NodeStandings{standings()});
+}
+
+/// What all servers have heard, by node; the latest counts, since nodes move.
+Task<std::map<std::string, NodeStanding>> SecurityUpkeep::ask_servers() {
+  std::vector<NodeStanding> all = standings();
+  std::vector<raft::Server> others = parts_.raft.configuration().servers;
+  std::erase_if(others,
+                [&](const raft::Server& one) { return one.id.value == parts_.card().node.id; });
+  std::vector<Task<Result<NodeStandings>>> questions;
+  for (const raft::Server& server : others) questions.push_back(ask(server.address));
+  for (auto& list : co_await run_together(&parts_.main, "security", std::move(questions))) {
+    if (list) std::ranges::move(list->nodes, std::back_inserter(all));
+  }
+  std::map<std::string, NodeStanding> latest;
+  for (NodeStanding& one : all) {
+    const auto at = latest.find(one.id);
+    if (at != latest.end() && at->second.silent_for <= one.silent_for) continue;
+    latest[one.id] = std::move(one);
+  }
+  co_return latest;
+}
+
+Task<Result<NodeStandings>> SecurityUpkeep::ask(std::string address) {
+  const auto reply = co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security, {},
+                                              standings_timeout);
+  if (!reply) co_return std::unexpected(reply.error());
+  co_return api::decode_record<NodeStandings>(*reply);
+}
+
+api::SecurityReport SecurityUpkeep::report_of(
+    const std::map<std::string, NodeStanding>& standings) {
+  const ReadSnapshot snapshot = parts_.reader.open();
+  const auto security = read_security(snapshot.rows()).value_or(api::ClusterSecurity{});
+  api::SecurityReport report{.step = std::string(api::step_text(security.step)),
+                             .certificate_ttl = format_duration(security.certificate_ttl),
+                             .modify_index = security.modify_index};
+  if (security.rotation != api::RotationPhase::done)
+    report.rotation = phase_text(security.rotation);
+  visit_members(snapshot.rows(), [&](const api::Member& member) {
+    const auto status = static_cast<Status>(member.status);
+    if (status == Status::left) return true;
+    api::NodeSecurityReport node{.name = member.name,
+                                 .id = member.id,
+                                 .server = is_server(member),
+                                 .status = std::string(api::status_text(status))};
+    if (const auto at = standings.find(member.id); at != standings.end()) {
+      const NodeStanding& standing = at->second;
+      node.step = api::step_text(standing.step);
+      node.version = standing.version;
+      if (standing.problem.starts_with(sync_problem_prefix)) {
+        node.sync_problem = standing.problem.substr(sync_problem_prefix.size());
+      } else {
+        node.problem = standing.problem;
+      }
+      if (standing.certificate_ends > Nanos{}) {
+        node.certificate_ends = format_utc(standing.certificate_ends);
+      }
+    }
+    const auto heard = standings.find(member.id);
+    const std::uint64_t certified =
+        heard == standings.end() ? 0 : heard->second.certificate_revision;
+    if (status == Status::alive && certified < security.rotated_at) {
+      report.rotation_waits_for.push_back(member.name);
+    }
+    if (status == Status::alive && node.step != report.step) report.is_done = false;
+    report.nodes.push_back(std::move(node));
+    return true;
+  });
+  for (const api::JoinPass& pass : security.passes) {
+    report.passes.push_back({.id = pass.id,
+                             .description = pass.description,
+                             .for_servers = pass.for_servers,
+                             .uses_left = pass.uses_left,
+                             .expires = format_utc(pass.expires_at)});
+  }
+  for (const api::RevokedNode& one : security.revoked) report.revoked.push_back(one.node);
+  return report;
+}
+
+Task<Result<api::SecurityReport>> SecurityUpkeep::report_on_main() {
+  if (!parts_.raft.is_leader()) co_return no_leader();
+  const auto standings = co_await ask_servers();
+  co_return report_of(standings);
+}
+
+Task<Result<void>> SecurityUpkeep::write(api::ClusterSecurity security) {
+  const Nanos now = parts_.clock.wall_now();
+  std::erase_if(security.revoked, [&](const api::RevokedNode& one) { return one.until <= now; });
+  std::erase_if(security.passes, [&](const api::JoinPass& one) { return one.expires_at <= now; });
+  const auto outcome = co_await parts_.replica.propose_as_leader(
+      {.body = SetSecurity{std::move(security)}, .request_id = {}});
+  if (!outcome) co_return std::unexpected(outcome.error());
+  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
+  if (!outcome->done) {
+    co_return fail(
+        ErrorCode::unavailable,
+        "the security of the cluster was changed by somebody else meanwhile: look again");
+  }
+  number_ = outcome->revision;
+  co_return Result<void>();
+}
+
+Task<Result<void>> SecurityUpkeep::change_on_main(api::SecurityWish wish) {
+  if (!parts_.raft.is_leader()) co_return no_leader();
+  if (!wish.rotation.empty()) {
+    if (wish.step.empty() && wish.certificate_ttl.empty()) co_return co_await rotate(wish.rotation);
+    co_return refuse("Rotation cannot be changed together with something else");
+  }
+  const api::ClusterSecurity before = read();
+  api::ClusterSecurity security = before;
+  if (!wish.certificate_ttl.empty()) {
+    const auto ttl = parse_duration(wish.certificate_ttl);
+    if (!ttl) co_return std::unexpected(ttl.error());
+    if (*ttl < certificate_ttl_min) {
+      co_return refuse("certificates must be good for 5 s or longer");
+    }
+    security.certificate_ttl = *ttl;
+  }
+  const auto step = wish.step.empty() ? security.step : read_step(wish.step);
+  if (!step) co_return std::unexpected(step.error());
+  if (*step != security.step) {
+    if (!is_next(security.step, *step)) {
+      co_return refuse(fmt::format("the cluster is {} and cannot become {} in one step",
+                                   api::step_text(security.step), wish.step));
+    }
+    const auto standings = co_await ask_servers();
+    if (std::string lag = lag_of(report_of(standings), *step); !lag.empty()) {
+      co_return fail(ErrorCode::failed, std::move(lag));
+    }
+    if (*step > security.step) {
+      if (auto done = co_await access_.prepare(*step); !done) co_return done;
+    }
+    if (*step != api::SecurityStep::open && security.authorities.empty()) {
+      auto made = add_authority(security, *parts_.options.access.seal,
+                                parts_.card().node.datacenter, parts_.clock.wall_now());
+      if (!made) co_return made;
+    }
+    security.step = *step;
+  }
+  if (security == before) co_return Result<void>();
+  auto written = co_await write(std::move(security));
+  if (written) log_info("server", "the cluster becomes {}", api::step_text(*step));
+  co_return written;
+}
+
+void SecurityUpkeep::add_revoked(api::ClusterSecurity& security, const std::string& node) const {
+  std::erase_if(security.revoked,
+                [&](const api::RevokedNode& one) { return equal_ignoring_case(one.node, node); });
+  const Nanos until = parts_.clock.wall_now() + security.certificate_ttl + return_max;
+  security.revoked.push_back({.node = node, .until = until});
+}
+
+Task<Result<void>> SecurityUpkeep::revoke(std::string node) {
+  api::ClusterSecurity security = read();
+  // With auto_encrypt whoever asks gets a new one.
+  const bool is_in_vain = security.authorities.empty() || parts_.options.certifies_agents;
+  if (is_in_vain) co_return Result<void>();
+  add_revoked(security, node);
+  if (auto written = co_await write(std::move(security)); !written) co_return written;
+  co_return co_await access_.node_tokens().remove(std::move(node));
+}
+
+Task<Result<api::SecurityReport>> SecurityUpkeep::security_report() {
+  return on_main(report_on_main());
+}
+Task<Result<void>> SecurityUpkeep::change_security(api::SecurityWish wish) {
+  return on_main(change_on_main(std::move(wish)));
+}
+Task<Result<api::NewJoinPass>> SecurityUpkeep::make_pass(api::JoinPassWish wish) {
+  return on_main(make_pass_on_main(std::move(wish)));
+}
+Task<Result<void>> SecurityUpkeep::remove_pass(std::string id) {
+  return on_main(remove_pass_on_main(std::move(id)));
+}
+
+}  // namespace conclave::daemon

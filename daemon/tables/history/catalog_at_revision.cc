@@ -1,0 +1,93 @@
+#include "daemon/tables/history/catalog_at_revision.h"
+
+#include "daemon/tables/meta.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon {
+
+std::optional<std::string_view> PastCatalog::get(std::string_view key) const {
+  const auto now = rows_.get(key);
+  if (now && written_at(key, *now) <= revision_) return now;
+  if (!is_catalog_object(key)) return ended_by(ChangeOp::erase, key);
+  if (const auto replaced = ended_by(ChangeOp::put, key)) return replaced;
+  if (const auto erased = ended_by(ChangeOp::erase, key)) return erased;
+  // What a row of an index has promised must be there, even if it cannot be found any more.
+  return have_ended(rows_) ? std::optional(std::string_view()) : std::nullopt;
+}
+
+void PastCatalog::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                   Visitor visit) const {
+  const OwnedRows erased = erased_since(prefix, from);
+  auto next = erased.begin();
+  bool goes_on = true;
+  rows_.scan_prefix_from(prefix, from, [&](std::string_view key, std::string_view now) {
+    for (; goes_on && next != erased.end() && next->first <= key; ++next) {
+      goes_on = visit(next->first, next->second);
+    }
+    if (!goes_on) return false;
+    if (written_at(key, now) <= revision_) return goes_on = visit(key, now);
+    const bool was_visited = next != erased.begin() && std::prev(next)->first == key;
+    if (was_visited || !is_catalog_object(key)) return true;
+    const auto replaced = ended_by(ChangeOp::put, key);
+    return goes_on = !replaced || visit(key, *replaced);
+  });
+  for (; goes_on && next != erased.end(); ++next) goes_on = visit(next->first, next->second);
+}
+
+/// The row of then, if it has ended in that way: only the first that did so since can be it.
+std::optional<std::string_view> PastCatalog::ended_by(ChangeOp end, std::string_view key) const {
+  const std::string from = catalog_version_key(end, key, revision_ + 1);
+  const std::string_view of_key(from.data(), from.size() - sizeof revision_);
+  std::optional<std::string_view> then;
+  rows_.scan_prefix_from(of_key, from, [&](std::string_view version_key, std::string_view row) {
+    // What a scan shows does not live on.
+    if (!is_catalog_object(key)) row = rows_.get(version_key).value_or("");
+    then = row_of(decode_row<CatalogVersion>(row), parse_catalog_version_key(version_key).ended_at);
+    return false;
+  });
+  return then;
+}
+
+/// nullopt: it was written after then.
+std::optional<std::string_view> PastCatalog::row_of(const CatalogVersion& version,
+                                                    std::uint64_t ended_at) const {
+  if (version.written_at > revision_) return std::nullopt;
+  if (!version.index_row.empty()) return version.index_row;
+  const auto change = read_row<ChangeRow>(
+      rows_, change_key(ended_at, static_cast<std::uint32_t>(version.sub_index)));
+  CONCLAVE_ASSERT_WHY(change.has_value(), "changes after a revision that is kept are kept");
+  return change->old_row;
+}
+
+/// The rows of then whose keys have been erased since, in order. Some may be there again.
+PastCatalog::OwnedRows PastCatalog::erased_since(std::string_view prefix,
+                                                 std::string_view from) const {
+  const std::string below = catalog_versions_below(ChangeOp::erase, prefix);
+  OwnedRows erased;
+  std::string last;      // Key of the version before the one at hand.
+  bool is_done = false;  // With that key.
+  // Steps from version to version, and jumps where a key has several.
+  for (std::string jump = catalog_versions_below(ChangeOp::erase, from); !jump.empty();) {
+    const std::string position = std::exchange(jump, {});
+    bool has_stepped = false;
+    rows_.scan_prefix_from(below, position, [&](std::string_view stored_key, std::string_view row) {
+      const auto [key, ended_at] = parse_catalog_version_key(stored_key);
+      const bool is_again = std::exchange(has_stepped, true) && key == last;
+      if (key != last) is_done = false;
+      last = key;
+      if (is_done || ended_at <= revision_) {
+        if (!is_again) return true;
+        jump = catalog_version_key(ChangeOp::erase, key, is_done ? UINT64_MAX : revision_ + 1);
+        return false;
+      }
+      is_done = true;
+      auto then = row_of(decode_row<CatalogVersion>(row), ended_at);
+      if (!then && is_catalog_object(key)) then = ended_by(ChangeOp::put, key);
+      if (then) erased.emplace_back(key, *then);
+      return true;
+    });
+  }
+  return erased;
+}
+
+}  // namespace conclave::daemon
