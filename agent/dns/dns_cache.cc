@@ -5,8 +5,8 @@
 
 namespace conclave::dns {
 
-Views::Views(Loop& loop, const Clock& clock, Directory& directory, ViewLimits limits,
-             Metrics& metrics)
+DnsCache::DnsCache(Loop& loop, const Clock& clock, Directory& directory, ViewLimits limits,
+                   Metrics& metrics)
     : loop_(loop),
       clock_(clock),
       directory_(directory),
@@ -18,25 +18,25 @@ Views::Views(Loop& loop, const Clock& clock, Directory& directory, ViewLimits li
   directory_.tell(this);
 }
 
-Views::~Views() { directory_.tell(nullptr); }
+DnsCache::~DnsCache() { directory_.tell(nullptr); }
 
-void Views::set_options(const DnsOptions& options) {
+void DnsCache::set_options(const DnsOptions& options) {
   freshness_ = {options.allow_stale, options.max_stale};
   only_passing_ = options.only_passing;
   forget_all();
 }
 
-void Views::forget_all() {
+void DnsCache::forget_all() {
   while (!found_.empty()) drop(found_.begin());
   while (!fleeting_.empty()) drop(fleeting_.begin());
   for (auto& [subject, look] : looks_) look->useless = true;
 }
 
-bool Views::is_fleeting(const View& view) {
+bool DnsCache::is_fleeting(const View& view) {
   return view.known->is_nothing() || view.subject.kind == Subject::Kind::owner;
 }
 
-Known Views::at_hand(const Subject& subject) {
+Known DnsCache::at_hand(const Subject& subject) {
   if (!freshness_.allow_stale) return nullptr;
   const auto place = views_.find(subject);
   if (place == views_.end()) return nullptr;
@@ -50,7 +50,7 @@ Known Views::at_hand(const Subject& subject) {
   return view.known;
 }
 
-Task<Result<Known>> Views::find(Subject subject) {
+Task<Result<Known>> DnsCache::find(Subject subject) {
   const auto [place, is_first] = looks_.try_emplace(subject, nullptr);
   if (!is_first) {
     const std::shared_ptr<Look> look = place->second;
@@ -61,7 +61,7 @@ Task<Result<Known>> Views::find(Subject subject) {
   co_return co_await look(std::move(subject), place->second);
 }
 
-Task<Result<Known>> Views::look(Subject subject, std::shared_ptr<Look> look) {
+Task<Result<Known>> DnsCache::look(Subject subject, std::shared_ptr<Look> look) {
   looked_.add();
   Result<Finding> found = co_await directory_.find(subject, freshness_);
   looks_.erase(subject);
@@ -81,7 +81,7 @@ Task<Result<Known>> Views::look(Subject subject, std::shared_ptr<Look> look) {
   co_return look->result;
 }
 
-Result<Known> Views::known_last(const Subject& subject, Error error) {
+Result<Known> DnsCache::known_last(const Subject& subject, Error error) {
   const auto place = views_.find(subject);
   const Nanos age = clock_.boot_now() - directory_.last_contact();
   const bool is_denied = error.code == ErrorCode::denied;
@@ -92,7 +92,7 @@ Result<Known> Views::known_last(const Subject& subject, Error error) {
   return place->second->known;
 }
 
-void Views::keep(const Subject& subject, const Known& known) {
+void DnsCache::keep(const Subject& subject, const Known& known) {
   // The directory keeps watching it, if it did.
   if (const auto old = views_.find(subject); old != views_.end()) erase(old->second);
   const Nanos now = clock_.boot_now();
@@ -111,19 +111,19 @@ void Views::keep(const Subject& subject, const Known& known) {
   kept_.set(static_cast<double>(views_.size()));
 }
 
-void Views::erase(Order::iterator view) {
+void DnsCache::erase(Order::iterator view) {
   found_bytes_ -= view->bytes;
   views_.erase(view->subject);
   order_of(*view).erase(view);
 }
 
-void Views::drop(Order::iterator view) {
+void DnsCache::drop(Order::iterator view) {
   directory_.let_go(view->subject);
   erase(view);
   kept_.set(static_cast<double>(views_.size()));
 }
 
-void Views::sweep() {
+void DnsCache::sweep() {
   const Nanos now = clock_.boot_now();
   const auto drop_older = [&](Order& order, Nanos age_max) {
     while (!order.empty() && now - order.back().used_at > age_max) drop(std::prev(order.end()));
@@ -132,7 +132,7 @@ void Views::sweep() {
   drop_older(fleeting_, limits_.idle_max);
 }
 
-void Views::changed(const Subject& subject, std::uint64_t revision) {
+void DnsCache::changed(const Subject& subject, std::uint64_t revision) {
   if (const auto place = views_.find(subject); place != views_.end()) {
     if (place->second->known->revision < revision) place->second->outdated = true;
   }
@@ -141,7 +141,7 @@ void Views::changed(const Subject& subject, std::uint64_t revision) {
   }
 }
 
-void Views::queries_changed(std::uint64_t revision) {
+void DnsCache::queries_changed(std::uint64_t revision) {
   std::vector<Subject> queries;
   for (const auto& [subject, view] : views_) {
     if (subject.kind == Subject::Kind::query) queries.push_back(subject);
@@ -152,7 +152,7 @@ void Views::queries_changed(std::uint64_t revision) {
   for (const Subject& query : queries) changed(query, revision);
 }
 
-void Views::everything_changed() {
+void DnsCache::everything_changed() {
   for (auto& [subject, view] : views_) view->outdated = true;
   for (auto& [subject, look] : looks_) look->useless = true;
 }

@@ -35,13 +35,14 @@ struct ViewLimits {
 
 using Known = std::shared_ptr<const Finding>;
 
-class Views final : public ChangeListener {
+class DnsCache final : public ChangeListener {
  public:
   /// References must outlive this object.
-  Views(Loop& loop, const Clock& clock, Directory& directory, ViewLimits limits, Metrics& metrics);
-  ~Views() override;
-  Views(const Views&) = delete;
-  Views& operator=(const Views&) = delete;
+  DnsCache(Loop& loop, const Clock& clock, Directory& directory, ViewLimits limits,
+           Metrics& metrics);
+  ~DnsCache() override;
+  DnsCache(const DnsCache&) = delete;
+  DnsCache& operator=(const DnsCache&) = delete;
 
   /// Applies new options and drops all findings.
   void set_options(const DnsOptions& options);
@@ -72,7 +73,7 @@ class Views final : public ChangeListener {
   /// A lookup in progress.
   struct Look {
     explicit Look(Loop& loop) : done(loop) {}
-    Waiter done;
+    Condition done;
     bool over = false;
     Result<Known> result = Known();
     std::uint64_t changed_at = 0;  ///< The revision of the last change reported since it began.

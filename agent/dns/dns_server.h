@@ -35,7 +35,7 @@ class DnsServer {
 
   Loop& loop_;
   bool stopping_ = false;
-  Views views_;
+  DnsCache views_;
   Recursor recursor_;
   Resolver resolver_;
   Pending pending_;

@@ -36,7 +36,7 @@ bool is_neighbour(std::string_view ip) {
   return loopback || byte(0) >> 1 == 0xfe >> 1 || (byte(0) == 0xfe && byte(1) >> 6 == 2);
 }
 
-Resolver::Resolver(const Clock& clock, Views& views, Recursor& recursor, DnsOptions options,
+Resolver::Resolver(const Clock& clock, DnsCache& views, Recursor& recursor, DnsOptions options,
                    Metrics& metrics, Rng rng)
     : clock_(clock),
       views_(views),

@@ -40,7 +40,7 @@ class Resolver {
   };
 
   /// References must outlive this object. `options` must contain a valid domain.
-  Resolver(const Clock& clock, Views& views, Recursor& recursor, DnsOptions options,
+  Resolver(const Clock& clock, DnsCache& views, Recursor& recursor, DnsOptions options,
            Metrics& metrics, Rng rng);
 
   /// `options` must contain a valid domain.
@@ -73,7 +73,7 @@ class Resolver {
   void observe(const Asked& asked, Nanos begin);
 
   const Clock& clock_;
-  Views& views_;
+  DnsCache& views_;
   Recursor& recursor_;
   std::shared_ptr<const Setting> setting_;
   Rng rng_;

@@ -81,9 +81,10 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_passed_on = true;
   allow_stale_discovery(request, context->discovery_max_stale);
   if (waits_in_line(request))
-    co_return co_await take_for_client(&context->link, context->carrier.get(), std::move(request));
+    co_return co_await take_for_client(&context->link, context->connection_locks.get(),
+                                       std::move(request));
   if (is_blocking(request)) co_return context->queries.park(std::move(request));
-  if (Views::serves(request)) co_return co_await context->views.read(std::move(request));
+  if (ReadCache::serves(request)) co_return co_await context->views.read(std::move(request));
   if (request.path == "/v1/stream") {
     co_return co_await relay_stream(&context->link, &context->streams, std::move(request));
   }

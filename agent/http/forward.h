@@ -19,12 +19,12 @@ namespace conclave::agent {
 struct ForwardContext {
   Link& link;
   SharedQueries& queries;
-  Views& views;
+  ReadCache& views;
   std::uint64_t kv_value_bytes_max = 512 * 1024;
   std::uint64_t txn_bytes_max = 512 * 1024;
   /// How old catalog and health reads without a consistency mode may be; 0: the leader answers.
   Nanos discovery_max_stale{};
-  std::unique_ptr<api::ClaimCarrier> carrier{};
+  std::unique_ptr<api::ConnectionLocks> connection_locks{};
   SharedStreams streams{};
 };
 

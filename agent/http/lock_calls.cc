@@ -17,8 +17,8 @@
 namespace conclave::agent {
 namespace {
 
-using api::ClaimStake;
-using api::Standing;
+using api::HoldState;
+using api::LockHold;
 
 void set_header(api::Request& request, std::string_view name, std::string value) {
   std::erase_if(request.headers, [&](const api::Header& header) { return header.name == name; });
@@ -26,8 +26,8 @@ void set_header(api::Request& request, std::string_view name, std::string value)
 }
 
 /// The link may repeat it at another server.
-api::Request claim_call(api::Method method, const std::string& target, std::string body,
-                        std::string_view token = {}) {
+api::Request lock_call(api::Method method, const std::string& target, std::string body,
+                       std::string_view token = {}) {
   api::Request request{.method = method,
                        .method_text = method == api::Method::get ? "GET" : "PUT",
                        .target = target,
@@ -69,57 +69,56 @@ class RemoteLeaseCalls final : public api::LeaseCalls {
   explicit RemoteLeaseCalls(Link& link) : link_(link) {}
 
   Task<Result<std::string>> open() override {
-    auto id = co_await ask_server(&link_, claim_call(api::Method::put, api::open_lease_path, ""));
+    auto id = co_await ask_server(&link_, lock_call(api::Method::put, api::open_lease_path, ""));
     if (!id && id.error().code == ErrorCode::not_found) id.error().code = ErrorCode::not_allowed;
     co_return id;
   }
   Task<Result<bool>> renew(std::string lease) override {
     return ask_whether(&link_,
-                       claim_call(api::Method::put, api::renew_lease_path, std::move(lease)));
+                       lock_call(api::Method::put, api::renew_lease_path, std::move(lease)));
   }
 
  private:
   Link& link_;
 };
 
-class RemoteClaimCalls final : public api::ClaimCalls {
+class RemoteLockCalls final : public api::LockCalls {
  public:
-  RemoteClaimCalls(Link& link, api::Request request) : link_(link), request_(std::move(request)) {}
+  RemoteLockCalls(Link& link, api::Request request) : link_(link), request_(std::move(request)) {}
 
-  Task<Result<ClaimStake>> take(std::string lease, std::string id) override {
+  Task<Result<LockHold>> take(std::string lease, std::string id) override {
     api::Request request = request_;
-    set_header(request, api::carrier_header, std::move(lease));
+    set_header(request, api::lease_header, std::move(lease));
     set_header(request, api::ticket_header, std::move(id));
     const auto record = co_await ask_server(&link_, std::move(request));
     if (!record) co_return std::unexpected(record.error());
-    co_return api::decode_record<ClaimStake>(*record);
+    co_return api::decode_record<LockHold>(*record);
   }
 
-  Task<Result<Standing>> watch(ClaimStake stake, Standing known,
-                               std::shared_ptr<api::CallCancel> cancel) override {
+  Task<Result<HoldState>> watch(LockHold hold, HoldState known,
+                                std::shared_ptr<api::CallCancel> cancel) override {
     const std::string index = std::to_string(static_cast<int>(known));
     api::Response response = co_await link_.call_until(
-        about(stake, api::Method::get, api::watch_claim_path + ("?index=" + index)), cancel);
+        about(hold, api::Method::get, api::watch_hold_path + ("?index=" + index)), cancel);
     const auto header = std::ranges::find(response.headers, "X-Consul-Index", &api::Header::name);
-    const auto standing =
-        header == response.headers.end() ? std::nullopt : parse_u64(header->value);
+    const auto state = header == response.headers.end() ? std::nullopt : parse_u64(header->value);
     const auto answered = body_or_error(std::move(response));
-    if (answered && standing) co_return static_cast<Standing>(*standing);
+    if (answered && state) co_return static_cast<HoldState>(*state);
     if (!answered && answered.error().code == ErrorCode::denied)
       co_return std::unexpected(answered.error());
     co_return fail(ErrorCode::unavailable, "no server says what has become of the claim");
   }
 
-  Task<Result<bool>> confirm(ClaimStake stake) override {
-    return ask_whether(&link_, about(stake, api::Method::put, api::confirm_claim_path));
+  Task<Result<bool>> confirm(LockHold hold) override {
+    return ask_whether(&link_, about(hold, api::Method::put, api::confirm_hold_path));
   }
-  Task<Result<std::string>> release(ClaimStake stake) override {
-    return ask_server(&link_, about(stake, api::Method::put, api::release_claim_path));
+  Task<Result<std::string>> release(LockHold hold) override {
+    return ask_server(&link_, about(hold, api::Method::put, api::release_hold_path));
   }
 
  private:
-  api::Request about(const ClaimStake& stake, api::Method method, const std::string& target) const {
-    return claim_call(method, target, api::encode_record(stake), api::token_of(request_));
+  api::Request about(const LockHold& hold, api::Method method, const std::string& target) const {
+    return lock_call(method, target, api::encode_record(hold), api::token_of(request_));
   }
 
   Link& link_;
@@ -127,7 +126,7 @@ class RemoteClaimCalls final : public api::ClaimCalls {
 };
 
 /// Whether it is for a lock that is awaited or lasts as long as the connection.
-bool needs_carrier(const api::Request& request, Nanos wait) {
+bool needs_connection_lease(const api::Request& request, Nanos wait) {
   const auto has = [&](const char* name) { return request.has_parameter(name); };
   const bool is_lasting = has("ttl") || has("session") || has("refill");
   return request.path.starts_with("/v1/lock/") && (wait > Nanos{} || !is_lasting);
@@ -135,18 +134,20 @@ bool needs_carrier(const api::Request& request, Nanos wait) {
 
 }  // namespace
 
-std::unique_ptr<api::ClaimCarrier> make_carrier(Link& link, const Clock& clock) {
-  return std::make_unique<api::ClaimCarrier>(link.loop(), clock,
-                                             std::make_unique<RemoteLeaseCalls>(link));
+std::unique_ptr<api::ConnectionLocks> make_connection_locks(Link& link, const Clock& clock) {
+  return std::make_unique<api::ConnectionLocks>(link.loop(), clock,
+                                                std::make_unique<RemoteLeaseCalls>(link));
 }
 
-Task<api::Response> take_for_client(Link* link, api::ClaimCarrier* carrier, api::Request request) {
+Task<api::Response> take_for_client(Link* link, api::ConnectionLocks* connection_locks,
+                                    api::Request request) {
   const Nanos wait = wait_of(request, {}).value_or(Nanos{});
-  if (!needs_carrier(request, wait)) {
+  if (!needs_connection_lease(request, wait)) {
     set_header(request, api::ticket_header, random_uuid());
     co_return relay_waiting(*link, std::move(request));
   }
-  auto response = co_await carrier->take(std::make_shared<RemoteClaimCalls>(*link, request), wait);
+  auto response =
+      co_await connection_locks->take(std::make_shared<RemoteLockCalls>(*link, request), wait);
   if (response) co_return std::move(*response);
   // Until the feature level is raised, the server carries the claim.
   if (response.error().code == ErrorCode::not_allowed)

@@ -13,9 +13,10 @@
 namespace conclave::agent {
 
 /// `link` and `clock` outlive it.
-std::unique_ptr<api::ClaimCarrier> make_carrier(Link& link, const Clock& clock);
+std::unique_ptr<api::ConnectionLocks> make_connection_locks(Link& link, const Clock& clock);
 
 /// Requires: waits_in_line(request).
-Task<api::Response> take_for_client(Link* link, api::ClaimCarrier* carrier, api::Request request);
+Task<api::Response> take_for_client(Link* link, api::ConnectionLocks* connection_locks,
+                                    api::Request request);
 
 }  // namespace conclave::agent

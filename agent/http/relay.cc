@@ -60,7 +60,7 @@ void move_headers_to_address(api::Request& request) {
 }
 
 /// The stream of one client: first his own, then one with others who follow the same.
-class RelayedStream final : public api::NewsStream {
+class RelayedStream final : public api::LiveStream {
  public:
   RelayedStream(Link& link, SharedStreams& streams, api::Request request, Body body, bool is_sse)
       : link_(link),

@@ -63,7 +63,7 @@ class SharedStream : public std::enable_shared_from_this<SharedStream> {
   std::size_t clients_ = 0;
   bool is_reading_ = false;
   bool has_ended_ = false;
-  Waiter changed_;
+  Condition changed_;
 };
 
 class SharedStreams {

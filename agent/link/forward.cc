@@ -86,8 +86,8 @@ Task<Result<api::Response>> Link::ask(std::string server, std::string body, Nano
     if (waiting.cancel->is_cancelled()) call->cancel();
   }
   const auto place = waiting.moves ? movable_.emplace(server, call) : movable_.end();
-  std::optional<Impatience> impatience;
-  if (!waiting.blocks) impatience.emplace(*this, server);
+  std::optional<StallDetector> stall_detector;
+  if (!waiting.blocks) stall_detector.emplace(*this, server);
   auto reply = co_await rpc_.call_until(std::move(server), api::RpcMethod::http, std::move(body),
                                         timeout, call);
   if (place != movable_.end()) movable_.erase(place);
@@ -105,7 +105,7 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
   request.headers.push_back({std::string(api::takes_body_header), "1"});
   const Nanos began = clock_.boot_now();
   // A request that the agent carries itself is answered at once.
-  const bool is_carried = !request.header(api::carrier_header).empty();
+  const bool is_carried = !request.header(api::lease_header).empty();
   const std::optional<Nanos> wait = is_carried ? std::nullopt : wait_of(request, options_.waits);
   const bool repeats = may_be_repeated(request);
   std::optional<Nanos> failing_since;

@@ -109,7 +109,7 @@ Task<void> Link::connect() {
 
 /// True if the agent uses that server from now on.
 Task<bool> Link::try_server(std::string address, bool choosy) {
-  const Impatience impatience(*this, address);
+  const StallDetector stall_detector(*this, address);
   const auto greeted = co_await calls_.greet(address);
   if (!greeted) {
     why_ = greeted.error().message;
@@ -129,7 +129,7 @@ Task<bool> Link::try_server(std::string address, bool choosy) {
   co_return true;
 }
 
-void Link::settle_on(const std::string& address, const ServerCalls::Standing& standing) {
+void Link::settle_on(const std::string& address, const ServerCalls::HoldState& standing) {
   const bool was_down = server_.empty();
   const bool moves = server_ != address;
   if (moves) {
@@ -152,7 +152,7 @@ void Link::settle_on(const std::string& address, const ServerCalls::Standing& st
 
 Task<void> Link::renew() {
   const std::string address = server_;
-  const Impatience impatience(*this, address);
+  const StallDetector stall_detector(*this, address);
   auto standing = co_await calls_.renew(address);
   if (!standing) {
     lose(standing.error().message);
@@ -232,7 +232,7 @@ void Link::suspect(const std::string& address) {
   if (server_ == address) look_now();
 }
 
-void Link::note_contact(const ServerCalls::Standing& standing) {
+void Link::note_contact(const ServerCalls::HoldState& standing) {
   if (standing.passed_on) contact_.store(clock_.boot_now().count(), std::memory_order_relaxed);
 }
 

@@ -32,7 +32,7 @@ namespace conclave::agent {
 /// What the link tells a server about this node. cli/run connects it to daemon/members.
 class ServerCalls {
  public:
-  struct Standing {
+  struct HoldState {
     bool listed = false;     ///< This node is in the member table.
     bool passed_on = false;  ///< The server reaches the leader.
     std::uint64_t members = 0;
@@ -41,7 +41,7 @@ class ServerCalls {
   /// Asks which servers it knows, for the server list.
   virtual Task<Result<void>> greet(std::string address) = 0;
   /// Renews this node's lease.
-  virtual Task<Result<Standing>> renew(std::string address) = 0;
+  virtual Task<Result<HoldState>> renew(std::string address) = 0;
   /// Has the leader enter this node into the member table.
   virtual Task<Result<void>> present(std::string address) = 0;
 };
@@ -99,7 +99,7 @@ class Link final : public api::Upstream {
   Nanos last_contact() const { return Nanos(contact_.load(std::memory_order_relaxed)); }
 
  private:
-  class Impatience;
+  class StallDetector;
 
   Task<void> keep_linked();
   Task<void> connect();
@@ -107,12 +107,12 @@ class Link final : public api::Upstream {
   Task<void> renew();
   Task<void> rebalance();
   Task<void> present(std::string address);
-  void settle_on(const std::string& address, const ServerCalls::Standing& standing);
+  void settle_on(const std::string& address, const ServerCalls::HoldState& standing);
   Task<void> find_better();
   void give_up_calls(const std::string& address);
   void lose(const std::string& why);
   void suspect(const std::string& address);
-  void note_contact(const ServerCalls::Standing& standing);
+  void note_contact(const ServerCalls::HoldState& standing);
   Task<api::Response> forward(api::Request request, std::shared_ptr<api::CallCancel> cancel);
   Task<api::Response> forward_whole(api::Request request);
   struct Waiting {
@@ -159,8 +159,8 @@ class Link final : public api::Upstream {
   bool poked_ = false;
   bool stopped_ = false;
   Repeats said_;
-  Waiter wake_;    ///< keep_linked() has something to do.
-  Waiter looked_;  ///< looks_ has changed, or a server is in use.
+  Condition wake_;    ///< keep_linked() has something to do.
+  Condition looked_;  ///< looks_ has changed, or a server is in use.
 };
 
 }  // namespace conclave::agent

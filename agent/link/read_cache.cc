@@ -47,7 +47,7 @@ void retarget(api::Request& request, const std::string& target) {
 
 }  // namespace
 
-struct Views::View {
+struct ReadCache::View {
   std::string identity;
   api::Request request;  ///< Without ?cached.
   api::Response kept;    ///< With a shared body.
@@ -58,7 +58,7 @@ struct Views::View {
   std::uint64_t bytes = 0;
 };
 
-struct Views::State {
+struct ReadCache::State {
   State(Loop& on_main, const Clock& with_clock, Link& over, ViewOptions with, Metrics& metrics)
       : main(on_main),
         clock(with_clock),
@@ -121,20 +121,23 @@ struct Views::State {
   }
 };
 
-Views::Views(Loop& main, const Clock& clock, Link& link, ViewOptions options, Metrics& metrics)
+ReadCache::ReadCache(Loop& main, const Clock& clock, Link& link, ViewOptions options,
+                     Metrics& metrics)
     : state_(std::make_shared<State>(main, clock, link, options, metrics)) {}
 
-void Views::stop() { state_->stopped = true; }
+void ReadCache::stop() { state_->stopped = true; }
 
-bool Views::serves(const api::Request& request) {
+bool ReadCache::serves(const api::Request& request) {
   return request.method == api::Method::get && request.has_parameter("cached") &&
          request.parameter("index").value_or("").empty() && !has_condition(request) &&
          (request.path.starts_with("/v1/catalog/") || request.path.starts_with("/v1/health/"));
 }
 
-Task<api::Response> Views::read(api::Request request) { return answer(state_, std::move(request)); }
+Task<api::Response> ReadCache::read(api::Request request) {
+  return answer(state_, std::move(request));
+}
 
-Task<api::Response> Views::answer(std::shared_ptr<State> state, api::Request request) {
+Task<api::Response> ReadCache::answer(std::shared_ptr<State> state, api::Request request) {
   const auto allowed = age_allowed(request.header("cache-control"));
   if (!allowed) {
     api::Response refused;
@@ -185,7 +188,7 @@ Task<api::Response> Views::answer(std::shared_ptr<State> state, api::Request req
 }
 
 /// Runs for as long as clients ask for the view.
-Task<void> Views::refresh(std::shared_ptr<State> state, std::shared_ptr<View> view) {
+Task<void> ReadCache::refresh(std::shared_ptr<State> state, std::shared_ptr<View> view) {
   while (!state->stopped && state->clock.boot_now() - view->asked_at < state->options.idle_max) {
     api::Request request = view->request;
     retarget(request,

@@ -25,11 +25,11 @@ struct ViewOptions {
   Nanos idle_max{std::chrono::minutes(10)};
 };
 
-class Views {
+class ReadCache {
  public:
   /// References outlive this object.
-  Views(Loop& main, const Clock& clock, Link& link, ViewOptions options, Metrics& metrics);
-  ~Views() { stop(); }
+  ReadCache(Loop& main, const Clock& clock, Link& link, ViewOptions options, Metrics& metrics);
+  ~ReadCache() { stop(); }
   void stop();
 
   /// True for requests whose answers are cached: catalog and health reads with ?cached that do not

@@ -12,9 +12,9 @@
 
 namespace conclave::agent {
 
-class Link::Impatience {
+class Link::StallDetector {
  public:
-  Impatience(Link& link, std::string server)
+  StallDetector(Link& link, std::string server)
       : timer_(std::make_shared<Timer>(link.main_.executor())) {
     wait(link, timer_, std::move(server));
   }

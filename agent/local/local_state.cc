@@ -313,7 +313,7 @@ void LocalState::update_check(const std::string& id, CheckStatus status, std::st
   tell_of(record.definition.service_id);
 }
 
-Waiter& LocalState::changes_of(const std::string& service_id) {
+Condition& LocalState::changes_of(const std::string& service_id) {
   // Services come and go under ever new ids.
   if (changes_of_.size() > 2 * services_.size() + forgotten_max) {
     std::erase_if(changes_of_, [&](const auto& entry) {

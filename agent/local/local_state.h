@@ -113,10 +113,10 @@ class LocalState {
   std::vector<std::string> services_named(const std::string& name) const;
 
   /// Woken at every change of anything above.
-  Waiter& changes() { return changes_; }
+  Condition& changes() { return changes_; }
   /// Woken when that service, one of its checks or one of the node's may have changed; "" = the
   /// node's alone. For those of whom there may be one for each service.
-  Waiter& changes_of(const std::string& service_id);
+  Condition& changes_of(const std::string& service_id);
 
   /// For agent/sync. What was sent is in sync unless it changed meanwhile.
   void reconcile_with(const CatalogImage& catalog);
@@ -160,8 +160,8 @@ class LocalState {
   AgentFiles files_;
   Rng rng_;
   Loop& loop_;
-  Waiter changes_;
-  std::map<std::string, Waiter> changes_of_;  ///< By service; those that somebody waited for.
+  Condition changes_;
+  std::map<std::string, Condition> changes_of_;  ///< By service; those that somebody waited for.
   StatusChanges status_changes_;
   CheckObserver* observer_ = nullptr;
   LocalImage image_;

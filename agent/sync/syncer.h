@@ -88,7 +88,7 @@ class Syncer {
   CatalogClient& catalog_;
   const SyncOptions options_;
   Rng rng_;
-  Waiter turns_;
+  Condition turns_;
   bool busy_ = false;
   std::uint64_t requested_ = 0;  ///< Number of calls of push().
   std::uint64_t completed_ = 0;  ///< How many of them a pass has covered.

@@ -84,7 +84,7 @@ Result<void> take_member(const JsonValue::Member& member, JwtConfig& config) {
   if (is("JWKSURL")) return take(value, name, config.jwks_url);
   if (is("OIDCDiscoveryURL")) return take(value, name, config.discovery_url);
   if (is("JWKSCACert") || is("OIDCDiscoveryCACert")) {
-    return take(value, name, config.server_authority);
+    return take(value, name, config.server_ca);
   }
   if (is("JWKS")) {
     const std::string* text = value.if_string();
@@ -164,7 +164,7 @@ Result<void> check_mappings(const std::map<std::string, std::string>& mappings,
 
 /// A file name is the usual mistake here.
 Result<void> check_ca(const JwtConfig& config) {
-  const std::string& pem = config.server_authority;
+  const std::string& pem = config.server_ca;
   if (pem.empty() || !config.fetches_keys() || pem.contains("-----BEGIN CERTIFICATE-----"))
     return {};
   return bad_config(

@@ -19,8 +19,8 @@ struct JwtConfig {
   std::vector<std::string> public_keys;  ///< PEM: keys or certificates.
   std::string jwks;                      ///< A JSON Web Key Set instead (RFC 7517). Ours alone.
   std::string jwks_url;                  ///< Where there is one.
-  std::string discovery_url;     ///< The issuer, which says where (OpenID Connect Discovery).
-  std::string server_authority;  ///< PEM, for these addresses; "" = the system's.
+  std::string discovery_url;  ///< The issuer, which says where (OpenID Connect Discovery).
+  std::string server_ca;      ///< PEM, for these addresses; "" = the system's.
   std::string bound_issuer;
   std::vector<std::string> bound_audiences;
   std::vector<std::string> algorithms;             ///< Empty: whatever a key is good for.

@@ -35,7 +35,7 @@ Result<void> take_member(const JsonValue::Member& member, KubernetesConfig& conf
   constexpr std::string_view undecodable = "error decoding config: 1 error(s) decoding:\n\n* ";
   const auto& [name, value] = member;
   const std::pair<std::string_view, std::string*> known[] = {
-      {"Host", &config.url}, {"CACert", &config.authority}, {"ServiceAccountJWT", &config.token}};
+      {"Host", &config.url}, {"CACert", &config.ca}, {"ServiceAccountJWT", &config.token}};
   for (const auto& [word, target] : known) {
     if (!equal_ignoring_case(word, name)) continue;
     const std::string* text = value.if_string();
@@ -60,8 +60,8 @@ Result<KubernetesConfig> read_kubernetes_config(const JsonValue& json) {
   }
   const auto wrong = [](std::string why) { return fail(ErrorCode::failed, std::move(why)); };
   if (config.url.empty()) return wrong("Config.Host is required");
-  if (config.authority.empty()) return wrong("Config.CACert is required");
-  if (!config.authority.contains("CERTIFICATE") || !PublicKey::from_pem(config.authority)) {
+  if (config.ca.empty()) return wrong("Config.CACert is required");
+  if (!config.ca.contains("CERTIFICATE") || !PublicKey::from_pem(config.ca)) {
     return wrong("error parsing kubernetes ca cert: data does not contain any valid certificates");
   }
   if (config.token.empty()) return wrong("Config.ServiceAccountJWT is required");

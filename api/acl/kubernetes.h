@@ -15,9 +15,9 @@ namespace conclave::api {
 
 /// The Config of such an auth method.
 struct KubernetesConfig {
-  std::string url;        ///< Of the API server, without a slash at the end.
-  std::string authority;  ///< PEM: who signed its certificate.
-  std::string token;      ///< Of a service account that may review tokens and read accounts.
+  std::string url;    ///< Of the API server, without a slash at the end.
+  std::string ca;     ///< PEM: who signed its certificate.
+  std::string token;  ///< Of a service account that may review tokens and read accounts.
 };
 
 /// Errors `failed` with Consul's texts, without `Invalid Auth Method: `.

@@ -14,7 +14,7 @@ namespace conclave::api {
 
 /// A body without an end, which tells of what happens. Its next() waits for that, and when there is
 /// much to tell, it lets others have their turn: so its connection may send a piece at once.
-class NewsStream : public BodyStream {
+class LiveStream : public BodyStream {
  public:
   std::optional<std::uint64_t> length() const final { return std::nullopt; }
 };

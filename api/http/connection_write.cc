@@ -188,7 +188,7 @@ Task<Connection::Next> Connection::write_stream() {
   const auto stream = std::move(std::get<std::unique_ptr<BodyStream>>(response->body));
   response.reset();  // Streams may last for months.
   streaming_ = stream.get();
-  const bool sends_at_once = dynamic_cast<const NewsStream*>(stream.get()) != nullptr;
+  const bool sends_at_once = dynamic_cast<const LiveStream*>(stream.get()) != nullptr;
   watch_client();
   std::uint64_t total = 0;
   bool more = !head_only_;

@@ -68,7 +68,7 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   /// Starts the sweep if it is not running. One timer serves all connections.
   void keep_sweeping();
 
-  Waiter drained;
+  Condition drained;
 
  private:
   void sweep();

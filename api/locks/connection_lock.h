@@ -19,40 +19,40 @@
 
 namespace conclave::api {
 
-class CarriedClaim : public std::enable_shared_from_this<CarriedClaim> {
+class ConnectionLock : public std::enable_shared_from_this<ConnectionLock> {
  public:
-  CarriedClaim(ClaimCarrier& carrier, std::shared_ptr<ClaimCalls> calls, Nanos wait);
+  ConnectionLock(ConnectionLocks& locks, std::shared_ptr<LockCalls> calls, Nanos wait);
 
-  /// ClaimCarrier::take().
-  static Task<Result<Response>> begin(std::shared_ptr<CarriedClaim> claim);
+  /// ConnectionLocks::take().
+  static Task<Result<Response>> begin(std::shared_ptr<ConnectionLock> lock);
 
  private:
   class WaitingClient;
   class HoldingClient;
 
-  static Task<void> carry(std::shared_ptr<CarriedClaim> claim);
+  static Task<void> run(std::shared_ptr<ConnectionLock> lock);
   Task<Result<void>> arrive();
   Task<void> wait_and_answer();
   /// `holds`, `gone`, or `waits` if the time to wait is over or the client has left.
-  Task<Result<Standing>> await_grant();
-  Task<Result<Standing>> take_next_step();
-  Task<void> hold();
+  Task<Result<HoldState>> await_grant();
+  Task<Result<HoldState>> take_next_step();
+  Task<void> keep_holding();
   Task<void> give_back();
 
   Response granted();
   void answer(Response response);
   /// Makes the coroutine look at the flags below.
   void interrupt();
-  bool is_certain() const { return carrier_.clock_.boot_now() < lease_->certain_until; }
+  bool is_certain() const { return locks_.clock_.boot_now() < lease_->certain_until; }
 
-  ClaimCarrier& carrier_;
-  const std::shared_ptr<ClaimCalls> calls_;
+  ConnectionLocks& locks_;
+  const std::shared_ptr<LockCalls> calls_;
   const Nanos deadline_;  ///< Of waiting; boot clock.
-  std::shared_ptr<CarrierLease> lease_;
+  std::shared_ptr<ConnectionLease> lease_;
   std::string pending_id_;  ///< Of a take() whose outcome is not known.
-  std::optional<ClaimStake> stake_;
+  std::optional<LockHold> hold_;
   std::shared_ptr<CallCancel> watching_;
-  Waiter changed_;
+  Condition changed_;
 
   std::function<void(Response)> complete_;
   std::optional<Response> early_answer_;  ///< It came before the connection could take it.

@@ -10,17 +10,17 @@ namespace conclave::api {
 namespace {
 
 constexpr Nanos renewal_period = std::chrono::seconds(1);
-constexpr Nanos certain_for = 2 * carrier_ttl - holder_grace;
+constexpr Nanos certain_for = 2 * connection_lease_ttl - holder_grace;
 /// A lease without claims is kept so long for the next one, because opening one is a write.
 constexpr Nanos idle_max = std::chrono::minutes(1);
 
 }  // namespace
 
-Task<Result<Response>> ClaimCarrier::take(std::shared_ptr<ClaimCalls> calls, Nanos wait) {
-  return CarriedClaim::begin(std::make_shared<CarriedClaim>(*this, std::move(calls), wait));
+Task<Result<Response>> ConnectionLocks::take(std::shared_ptr<LockCalls> calls, Nanos wait) {
+  return ConnectionLock::begin(std::make_shared<ConnectionLock>(*this, std::move(calls), wait));
 }
 
-Task<Result<std::shared_ptr<CarrierLease>>> ClaimCarrier::lease() {
+Task<Result<std::shared_ptr<ConnectionLease>>> ConnectionLocks::lease() {
   used_at_ = clock_.boot_now();
   if (is_opening_) {
     while (is_opening_) co_await changed_.wait_for(idle_max);
@@ -33,21 +33,22 @@ Task<Result<std::shared_ptr<CarrierLease>>> ClaimCarrier::lease() {
   is_opening_ = false;
   changed_.notify_all();
   if (!id) co_return current_ = std::unexpected(std::move(id).error());
-  current_ = std::make_shared<CarrierLease>(CarrierLease{std::move(*id), asked_at + certain_for});
+  current_ =
+      std::make_shared<ConnectionLease>(ConnectionLease{std::move(*id), asked_at + certain_for});
   loop_.spawn("lease of claims", keep(*current_));
   co_return current_;
 }
 
-void ClaimCarrier::retire(const std::shared_ptr<CarrierLease>& lease) {
+void ConnectionLocks::retire(const std::shared_ptr<ConnectionLease>& lease) {
   if (current_ == lease) current_ = nullptr;
 }
 
-Task<void> ClaimCarrier::keep(std::shared_ptr<CarrierLease> lease) {
+Task<void> ConnectionLocks::keep(std::shared_ptr<ConnectionLease> lease) {
   for (;;) {
     co_await sleep_for(loop_, renewal_period);
     const Nanos asked_at = clock_.boot_now();
-    const bool has_claims = lease.use_count() > (current_ == lease ? 2 : 1);
-    if (!has_claims && (current_ != lease || asked_at - used_at_ > idle_max)) break;
+    const bool is_in_use = lease.use_count() > (current_ == lease ? 2 : 1);
+    if (!is_in_use && (current_ != lease || asked_at - used_at_ > idle_max)) break;
     const Result<bool> renewed = co_await calls_->renew(lease->id);
     if (renewed == false) break;
     if (renewed) lease->certain_until = asked_at + certain_for;
@@ -56,9 +57,9 @@ Task<void> ClaimCarrier::keep(std::shared_ptr<CarrierLease> lease) {
   retire(lease);
 }
 
-Task<void> ClaimCarrier::settle(Nanos patience) {
-  const Nanos deadline = clock_.boot_now() + patience;
-  while (claims_ > 0 && clock_.boot_now() < deadline) {
+Task<void> ConnectionLocks::settle(Nanos timeout) {
+  const Nanos deadline = clock_.boot_now() + timeout;
+  while (active_ > 0 && clock_.boot_now() < deadline) {
     co_await changed_.wait_for(deadline - clock_.boot_now());
   }
 }

@@ -28,42 +28,42 @@ namespace conclave::api {
 inline constexpr Nanos holder_grace = std::chrono::seconds(2);
 
 /// Renewed for as long as a claim has a pointer to it.
-struct CarrierLease {
+struct ConnectionLease {
   std::string id;
   Nanos certain_until{};  ///< Boot clock; holder_grace before the leader may end it.
 };
 
-class ClaimCarrier {
+class ConnectionLocks {
  public:
-  ClaimCarrier(Loop& loop, const Clock& clock, std::unique_ptr<LeaseCalls> calls)
+  ConnectionLocks(Loop& loop, const Clock& clock, std::unique_ptr<LeaseCalls> calls)
       : loop_(loop), clock_(clock), calls_(std::move(calls)), changed_(loop) {}
 
   /// Answers a request for locks: with the token, parked for up to `wait`, or with a body that
   /// lasts as long as the lock. Errors are those of the first call (calls.h).
-  Task<Result<Response>> take(std::shared_ptr<ClaimCalls> calls, Nanos wait);
+  Task<Result<Response>> take(std::shared_ptr<LockCalls> calls, Nanos wait);
 
   /// The node is about to close its connections. Their holders may still be at work, so their locks
   /// are left to end with the lease.
   void stop() { is_stopping_ = true; }
   /// Waits until the places of closed connections have been given up, for `patience` at most.
-  Task<void> settle(Nanos patience);
+  Task<void> settle(Nanos timeout);
 
  private:
-  friend class CarriedClaim;
+  friend class ConnectionLock;
 
   /// For a new claim.
-  Task<Result<std::shared_ptr<CarrierLease>>> lease();
+  Task<Result<std::shared_ptr<ConnectionLease>>> lease();
   /// No new claim gets it, so it ends after its present ones, with whatever was left behind.
-  void retire(const std::shared_ptr<CarrierLease>& lease);
-  Task<void> keep(std::shared_ptr<CarrierLease> lease);
+  void retire(const std::shared_ptr<ConnectionLease>& lease);
+  Task<void> keep(std::shared_ptr<ConnectionLease> lease);
 
   Loop& loop_;
   const Clock& clock_;
   const std::unique_ptr<LeaseCalls> calls_;
-  Waiter changed_;
-  Result<std::shared_ptr<CarrierLease>> current_;  ///< Or why none could be opened.
+  Condition changed_;
+  Result<std::shared_ptr<ConnectionLease>> current_;  ///< Or why none could be opened.
   Nanos used_at_{};
-  std::uint64_t claims_ = 0;  ///< That have not been cleaned up yet.
+  std::uint64_t active_ = 0;  ///< That have not been cleaned up yet.
   bool is_opening_ = false;
   bool is_stopping_ = false;
 };

@@ -12,7 +12,7 @@
 namespace conclave::api {
 
 /// Somebody who holds a lock or waits for it.
-struct LockClaim {
+struct LockParticipant {
   std::uint64_t fence = 0;  ///< While he waits: the token that he is going to have.
   std::string owner;
   std::string label;
@@ -27,26 +27,26 @@ struct LockClaim {
   bool revoked = false;     ///< By a restore: it only keeps others out until its time is over.
 
   static constexpr auto fields() {
-    return FieldTable{field(0, "Fence", &LockClaim::fence),
-                      field(0, "Owner", &LockClaim::owner, Show::omit_empty),
-                      field(0, "Label", &LockClaim::label, Show::omit_empty),
-                      field(0, "Text", &LockClaim::text, Show::omit_empty),
-                      field(0, "Since", &LockClaim::since),
-                      field(0, "Limit", &LockClaim::limit),
-                      field(0, "Locks", &LockClaim::locks),
-                      field(0, "Session", &LockClaim::session, Show::omit_empty),
-                      field(0, "TTL", &LockClaim::ttl, Show::omit_empty),
-                      field(0, "Refill", &LockClaim::refill, Show::omit_empty),
-                      field(0, "Times", &LockClaim::times),
-                      field(0, "Revoked", &LockClaim::revoked, Show::omit_empty)};
+    return FieldTable{field(0, "Fence", &LockParticipant::fence),
+                      field(0, "Owner", &LockParticipant::owner, Show::omit_empty),
+                      field(0, "Label", &LockParticipant::label, Show::omit_empty),
+                      field(0, "Text", &LockParticipant::text, Show::omit_empty),
+                      field(0, "Since", &LockParticipant::since),
+                      field(0, "Limit", &LockParticipant::limit),
+                      field(0, "Locks", &LockParticipant::locks),
+                      field(0, "Session", &LockParticipant::session, Show::omit_empty),
+                      field(0, "TTL", &LockParticipant::ttl, Show::omit_empty),
+                      field(0, "Refill", &LockParticipant::refill, Show::omit_empty),
+                      field(0, "Times", &LockParticipant::times),
+                      field(0, "Revoked", &LockParticipant::revoked, Show::omit_empty)};
   }
 };
 
 struct LockInfo {
   std::string lock;
-  std::vector<LockClaim> holders;  ///< In the order in which they got it.
+  std::vector<LockParticipant> holders;  ///< In the order in which they got it.
   std::uint64_t waiting = 0;
-  std::vector<LockClaim> queue;  ///< The first of those who wait, in order.
+  std::vector<LockParticipant> queue;  ///< The first of those who wait, in order.
   /// Of the owner who was asked for: 0 = he holds it, 1 = he is next; nullopt = neither.
   std::optional<std::uint64_t> place;
 
@@ -60,8 +60,8 @@ struct LockInfo {
 /// An element of /v1/locks.
 struct LockSummary {
   std::string lock;
-  std::uint64_t holding = 0;       ///< How many hold it.
-  std::vector<LockClaim> holders;  ///< The first of them.
+  std::uint64_t holding = 0;             ///< How many hold it.
+  std::vector<LockParticipant> holders;  ///< The first of them.
   std::uint64_t waiting = 0;
 
   static constexpr auto fields() {

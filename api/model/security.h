@@ -39,7 +39,7 @@ template <>
 inline constexpr std::uint64_t enum_end<RotationPhase> = 3;
 
 /// Lets new nodes in: whoever knows the secret gets a certificate for his own name.
-struct JoinPass {
+struct JoinTokenRecord {
   std::string id;     ///< It may be shown, unlike the secret.
   Bytes secret_hash;  ///< SHA-256.
   std::string description;
@@ -47,9 +47,9 @@ struct JoinPass {
   std::uint64_t uses_left = 0;  ///< 0: any number.
   Nanos expires_at{};           ///< Unix time.
 
-  friend bool operator==(const JoinPass&, const JoinPass&) = default;
+  friend bool operator==(const JoinTokenRecord&, const JoinTokenRecord&) = default;
   static constexpr auto fields() {
-    using P = JoinPass;
+    using P = JoinTokenRecord;
     return FieldTable{field(1, "ID", &P::id),
                       field(2, "SecretHash", &P::secret_hash, Show::never),
                       field(3, "Description", &P::description),
@@ -76,10 +76,10 @@ struct RevokedNode {
 
 struct ClusterSecurity {
   SecurityStep step = SecurityStep::open;
-  std::string authorities;  ///< PEM of all that are trusted; the first one signs.
-  Bytes sealed_key;         ///< Of the first one (base/run/seal.h).
+  std::string ca_bundle;  ///< PEM of all that are trusted; the first one signs.
+  Bytes sealed_key;       ///< Of the first one (base/run/seal.h).
   Nanos certificate_ttl{std::chrono::hours(72)};
-  std::vector<JoinPass> passes;
+  std::vector<JoinTokenRecord> join_tokens;
   std::vector<RevokedNode> revoked;
   std::uint64_t create_index = 0;  ///< Set by apply, like the next.
   std::uint64_t modify_index = 0;
@@ -95,10 +95,10 @@ struct ClusterSecurity {
   static constexpr auto fields() {
     using S = ClusterSecurity;
     return FieldTable{field(1, "Step", &S::step, Show::never),
-                      field(2, "Authorities", &S::authorities),
+                      field(2, "Authorities", &S::ca_bundle),
                       field(3, "SealedKey", &S::sealed_key, Show::never),
                       field(4, "CertificateTTL", &S::certificate_ttl, Show::never),
-                      field(5, "Passes", &S::passes),
+                      field(5, "Passes", &S::join_tokens),
                       field(6, "Revoked", &S::revoked),
                       field(7, "CreateIndex", &S::create_index),
                       field(8, "ModifyIndex", &S::modify_index),

@@ -39,16 +39,16 @@ struct NodeSecurityReport {
 };
 
 /// A way in for new nodes, without its secret.
-struct JoinPassReport {
+struct JoinTokenReport {
   std::string id;
   std::string description;
   bool for_servers = false;
   std::uint64_t uses_left = 0;  ///< 0: any number.
   std::string expires;
 
-  friend bool operator==(const JoinPassReport&, const JoinPassReport&) = default;
+  friend bool operator==(const JoinTokenReport&, const JoinTokenReport&) = default;
   static constexpr auto fields() {
-    using R = JoinPassReport;
+    using R = JoinTokenReport;
     return FieldTable{field(0, "ID", &R::id), field(0, "Description", &R::description),
                       field(0, "ForServers", &R::for_servers), field(0, "UsesLeft", &R::uses_left),
                       field(0, "Expires", &R::expires)};
@@ -60,7 +60,7 @@ struct SecurityReport {
   std::string step;     ///< What the cluster has been told.
   bool is_done = true;  ///< Every living node has carried it out.
   std::vector<NodeSecurityReport> nodes;
-  std::vector<JoinPassReport> passes;
+  std::vector<JoinTokenReport> join_tokens;
   std::vector<std::string> revoked;  ///< Names of nodes whose earlier certificates are refused.
   std::string certificate_ttl;
   std::uint64_t modify_index = 0;
@@ -74,7 +74,7 @@ struct SecurityReport {
                       field(0, "Done", &R::is_done),
                       field(0, "CertificateTTL", &R::certificate_ttl),
                       field(0, "Nodes", &R::nodes),
-                      field(0, "Passes", &R::passes),
+                      field(0, "Passes", &R::join_tokens),
                       field(0, "Revoked", &R::revoked),
                       field(0, "ModifyIndex", &R::modify_index),
                       field(0, "Rotation", &R::rotation, Show::omit_empty),
@@ -83,27 +83,27 @@ struct SecurityReport {
 };
 
 /// PUT /v1/operator/security. What is "" stays.
-struct SecurityWish {
+struct SecurityChange {
   std::string step;               ///< The one after or before the present one.
   std::string certificate_ttl{};  ///< How long the certificates of nodes are good: "72h".
   std::string rotation{};  ///< The next phase of replacing the CA: "trusted", "signing", "done".
 
   static constexpr auto fields() {
-    return FieldTable{field(0, "Step", &SecurityWish::step),
-                      field(0, "CertificateTTL", &SecurityWish::certificate_ttl),
-                      field(0, "Rotation", &SecurityWish::rotation, Show::omit_empty)};
+    return FieldTable{field(0, "Step", &SecurityChange::step),
+                      field(0, "CertificateTTL", &SecurityChange::certificate_ttl),
+                      field(0, "Rotation", &SecurityChange::rotation, Show::omit_empty)};
   }
 };
 
 /// POST /v1/operator/security/pass.
-struct JoinPassWish {
+struct JoinTokenRequest {
   std::string description;
   bool for_servers = false;
   std::uint64_t uses = 0;  ///< 0: any number.
   std::string ttl;         ///< "24h"; "" = one day.
 
   static constexpr auto fields() {
-    using W = JoinPassWish;
+    using W = JoinTokenRequest;
     return FieldTable{field(0, "Description", &W::description),
                       field(0, "ForServers", &W::for_servers), field(0, "Uses", &W::uses),
                       field(0, "TTL", &W::ttl)};
@@ -111,14 +111,14 @@ struct JoinPassWish {
 };
 
 /// Its answer.
-struct NewJoinPass {
+struct NewJoinToken {
   std::string id;
   std::string token;  ///< For `conclave agent -join-token`; shown only now.
   std::string expires;
 
   static constexpr auto fields() {
-    return FieldTable{field(0, "ID", &NewJoinPass::id), field(0, "Token", &NewJoinPass::token),
-                      field(0, "Expires", &NewJoinPass::expires)};
+    return FieldTable{field(0, "ID", &NewJoinToken::id), field(0, "Token", &NewJoinToken::token),
+                      field(0, "Expires", &NewJoinToken::expires)};
   }
 };
 

@@ -8,7 +8,7 @@
 
 namespace conclave::api {
 
-SharedBody SharedForms::find(const SharedBody& body, Kind kind) {
+SharedBody EncodingCache::find(const SharedBody& body, Kind kind) {
   const Key key{body.get(), kind};
   if (const auto known = places_.find(key); known != places_.end()) {
     if (!known->second->of.expired()) {
@@ -30,7 +30,7 @@ SharedBody SharedForms::find(const SharedBody& body, Kind kind) {
   return form;
 }
 
-void SharedForms::drop(std::list<Kept>::iterator place) {
+void EncodingCache::drop(std::list<Kept>::iterator place) {
   bytes_ -= place->form->size();
   places_.erase(place->key);
   recent_.erase(place);

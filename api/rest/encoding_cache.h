@@ -16,7 +16,7 @@
 
 namespace conclave::api {
 
-class SharedForms {
+class EncodingCache {
  public:
   /// Together. The least recently asked for are dropped first, and those of bodies that are gone.
   static constexpr std::size_t bytes_max = 32 << 20;

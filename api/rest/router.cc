@@ -258,7 +258,7 @@ void Router::finish(Response& response, Form form) const {
   const auto* shared = std::get_if<SharedBody>(&response.body);
   if (form.pretty && response.content_type == "application/json" && !body_bytes(response).empty()) {
     if (shared != nullptr) {
-      response.body = forms_.indented(*shared);
+      response.body = encodings_.indented(*shared);
     } else {
       response.body = indent_json(body_bytes(response));
     }
@@ -272,7 +272,7 @@ void Router::finish(Response& response, Form form) const {
 
 bool Router::compress(Response& response) const {
   if (const auto* shared = std::get_if<SharedBody>(&response.body)) {
-    SharedBody compressed = forms_.compressed(*shared);
+    SharedBody compressed = encodings_.compressed(*shared);
     if (compressed == nullptr) return false;
     response.body = std::move(compressed);
     return true;

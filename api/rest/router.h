@@ -84,7 +84,7 @@ class Router final : public HttpServer::Handler {
   /// Adds what every response carries, indents, compresses.
   void finish(Response& response, Form form) const;
   /// Shows the memory of the forms that are kept.
-  void show_forms(Gauge& bytes) { forms_.show(bytes); }
+  void report_cache_bytes(Gauge& bytes) { encodings_.show(bytes); }
 
  private:
   struct Match {
@@ -123,7 +123,7 @@ class Router final : public HttpServer::Handler {
   SharedBody headers_;
   SharedBody headers_nosniff_;
   bool cross_origin_allowed_ = false;
-  mutable SharedForms forms_;
+  mutable EncodingCache encodings_;
 };
 
 }  // namespace conclave::api

@@ -43,7 +43,7 @@ class ArrivingBody final : public BodyStream {
   std::uint64_t total_ = 0;                   ///< Arrived since the beginning.
   std::optional<Result<void>> end_;
   bool is_left_ = false;
-  Waiter changed_;
+  Condition changed_;
 };
 
 }  // namespace conclave::api

@@ -19,7 +19,7 @@ namespace {
 constexpr std::array<std::string_view, 11> headers_that_matter = {
     "authorization",   agent_write_header,      "cache-control",      "content-type",
     takes_body_header, "x-conclave-request-id", "x-consul-namespace", "x-consul-token",
-    "x-forwarded-for", ticket_header,           carrier_header};
+    "x-forwarded-for", ticket_header,           lease_header};
 
 struct Pair {
   std::string name;

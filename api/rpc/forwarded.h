@@ -26,7 +26,7 @@ inline constexpr std::string_view takes_body_header = "x-conclave-takes-body";
 /// Unlike a client's id it is never refused: a server that cannot honour it ignores it.
 inline constexpr std::string_view ticket_header = "x-conclave-ticket";
 /// The agent carries the claim that the request makes: the id of its lease (api/locks/calls.h).
-inline constexpr std::string_view carrier_header = "x-conclave-carrier";
+inline constexpr std::string_view lease_header = "x-conclave-carrier";
 
 /// What clients are told when nothing was done because there is no leader.
 inline constexpr std::string_view no_cluster_leader = "No cluster leader";

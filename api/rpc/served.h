@@ -22,7 +22,7 @@ struct DepartingBody {
   std::uint64_t window = rpc_window_bytes;  ///< Bytes that the caller still accepts.
   bool is_queued = false;                   ///< The last piece has not been sent yet.
   bool is_wanted = true;
-  Waiter changed;
+  Condition changed;
 };
 
 class Served : public std::enable_shared_from_this<Served> {
@@ -64,7 +64,7 @@ class Served : public std::enable_shared_from_this<Served> {
   std::map<std::uint64_t, DepartingBody*> bodies_;             ///< By call.
   std::size_t finite_bodies_ = 0;
   std::size_t tasks_ = 0;  ///< Running handlers, including those of abandoned calls.
-  Waiter drained_;
+  Condition drained_;
 };
 
 }  // namespace conclave::api

@@ -164,7 +164,7 @@ void FramedStream::set_source(Source source) {
 
 void FramedStream::wake() {
   if (!open_ || !source_ || std::exchange(pumping_, true)) return;
-  loop_.at_end_of_turn([self = shared_from_this()] {
+  loop_.at_end_of_iteration([self = shared_from_this()] {
     if (self->open_) self->loop_.spawn("framed stream", pump(self));
   });
 }

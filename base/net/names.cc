@@ -33,7 +33,7 @@ struct Question {
   std::mutex mutex;
   Loop* loop;  ///< Guarded by `mutex`. nullptr if nobody waits any more.
   /// The loop's own.
-  Waiter answered;
+  Condition answered;
   std::optional<Addresses> addresses;
 };
 

@@ -6,7 +6,7 @@
 
 namespace conclave {
 
-Task<bool> Waiter::wait_for(Nanos timeout) {
+Task<bool> Condition::wait_for(Nanos timeout) {
   CONCLAVE_ASSERT(loop_.is_here());
   if (timeout <= Nanos{0}) co_return false;
   Place place{Timer(loop_.context(), timeout)};
@@ -17,7 +17,7 @@ Task<bool> Waiter::wait_for(Nanos timeout) {
   co_return place.notified;
 }
 
-void Waiter::notify_one() {
+void Condition::notify_one() {
   CONCLAVE_ASSERT(loop_.is_here());
   if (waiting_.empty()) return;
   Place* first = waiting_.front();
@@ -26,7 +26,7 @@ void Waiter::notify_one() {
   first->timer.cancel();
 }
 
-void Waiter::notify_all() {
+void Condition::notify_all() {
   CONCLAVE_ASSERT(loop_.is_here());
   for (Place* place : std::exchange(waiting_, {})) {
     place->notified = true;

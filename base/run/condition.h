@@ -21,11 +21,11 @@
 namespace conclave {
 
 /// Loop thread only. Must outlive its waiting tasks, or be destroyed together with their loop.
-class Waiter {
+class Condition {
  public:
-  explicit Waiter(Loop& loop) : loop_(loop) {}
-  Waiter(const Waiter&) = delete;
-  Waiter& operator=(const Waiter&) = delete;
+  explicit Condition(Loop& loop) : loop_(loop) {}
+  Condition(const Condition&) = delete;
+  Condition& operator=(const Condition&) = delete;
 
   /// True when notified, false when `timeout` passed first.
   Task<bool> wait_for(Nanos timeout);

@@ -41,7 +41,7 @@ struct Loop::Inbox {
   bool awake = false;        ///< Guarded by `mutex`: a drain is on its way to the loop.
 
   /// Loop thread only.
-  std::vector<Work> end_of_turn;
+  std::vector<Work> end_of_iteration;
   std::chrono::steady_clock::time_point turn_began;
   std::optional<boost::asio::executor_work_guard<Executor>> stay;
 
@@ -67,7 +67,7 @@ Loop::~Loop() {
                       "a loop is destroyed after run() returned");
   inbox_->stay.reset();
   // Work that never ran is destroyed now, while the context it may refer to still exists.
-  inbox_->end_of_turn.clear();
+  inbox_->end_of_iteration.clear();
   std::vector<Work> unrun;
   {
     const std::lock_guard lock(inbox_->mutex);
@@ -80,10 +80,10 @@ void Loop::run() {
   CONCLAVE_ASSERT(inbox_->running.load() == std::thread::id{});
   inbox_->running.store(std::this_thread::get_id());
   while (!context_.stopped()) {
-    if (inbox_->end_of_turn.empty()) {
+    if (inbox_->end_of_iteration.empty()) {
       context_.run_one();
     } else if (turn_is_over() || context_.poll_one() == 0) {
-      run_end_of_turn();
+      run_end_of_iteration();
     }
   }
   inbox_->running.store(std::thread::id{});
@@ -95,8 +95,8 @@ std::size_t Loop::run_ready() {
   for (;;) {
     const std::size_t ran = context_.poll();
     count += ran;
-    if (!inbox_->end_of_turn.empty()) {
-      run_end_of_turn();
+    if (!inbox_->end_of_iteration.empty()) {
+      run_end_of_iteration();
     } else if (ran == 0) {
       return count;
     }
@@ -114,10 +114,10 @@ void Loop::post(Work work) {
   boost::asio::post(context_, [inbox = inbox_.get()] { inbox->drain(); });
 }
 
-void Loop::at_end_of_turn(Work work) {
+void Loop::at_end_of_iteration(Work work) {
   CONCLAVE_ASSERT_WHY(is_here(), "end-of-turn work belongs to the loop's own thread");
-  if (inbox_->end_of_turn.empty()) inbox_->turn_began = std::chrono::steady_clock::now();
-  inbox_->end_of_turn.push_back(std::move(work));
+  if (inbox_->end_of_iteration.empty()) inbox_->turn_began = std::chrono::steady_clock::now();
+  inbox_->end_of_iteration.push_back(std::move(work));
 }
 
 bool Loop::is_here() const {
@@ -136,10 +136,10 @@ void Loop::spawn(const char* name, Task<void> task) {
   });
 }
 
-void Loop::run_end_of_turn() {
+void Loop::run_end_of_iteration() {
   // Work added meanwhile belongs to the next turn.
   std::vector<Work> batch;
-  batch.swap(inbox_->end_of_turn);
+  batch.swap(inbox_->end_of_iteration);
   for (Work& work : batch) work();
 }
 

@@ -56,7 +56,7 @@ class Loop {
   /// Runs `work` at the end of the current turn, after all handlers that are ready now; loop thread
   /// only. This is how the proposals of one turn become one batch. Several calls keep their order.
   /// A turn ends after a millisecond at the latest, even if handlers keep making new ones ready.
-  void at_end_of_turn(std::function<void()> work);
+  void at_end_of_iteration(std::function<void()> work);
 
   /// True on the thread that is inside run(), and on every thread while none is (set-up, tests).
   bool is_here() const;
@@ -67,7 +67,7 @@ class Loop {
 
  private:
   struct Inbox;
-  void run_end_of_turn();
+  void run_end_of_iteration();
   bool turn_is_over() const;
 
   const std::string name_;

@@ -18,7 +18,7 @@ template <class T>
 Task<T> run_apart(Loop& loop, std::function<T()> work) {  // NOLINT(*-coroutine-parameters)
   std::optional<T> result;
   bool done = false;
-  Waiter ended(loop);
+  Condition ended(loop);
   // Declared last, so that it is joined before the others are destroyed.
   const std::jthread thread([&] {
     result.emplace(work());

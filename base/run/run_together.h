@@ -24,7 +24,7 @@ struct Together {
 
   std::vector<std::optional<T>> results;
   std::size_t left;
-  Waiter ended;
+  Condition ended;
 };
 
 /// Returns what the tasks returned, in their order. It takes as long as the slowest, so each needs

@@ -19,7 +19,7 @@ std::string wait_text(Nanos wait) {
   return std::to_string(rounded.count()) + "ms";
 }
 
-bool may_pass(const Error& error) {
+bool is_transient(const Error& error) {
   return error.code == ErrorCode::io || error.code == ErrorCode::unavailable;
 }
 
@@ -108,7 +108,7 @@ Task<Result<api::ClientResponse>> AgentTasks::put_and_wait(std::string path, Que
     left = wait - waited - pause;
     const bool is_unreachable =
         !response && response.error().code == ErrorCode::io && waited < pause;
-    if (response || !may_pass(response.error()) || is_unreachable || left <= Nanos{}) {
+    if (response || !is_transient(response.error()) || is_unreachable || left <= Nanos{}) {
       co_return response;
     }
     co_await sleep_for(loop_, pause);

@@ -42,7 +42,7 @@ struct TaskInHand {
 };
 
 /// True for errors that may pass by themselves: no leader, an agent that is restarting, a 429.
-bool may_pass(const Error& error);
+bool is_transient(const Error& error);
 
 class AgentTasks {
  public:

@@ -65,7 +65,7 @@ Result<int> read_conflict_exit_code(const ParsedFlags& flags);
 class ChildCommand {
  public:
   /// `changed` is notified when the command ends.
-  ChildCommand(Loop& loop, Waiter& changed) : loop_(loop), changed_(changed) {}
+  ChildCommand(Loop& loop, Condition& changed) : loop_(loop), changed_(changed) {}
 
   /// Requires: none runs.
   Result<void> start(ProcessOptions options);
@@ -85,7 +85,7 @@ class ChildCommand {
   bool is_any_left();
 
   Loop& loop_;
-  Waiter& changed_;
+  Condition& changed_;
   std::optional<Process> process_;
   std::optional<ProcessFamily> family_;    ///< None without a group of its own.
   std::optional<ChildTerminal> terminal_;  ///< While it runs in a group of its own.

@@ -184,8 +184,8 @@ Result<void> fill_auto_encrypt(const Settings& settings, AgentConfig& config) {
   }
   NodeTlsOptions& nodes = config.rpc_tls;
   // Whom it asks for a certificate, it has to know.
-  const bool has_authority = !nodes.tls.ca_file.empty() || !nodes.tls.ca_path.empty();
-  if (auto_encrypt.tls && has_authority) nodes.verify_outgoing = true;
+  const bool has_ca = !nodes.tls.ca_file.empty() || !nodes.tls.ca_path.empty();
+  if (auto_encrypt.tls && has_ca) nodes.verify_outgoing = true;
   if (!auto_encrypt.allow_tls) return {};
   if (nodes.tls.certificate_file.empty() || nodes.tls.key_file.empty()) {
     config.warnings.emplace_back(

@@ -72,7 +72,7 @@ Result<ClusterPart> read_cluster_part(const std::string& data_dir) {
   CONCLAVE_TRY_ASSIGN(const NodeSecurity security, load_node_security(data_dir));
   const SecurityFiles files(data_dir);
   return ClusterPart{.step = security.step,
-                     .ca_file = files.authorities,
+                     .ca_file = files.ca_bundle,
                      .cert_file = files.certificate,
                      .key_file = files.key,
                      .token = security.token};

@@ -100,7 +100,7 @@ class AgentPart final : public agent::AgentHost {
   agent::Syncer syncer_;
   agent::AgentContext context_;
   Watches watches_;
-  Waiter reloaded_{loop_};
+  Condition reloaded_{loop_};
   bool reloading_ = false;
   std::thread thread_;
 };

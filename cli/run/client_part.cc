@@ -40,7 +40,7 @@ agent::LinkOptions link_options(const AgentConfig& config) {
 daemon::AgentMembershipOptions membership_options(const AgentConfig& config,
                                                   const Identity& identity) {
   daemon::AgentMembershipOptions options;
-  options.card = node_card(config, identity);
+  options.card = node_info(config, identity);
   options.start_join = config.start_join;
   options.retry_join = config.retry_join;
   options.retry_interval = config.retry_interval;
@@ -62,8 +62,8 @@ bool may_ask_again(const Error& error) {
 
 }  // namespace
 
-daemon::NodeCard node_card(const AgentConfig& config, const Identity& identity) {
-  daemon::NodeCard card;
+daemon::NodeInfo node_info(const AgentConfig& config, const Identity& identity) {
+  daemon::NodeInfo card;
   card.node = local_options(config, identity).node;
   card.server = config.server;
   card.serf_port = config.ports.serf_lan;
@@ -202,12 +202,12 @@ Task<Result<daemon::SecurityReply>> ClientPart::tell(std::string server,
   co_return api::decode_record<daemon::SecurityReply>(*reply);
 }
 
-Task<Result<agent::ServerCalls::Standing>> ClientPart::renew(std::string address) {
+Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string address) {
   const auto reply = co_await membership_.renew(address);
   if (!reply) security_.lost_server();
   if (!reply) co_return std::unexpected(reply.error());
   security_.heard(address, reply->security);
-  co_return Standing{
+  co_return HoldState{
       .listed = reply->listed, .passed_on = reply->passed_on, .members = reply->members};
 }
 

@@ -39,7 +39,7 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   Result<void> start();
   void stop();
   agent::Link& link() { return link_; }
-  SecurityKeeper& security() { return security_; }
+  CertificateRenewer& security() { return security_; }
 
   // agent::Cluster
   Task<std::vector<api::Member>> members() override;
@@ -52,7 +52,7 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
  private:
   // agent::ServerCalls
   Task<Result<void>> greet(std::string address) override;
-  Task<Result<Standing>> renew(std::string address) override;
+  Task<Result<HoldState>> renew(std::string address) override;
   Task<Result<void>> present(std::string address) override;
 
   api::RpcIdentity rpc_identity() const;
@@ -74,7 +74,7 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   api::RpcClient rpc_client_;
   api::RpcServer rpc_server_;
   daemon::AgentMembership membership_;
-  SecurityKeeper security_;
+  CertificateRenewer security_;
   agent::Link link_;
   Listener listener_;
   bool stopped_ = false;
@@ -82,7 +82,7 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
 };
 
 /// How this node presents itself to others.
-daemon::NodeCard node_card(const AgentConfig& config, const Identity& identity);
+daemon::NodeInfo node_info(const AgentConfig& config, const Identity& identity);
 /// The path of the file with the cluster's keys; "" if they are not stored.
 std::string keyring_path(const AgentConfig& config);
 

@@ -51,7 +51,7 @@ class ClientRole final : public Role {
   Loop& main_;
   ClientPart client_;
   agent::SharedQueries queries_;
-  agent::Views views_;
+  agent::ReadCache views_;
   agent::ForwardContext forwarding_;
   api::Router router_;
   agent::DefaultToken default_token_;
@@ -74,7 +74,7 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                   static_cast<std::uint64_t>(parts.config.kv_max_value_size),
                   static_cast<std::uint64_t>(parts.config.txn_max_req_len),
                   parts.config.discovery_max_stale,
-                  agent::make_carrier(client_.link(), parts.clock)},
+                  agent::make_connection_locks(client_.link(), parts.clock)},
       router_(std::move(parts.routes)),
       default_token_(parts.tokens, router_),
       server_(parts.main, http_limits(parts.config), default_token_, parts.metrics),
@@ -109,9 +109,9 @@ void ClientRole::add(std::vector<std::vector<HttpSocket>> sockets) {
 
 Task<void> ClientRole::stop_fronts(Nanos grace) {
   co_await dns_.stop();
-  forwarding_.carrier->stop();
+  forwarding_.connection_locks->stop();
   co_await server_.stop(grace);
-  co_await forwarding_.carrier->settle(grace);
+  co_await forwarding_.connection_locks->settle(grace);
 }
 
 void ClientRole::reconfigure(const AgentConfig& config) {

@@ -38,7 +38,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
       default_token_(shared.tokens, router_),
       server_(loop_, shared.limits, default_token_, shared.metrics) {
   context_.seal = shared.seal;
-  router_.show_forms(daemon::KeptAnswers::memory(shared.metrics));
+  router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
   daemon::add_server_routes(router_, context_);
 }
 
@@ -84,7 +84,7 @@ Task<void> Front::stop(Nanos grace) {
 }
 
 Task<void> Front::stop_here(Nanos grace) {
-  daemon::carrier_of(context_).stop();
+  daemon::connection_locks_of(context_).stop();
   co_await server_.stop(grace);
 }
 

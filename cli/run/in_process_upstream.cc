@@ -32,7 +32,7 @@ Task<void> pour(std::string body, std::shared_ptr<api::BodySink> sink) {
 /// Of the front's loop.
 struct InProcessUpstream::Wait {
   explicit Wait(Loop& front) : waiter(front) {}
-  Waiter waiter;
+  Condition waiter;
   bool abandoned = false;
 };
 

@@ -335,7 +335,7 @@ void ServerPart::enter(raft::Wal::Opened log) {
 
 /// Answers a node that has no certificate, which is all that it gets here.
 Task<void> ServerPart::enrol(std::shared_ptr<FramedStream> stream, std::string details) {
-  auto reply = co_await cluster_security_.enrolment().on_stranger(
+  auto reply = co_await cluster_security_.enrolment().on_unauthenticated(
       std::move(details), daemon::enrolment_binding(*stream->tls()));
   const std::string answer =
       reply ? encode_welcome(*reply)
@@ -366,8 +366,8 @@ api::RpcIdentity ServerPart::rpc_identity() const {
 
 daemon::MembershipOptions ServerPart::membership_options() const {
   daemon::MembershipOptions options;
-  daemon::NodeCard& card = options.card;
-  card = node_card(config_, identity_);
+  daemon::NodeInfo& card = options.card;
+  card = node_info(config_, identity_);
   card.expect = static_cast<std::uint64_t>(config_.bootstrap_expect);
   card.bootstrap = config_.bootstrap;
   if (log_) {

@@ -84,7 +84,7 @@ class ServerPart final : public agent::Cluster {
     return keyring_changes_ ? &*keyring_changes_ : nullptr;
   }
   const std::shared_ptr<Seal>& seal() const { return seal_; }
-  SecurityKeeper& security() { return security_; }
+  CertificateRenewer& security() { return security_; }
   api::LastingRpc& rpc() { return rpc_client_; }
   api::RpcServer& rpc_server() { return rpc_server_; }
   // agent::Cluster: the member table as applied here.
@@ -158,7 +158,7 @@ class ServerPart final : public agent::Cluster {
   daemon::FeatureDemand feature_demand_;
   daemon::Membership membership_;
   daemon::ServerSecurity cluster_security_;
-  SecurityKeeper security_;
+  CertificateRenewer security_;
   std::optional<daemon::KeyringChanges> keyring_changes_;
   daemon::SnapshotService snapshot_service_;
   std::unique_ptr<Consensus> consensus_;

@@ -107,7 +107,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
   upstream_router_.emplace(api::RouterOptions{});
   daemon::add_server_routes(*upstream_router_, fronts_.front()->context());
   daemon::add_dns_routes(*upstream_router_, fronts_.front()->context());
-  daemon::add_claim_routes(*upstream_router_, fronts_.front()->context());
+  daemon::add_lock_call_routes(*upstream_router_, fronts_.front()->context());
   upstream_.emplace(fronts_.front()->loop(), *upstream_router_);
   server_->rpc_server().add_lasting(
       api::RpcMethod::http,

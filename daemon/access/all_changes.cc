@@ -36,7 +36,7 @@ bool sees_everything(const PermittedRows& rows) {
 
 }  // namespace
 
-void follow_changes(AccessContext& context, std::function<void()> told) {
+void on_changes(AccessContext& context, std::function<void()> told) {
   Guard::open(context.hub).follow(std::move(told));
 }
 
@@ -46,7 +46,7 @@ Result<void> look_as(AccessContext& context, const Requester& requester,
     look([](std::string_view, std::string_view, std::string_view) { return true; });
     return {};
   }
-  CONCLAVE_TRY_ASSIGN(const KeptGrant kept, grant_now(context, requester));
+  CONCLAVE_TRY_ASSIGN(const CachedGrant kept, grant_now(context, requester));
   OneRow one;
   const PermittedRows permitted(one, *kept.grant, context.settings->grant_settings(),
                                 context.clock.wall_now());

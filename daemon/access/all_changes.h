@@ -14,7 +14,7 @@
 namespace conclave::daemon {
 
 /// `told` is called after each batch of commands that was applied. Replaces an earlier one.
-void follow_changes(AccessContext& context, std::function<void()> told);
+void on_changes(AccessContext& context, std::function<void()> told);
 
 /// Whether somebody may see an object that is or was this row of the state. `node`: he has to see
 /// that node, too; "" = none. An empty row, of which nothing is known, is seen by those who may see

@@ -121,7 +121,7 @@ class Changes {
   void note(const SetFeatureLevel&) {}
   void note(const SetCaRoot&) {}
   void note(const RenewLock&) {}
-  void note(const OpenCarrier&) {}
+  void note(const OpenConnectionLease&) {}
   void note(const TrimHistory&) {}
   void note(const EndOverdue&) {}
   void note(const Restore&) {}

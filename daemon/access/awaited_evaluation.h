@@ -33,7 +33,7 @@ class AwaitedEvaluation final : public Subscriber {
     arrived_.notify_all();
   }
 
-  Waiter arrived_;
+  Condition arrived_;
   std::shared_ptr<const Evaluation> found_;
   bool is_given_up_ = false;
 };

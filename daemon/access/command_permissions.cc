@@ -94,14 +94,14 @@ class CommandRules {
 
   // --- locks with a queue: whoever may write a key of that name
   Result<void> check(const TakeLock& command) { return write_locks(command.locks); }
-  Result<void> check(const ReleaseLock& command) { return check_claim(command); }
-  Result<void> check(const RenewLock& command) { return check_claim(command); }
+  Result<void> check(const ReleaseLock& command) { return check_lock_request(command); }
+  Result<void> check(const RenewLock& command) { return check_lock_request(command); }
   Result<void> check(const BeginRun& command) { return write(Resource::key, command.job); }
   Result<void> check(const EndRun& command) {
-    return check_claim(ReleaseLock{.lock = command.job, .fence = command.fence});
+    return check_lock_request(ReleaseLock{.lock = command.job, .fence = command.fence});
   }
   Result<void> check(const ForgetRuns& command) { return write(Resource::key, command.job); }
-  Result<void> check(const OpenCarrier&) { return not_for_requesters(); }
+  Result<void> check(const OpenConnectionLease&) { return not_for_requesters(); }
   Result<void> check(const EndOverdue&) { return not_for_requesters(); }
 
   // --- queues of tasks: the same
@@ -180,10 +180,11 @@ class CommandRules {
     return {};
   }
   /// With the one that is named all others change, too.
-  Result<void> check_claim(const auto& command) {
+  Result<void> check_lock_request(const auto& command) {
     CONCLAVE_TRY(write(Resource::key, command.lock));
-    const auto claim = find_claim(state(), command.fence);
-    return claim && claim->is_for(command.lock) ? write_locks(claim->locks) : Result<void>();
+    const auto lock_request = find_lock_request(state(), command.fence);
+    return lock_request && lock_request->is_for(command.lock) ? write_locks(lock_request->locks)
+                                                              : Result<void>();
   }
 
   /// An operation of a transaction.
@@ -298,8 +299,8 @@ std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requ
   return Outcome{.txn_errors = std::move(rules.errors())};
 }
 
-std::vector<TxnError> errors_of_rights(AccessContext& context, const api::Grant& grant,
-                                       const Txn& txn) {
+std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,
+                                        const Txn& txn) {
   CommandRules rules(context, grant);
   const Result<void> said = rules.check(txn);
   CONCLAVE_ASSERT(said.has_value());

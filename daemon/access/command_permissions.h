@@ -20,8 +20,8 @@ std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requ
                                               const Command& command);
 
 /// What of a transaction may not be done, by operation.
-std::vector<TxnError> errors_of_rights(AccessContext& context, const api::Grant& grant,
-                                       const Txn& txn);
+std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,
+                                        const Txn& txn);
 
 /// Takes out of a transaction's results what may not be seen. True if there was something.
 bool hide_results(const api::Grant& grant, Outcome& outcome);

@@ -66,7 +66,7 @@ struct AccessContext {
   /// Random bytes for ids and jitter, not for secrets that guard anything.
   Rng rng;
   CachedReads cached_reads = {};
-  KeptGrants grants = {};
+  TokenCache grants = {};
   Counter& reads = metrics.counter("consul.rpc.query", "Reads of the state, answered or begun");
 };
 

@@ -44,7 +44,7 @@ struct Evaluation {
     return refusal;
   }
   /// Whether somebody who was told the index `known` has something to learn.
-  bool is_news_to(std::uint64_t known) const {
+  bool is_newer_than(std::uint64_t known) const {
     if (is_news) return true;
     return index_is_identity ? shown_index() != known : shown_index() > known;
   }

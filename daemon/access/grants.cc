@@ -121,10 +121,10 @@ Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
   return grant_of_holder(rows, std::move(*token), settings);
 }
 
-Result<api::SharedGrant> grant_of_kept(const ReadRows& rows, std::string_view kept,
-                                       const GrantSettings& settings, Nanos now) {
-  if (!settings.enabled || !is_kept_token(kept)) return grant_of(rows, kept, settings, now);
-  auto token = find_kept_token(rows, kept);
+Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_view kept,
+                                            const GrantSettings& settings, Nanos now) {
+  if (!settings.enabled || !is_token_reference(kept)) return grant_of(rows, kept, settings, now);
+  auto token = find_referenced_token(rows, kept);
   if (!token || !is_live(rows, *token, now)) return fail(ErrorCode::denied, "ACL not found");
   return grant_of_holder(rows, std::move(*token), settings);
 }

@@ -32,9 +32,10 @@ struct GrantSettings {
 Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
                                   const GrantSettings& settings, Nanos now);
 
-/// The same for the token that an object of the state names: daemon/tables/acl.h, kept_token().
-Result<api::SharedGrant> grant_of_kept(const ReadRows& rows, std::string_view kept,
-                                       const GrantSettings& settings, Nanos now);
+/// The same for the token that an object of the state names: daemon/tables/acl.h,
+/// token_reference().
+Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_view kept,
+                                            const GrantSettings& settings, Nanos now);
 
 /// The same for a token by its AccessorID.
 Result<api::SharedGrant> grant_of_accessor(const ReadRows& rows, std::string_view accessor_id,

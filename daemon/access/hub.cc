@@ -79,7 +79,7 @@ class Watches : public std::enable_shared_from_this<Watches> {
   /// It is being destroyed.
   void dismiss(Subscriber& subscriber);
 
-  KeptAnswers answers_kept;
+  ResponseCache answers_kept;
   std::uint64_t count = 0;
   std::uint64_t acl_changes = 0;
   std::uint64_t era = 0;  ///< How often all waits were ended.
@@ -162,13 +162,13 @@ void Watches::mark(SharedQuery& query) {
 void Watches::schedule() {
   if (std::exchange(scheduled, true)) return;
   // After the changes of this turn have all been published: one evaluation for many.
-  loop.at_end_of_turn([weak = weak_from_this()] {
+  loop.at_end_of_iteration([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->run_slice();
   });
 }
 
 void Watches::run_slice() {
-  TurnShare share;
+  TimeSlice share;
   std::optional<ReadSnapshot> snapshot;
   bool more = true;
   do {
@@ -204,14 +204,14 @@ void Watches::run_slice() {
 
 bool Watches::uses_kept(const SharedQuery& query) const {
   const WatchedQuery& watched = query.query;
-  if (watched.kept_as.text.empty()) return false;
+  if (watched.cache_key.text.empty()) return false;
   return !watched.token_end ||
          (query.acl_changes == acl_changes && clock.boot_now() < *watched.token_end);
 }
 
 bool Watches::answer_with_kept(SharedQuery& query, const ReadRows& rows) {
   if (!uses_kept(query)) return false;
-  const auto kept = answers_kept.find(query.query.kept_as, read_meta(rows).revision);
+  const auto kept = answers_kept.find(query.query.cache_key, read_meta(rows).revision);
   if (kept == nullptr) return false;
   query.missed = false;
   deliver(query, kept, ++query.evaluations);
@@ -220,7 +220,7 @@ bool Watches::answer_with_kept(SharedQuery& query, const ReadRows& rows) {
 
 void Watches::keep(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
                    std::uint64_t revision) {
-  answers_kept.keep(query.query.kept_as, query.query.interest, found, revision);
+  answers_kept.keep(query.query.cache_key, query.query.interest, found, revision);
 }
 
 bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {
@@ -287,7 +287,7 @@ bool Watches::is_due(const Subscriber& subscriber, const Evaluation& found) {
   if (subscriber.is_due_ || found.error) return true;
   // What was not found and still is not goes on waiting, whatever the index says.
   if (!subscriber.found_ && !found.found) return false;
-  return found.is_news_to(subscriber.index_);
+  return found.is_newer_than(subscriber.index_);
 }
 
 void Watches::deliver(SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
@@ -420,6 +420,6 @@ std::uint64_t WatchHub::subscribers() const { return watches_->count; }
 
 std::uint64_t WatchHub::acl_changes() const { return watches_->acl_changes; }
 
-KeptAnswers& WatchHub::answers() { return watches_->answers_kept; }
+ResponseCache& WatchHub::answers() { return watches_->answers_kept; }
 
 }  // namespace conclave::daemon

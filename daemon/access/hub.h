@@ -33,8 +33,8 @@ struct WatchedQuery {
   Interest interest;
   Evaluate evaluate;
   /// Its answers are kept as this (response_cache.h), if nothing but `interest` can change them.
-  AnswerKey kept_as = {};
-  /// Set: `kept_as` is for the holder of a token, and holds while nothing of access control
+  ResponseKey cache_key = {};
+  /// Set: `cache_key` is for the holder of a token, and holds while nothing of access control
   /// changes, until then (boot-time clock).
   std::optional<Nanos> token_end = std::nullopt;
 };
@@ -77,7 +77,7 @@ class WatchHub {
   /// How often it was told that anything of access control has changed.
   std::uint64_t acl_changes() const;
   /// What need not be evaluated again, whether somebody waits for it or not.
-  KeptAnswers& answers();
+  ResponseCache& answers();
 
  private:
   std::shared_ptr<Watches> watches_;

@@ -16,12 +16,12 @@
 namespace conclave::daemon {
 
 /// Requires: there is access control. Errors as in grants.h. `now` is Unix time.
-Result<KeptGrant> grant_at(AccessContext& context, const Requester& requester, Nanos now);
-Result<KeptGrant> grant_now(AccessContext& context, const Requester& requester);
+Result<CachedGrant> grant_at(AccessContext& context, const Requester& requester, Nanos now);
+Result<CachedGrant> grant_now(AccessContext& context, const Requester& requester);
 
 /// ErrorCode::denied in Consul's words. Without access control everybody may do everything.
-Result<void> check_right(AccessContext& context, const Requester& requester, api::Resource resource,
-                         api::Level level, std::string_view name = {});
+Result<void> check_permission(AccessContext& context, const Requester& requester,
+                              api::Resource resource, api::Level level, std::string_view name = {});
 
 /// The state past all rules, for what is looked up on the way and not shown to the requester, or
 /// after he has been asked for his right to the whole.

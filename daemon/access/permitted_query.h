@@ -40,7 +40,7 @@ class TokenHolder {
   std::string secret_;
   std::shared_ptr<const ServerSettings> settings_;
   const Clock* clock_;
-  KeptGrant kept_;
+  CachedGrant kept_;
 };
 
 class PermittedQuery {

@@ -74,7 +74,7 @@ struct RowRules {
   bool may_see(Stored<CatalogVersion>) const { return false; }
   bool may_see(Stored<VersionsSummary>) const { return false; }
   bool may_see(Stored<HistoryFloor>) const { return false; }
-  bool may_see(Stored<Shelf>) const { return false; }
+  bool may_see(Stored<RetainedPrefix>) const { return false; }
   bool may_see(Stored<JobRow>) const { return false; }
   bool may_see(Stored<RequestRow>) const { return false; }
   bool may_see(Stored<RequestOrderRow>) const { return false; }
@@ -152,17 +152,17 @@ struct RowRules {
   bool may_see(Stored<LockRow> row) const {
     return allow_named<&LockRow::name>(row, Resource::key);
   }
-  bool may_see(Stored<Claim> row) const {
+  bool may_see(Stored<LockRequest> row) const {
     if (to.allow_all(Resource::key)) return true;
     return std::ranges::all_of(row.read().locks, [this](const std::string& lock) {
       return to.grant_->allows(Resource::key, api::Level::read, lock);
     });
   }
-  bool may_see(Stored<ClaimRef> row) const {
-    return to.allow_all(Resource::key) || sees_row(claim_key(row.read().fence));
+  bool may_see(Stored<LockRequestRef> row) const {
+    return to.allow_all(Resource::key) || sees_row(lock_request_key(row.read().fence));
   }
-  bool may_see(Stored<StakeRef>) const { return false; }
-  bool may_see(Stored<Carrier>) const { return false; }
+  bool may_see(Stored<HoldRef>) const { return false; }
+  bool may_see(Stored<ConnectionLeaseRow>) const { return false; }
   bool may_see(Stored<OnceRow> row) const {
     return allow_named<&OnceRow::name>(row, Resource::key);
   }

@@ -59,7 +59,7 @@ class PermittedRows final : public ReadRows {
   const ReadRows& all() const { return rows_; }
   /// What a token grants in the same state that an object of it names. Errors as in grants.h.
   Result<api::SharedGrant> grant_of_token(std::string_view kept) const {
-    return grant_of_kept(rows_, kept, settings_, now_);
+    return grant_of_reference(rows_, kept, settings_, now_);
   }
   /// What `ask` answers, called with other rows of which he may see as much: the same state's past.
   template <class Ask>

@@ -14,9 +14,9 @@ namespace conclave::daemon {
 
 namespace {
 
-bool is_too_stale(const ReadTurn& turn) {
-  return turn.options.mode == api::Consistency::stale && turn.options.max_stale.has_value() &&
-         std::chrono::milliseconds(turn.permit.last_contact_ms) > *turn.options.max_stale;
+bool is_too_stale(const ReadBarrier& barrier) {
+  return barrier.options.mode == api::Consistency::stale && barrier.options.max_stale.has_value() &&
+         std::chrono::milliseconds(barrier.permit.last_contact_ms) > *barrier.options.max_stale;
 }
 
 /// The same question of another token is another one.
@@ -29,35 +29,35 @@ constexpr Nanos after_the_end = std::chrono::milliseconds(5);
 
 }  // namespace
 
-bool turn_now(AccessContext& context, const Requester& /*requester*/, ReadTurn& turn) {
-  return context.replica.read_permit_now(consistency_of(turn.options.mode), turn.permit) &&
-         !is_too_stale(turn);
+bool try_barrier(AccessContext& context, const Requester& /*requester*/, ReadBarrier& barrier) {
+  return context.replica.read_permit_now(consistency_of(barrier.options.mode), barrier.permit) &&
+         !is_too_stale(barrier);
 }
 
-Task<Result<ReadTurn>> wait_for_turn(AccessContext* context, const Requester* /*requester*/,
-                                     api::ReadOptions options) {
-  ReadTurn turn{.options = std::move(options), .permit = {}};
+Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* /*requester*/,
+                                        api::ReadOptions options) {
+  ReadBarrier barrier{.options = std::move(options), .permit = {}};
   for (;;) {
-    auto permit = co_await context->replica.read_permit(consistency_of(turn.options.mode));
+    auto permit = co_await context->replica.read_permit(consistency_of(barrier.options.mode));
     if (!permit.has_value()) co_return std::unexpected(std::move(permit).error());
-    turn.permit = *permit;
-    if (!is_too_stale(turn)) co_return turn;
-    turn.options.mode = api::Consistency::standard;
+    barrier.permit = *permit;
+    if (!is_too_stale(barrier)) co_return barrier;
+    barrier.options.mode = api::Consistency::standard;
   }
 }
 
-Task<Result<ReadTurn>> wait_for_cached_turn(AccessContext* context, const Requester* requester,
-                                            std::string identity, CacheControl control,
-                                            api::ReadOptions options) {
+Task<Result<ReadBarrier>> await_cached_barrier(AccessContext* context, const Requester* requester,
+                                               std::string identity, CacheControl control,
+                                               api::ReadOptions options) {
   if (context->settings->acl.enabled) add_token(identity, requester->token);
   const bool asked_before = context->cached_reads.note(identity);
-  ReadTurn here{.options = options, .permit = {}};
+  ReadBarrier here{.options = options, .permit = {}};
   const bool is_here =
       asked_before && context->replica.read_permit_now(Consistency::stale, here.permit);
   if (is_here) here.hit_age = std::chrono::milliseconds(here.permit.last_contact_ms);
   const bool is_young = !control.max_age || here.hit_age <= control.max_age;
   if (is_here && is_young && !control.must_revalidate) co_return here;
-  auto fresh = co_await wait_for_turn(context, requester, std::move(options));
+  auto fresh = co_await await_barrier(context, requester, std::move(options));
   if (!fresh.has_value() && is_here && *here.hit_age < control.stale_if_error) co_return here;
   co_return fresh;
 }
@@ -72,8 +72,9 @@ Evaluation evaluate_as(AccessContext& context, const Requester& requester, const
   return evaluate_permitted(permitted, !requester.token.empty(), ask);
 }
 
-KeptQuestion ask_kept(AccessContext& context, const Requester& requester, std::string identity) {
-  KeptQuestion question;
+CacheLookup look_up_response(AccessContext& context, const Requester& requester,
+                             std::string identity) {
+  CacheLookup question;
   RegistryView view;
   if (context.settings->acl.enabled) {
     const auto kept = grant_now(context, requester);
@@ -87,8 +88,8 @@ KeptQuestion ask_kept(AccessContext& context, const Requester& requester, std::s
   return question;
 }
 
-void keep_answer(AccessContext& context, const KeptQuestion& question, Interest interest,
-                 std::shared_ptr<const Evaluation> answer) {
+void cache_response(AccessContext& context, const CacheLookup& question, Interest interest,
+                    std::shared_ptr<const Evaluation> answer) {
   Guard::open(context.hub)
       .answers()
       .keep(question.key, std::move(interest), std::move(answer), question.revision);
@@ -111,7 +112,7 @@ void subscribe(AccessContext& context, Subscriber& subscriber, Question question
   WatchedQuery watched{.identity = std::move(question.identity),
                        .interest = std::move(question.interest),
                        .evaluate = std::move(query.evaluate_),
-                       .kept_as = std::move(question.kept_as),
+                       .cache_key = std::move(question.cache_key),
                        .token_end = token_end};
   WatchHub& hub = Guard::open(context.hub);
   if (is_large) {
@@ -145,8 +146,8 @@ Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester,
   if (!context.settings->acl.enabled) {
     return TxnRead{.outcome = read_txn(txn, whole_state(context).rows())};
   }
-  CONCLAVE_TRY_ASSIGN(const KeptGrant kept, grant_now(context, requester));
-  TxnRead read{.outcome = {.txn_errors = errors_of_rights(context, *kept.grant, txn)}};
+  CONCLAVE_TRY_ASSIGN(const CachedGrant kept, grant_now(context, requester));
+  TxnRead read{.outcome = {.txn_errors = permission_errors(context, *kept.grant, txn)}};
   read.is_refused = !read.outcome.txn_errors.empty();
   if (read.is_refused) {
     note_refusal(requester);

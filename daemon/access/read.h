@@ -2,7 +2,7 @@
 
 /// How a read begins, whatever the protocol: wait for the turn to read, then evaluate at once.
 ///
-///   auto turn = co_await wait_for_turn(context, &requester, options);
+///   auto turn = co_await await_barrier(context, &requester, options);
 ///   ListOutput output;
 ///   const auto found = evaluate_now(*context, requester, query, output);
 ///
@@ -34,7 +34,7 @@
 namespace conclave::daemon {
 
 /// Permission to read now, and how it was come by.
-struct ReadTurn {
+struct ReadBarrier {
   /// As asked, but a stale answer that would have been older than max_stale became a standard one.
   api::ReadOptions options;
   ReadPermit permit;
@@ -48,13 +48,13 @@ constexpr Consistency consistency_of(api::Consistency mode) {
 }
 
 /// The turn if it is at hand, which it nearly always is.
-bool turn_now(AccessContext& context, const Requester& requester, ReadTurn& turn);
-Task<Result<ReadTurn>> wait_for_turn(AccessContext* context, const Requester* requester,
-                                     api::ReadOptions options);
+bool try_barrier(AccessContext& context, const Requester& requester, ReadBarrier& barrier);
+Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* requester,
+                                        api::ReadOptions options);
 /// The same for a read that may be answered from what was kept. `identity`: what is asked.
-Task<Result<ReadTurn>> wait_for_cached_turn(AccessContext* context, const Requester* requester,
-                                            std::string identity, CacheControl control,
-                                            api::ReadOptions options);
+Task<Result<ReadBarrier>> await_cached_barrier(AccessContext* context, const Requester* requester,
+                                               std::string identity, CacheControl control,
+                                               api::ReadOptions options);
 
 /// What `ask` finds in those of the rows that the requester may see.
 Evaluation evaluate_as(AccessContext& context, const Requester& requester, const ReadRows& rows,
@@ -80,18 +80,19 @@ std::optional<Evaluation> evaluate_now(AccessContext& context, const Requester& 
 }
 
 /// A question about the registry whose answer may be kept.
-struct KeptQuestion {
-  AnswerKey key;
+struct CacheLookup {
+  ResponseKey key;
   std::uint64_t revision = 0;                ///< Of the state as it is now.
   std::shared_ptr<const Evaluation> answer;  ///< nullptr: it has to be made.
 };
 /// The answer that evaluate_now() would find, if it was found before. `identity`: what is asked;
 /// the query must look at rows only, and among them at those of nodes, services and checks.
-KeptQuestion ask_kept(AccessContext& context, const Requester& requester, std::string identity);
+CacheLookup look_up_response(AccessContext& context, const Requester& requester,
+                             std::string identity);
 /// Keeps the answer, which evaluate_now() has found without suspending since the question was
 /// asked. `interest`: all that can change it.
-void keep_answer(AccessContext& context, const KeptQuestion& question, Interest interest,
-                 std::shared_ptr<const Evaluation> answer);
+void cache_response(AccessContext& context, const CacheLookup& question, Interest interest,
+                    std::shared_ptr<const Evaluation> answer);
 
 /// What a subscriber waits for.
 struct Question {
@@ -99,7 +100,7 @@ struct Question {
   Interest interest;
   PermittedQuery query;
   /// Set: its answers are kept, and nothing but `interest` can change them.
-  AnswerKey kept_as = {};
+  ResponseKey cache_key = {};
 };
 
 /// Tells the subscriber what is news to him. `is_large`: evaluate_now() found nothing.

@@ -11,7 +11,7 @@
 
 namespace conclave::daemon {
 
-AnswerKey::AnswerKey(std::string question, RegistryView of_view, bool has_token)
+ResponseKey::ResponseKey(std::string question, RegistryView of_view, bool has_token)
     : text(std::move(question)), view(std::move(of_view)) {
   if (view == nullptr) return;
   // NUL ends each part of a question.
@@ -19,22 +19,23 @@ AnswerKey::AnswerKey(std::string question, RegistryView of_view, bool has_token)
       fmt::format("{}{}", fmt::ptr(view.get()), has_token ? "" : " anonymous"));
 }
 
-std::size_t KeptAnswers::Kept::bytes() const {
+std::size_t ResponseCache::Kept::bytes() const {
   constexpr std::size_t entry_bytes = 1024;  // Nodes of list, map and index; no less than there is.
   return entry_bytes + key.text.size() + answer->body.text->size();
 }
 
-Gauge& KeptAnswers::memory(Metrics& metrics) {
+Gauge& ResponseCache::memory(Metrics& metrics) {
   return metrics.gauge("conclave.answers.kept_bytes",
                        "Memory of answers that are kept because nothing has changed them.");
 }
 
-KeptAnswers::KeptAnswers(std::uint64_t revision, Metrics& metrics)
+ResponseCache::ResponseCache(std::uint64_t revision, Metrics& metrics)
     : told_(revision),
       memory_(memory(metrics)),
       reused_(metrics.counter("conclave.answers.reused", "Reads answered with a kept answer.")) {}
 
-std::shared_ptr<const Evaluation> KeptAnswers::find(const AnswerKey& key, std::uint64_t revision) {
+std::shared_ptr<const Evaluation> ResponseCache::find(const ResponseKey& key,
+                                                      std::uint64_t revision) {
   if (revision > told_) return nullptr;
   const auto entry = places_.find(key.text);
   if (entry == places_.end()) return nullptr;
@@ -43,8 +44,8 @@ std::shared_ptr<const Evaluation> KeptAnswers::find(const AnswerKey& key, std::u
   return entry->second->answer;
 }
 
-void KeptAnswers::keep(AnswerKey key, Interest interest, std::shared_ptr<const Evaluation> answer,
-                       std::uint64_t revision) {
+void ResponseCache::keep(ResponseKey key, Interest interest,
+                         std::shared_ptr<const Evaluation> answer, std::uint64_t revision) {
   const bool is_whole = !answer->error && answer->body.text != nullptr;
   if (key.text.empty() || revision > told_ || !is_whole) return;
   // A revision that is yet to come will come without a change that is of interest.
@@ -59,7 +60,7 @@ void KeptAnswers::keep(AnswerKey key, Interest interest, std::shared_ptr<const E
   memory_.set(static_cast<double>(bytes_));
 }
 
-void KeptAnswers::changed(const ChangeSet& changes) {
+void ResponseCache::changed(const ChangeSet& changes) {
   told_ = std::max(told_, changes.revision);
   if (recent_.empty()) return;
   std::vector<Kept*> outdated;
@@ -73,14 +74,14 @@ void KeptAnswers::changed(const ChangeSet& changes) {
   if (!outdated.empty()) memory_.set(static_cast<double>(bytes_));
 }
 
-void KeptAnswers::drop(Place place) {
+void ResponseCache::drop(Place place) {
   bytes_ -= place->bytes();
   topics_.remove(&*place, place->interest);
   places_.erase(place->key.text);
   recent_.erase(place);
 }
 
-void KeptAnswers::clear() {
+void ResponseCache::clear() {
   while (!recent_.empty()) drop(recent_.begin());
   CONCLAVE_ASSERT(bytes_ == 0);
   memory_.set(0);

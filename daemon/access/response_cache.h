@@ -25,17 +25,17 @@
 namespace conclave::daemon {
 
 /// What an answer is kept as: the question, and what of the registry the one who asks may see.
-struct AnswerKey {
+struct ResponseKey {
   /// It is not kept.
-  AnswerKey() = default;
+  ResponseKey() = default;
   /// `has_token`: as for evaluate_permitted().
-  AnswerKey(std::string question, RegistryView view, bool has_token);
+  ResponseKey(std::string question, RegistryView view, bool has_token);
 
   std::string text;
   RegistryView view;  ///< Held, because `text` has its address.
 };
 
-class KeptAnswers {
+class ResponseCache {
  public:
   /// Together, with what it takes to find them. The least recently asked for are dropped first.
   static constexpr std::size_t bytes_max = 64 << 20;
@@ -47,19 +47,19 @@ class KeptAnswers {
   static Gauge& memory(Metrics& metrics);
 
   /// `revision`: of the state whose next change is the first that this object is told of.
-  KeptAnswers(std::uint64_t revision, Metrics& metrics);
+  ResponseCache(std::uint64_t revision, Metrics& metrics);
 
   /// nullptr: it has to be made. `revision`: of a snapshot that the caller may answer from.
-  std::shared_ptr<const Evaluation> find(const AnswerKey& key, std::uint64_t revision);
+  std::shared_ptr<const Evaluation> find(const ResponseKey& key, std::uint64_t revision);
   /// `revision`: of the snapshot that it was made from, or of an earlier one. `interest`: all that
   /// can change it.
-  void keep(AnswerKey key, Interest interest, std::shared_ptr<const Evaluation> answer,
+  void keep(ResponseKey key, Interest interest, std::shared_ptr<const Evaluation> answer,
             std::uint64_t revision);
   void changed(const ChangeSet& changes);
 
  private:
   struct Kept {
-    AnswerKey key;
+    ResponseKey key;
     Interest interest;
     std::shared_ptr<const Evaluation> answer;
     bool is_outdated = false;

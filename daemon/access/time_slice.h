@@ -6,7 +6,7 @@
 
 namespace conclave::daemon {
 
-class TurnShare {
+class TimeSlice {
  public:
   void note_told() { ++told_; }
   bool is_used_up() const { return told_ >= told_max || std::chrono::steady_clock::now() >= end_; }

@@ -5,7 +5,7 @@
 
 namespace conclave::daemon {
 
-const KeptGrant* KeptGrants::find(const std::string& secret, std::uint64_t changes, Nanos now) {
+const CachedGrant* TokenCache::find(const std::string& secret, std::uint64_t changes, Nanos now) {
   if (changes != changes_) {
     by_secret_.clear();
     changes_ = changes;
@@ -15,13 +15,13 @@ const KeptGrant* KeptGrants::find(const std::string& secret, std::uint64_t chang
   return &found->second;
 }
 
-const KeptGrant& KeptGrants::keep(const std::string& secret, KeptGrant grant) {
+const CachedGrant& TokenCache::keep(const std::string& secret, CachedGrant grant) {
   if (by_secret_.size() >= capacity) by_secret_.clear();
   grant.view = view_of(grant.grant);
   return by_secret_[secret] = std::move(grant);
 }
 
-RegistryView KeptGrants::view_of(const api::SharedGrant& grant) {
+RegistryView TokenCache::view_of(const api::SharedGrant& grant) {
   const api::Permissions& permissions = grant->permissions;
   if (permissions.allow_all(api::Resource::node, api::Level::read) &&
       permissions.allow_all(api::Resource::service, api::Level::read)) {

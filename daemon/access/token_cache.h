@@ -18,13 +18,13 @@ namespace conclave::daemon {
 /// permissions. nullptr: everything.
 using RegistryView = std::shared_ptr<const api::Permissions>;
 
-struct KeptGrant {
+struct CachedGrant {
   api::SharedGrant grant;
   std::uint64_t acl_index = 0;  ///< Meta::acl_index of the state that it was made of.
   RegistryView view = nullptr;  ///< Put in by keep().
 };
 
-class KeptGrants {
+class TokenCache {
  public:
   /// If there are more, all are forgotten.
   static constexpr std::size_t capacity = 4096;
@@ -33,14 +33,14 @@ class KeptGrants {
 
   /// nullptr: it has to be looked up. `changes`: how often anything of access control has changed;
   /// what was kept before the last time does not count any more. `now` is Unix time.
-  const KeptGrant* find(const std::string& secret, std::uint64_t changes, Nanos now);
-  const KeptGrant& keep(const std::string& secret, KeptGrant grant);
+  const CachedGrant* find(const std::string& secret, std::uint64_t changes, Nanos now);
+  const CachedGrant& keep(const std::string& secret, CachedGrant grant);
 
  private:
   RegistryView view_of(const api::SharedGrant& grant);
 
   std::uint64_t changes_ = 0;
-  std::unordered_map<std::string, KeptGrant> by_secret_;
+  std::unordered_map<std::string, CachedGrant> by_secret_;
   std::vector<RegistryView> views_;
 };
 

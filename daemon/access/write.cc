@@ -65,7 +65,7 @@ std::optional<Result<Outcome>> judge(AccessContext& context, const Requester& re
   }
   KeyQuotas* const quotas = context.settings->key_quotas.get();
   if (quotas == nullptr) return std::nullopt;
-  const auto kept = context.settings->acl.enabled ? grant_now(context, requester) : KeptGrant{};
+  const auto kept = context.settings->acl.enabled ? grant_now(context, requester) : CachedGrant{};
   const std::string token = kept && kept->grant ? kept->grant->accessor_id : "";
   auto admitted = quotas->admit(whole_state(context).rows(), body, token);
   if (!admitted) return std::unexpected(std::move(admitted).error());
@@ -162,12 +162,12 @@ Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) 
   co_return refusal_or(co_await Guard::open(context->replica).propose(std::move(command)));
 }
 
-Task<std::string> name_objection(AccessContext* context, const Requester* requester,
-                                 std::string name, std::string id) {
+Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
+                                std::string name, std::string id) {
   std::string objection;
   // A second look at what the leader has by now: the name may just have become this node's.
   for (const bool is_last : {false, true}) {
-    if (is_last && !co_await wait_for_turn(context, requester, api::ReadOptions{})) break;
+    if (is_last && !co_await await_barrier(context, requester, api::ReadOptions{})) break;
     const auto holder = find_node(whole_state(*context).rows(), name);
     if (!holder || holder->id.empty() || equal_ignoring_case(holder->id, id)) co_return "";
     objection = "Node name " + name + " is reserved by node " + holder->id + " with name " +

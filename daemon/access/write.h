@@ -33,8 +33,8 @@ Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command);
 
 /// Why the agent with that node id may say nothing about the node of that name, or "": the catalog
 /// has another node under it. An agent that was away does not know yet that its name is taken.
-Task<std::string> name_objection(AccessContext* context, const Requester* requester,
-                                 std::string name, std::string id);
+Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
+                                std::string name, std::string id);
 
 /// A request id for a command that the server itself may have to repeat without the requester.
 std::string server_request_id();

@@ -27,7 +27,7 @@ std::uint64_t feature_level_of(const CommandBody& body) {
           if (command.is_waiting) level = release_0_3_level;
         }
         if constexpr (std::same_as<T, SetHistory>) {
-          if (!command.config.prefixes.empty()) level = shelves_level;
+          if (!command.config.prefixes.empty()) level = retention_level;
           if (command == SetHistory::demand()) level = supported_feature_level;
         }
         if constexpr (std::same_as<T, SetSecurity>) {

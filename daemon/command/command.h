@@ -45,8 +45,8 @@ using CommandVariant =
                  Boxed<SetAutopilot>, Boxed<FireEvent>, Restore, Boxed<WriteQuery>,
                  UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
                  Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
-                 Boxed<PutTask>, TakeTask, ChangeTask, OpenCarrier, BeginRun, EndRun, ForgetRuns,
-                 PurgeHistory, TrimHistory>;
+                 Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, BeginRun, EndRun,
+                 ForgetRuns, PurgeHistory, TrimHistory>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

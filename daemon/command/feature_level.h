@@ -27,11 +27,11 @@ inline constexpr std::uint64_t fenced_commands_level = 5;
 /// From here on a lock may be a token bucket.
 inline constexpr std::uint64_t buckets_level = 5;
 /// From here on prefixes may have a longer past (daemon/tables/history/retention.h).
-inline constexpr std::uint64_t shelves_level = 5;
+inline constexpr std::uint64_t retention_level = 5;
 /// From here on the change of a service instance names its node (ChangeRow::node).
 inline constexpr std::uint64_t named_nodes_level = 6;
 /// From here on keys have trails (daemon/tables/history/version_chain.h).
-inline constexpr std::uint64_t trails_level = 6;
+inline constexpr std::uint64_t version_chains_level = 6;
 /// From here on rows of the catalog leave versions (daemon/tables/history/catalog_versions.h).
 inline constexpr std::uint64_t catalog_versions_level = 7;
 /// Release 0.3.0. A request id belongs to its token, a restore takes its revision from the clock

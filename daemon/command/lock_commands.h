@@ -70,7 +70,7 @@ struct ReleaseLock {
 
   std::string lock;  ///< One of the claim's.
   std::uint64_t fence = 0;
-  std::uint64_t stake = 0;    ///< 0 = the newest; the locks are free when there is none left.
+  std::uint64_t hold = 0;     ///< 0 = the newest; the locks are free when there is none left.
   bool all = false;           ///< All stakes, whoever has them.
   bool only_waiting = false;  ///< Not if it holds them by now.
 
@@ -79,7 +79,7 @@ struct ReleaseLock {
     using api::field;
     return api::FieldTable{
         field(1, "Lock", &ReleaseLock::lock), field(2, "Fence", &ReleaseLock::fence),
-        field(3, "Stake", &ReleaseLock::stake), field(4, "All", &ReleaseLock::all),
+        field(3, "Stake", &ReleaseLock::hold), field(4, "All", &ReleaseLock::all),
         field(5, "OnlyWaiting", &ReleaseLock::only_waiting)};
   }
 };
@@ -110,19 +110,19 @@ struct RenewLock {
 /// Begins a carrier: the lease by which a node keeps the claims of its clients' connections alive
 /// (api/locks/connection_locks.h). TakeLock names it like a session, and the leader renews and ends
 /// it like one. No client can see, use or destroy it.
-struct OpenCarrier {
+struct OpenConnectionLease {
   static constexpr std::uint32_t record_tag = 30;
   static constexpr CommandMetrics metrics = {};
   static constexpr std::uint64_t feature_level = release_0_3_level;
   bool adds_to_state() const { return true; }
 
-  std::string id;   ///< Begins with carrier_id_prefix (daemon/tables/locks.h).
+  std::string id;   ///< Begins with connection_lease_prefix (daemon/tables/locks.h).
   std::string ttl;  ///< As that of a session.
 
-  friend bool operator==(const OpenCarrier&, const OpenCarrier&) = default;
+  friend bool operator==(const OpenConnectionLease&, const OpenConnectionLease&) = default;
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "ID", &OpenCarrier::id),
-                           api::field(2, "TTL", &OpenCarrier::ttl)};
+    return api::FieldTable{api::field(1, "ID", &OpenConnectionLease::id),
+                           api::field(2, "TTL", &OpenConnectionLease::ttl)};
   }
 };
 

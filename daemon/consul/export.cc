@@ -201,8 +201,8 @@ void ConsulExport::write_token(std::string_view row) {
 /// With a token that cannot be opened here it finds nothing.
 void ConsulExport::write_query(std::string_view row) {
   auto query = decode_row<api::PreparedQuery>(row);
-  if (is_kept_token(query.token)) {
-    const auto token = find_kept_token(rows(), query.token);
+  if (is_token_reference(query.token)) {
+    const auto token = find_referenced_token(rows(), query.token);
     const auto secret =
         token && seal_ ? seal_->reveal(token->sealed_secret.data) : std::optional<std::string>();
     query.token = secret.value_or("<hidden>");

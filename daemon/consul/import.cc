@@ -216,7 +216,7 @@ Result<void> ConsulImport::take_coordinates(const ConsulRecord& record) {
 Result<void> ConsulImport::take_query(const ConsulRecord& record) {
   CONCLAVE_TRY_ASSIGN(auto query, decode<api::PreparedQuery>(record));
   if (query.id.empty()) return refuse("it has no ID");
-  if (seal_ && !query.token.empty()) query.token = kept_token(query.token);
+  if (seal_ && !query.token.empty()) query.token = token_reference(query.token);
   MemoryRows rows;
   CONCLAVE_TRY(write(rows, query.create_index, [&](Step& step) {
     put_query(step, query, std::nullopt);

@@ -106,10 +106,10 @@ Task<api::Response> look(ServerContext* context, Requester requester, api::Reque
 
 /// Asked by nodes of the cluster, for everybody who may ask their DNS, with a token of theirs.
 constexpr Endpoint dns_endpoints[] = {
-    {api::Method::get, "/v1/internal/dns/service/", look<Kind::service>, Right::parts},
-    {api::Method::get, "/v1/internal/dns/node/", look<Kind::node>, Right::parts},
-    {api::Method::get, "/v1/internal/dns/query/", look<Kind::query>, Right::parts},
-    {api::Method::get, "/v1/internal/dns/owner/", look<Kind::owner>, Right::parts},
+    {api::Method::get, "/v1/internal/dns/service/", look<Kind::service>, Permission::parts},
+    {api::Method::get, "/v1/internal/dns/node/", look<Kind::node>, Permission::parts},
+    {api::Method::get, "/v1/internal/dns/query/", look<Kind::query>, Permission::parts},
+    {api::Method::get, "/v1/internal/dns/owner/", look<Kind::owner>, Permission::parts},
 };
 
 }  // namespace

@@ -27,7 +27,7 @@ bool concerns_dns(const Topic& topic) {
     case TopicKind::members:
     case TopicKind::events:
     case TopicKind::lock:
-    case TopicKind::claim:
+    case TopicKind::lock_request:
     case TopicKind::locks:
     case TopicKind::queue:
     case TopicKind::queues:
@@ -37,7 +37,7 @@ bool concerns_dns(const Topic& topic) {
 }
 
 /// Then everybody may see something else.
-bool changes_rights(const ChangeSet& changes) {
+bool changes_permissions(const ChangeSet& changes) {
   return changes.is_restore() ||
          std::ranges::find(changes.topics, TopicKind::acl, &Topic::kind) != changes.topics.end();
 }
@@ -67,14 +67,14 @@ void StoreDirectory::permit(std::shared_ptr<const ServerSettings> settings,
 }
 
 void StoreDirectory::publish(const std::shared_ptr<const ChangeSet>& changes) {
-  if (changes_rights(*changes)) ++acl_changes_;
+  if (changes_permissions(*changes)) ++acl_changes_;
   if (std::ranges::none_of(changes->topics, concerns_dns)) return;
   dns_loop_.post([this, changes] { pass_on(*changes); });
 }
 
 void StoreDirectory::pass_on(const ChangeSet& changes) {
   if (listener_ == nullptr) return;
-  if (changes_rights(changes)) return listener_->everything_changed();
+  if (changes_permissions(changes)) return listener_->everything_changed();
   for (const Topic& topic : changes.topics) {
     if (topic.kind == TopicKind::service) {
       listener_->changed({dns::Subject::Kind::service, topic.name}, changes.revision);
@@ -110,7 +110,7 @@ Task<Result<dns::Finding>> StoreDirectory::look(dns::Subject subject) {
 Result<api::SharedGrant> StoreDirectory::grant(const ReadRows& rows, const GrantSettings& settings,
                                                Nanos now) {
   const std::string secret = token_ ? token_() : std::string();
-  if (const KeptGrant* kept = grants_.find(secret, acl_changes_, now)) return kept->grant;
+  if (const CachedGrant* kept = grants_.find(secret, acl_changes_, now)) return kept->grant;
   CONCLAVE_TRY_ASSIGN(api::SharedGrant found, grant_of(rows, secret, settings, now));
   return grants_.keep(secret, {.grant = std::move(found)}).grant;
 }

@@ -62,7 +62,7 @@ class StoreDirectory final : public dns::Directory {
   Rng rng_;
   std::shared_ptr<const ServerSettings> settings_ = std::make_shared<const ServerSettings>();
   std::function<std::string()> token_;
-  KeptGrants grants_;
+  TokenCache grants_;
   std::uint64_t acl_changes_ = 0;
   dns::ChangeListener* listener_ = nullptr;
 };

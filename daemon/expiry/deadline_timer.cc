@@ -11,7 +11,7 @@ namespace conclave::daemon {
 namespace {
 
 /// A proposal that failed is made again after this.
-constexpr Nanos retry_after = std::chrono::seconds(1);
+constexpr Nanos overdue_retry_after = std::chrono::seconds(1);
 constexpr std::uint64_t look_again_ms = 60'000;
 
 }  // namespace
@@ -56,7 +56,7 @@ Task<void> DeadlineTimer::keep_time() {
     const auto outcome = co_await replica_.propose_as_leader(Command{.body = EndOverdue{}});
     if (outcome) continue;
     log_warn("leases", "What is overdue could not be ended yet: {}", outcome.error().message);
-    co_await sleep_for(main_, retry_after);
+    co_await sleep_for(main_, overdue_retry_after);
   }
 }
 

@@ -38,7 +38,7 @@ class DeadlineTimer {
   Loop& main_;
   Replica& replica_;
   std::function<std::optional<std::uint64_t>()> next_deadline_;
-  Waiter changed_;
+  Condition changed_;
   /// Nothing is due earlier. It may have been renewed since.
   std::uint64_t due_ms_ = never;
   bool leading_ = false;

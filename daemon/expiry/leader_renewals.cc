@@ -56,7 +56,7 @@ std::shared_ptr<LeaderRenewals::Batch> LeaderRenewals::join(const std::string& a
       forming_ && forming_->address == address && forming_->call.sessions.size() < sessions_max;
   if (!joins) {
     forming_ = std::make_shared<Batch>(main_, address);
-    main_.at_end_of_turn([this, batch = forming_, timeout] {
+    main_.at_end_of_iteration([this, batch = forming_, timeout] {
       if (forming_ == batch) forming_.reset();
       main_.spawn("session renewals", send(batch, timeout));
     });

@@ -78,7 +78,7 @@ class LeaderRenewals {
     std::string address;
     RenewCall call;
     std::optional<Result<RenewAnswers>> answers;
-    Waiter arrived;
+    Condition arrived;
   };
 
   std::shared_ptr<Batch> join(const std::string& address, std::string session_id, Nanos timeout);

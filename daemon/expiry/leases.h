@@ -84,7 +84,7 @@ class Leases final : public SessionRenewals {
   SessionTimers timers_;
   TombstoneSchedule tombstones_;
   Nanos lock_delays_due_{};  ///< When to reap lock-delays next; zero = none are armed.
-  Waiter outcomes_;          ///< An expiry has its outcome, leadership began or ended.
+  Condition outcomes_;       ///< An expiry has its outcome, leadership began or ended.
   LeaderRenewals leader_;
   std::uint64_t leadership_ = 0;  ///< Counts the times this server became leader.
   bool leading_ = false;

@@ -149,7 +149,8 @@ Result<std::vector<api::PolicyRule>> rules_of(const AclView& view, const api::Ac
 }
 
 /// All rules, or the answer to a question with the rules that are about it.
-AclAnswer describe_rights(const AclView& view, const std::string& id, const AclQuestion& question) {
+AclAnswer describe_permissions(const AclView& view, const std::string& id,
+                               const AclQuestion& question) {
   CONCLAVE_TRY_ASSIGN(const api::AclToken token, token_of_path(view, id));
   CONCLAVE_TRY_ASSIGN(std::vector<api::PolicyRule> rules, rules_of(view, token));
   const api::Level otherwise = view.context.settings->acl.otherwise;
@@ -261,7 +262,7 @@ Task<api::Response> acl::rights(ServerContext* context, Requester requester, api
       .resource = given("resource"), .segment = given("segment"), .access = given("access")};
   return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::nothing,
                         [id = std::move(id), question = std::move(question)](const AclView& view) {
-                          return describe_rights(view, id, question);
+                          return describe_permissions(view, id, question);
                         });
 }
 

@@ -87,7 +87,7 @@ Result<void> bind_all(const AclView& view, const api::AclAuthMethod& method,
   return settle_templated_policies(token.templated_policies);
 }
 
-bool has_rights(const api::AclToken& token) {
+bool has_permissions(const api::AclToken& token) {
   return !token.policies.empty() || !token.roles.empty() || !token.service_identities.empty() ||
          !token.node_identities.empty() || !token.templated_policies.empty();
 }
@@ -111,7 +111,7 @@ Result<WriteAcl> log_in(const AclView& view, const api::AclAuthMethod& method,
                       .auth_method = method.name,
                       .created_at = view.now};
   CONCLAVE_TRY(bind_all(view, method, identity, token));
-  if (!has_rights(token)) return fail(ErrorCode::denied, "Permission denied");
+  if (!has_permissions(token)) return fail(ErrorCode::denied, "Permission denied");
   if (!meta.empty()) token.description += ": " + api::to_json(meta);
   if (!method.max_token_ttl.empty()) {
     CONCLAVE_TRY_ASSIGN(const Nanos ttl, parse_duration(method.max_token_ttl));
@@ -136,8 +136,8 @@ Result<WriteAcl> log_out(const AclView& view) {
 Task<Result<api::AclAuthMethod>> wait_for_auth_method(ServerContext* context,
                                                       const Requester* requester,
                                                       std::string name) {
-  const auto turn = co_await wait_for_turn(context, requester, api::ReadOptions{});
-  if (!turn) co_return std::unexpected(turn.error());
+  const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
+  if (!barrier) co_return std::unexpected(barrier.error());
   const ReadSnapshot snapshot = whole_state(*context);
   auto method = find_acl_auth_method(snapshot.rows(), name);
   if (!method) co_return no_method(name);

@@ -76,7 +76,7 @@ Task<Result<OidcMethod>> wait_for_oidc_method(ServerContext* context, const Requ
   found.config = std::move(*config);
   const std::string& url = found.config.discovery_url;
   const auto document =
-      co_await auth_servers(*context).cached(discovery_address(url), found.config.server_authority);
+      co_await auth_servers(*context).cached(discovery_address(url), found.config.server_ca);
   if (!document) co_return std::unexpected(document.error());
   auto issuer = read_issuer(*document, url);
   if (!issuer) co_return std::unexpected(issuer.error());
@@ -94,7 +94,7 @@ Task<Result<std::string>> exchange_code(ServerContext* context, const OidcMethod
   Result<api::JsonValue> answer;
   for (const ClientSecretIn place : {ClientSecretIn::header, ClientSecretIn::body}) {
     answer = co_await auth_servers(*context).ask(
-        code_exchange(by->config, by->issuer, *login, code, place), by->config.server_authority);
+        code_exchange(by->config, by->issuer, *login, code, place), by->config.server_ca);
     if (answer) break;
   }
   if (!answer) co_return std::unexpected(answer.error());

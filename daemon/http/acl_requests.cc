@@ -75,7 +75,7 @@ AclFound look(ServerContext& context, const Requester& requester, AclNeed need,
 }
 
 /// Only what can be waited for has the headers of a read.
-api::Response respond(AclFound found, ReadTurn turn, bool is_read) {
+api::Response respond(AclFound found, ReadBarrier barrier, bool is_read) {
   api::Response response;
   if (!found.answer) {
     response = api::error_response(found.answer.error());
@@ -86,8 +86,8 @@ api::Response respond(AclFound found, ReadTurn turn, bool is_read) {
     return response;
   }
   if (!is_read) return response;
-  if (found.refused) turn.permit = {};
-  add_read_headers(response, found.index, turn, acl_style);
+  if (found.refused) barrier.permit = {};
+  add_read_headers(response, found.index, barrier, acl_style);
   return response;
 }
 
@@ -123,12 +123,12 @@ Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
   const Nanos deadline =
       context->clock.boot_now() + api::with_jitter(options->wait, context->rng.next());
   for (;;) {
-    const auto turn = co_await wait_for_turn(context, &requester, *options);
-    if (!turn) co_return api::error_response(turn.error());
+    const auto barrier = co_await await_barrier(context, &requester, *options);
+    if (!barrier) co_return api::error_response(barrier.error());
     AclFound found = look(*context, requester, need, read);
     const bool is_news = options->index == 0 || !found.answer || found.index > options->index;
     if (is_news || context->clock.boot_now() >= deadline)
-      co_return respond(std::move(found), *turn, request.method == api::Method::get);
+      co_return respond(std::move(found), *barrier, request.method == api::Method::get);
     co_await sleep_for(context->loop, look_again);
   }
 }
@@ -138,8 +138,8 @@ Task<Result<WriteAcl>> change_acl(ServerContext* context, const Requester* reque
   for (int tries = 0; tries < change_tries; ++tries) {
     // The leader may be writing the built-in policies and tokens just now.
     if (tries > change_tries / 2) co_await sleep_for(context->loop, std::chrono::milliseconds(100));
-    const auto turn = co_await wait_for_turn(context, requester, api::ReadOptions{});
-    if (!turn) co_return std::unexpected(turn.error());
+    const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
+    if (!barrier) co_return std::unexpected(barrier.error());
     auto body = prepare(*context, *requester, need, change);
     if (!body) co_return std::unexpected(body.error());
     if (body->objects.empty() && body->removed.empty()) co_return std::move(*body);

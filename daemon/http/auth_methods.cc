@@ -51,7 +51,7 @@ Task<Result<api::JwtConfig>> discover(ServerContext* context, api::JwtConfig con
                                       std::optional<Nanos> since) {
   if (config.discovery_url.empty()) co_return config;
   const auto document = co_await read_document(context, discovery_address(config.discovery_url),
-                                               config.server_authority, since);
+                                               config.server_ca, since);
   if (!document) co_return std::unexpected(document.error());
   const auto issuer = read_issuer(*document, config.discovery_url);
   if (!issuer) co_return std::unexpected(issuer.error());
@@ -63,8 +63,7 @@ Task<Result<api::JwtConfig>> discover(ServerContext* context, api::JwtConfig con
 /// The configuration with the keys at its `jwks_url`.
 Task<Result<api::JwtConfig>> fetch_keys(ServerContext* context, api::JwtConfig config,
                                         std::optional<Nanos> since) {
-  const auto keys =
-      co_await read_document(context, config.jwks_url, config.server_authority, since);
+  const auto keys = co_await read_document(context, config.jwks_url, config.server_ca, since);
   if (!keys) co_return std::unexpected(keys.error());
   config.jwks.clear();
   keys->append_to(config.jwks);
@@ -115,13 +114,13 @@ Task<Result<LoginIdentity>> identify_by_account(ServerContext* context,
                              .headers = {{"Authorization", "Bearer " + config->token},
                                          {"Content-Type", "application/json"}},
                              .body = api::token_review(proof.bearer_token)};
-  const auto review = co_await auth_servers(*context).ask(std::move(request), config->authority);
+  const auto review = co_await auth_servers(*context).ask(std::move(request), config->ca);
   if (!review) co_return std::unexpected(review.error());
   auto account = api::read_token_review(*review);
   if (!account) co_return std::unexpected(account.error());
   request = {.url = config->url + api::account_path(*account),
              .headers = {{"Authorization", "Bearer " + config->token}}};
-  const auto details = co_await auth_servers(*context).ask(std::move(request), config->authority);
+  const auto details = co_await auth_servers(*context).ask(std::move(request), config->ca);
   if (!details) co_return fail("annotation lookup failed", details.error());
   api::rename_account(*account, *details);
   co_return api::KubernetesIdentity{std::move(*account)};

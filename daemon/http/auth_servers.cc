@@ -59,7 +59,7 @@ struct AuthServers::Call {
   api::ClientRequest request;
   std::string ca;
   std::optional<Result<api::JsonValue>> answer;
-  Waiter ended;
+  Condition ended;
 };
 
 AuthServers::AuthServers(Loop& loop, const Clock& clock)

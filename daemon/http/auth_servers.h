@@ -53,7 +53,7 @@ class AuthServers {
     std::optional<Error> failure;  ///< Of the last fetch.
     std::optional<Nanos> ended_at;
     bool is_fetching = false;
-    Waiter fetch_ended;
+    Condition fetch_ended;
   };
 
   std::shared_ptr<Document> document_at(const std::string& url, const std::string& ca);
@@ -66,7 +66,7 @@ class AuthServers {
   const api::ProxySettings proxies_ = api::proxies_of_environment();
   std::map<std::string, std::shared_ptr<Document>> documents_;  ///< By URL and CA.
   std::size_t running_calls_ = 0;
-  Waiter call_ended_;
+  Condition call_ended_;
 
   /// By CA; on the thread of calls. One for the system's CAs takes 50 ms to build.
   std::map<std::string, std::shared_ptr<TlsContext>> tls_contexts_;

@@ -28,7 +28,7 @@ void show_as(api::CaRoot& root, SelfSignedRoot certificate) {
 struct GetRoots {
   static constexpr ReadStyle style{};
   bool as_pem = false;
-  std::string authorities;  ///< PEM of the CAs of the nodes, the signing one first; "" = none.
+  std::string ca_bundle;  ///< PEM of the CAs of the nodes, the signing one first; "" = none.
 
   Interest interest() const { return {}; }
   Evaluation operator()(const ReadRows& rows, ListOutput& output) const {
@@ -37,11 +37,11 @@ struct GetRoots {
       output.text() = R"({"ActiveRootID":"","TrustDomain":"","Roots":[]})";
       return {.found = false};
     }
-    if (auto signing = describe_root(authorities)) show_as(*root, std::move(*signing));
+    if (auto signing = describe_root(ca_bundle)) show_as(*root, std::move(*signing));
     Evaluation result{.index = root->modify_index};
     if (as_pem) {
       result.form = Form::certificates;
-      output.text() = authorities.empty() ? root->root_cert : authorities;
+      output.text() = ca_bundle.empty() ? root->root_cert : ca_bundle;
       return result;
     }
     api::JsonObject(output.text())
@@ -81,7 +81,7 @@ Task<api::Response> ca::roots(ServerContext* context, Requester requester, api::
   const auto pem = request.parameter("pem");
   GetRoots query{.as_pem = pem.has_value() && parse_bool(*pem).value_or(false)};
   if (auto security = read_security(whole_state(*context).rows())) {
-    query.authorities = std::move(security->authorities);
+    query.ca_bundle = std::move(security->ca_bundle);
   }
   co_return co_await serve_read(context, std::move(requester), std::move(request), query);
 }

@@ -169,7 +169,7 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
     co_return outcome ? api::json_response("true") : api::error_response(outcome.error());
   }
   if (const std::string* name = name_unchecked_by(command->body)) {
-    std::string objection = co_await name_objection(context, &requester, *name, place->node_id);
+    std::string objection = co_await name_conflict(context, &requester, *name, place->node_id);
     if (!objection.empty()) co_return api::text_response(500, std::move(objection));
   }
   const auto outcome =

@@ -18,7 +18,7 @@
 #include "daemon/security/keyring_operations.h"
 
 namespace conclave::api {
-class ClaimCarrier;
+class ConnectionLocks;
 }
 
 namespace conclave::daemon {
@@ -28,7 +28,7 @@ class ChangeFeed;
 class LeaderForwarder;
 class SecurityOperations;
 class SnapshotService;
-class TaskLines;
+class WaitQueues;
 
 /// Coordinates that were sent since the last command with some, by lower-case node.
 struct GatheredCoordinates {
@@ -48,10 +48,10 @@ struct ServerContext : AccessContext {
   std::shared_ptr<KnownServices> services = std::make_shared<KnownServices>();
   std::shared_ptr<Seal> seal = nullptr;  ///< Not null with access control.
   /// Made when it is first needed (lock_calls.h).
-  std::shared_ptr<api::ClaimCarrier> carrier = nullptr;
+  std::shared_ptr<api::ConnectionLocks> connection_locks = nullptr;
   /// Made when somebody first follows changes (daemon/stream/feed.h).
   std::shared_ptr<ChangeFeed> change_feed = nullptr;
-  std::shared_ptr<TaskLines> task_lines = nullptr;      ///< The same (wait_queues.h).
+  std::shared_ptr<WaitQueues> wait_queues = nullptr;    ///< The same (wait_queues.h).
   std::shared_ptr<AuthServers> auth_servers = nullptr;  ///< The same (auth_servers.h).
   Counter& streams =
       metrics.counter("conclave.stream.begun", "Clients who began to follow changes.");

@@ -107,7 +107,7 @@ Task<api::Response> coordinate::update(ServerContext* context, Requester request
   auto parsed = parse_update(*context, request);
   if (!parsed.has_value()) return answered(api::error_response(parsed.error()));
   const auto allowed =
-      check_right(*context, requester, api::Resource::node, api::Level::write, parsed->node);
+      check_permission(*context, requester, api::Resource::node, api::Level::write, parsed->node);
   if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
   GatheredCoordinates& gathered = context->coordinates;
   const std::string node = to_lower_ascii(parsed->node);

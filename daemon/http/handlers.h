@@ -73,7 +73,7 @@ namespace queue {
 Handler put, take, finish, renew, give_back, retry, read, list;
 }
 namespace security {
-Handler report, change, make_pass, remove_pass;
+Handler report, change, create_join_token, remove_join_token;
 }
 namespace servers {
 Handler configuration, remove_peer, settings, transfer_leader, usage;

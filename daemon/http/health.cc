@@ -71,7 +71,7 @@ struct ServiceChecks {
 /// Not kept: its index is that of all checks, and moves with those of other nodes.
 struct NodeChecks {
   static constexpr ReadStyle style = health_style;
-  static constexpr bool has_past = true;
+  static constexpr bool has_history = true;
   std::string node;
   api::Filter<api::HealthCheck> expression;
 

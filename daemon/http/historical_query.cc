@@ -44,7 +44,7 @@ Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
                 "2026-03-01T10:00:00Z, or -10m for ten minutes ago");
 }
 
-Result<std::uint64_t> PointInTime::find(const KeptPast& kept) const {
+Result<std::uint64_t> PointInTime::find(const History& kept) const {
   if (kept.meta().feature_level < history_level) {
     return refuse(
         "history is not enabled yet: when all servers are upgraded, run `conclave operator "
@@ -67,10 +67,10 @@ Result<std::optional<PointInTime>> point_of(const ServerContext& context,
   return PointInTime::parse(*text, context.clock.wall_now());
 }
 
-bool compare_revisions(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
+bool compare_revisions(const PermittedRows& rows, const History& kept, std::uint64_t from,
                        std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit) {
-  const PastRows first(kept, from);
-  const PastRows second(kept, to);
+  const RowsAtRevision first(kept, from);
+  const RowsAtRevision second(kept, to);
   return rows.ask_of(first, [&](const PermittedRows& before) {
     return rows.ask_of(second, [&](const PermittedRows& after) {
       visit_differences(before, after, kept.keys(), visit);

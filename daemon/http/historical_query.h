@@ -26,7 +26,7 @@ struct PointInTime {
   /// "4711", "2026-03-01T10:00:00Z" or "-10m", ten minutes ago. `now`: Unix time.
   static Result<PointInTime> parse(std::string_view text, Nanos now);
   /// A revision that is kept. The error says why there is none.
-  Result<std::uint64_t> find(const KeptPast& kept) const;
+  Result<std::uint64_t> find(const History& kept) const;
 };
 
 /// That of the parameter; nullopt without it.
@@ -34,7 +34,7 @@ Result<std::optional<PointInTime>> point_of(const ServerContext& context,
                                             const api::Request& request, std::string_view name);
 
 /// Visits the keys that differ between two revisions. False: values that it needed are not kept.
-bool compare_revisions(const PermittedRows& rows, const KeptPast& kept, std::uint64_t from,
+bool compare_revisions(const PermittedRows& rows, const History& kept, std::uint64_t from,
                        std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit);
 
 inline constexpr const char* values_not_kept = "the values of these keys are not kept";
@@ -46,7 +46,7 @@ Evaluation gone(std::string text, ListOutput& output);
 /// A query, asked of the past. Its index is the revision that was read. One about keys says with
 /// keys() what all of them begin with.
 template <class Query>
-struct PastQuery {
+struct HistoricalQuery {
   static constexpr auto style = Query::style;
   static constexpr bool is_kept = requires { requires Query::is_kept; };
   Query query;
@@ -63,10 +63,10 @@ struct PastQuery {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     std::string_view keys;
     if constexpr (requires { query.keys(); }) keys = query.keys();
-    const KeptPast kept(rows.all(), keys);
+    const History kept(rows.all(), keys);
     const auto revision = at.find(kept);
     if (!revision) return gone(revision.error().message, output);
-    const PastRows past(kept, *revision);
+    const RowsAtRevision past(kept, *revision);
     Evaluation found =
         rows.ask_of(past, [&](const PermittedRows& permitted) { return query(permitted, output); });
     if (past.lacks_values()) return gone(values_not_kept, output);
@@ -77,7 +77,7 @@ struct PastQuery {
 
 /// What is remembered of services belongs to the present.
 template <class Query>
-PastQuery<Query> past_query(Query query, PointInTime at) {
+HistoricalQuery<Query> historical_query(Query query, PointInTime at) {
   if constexpr (requires { query.known; }) query.known = nullptr;
   return {std::move(query), at};
 }

@@ -36,7 +36,7 @@ struct ListVersions {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     auto allowed = rows.check(api::Resource::key, api::Level::read, key);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
-    const KeptPast kept(rows.all(), key);
+    const History kept(rows.all(), key);
     const Meta& meta = kept.meta();
     if (const auto point = PointInTime{.revision = meta.revision}.find(kept); !point) {
       return gone(point.error().message, output);
@@ -72,7 +72,7 @@ struct ListDifferences {
       auto allowed = rows.check(api::Resource::key, api::Level::list, prefix);
       if (!allowed) return Evaluation::refused(std::move(allowed).error());
     }
-    const KeptPast kept(rows.all(), prefix);
+    const History kept(rows.all(), prefix);
     const PointInTime now{.revision = kept.meta().revision};
     const auto begin = from.value_or(now).find(kept);
     if (!begin) return gone(begin.error().message, output);

@@ -25,7 +25,7 @@ Evaluation nothing_found(std::uint64_t index) {
 
 struct GetKey {
   static constexpr ReadStyle style{};
-  static constexpr bool has_past = true;
+  static constexpr bool has_history = true;
   std::string key;
   bool raw = false;
   std::optional<std::string> value = std::nullopt;  ///< Nothing is found while it has another one.
@@ -62,7 +62,7 @@ Result<void> check_listing(const PermittedRows& rows, bool needs_list, std::stri
 
 struct ListEntries {
   static constexpr ReadStyle style{};
-  static constexpr bool has_past = true;
+  static constexpr bool has_history = true;
   std::string prefix;
   bool needs_list = false;
 
@@ -84,7 +84,7 @@ struct ListEntries {
 
 struct ListKeys {
   static constexpr ReadStyle style{};
-  static constexpr bool has_past = true;
+  static constexpr bool has_history = true;
   std::string prefix;
   std::string separator;
   KeyPage page;

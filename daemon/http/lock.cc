@@ -31,7 +31,7 @@ namespace {
 constexpr Nanos wait_max = std::chrono::hours(24);
 
 /// What a PUT asks for.
-struct Wish {
+struct AcquireRequest {
   TakeLock take;
   Nanos wait{};
 
@@ -71,8 +71,9 @@ Result<std::uint64_t> limit_of(const api::Request& request) {
   return invalid_value("limit", "it must be a number, 1 or greater");
 }
 
-Result<Wish> parse_wish(const ServerContext& context, api::Request& request, std::string name) {
-  Wish wish;
+Result<AcquireRequest> parse_acquire(const ServerContext& context, api::Request& request,
+                                     std::string name) {
+  AcquireRequest wish;
   wish.take.locks.push_back(std::move(name));
   for (const auto& [parameter, value] : request.query) {
     if (parameter != "with") continue;
@@ -82,8 +83,8 @@ Result<Wish> parse_wish(const ServerContext& context, api::Request& request, std
   for (const std::string& lock : wish.take.locks) {
     CONCLAVE_TRY(check_size("The name of the lock", lock.size(), lock_name_bytes_max));
   }
-  if (wish.take.locks.size() > claim_locks_max) {
-    return refuse("At most " + std::to_string(claim_locks_max) + " locks can be taken at a time");
+  if (wish.take.locks.size() > request_locks_max) {
+    return refuse("At most " + std::to_string(request_locks_max) + " locks can be taken at a time");
   }
   CONCLAVE_TRY_ASSIGN(wish.take.limit, limit_of(request));
   CONCLAVE_TRY_ASSIGN(wish.take.ttl_ms, ttl_of(request));
@@ -91,7 +92,7 @@ Result<Wish> parse_wish(const ServerContext& context, api::Request& request, std
   CONCLAVE_TRY_ASSIGN(wish.wait, duration_of(request, "wait", Nanos{}, wait_max));
   wish.take.session = text_of(request, "session");
   if (request.parameter("session") == "") return invalid_value("session", "it is empty");
-  if (is_carrier_id(wish.take.session)) {
+  if (is_connection_lease(wish.take.session)) {
     return fail(ErrorCode::failed, invalid_session_text(wish.take.session));
   }
   wish.take.owner = text_of(request, "owner");
@@ -103,7 +104,7 @@ Result<Wish> parse_wish(const ServerContext& context, api::Request& request, std
   if (wish.take.ttl_ms != 0 && !wish.take.session.empty()) {
     return refuse("?ttl and ?session exclude each other");
   }
-  if (std::string why = bucket_objection(wish.take); !why.empty()) return refuse(std::move(why));
+  if (std::string why = bucket_error(wish.take); !why.empty()) return refuse(std::move(why));
   return wish;
 }
 
@@ -113,8 +114,8 @@ Result<void> check_session(ServerContext& context, const Requester& requester,
   if (id.empty() || !context.settings->acl.enabled) return {};
   const SessionListing known = read_session(whole_state(context).rows(), id);
   if (known.sessions.empty()) return {};
-  return check_right(context, requester, api::Resource::session, api::Level::write,
-                     known.sessions.front().node);
+  return check_permission(context, requester, api::Resource::session, api::Level::write,
+                          known.sessions.front().node);
 }
 
 struct ReadLock {
@@ -180,27 +181,27 @@ Task<api::Response> take_at_once(ServerContext* context, Requester requester, Co
 }
 
 /// The first of the calls by which an agent carries the claim itself.
-Task<api::Response> take_for_agent(std::shared_ptr<api::ClaimCalls> calls, std::string lease,
+Task<api::Response> take_for_agent(std::shared_ptr<api::LockCalls> calls, std::string lease,
                                    std::string id) {
-  const auto stake = co_await calls->take(std::move(lease), std::move(id));
-  if (stake) co_return api::text_response(200, api::encode_record(*stake));
-  api::Response refusal = api::error_response(stake.error());
-  if (stake.error().code == ErrorCode::failed)
+  const auto hold = co_await calls->take(std::move(lease), std::move(id));
+  if (hold) co_return api::text_response(200, api::encode_record(*hold));
+  api::Response refusal = api::error_response(hold.error());
+  if (hold.error().code == ErrorCode::failed)
     refusal.set_header(std::string(api::final_header), "1");
   co_return refusal;
 }
 
-Task<api::Response> take_and_carry(ServerContext* context, std::shared_ptr<api::ClaimCalls> calls,
+Task<api::Response> take_and_carry(ServerContext* context, std::shared_ptr<api::LockCalls> calls,
                                    Nanos wait) {
-  auto response = co_await carrier_of(*context).take(std::move(calls), wait);
+  auto response = co_await connection_locks_of(*context).take(std::move(calls), wait);
   co_return response ? std::move(*response) : api::error_response(response.error());
 }
 
 /// A lock of a session or a connection has no time that a renewal could set.
 bool has_no_time(const ServerContext& context, const std::string& lock, std::uint64_t fence) {
-  const auto claim = find_holder(whole_state(context).rows(), lock, fence);
-  return claim &&
-         std::ranges::all_of(claim->stakes, [](const Stake& one) { return one.ttl_ms == 0; });
+  const auto lock_request = find_holder(whole_state(context).rows(), lock, fence);
+  return lock_request &&
+         std::ranges::all_of(lock_request->holds, [](const Hold& one) { return one.ttl_ms == 0; });
 }
 
 /// Release and renewal: 409 if it is not (any more) what the client thinks.
@@ -216,7 +217,7 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
 
 Task<api::Response> lock::take(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
-  auto wish = parse_wish(*context, request, std::move(name));
+  auto wish = parse_acquire(*context, request, std::move(name));
   if (!wish.has_value()) return answered(api::error_response(wish.error()));
   const auto allowed = check_session(*context, requester, wish->take.session);
   if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
@@ -234,9 +235,9 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
                    "a request id is for locks that do not depend on the connection: "
                    "use it with ?ttl or ?session and without ?wait");
   }
-  auto calls = claim_calls(*context, std::move(requester), std::move(*command), wish->waits());
-  const std::string_view lease = request.header(api::carrier_header);
-  if (is_carrier_id(lease))
+  auto calls = lock_calls(*context, std::move(requester), std::move(*command), wish->waits());
+  const std::string_view lease = request.header(api::lease_header);
+  if (is_connection_lease(lease))
     return take_for_agent(std::move(calls), std::string(lease), ticket_of(request));
   return take_and_carry(context, std::move(calls), wish->wait);
 }

@@ -19,22 +19,22 @@
 namespace conclave::daemon {
 namespace {
 
-using api::ClaimStake;
-using api::Standing;
+using api::HoldState;
+using api::LockHold;
 
-bool has_carriers(const ServerContext& context) {
+bool has_connection_leases(const ServerContext& context) {
   return feature_level(whole_state(context).rows()) >= release_0_3_level;
 }
 
 /// Below that level a lease is a session of this server's node.
 Task<Result<std::string>> open_lease(ServerContext* context) {
   const std::string& node = context->settings->node_name;
-  const std::string ttl = format_duration(api::carrier_ttl);
+  const std::string ttl = format_duration(api::connection_lease_ttl);
   std::string id = random_uuid();
   Command command{.request_id = id};
-  if (has_carriers(*context)) {
-    id.insert(0, carrier_id_prefix);
-    command = {.body = OpenCarrier{id, ttl}, .request_id = server_request_id()};
+  if (has_connection_leases(*context)) {
+    id.insert(0, connection_lease_prefix);
+    command = {.body = OpenConnectionLease{id, ttl}, .request_id = server_request_id()};
   } else {
     command.body = SessionCreate{{.id = id,
                                   .name = "locks of connections to " + node,
@@ -60,72 +60,74 @@ class OwnLeaseCalls final : public api::LeaseCalls {
 };
 
 /// The index is the Standing.
-struct WatchClaim {
+struct WatchHold {
   static constexpr ReadStyle style{};
-  ClaimStake stake;
+  LockHold hold;
 
   Interest interest() const {
-    return {.topics = {{TopicKind::claim, std::to_string(stake.fence)}}, .key_prefixes = {}};
+    return {.topics = {{TopicKind::lock_request, std::to_string(hold.fence)}}, .key_prefixes = {}};
   }
   Evaluation operator()(const PermittedRows& rows, ListOutput&) const {
-    const auto claim = find_claim(rows.all(), stake.fence);
-    for (const std::string& lock : claim ? claim->locks : std::vector{stake.lock}) {
+    const auto lock_request = find_lock_request(rows.all(), hold.fence);
+    for (const std::string& lock : lock_request ? lock_request->locks : std::vector{hold.lock}) {
       auto allowed = rows.check(api::Resource::key, api::Level::write, lock);
       if (!allowed) return Evaluation::refused(std::move(allowed).error());
     }
-    Standing standing = stake.holds ? Standing::holds : Standing::waits;
-    if (claim && claim->stake(stake.number) != nullptr && !claim->is_revoked) {
-      standing = claim->holds ? Standing::holds : Standing::waits;
-    } else if (stored_revision(rows.all()) >= stake.number) {  // Else this server is behind.
-      standing = can_keep_stakes(rows.all(), stake.lease) ? Standing::gone : Standing::orphaned;
+    HoldState state = hold.is_holder ? HoldState::held : HoldState::waiting;
+    if (lock_request && lock_request->hold(hold.number) != nullptr && !lock_request->is_revoked) {
+      state = lock_request->is_holder ? HoldState::held : HoldState::waiting;
+    } else if (stored_revision(rows.all()) >= hold.number) {  // Else this server is behind.
+      state = can_keep_holds(rows.all(), hold.lease) ? HoldState::gone : HoldState::orphaned;
     }
-    return {.index = static_cast<std::uint64_t>(standing), .index_is_identity = true};
+    return {.index = static_cast<std::uint64_t>(state), .index_is_identity = true};
   }
 };
 
-Task<Result<bool>> confirm_stake(ServerContext* context, Requester requester, ClaimStake stake) {
-  RenewLock confirmation{.lock = stake.lock, .fence = stake.fence, .confirms = stake.number};
+Task<Result<bool>> confirm_hold(ServerContext* context, Requester requester, LockHold hold) {
+  RenewLock confirmation{.lock = hold.lock, .fence = hold.fence, .confirms = hold.number};
   const auto outcome = co_await commit(context, &requester, {.body = std::move(confirmation)});
   if (!outcome) co_return std::unexpected(outcome.error());
   co_return outcome->done;
 }
 
 /// What the client of a claim that is still waiting is told when it gives up.
-std::string what_it_waited_for(const ReadRows& rows, const ClaimStake& stake) {
-  const auto claim = find_claim(rows, stake.fence);
-  return claim ? refusal_text(rows, claim->locks, claim->limit, claim->fence)
-               : refusal_text(rows, {stake.lock}, 1, 0);
+std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
+  const auto lock_request = find_lock_request(rows, hold.fence);
+  return lock_request
+             ? refusal_text(rows, lock_request->locks, lock_request->limit, lock_request->fence)
+             : refusal_text(rows, {hold.lock}, 1, 0);
 }
 
 /// In the server's name: the client's token may be gone.
-Task<Result<std::string>> release_stake(ServerContext* context, ClaimStake stake) {
-  std::string refusal = what_it_waited_for(whole_state(*context).rows(), stake);
-  ReleaseLock release{.lock = stake.lock, .fence = stake.fence, .stake = stake.number};
+Task<Result<std::string>> release_hold(ServerContext* context, LockHold hold) {
+  std::string refusal = what_it_waited_for(whole_state(*context).rows(), hold);
+  ReleaseLock release{.lock = hold.lock, .fence = hold.fence, .hold = hold.number};
   const auto outcome = co_await commit_as_server(context, {.body = std::move(release)});
   if (!outcome) co_return std::unexpected(outcome.error());
   co_return refusal;
 }
 
-class OwnClaimCalls final : public api::ClaimCalls {
+class LocalLockCalls final : public api::LockCalls {
  public:
-  OwnClaimCalls(ServerContext& context, Requester requester, Command command, bool waits)
+  LocalLockCalls(ServerContext& context, Requester requester, Command command, bool waits)
       : context_(context),
         requester_(std::move(requester)),
         command_(std::move(command)),
         waits_(waits) {}
 
-  Task<Result<ClaimStake>> take(std::string lease, std::string id) override {
+  Task<Result<LockHold>> take(std::string lease, std::string id) override {
     TakeLock take = *body_as<TakeLock>(command_.body);
-    ClaimStake stake{.lock = take.locks.front(),
-                     .lease = lease,
-                     .is_lasting = !take.session.empty() || take.ttl_ms != 0 || take.refill_us != 0,
-                     .has_owner = !take.owner.empty()};
+    LockHold hold{.lock = take.locks.front(),
+                  .lease = lease,
+                  .is_lasting = !take.session.empty() || take.ttl_ms != 0 || take.refill_us != 0,
+                  .has_owner = !take.owner.empty()};
     if (waits_) take.waits_by = lease;
-    if (!stake.is_lasting) take.session = lease;
+    if (!hold.is_lasting) take.session = lease;
     // An undelivered grant that ends no later than the lease is not worth another write.
-    const bool could_linger = stake.has_owner || !take.session.empty() ||
-                              std::chrono::milliseconds(take.ttl_ms) > 2 * api::carrier_ttl;
-    take.is_provisional = waits_ && stake.is_lasting && could_linger && is_carrier_id(lease);
+    const bool could_linger =
+        hold.has_owner || !take.session.empty() ||
+        std::chrono::milliseconds(take.ttl_ms) > 2 * api::connection_lease_ttl;
+    take.is_provisional = waits_ && hold.is_lasting && could_linger && is_connection_lease(lease);
     Command command = command_;
     command.body = take;
     command.request_id = std::move(id);
@@ -141,25 +143,25 @@ class OwnClaimCalls final : public api::ClaimCalls {
       co_return fail(ErrorCode::conflict,
                      refusal_text(whole_state(context_).rows(), take.locks, take.limit, 0));
     }
-    stake.fence = outcome->fence;
-    stake.number = outcome->revision;
-    stake.holds = outcome->done;
-    stake.needs_confirmation = take.is_provisional && !stake.holds;
-    co_return stake;
+    hold.fence = outcome->fence;
+    hold.number = outcome->revision;
+    hold.is_holder = outcome->done;
+    hold.needs_confirmation = take.is_provisional && !hold.is_holder;
+    co_return hold;
   }
 
-  Task<Result<Standing>> watch(ClaimStake stake, Standing known,
-                               std::shared_ptr<api::CallCancel> cancel) override {
+  Task<Result<HoldState>> watch(LockHold hold, HoldState known,
+                                std::shared_ptr<api::CallCancel> cancel) override {
     if (is_cut_off(context_.replica)) co_return std::unexpected(cut_off_error());
-    stake.holds = stake.holds || known == Standing::holds;
-    const WatchClaim query{std::move(stake)};
+    hold.is_holder = hold.is_holder || known == HoldState::held;
+    const WatchHold query{std::move(hold)};
     ListOutput output;
     std::optional<Evaluation> found = evaluate_now(context_, requester_, query, output);
     const auto index = static_cast<std::uint64_t>(known);
     if (!found || (!found->error && found->index == index)) {
       const auto next = std::make_shared<AwaitedEvaluation>(context_.loop);
       subscribe(context_, *next,
-                {.identity = "stake " + std::to_string(query.stake.number),
+                {.identity = "stake " + std::to_string(query.hold.number),
                  .interest = query.interest(),
                  .query = PermittedQuery(context_, requester_, query)},
                 {.index = index}, !found);
@@ -171,14 +173,14 @@ class OwnClaimCalls final : public api::ClaimCalls {
       found = *later;
     }
     if (found->error) co_return std::unexpected(*found->error);
-    co_return static_cast<Standing>(found->index);
+    co_return static_cast<HoldState>(found->index);
   }
 
-  Task<Result<bool>> confirm(ClaimStake stake) override {
-    return confirm_stake(&context_, requester_, std::move(stake));
+  Task<Result<bool>> confirm(LockHold hold) override {
+    return confirm_hold(&context_, requester_, std::move(hold));
   }
-  Task<Result<std::string>> release(ClaimStake stake) override {
-    return release_stake(&context_, std::move(stake));
+  Task<Result<std::string>> release(LockHold hold) override {
+    return release_hold(&context_, std::move(hold));
   }
 
  private:
@@ -199,78 +201,78 @@ api::Response answer_whether(const Result<bool>& is_so) {
 }
 
 Task<api::Response> open_for_agent(ServerContext* context, Requester, api::Request, std::string) {
-  if (!has_carriers(*context)) co_return api::text_response(404, "the feature level is too low");
+  if (!has_connection_leases(*context))
+    co_return api::text_response(404, "the feature level is too low");
   co_return answer_text(co_await open_lease(context));
 }
 
 Task<api::Response> renew_for_agent(ServerContext* context, Requester, api::Request request,
                                     std::string) {
-  if (!is_carrier_id(request.body)) co_return answer_whether(false);
+  if (!is_connection_lease(request.body)) co_return answer_whether(false);
   co_return answer_whether(co_await context->renewals.renew(request.body));
 }
 
 Task<api::Response> watch_for_agent(ServerContext* context, Requester requester,
                                     api::Request request, std::string) {
-  auto stake = api::decode_record<ClaimStake>(request.body);
-  if (!stake) return refused(ErrorCode::bad_request, stake.error().message);
+  auto hold = api::decode_record<LockHold>(request.body);
+  if (!hold) return refused(ErrorCode::bad_request, hold.error().message);
   // Parameters tell queries apart.
   request.query.push_back({"stake", request.body});
-  return serve_read(context, std::move(requester), std::move(request),
-                    WatchClaim{std::move(*stake)});
+  return serve_read(context, std::move(requester), std::move(request), WatchHold{std::move(*hold)});
 }
 
 Task<api::Response> confirm_for_agent(ServerContext* context, Requester requester,
                                       api::Request request, std::string) {
-  auto stake = api::decode_record<ClaimStake>(request.body);
-  if (!stake) co_return api::text_response(400, stake.error().message);
-  co_return answer_whether(co_await confirm_stake(context, requester, std::move(*stake)));
+  auto hold = api::decode_record<LockHold>(request.body);
+  if (!hold) co_return api::text_response(400, hold.error().message);
+  co_return answer_whether(co_await confirm_hold(context, requester, std::move(*hold)));
 }
 
 /// A node may end what depends on its lease, whose id no other node knows. For any other stake it
 /// needs its client's right.
 Task<api::Response> release_for_agent(ServerContext* context, Requester requester,
                                       api::Request request, std::string) {
-  auto stake = api::decode_record<ClaimStake>(request.body);
-  if (!stake || stake->number == 0) co_return api::text_response(400, "the call names no stake");
-  const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
-  if (!turn) co_return api::error_response(turn.error());
-  const auto claim = find_claim(whole_state(*context).rows(), stake->fence);
-  const Stake* known = claim ? claim->stake(stake->number) : nullptr;
-  const bool is_its_own = known != nullptr && is_carrier_id(stake->lease) &&
-                          (known->session == stake->lease || known->waits_by == stake->lease);
-  for (const std::string& lock : claim ? claim->locks : std::vector{stake->lock}) {
+  auto hold = api::decode_record<LockHold>(request.body);
+  if (!hold || hold->number == 0) co_return api::text_response(400, "the call names no stake");
+  const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+  if (!barrier) co_return api::error_response(barrier.error());
+  const auto lock_request = find_lock_request(whole_state(*context).rows(), hold->fence);
+  const Hold* known = lock_request ? lock_request->hold(hold->number) : nullptr;
+  const bool is_its_own = known != nullptr && is_connection_lease(hold->lease) &&
+                          (known->session == hold->lease || known->waits_by == hold->lease);
+  for (const std::string& lock : lock_request ? lock_request->locks : std::vector{hold->lock}) {
     const auto allowed =
-        check_right(*context, requester, api::Resource::key, api::Level::write, lock);
+        check_permission(*context, requester, api::Resource::key, api::Level::write, lock);
     if (!allowed && !is_its_own) co_return api::error_response(allowed.error());
   }
-  co_return answer_text(co_await release_stake(context, std::move(*stake)));
+  co_return answer_text(co_await release_hold(context, std::move(*hold)));
 }
 
-constexpr Endpoint claim_endpoints[] = {
-    {api::Method::put, api::open_lease_path, open_for_agent, Right::none},
-    {api::Method::put, api::renew_lease_path, renew_for_agent, Right::none},
-    {api::Method::get, api::watch_claim_path, watch_for_agent, Right::parts},
-    {api::Method::put, api::confirm_claim_path, confirm_for_agent, Right::parts},
-    {api::Method::put, api::release_claim_path, release_for_agent, Right::parts},
+constexpr Endpoint lock_call_endpoints[] = {
+    {api::Method::put, api::open_lease_path, open_for_agent, Permission::none},
+    {api::Method::put, api::renew_lease_path, renew_for_agent, Permission::none},
+    {api::Method::get, api::watch_hold_path, watch_for_agent, Permission::parts},
+    {api::Method::put, api::confirm_hold_path, confirm_for_agent, Permission::parts},
+    {api::Method::put, api::release_hold_path, release_for_agent, Permission::parts},
 };
 
 }  // namespace
 
-api::ClaimCarrier& carrier_of(ServerContext& context) {
-  if (context.carrier == nullptr) {
-    context.carrier = std::make_shared<api::ClaimCarrier>(context.loop, context.clock,
-                                                          std::make_unique<OwnLeaseCalls>(context));
+api::ConnectionLocks& connection_locks_of(ServerContext& context) {
+  if (context.connection_locks == nullptr) {
+    context.connection_locks = std::make_shared<api::ConnectionLocks>(
+        context.loop, context.clock, std::make_unique<OwnLeaseCalls>(context));
   }
-  return *context.carrier;
+  return *context.connection_locks;
 }
 
-std::shared_ptr<api::ClaimCalls> claim_calls(ServerContext& context, Requester requester,
-                                             Command command, bool waits) {
-  return std::make_shared<OwnClaimCalls>(context, std::move(requester), std::move(command), waits);
+std::shared_ptr<api::LockCalls> lock_calls(ServerContext& context, Requester requester,
+                                           Command command, bool waits) {
+  return std::make_shared<LocalLockCalls>(context, std::move(requester), std::move(command), waits);
 }
 
-void add_claim_routes(api::Router& router, ServerContext& context) {
-  add_endpoints(router, context, claim_endpoints);
+void add_lock_call_routes(api::Router& router, ServerContext& context) {
+  add_endpoints(router, context, lock_call_endpoints);
 }
 
 }  // namespace conclave::daemon

@@ -14,14 +14,14 @@
 namespace conclave::daemon {
 
 /// That of the context's loop.
-api::ClaimCarrier& carrier_of(ServerContext& context);
+api::ConnectionLocks& connection_locks_of(ServerContext& context);
 
 /// For one request. `command` is a TakeLock that names neither a carrier nor `waits_by` yet. Only
 /// the first take() is written to the audit log.
-std::shared_ptr<api::ClaimCalls> claim_calls(ServerContext& context, Requester requester,
-                                             Command command, bool waits);
+std::shared_ptr<api::LockCalls> lock_calls(ServerContext& context, Requester requester,
+                                           Command command, bool waits);
 
 /// For the router that answers other nodes; clients cannot reach these routes.
-void add_claim_routes(api::Router& router, ServerContext& context);
+void add_lock_call_routes(api::Router& router, ServerContext& context);
 
 }  // namespace conclave::daemon

@@ -16,8 +16,8 @@ namespace conclave::daemon {
 
 Task<api::Response> upgrade::read_level(ServerContext* context, Requester requester, api::Request,
                                         std::string) {
-  const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
-  if (!turn) co_return api::error_response(turn.error());
+  const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+  if (!barrier) co_return api::error_response(barrier.error());
   const api::FeatureLevelReport report{
       .level = read_meta(whole_state(*context).rows()).feature_level,
       .supported = supported_feature_level};

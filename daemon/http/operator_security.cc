@@ -32,23 +32,23 @@ Task<api::Response> security::report(ServerContext* context, Requester, api::Req
 
 Task<api::Response> security::change(ServerContext* context, Requester, api::Request request,
                                      std::string) {
-  auto wish = read_wish<api::SecurityWish>(request);
+  auto wish = read_wish<api::SecurityChange>(request);
   if (!wish) co_return api::error_response(wish.error());
   co_return answer_of(co_await context->security->change_security(std::move(*wish)));
 }
 
-Task<api::Response> security::make_pass(ServerContext* context, Requester, api::Request request,
-                                        std::string) {
-  auto wish = read_wish<api::JoinPassWish>(request);
+Task<api::Response> security::create_join_token(ServerContext* context, Requester,
+                                                api::Request request, std::string) {
+  auto wish = read_wish<api::JoinTokenRequest>(request);
   if (!wish) co_return api::error_response(wish.error());
-  const auto made = co_await context->security->make_pass(std::move(*wish));
+  const auto made = co_await context->security->create_join_token(std::move(*wish));
   if (!made) co_return api::error_response(made.error());
   co_return api::json_response(api::to_json(*made));
 }
 
-Task<api::Response> security::remove_pass(ServerContext* context, Requester, api::Request,
-                                          std::string id) {
-  co_return answer_of(co_await context->security->remove_pass(std::move(id)));
+Task<api::Response> security::remove_join_token(ServerContext* context, Requester, api::Request,
+                                                std::string id) {
+  co_return answer_of(co_await context->security->remove_join_token(std::move(id)));
 }
 
 }  // namespace conclave::daemon

@@ -15,8 +15,8 @@ Task<api::Response> servers::usage(ServerContext* context, Requester requester,
                                    api::Request request, std::string) {
   auto options = read_options(request, *context->settings);
   if (!options.has_value()) co_return api::error_response(options.error());
-  const auto turn = co_await wait_for_turn(context, &requester, std::move(*options));
-  if (!turn.has_value()) co_return api::error_response(turn.error());
+  const auto barrier = co_await await_barrier(context, &requester, std::move(*options));
+  if (!barrier.has_value()) co_return api::error_response(barrier.error());
   // Of everything: operator:read is enough for that.
   UsageRead read = read_usage(whole_state(*context).rows());
   const Evaluation found{.index = read.index};
@@ -24,9 +24,9 @@ Task<api::Response> servers::usage(ServerContext* context, Requester requester,
   api::JsonObject object(body);
   object.add("Usage",
              std::map<std::string, Usage>{{context->settings->datacenter, std::move(read.usage)}});
-  add_query_meta(object, found, *turn);
+  add_query_meta(object, found, *barrier);
   object.end();
-  co_return make_response(found, std::move(body), *turn, {});
+  co_return make_response(found, std::move(body), *barrier, {});
 }
 
 }  // namespace conclave::daemon

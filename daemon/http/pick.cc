@@ -23,12 +23,12 @@ struct PickRequest {
   InstanceFilter filter;
   Viewpoint from;
   api::Filter<api::ServiceEntry> expression;
-  PickWish wish;
+  PickOptions wish;
   bool as_text = false;
 };
 
-Result<PickWish> read_pick_wish(const api::Request& request) {
-  PickWish wish;
+Result<PickOptions> read_pick_options(const api::Request& request) {
+  PickOptions wish;
   const std::string_view by = request.parameter("by").value_or("random");
   const auto known = pick_by(by);
   if (!known) {
@@ -59,7 +59,7 @@ Result<PickRequest> read_request(api::Request& request, const Requester& request
                      .from = take_viewpoint(request, requester),
                      .expression = {},
                      .wish = {}};
-  CONCLAVE_TRY_ASSIGN(wanted.wish, read_pick_wish(request));
+  CONCLAVE_TRY_ASSIGN(wanted.wish, read_pick_options(request));
   CONCLAVE_TRY(take_filter(request, wanted));
   const std::string_view format = request.parameter("format").value_or("json");
   if (format != "json" && format != "text") {
@@ -167,8 +167,8 @@ Task<api::Response> pick::instance(ServerContext* context, Requester requester,
   auto options = read_options(request, *context->settings);
   if (!options) co_return api::error_response(options.error());
   // It does not wait for changes.
-  auto turn = co_await wait_for_turn_of(context, &requester, &request, std::move(*options));
-  if (!turn) co_return api::error_response(turn.error());
+  auto barrier = co_await await_barrier_of(context, &requester, &request, std::move(*options));
+  if (!barrier) co_return api::error_response(barrier.error());
   const ReadSnapshot snapshot = whole_state(*context);
   std::string body;
   const Evaluation result =
@@ -176,7 +176,7 @@ Task<api::Response> pick::instance(ServerContext* context, Requester requester,
         return pick_now(*context, rows, *wanted, list_of(request), body);
       });
   if (result.error) co_return api::error_response(*result.error);
-  co_return make_response(result, std::move(body), *turn, pick_style);
+  co_return make_response(result, std::move(body), *barrier, pick_style);
 }
 
 }  // namespace conclave::daemon

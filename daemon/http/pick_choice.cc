@@ -63,13 +63,13 @@ std::size_t after(std::string_view last, Candidates candidates) {
 }
 
 std::size_t least_recent(Candidates candidates, const PickMemory& memory) {
-  const auto turn = [&](std::size_t at) {
+  const auto barrier = [&](std::size_t at) {
     const auto known = memory.instances.find(candidates[at].name);
-    return known == memory.instances.end() ? 0 : known->second.turn;
+    return known == memory.instances.end() ? 0 : known->second.barrier;
   };
   std::size_t best = 0;
   for (std::size_t at = 1; at < candidates.size(); ++at) {
-    if (turn(at) < turn(best)) best = at;
+    if (barrier(at) < barrier(best)) best = at;
   }
   return best;
 }
@@ -101,7 +101,7 @@ class Room {
   std::uint64_t all_picks_ = 0;
 };
 
-std::size_t by_hash(const PickWish& wish, Candidates candidates, const PickMemory& memory) {
+std::size_t by_hash(const PickOptions& wish, Candidates candidates, const PickMemory& memory) {
   const std::vector<std::uint64_t> weights = weights_of(candidates);
   const Room room(wish.bound, weights, candidates, memory);
   const std::uint64_t key = hash64(wish.key);
@@ -124,7 +124,7 @@ std::size_t by_hash(const PickWish& wish, Candidates candidates, const PickMemor
 void remember(std::size_t picked, Candidates candidates, PickMemory& memory) {
   memory.last = candidates[picked].name;
   PickMemory::Instance& instance = memory.instances[memory.last];
-  instance.turn = ++memory.turn;
+  instance.barrier = ++memory.barrier;
   if (++instance.picks >= remembered_picks) {
     for (auto& [_, one] : memory.instances) one.picks /= 2;
   }
@@ -138,7 +138,7 @@ void remember(std::size_t picked, Candidates candidates, PickMemory& memory) {
   memory.instances = std::move(kept);
 }
 
-std::size_t choose(const PickWish& wish, Candidates candidates, const PickMemory& memory,
+std::size_t choose(const PickOptions& wish, Candidates candidates, const PickMemory& memory,
                    Rng& rng) {
   switch (wish.by) {
     case PickBy::random:
@@ -155,7 +155,7 @@ std::size_t choose(const PickWish& wish, Candidates candidates, const PickMemory
   return 0;
 }
 
-bool needs_memory(const PickWish& wish) {
+bool needs_memory(const PickOptions& wish) {
   return wish.by == PickBy::round_robin || wish.by == PickBy::least_recent || wish.bound > 0;
 }
 
@@ -177,7 +177,7 @@ std::optional<PickBy> pick_by(std::string_view name) {
   return found == pick_names.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::size_t pick_one(const PickWish& wish, std::span<const PickCandidate> candidates,
+std::size_t pick_one(const PickOptions& wish, std::span<const PickCandidate> candidates,
                      PickMemory& memory, Rng& rng) {
   CONCLAVE_ASSERT(!candidates.empty());
   const std::size_t picked = choose(wish, candidates, memory, rng);

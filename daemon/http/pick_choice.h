@@ -25,7 +25,7 @@ enum class PickBy : std::uint8_t {
 /// `random`, `weighted`, `round-robin`, `least-recent` or `hash`.
 std::optional<PickBy> pick_by(std::string_view name);
 
-struct PickWish {
+struct PickOptions {
   PickBy by = PickBy::random;
   std::string key;  ///< For `hash`.
   /// For `hash`: no instance gets more than this multiple of what an equal share would be; another
@@ -41,11 +41,11 @@ struct PickCandidate {
 /// Earlier picks among the same instances.
 struct PickMemory {
   struct Instance {
-    std::uint64_t turn = 0;   ///< When it was last picked; 0 = never.
-    std::uint64_t picks = 0;  ///< Lately.
+    std::uint64_t barrier = 0;  ///< When it was last picked; 0 = never.
+    std::uint64_t picks = 0;    ///< Lately.
   };
   std::string last;
-  std::uint64_t turn = 0;
+  std::uint64_t barrier = 0;
   std::map<std::string, Instance, std::less<>> instances;
 };
 
@@ -68,7 +68,7 @@ class PickMemories {
 /// Thaler and Ravishankar 1998), so a change of one instance moves only the keys that it had or
 /// gets. Weights count. With a bound it is the highest of those that have room (Mirrokni, Thorup
 /// and Zadimoghaddam 2018).
-std::size_t pick_one(const PickWish& wish, std::span<const PickCandidate> candidates,
+std::size_t pick_one(const PickOptions& wish, std::span<const PickCandidate> candidates,
                      PickMemory& memory, Rng& rng);
 
 }  // namespace conclave::daemon

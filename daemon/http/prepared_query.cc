@@ -41,8 +41,8 @@ using SharedSeal = std::shared_ptr<const Seal>;
 /// nullopt: it cannot be opened here, or there is no such token.
 std::optional<std::string> secret_in(const PermittedRows& rows, const SharedSeal& seal,
                                      const api::PreparedQuery& query) {
-  if (!is_kept_token(query.token)) return query.token;
-  const auto token = find_kept_token(rows.all(), query.token);
+  if (!is_token_reference(query.token)) return query.token;
+  const auto token = find_referenced_token(rows.all(), query.token);
   return token && seal ? seal->reveal(token->sealed_secret.data) : std::nullopt;
 }
 
@@ -55,7 +55,7 @@ void show_token(const PermittedRows& rows, const SharedSeal& seal, api::Prepared
 /// Without access control it is no secret, and may become the token of later.
 void hide_secret(const ServerContext& context, api::PreparedQuery& query) {
   if (context.settings->acl.enabled && !query.token.empty()) {
-    query.token = kept_token(query.token);
+    query.token = token_reference(query.token);
   }
 }
 
@@ -132,22 +132,22 @@ Result<ExecuteParameters> execute_parameters(const Requester& requester, api::Re
 }
 
 /// Neither of the two waits for changes: a query may move from service to service.
-Task<Result<ReadTurn>> begin_read(ServerContext* context, const Requester* requester,
-                                  const api::Request* request) {
+Task<Result<ReadBarrier>> begin_read(ServerContext* context, const Requester* requester,
+                                     const api::Request* request) {
   auto options = read_options(*request, *context->settings);
   if (!options.has_value()) co_return std::unexpected(std::move(options).error());
-  co_return co_await wait_for_turn_of(context, requester, request, std::move(*options));
+  co_return co_await await_barrier_of(context, requester, request, std::move(*options));
 }
 
 /// A template that cannot be filled in.
-api::Response failed(const Error& error, const ReadTurn& turn) {
+api::Response failed(const Error& error, const ReadBarrier& barrier) {
   api::Response response = api::text_response(api::http_status(error.code), error.message);
-  add_read_headers(response, 0, turn, query_style);
+  add_read_headers(response, 0, barrier, query_style);
   return response;
 }
 
-api::Response not_found_response(const ReadRows& rows, const ReadTurn& turn) {
-  return make_response(not_found(query_index(rows)), not_found_text, turn, query_style);
+api::Response not_found_response(const ReadRows& rows, const ReadBarrier& barrier) {
+  return make_response(not_found(query_index(rows)), not_found_text, barrier, query_style);
 }
 
 /// What the holder of the token in a query may see.
@@ -157,19 +157,20 @@ Evaluation evaluate_for_token(const ServerContext& context, std::string_view tok
   const GrantSettings settings = context.settings->grant_settings();
   if (!settings.enabled) return ask(PermittedRows(rows));
   const Nanos now = context.clock.wall_now();
-  const auto grant = grant_of_kept(rows, token, settings, now);
+  const auto grant = grant_of_reference(rows, token, settings, now);
   if (!grant) return Evaluation::refused(grant.error());
   return evaluate_permitted(PermittedRows(rows, **grant, settings, now), true, ask);
 }
 
 /// Whoever knows the id or name of a query may carry it out. What it finds is what he may see, or
 /// the holder of the token that is in it.
-api::Response execute_now(ServerContext& context, const Requester& requester, const ReadTurn& turn,
-                          std::string_view id_or_name, const ExecuteParameters& parameters) {
+api::Response execute_now(ServerContext& context, const Requester& requester,
+                          const ReadBarrier& barrier, std::string_view id_or_name,
+                          const ExecuteParameters& parameters) {
   const ReadSnapshot snapshot = whole_state(context);
   auto query = resolve_query(snapshot.rows(), id_or_name);
-  if (!query.has_value()) return failed(query.error(), turn);
-  if (!query->has_value()) return not_found_response(snapshot.rows(), turn);
+  if (!query.has_value()) return failed(query.error(), barrier);
+  if (!query->has_value()) return not_found_response(snapshot.rows(), barrier);
   api::PreparedQuery& found = **query;
   found.service.only_passing = found.service.only_passing || parameters.only_passing;
   ListOutput nodes;
@@ -194,17 +195,17 @@ api::Response execute_now(ServerContext& context, const Requester& requester, co
       .add("Datacenter", context.settings->datacenter)
       .add("PeerName", std::string_view())
       .add("Failovers", 0);  // There is no other datacenter to ask.
-  add_query_meta(object, result, turn);
+  add_query_meta(object, result, barrier);
   object.end();
-  return make_response(result, std::move(body), turn, query_style);
+  return make_response(result, std::move(body), barrier, query_style);
 }
 
-api::Response explain_now(ServerContext& context, const Requester& requester, const ReadTurn& turn,
-                          std::string_view id_or_name) {
+api::Response explain_now(ServerContext& context, const Requester& requester,
+                          const ReadBarrier& barrier, std::string_view id_or_name) {
   const ReadSnapshot snapshot = whole_state(context);
   auto query = resolve_query(snapshot.rows(), id_or_name);
-  if (!query.has_value()) return failed(query.error(), turn);
-  if (!query->has_value()) return not_found_response(snapshot.rows(), turn);
+  if (!query.has_value()) return failed(query.error(), barrier);
+  if (!query->has_value()) return not_found_response(snapshot.rows(), barrier);
   const auto show = [&](const PermittedRows& rows) -> Evaluation {
     if (!may_read(rows.grant(), **query)) return denied();
     show_token(rows, context.seal, **query);
@@ -215,9 +216,9 @@ api::Response explain_now(ServerContext& context, const Requester& requester, co
   std::string body;
   api::JsonObject object(body);
   object.add("Query", **query);
-  add_query_meta(object, result, turn);
+  add_query_meta(object, result, barrier);
   object.end();
-  return make_response(result, std::move(body), turn, query_style);
+  return make_response(result, std::move(body), barrier, query_style);
 }
 
 }  // namespace
@@ -275,16 +276,16 @@ Task<api::Response> query::execute(ServerContext* context, Requester requester,
                                    api::Request request, std::string id_or_name) {
   const auto parameters = execute_parameters(requester, request);
   if (!parameters.has_value()) co_return api::error_response(parameters.error());
-  const auto turn = co_await begin_read(context, &requester, &request);
-  if (!turn.has_value()) co_return api::error_response(turn.error());
-  co_return execute_now(*context, requester, *turn, id_or_name, *parameters);
+  const auto barrier = co_await begin_read(context, &requester, &request);
+  if (!barrier.has_value()) co_return api::error_response(barrier.error());
+  co_return execute_now(*context, requester, *barrier, id_or_name, *parameters);
 }
 
 Task<api::Response> query::explain(ServerContext* context, Requester requester,
                                    api::Request request, std::string id_or_name) {
-  const auto turn = co_await begin_read(context, &requester, &request);
-  if (!turn.has_value()) co_return api::error_response(turn.error());
-  co_return explain_now(*context, requester, *turn, id_or_name);
+  const auto barrier = co_await begin_read(context, &requester, &request);
+  if (!barrier.has_value()) co_return api::error_response(barrier.error());
+  co_return explain_now(*context, requester, *barrier, id_or_name);
 }
 
 }  // namespace conclave::daemon

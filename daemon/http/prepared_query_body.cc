@@ -26,7 +26,7 @@ std::string failover_objection(const api::QueryFailover& failover) {
   return {};
 }
 
-std::string ttl_objection(const std::string& text) {
+std::string ttl_error(const std::string& text) {
   if (text.empty()) return {};
   const auto ttl = parse_duration(text);
   if (!ttl.has_value()) return fmt::format("Bad DNS TTL '{}': {}", text, ttl.error().message);
@@ -46,7 +46,7 @@ std::string objection(const api::PreparedQuery& query) {
   }
   if (query.service.service.empty()) return "Must provide a Service name to query";
   if (auto text = failover_objection(query.service.failover); !text.empty()) return text;
-  return ttl_objection(query.dns.ttl);
+  return ttl_error(query.dns.ttl);
 }
 
 }  // namespace

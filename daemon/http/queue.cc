@@ -173,7 +173,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
   const auto wait = duration_of(request, "wait", Nanos{}, task_wait_max);
   if (!wait.has_value()) co_return api::error_response(wait.error());
   const auto allowed =
-      check_right(*context, requester, api::Resource::key, api::Level::write, name);
+      check_permission(*context, requester, api::Resource::key, api::Level::write, name);
   if (!allowed.has_value()) co_return api::error_response(allowed.error());
 
   auto command = make_command(request, take);
@@ -198,11 +198,11 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
     if (!waits || (outcome->done && (response.status != 409 || is_clients_id))) co_return response;
     if (outcome->done) command->request_id.clear();  // That task has been given back.
   } else if (is_cut_off(context->replica)) {
-    const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
-    if (!turn.has_value()) co_return api::error_response(turn.error());
+    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+    if (!barrier.has_value()) co_return api::error_response(barrier.error());
   }
-  co_return TaskLines::of(*context)->answer_waiter(std::move(requester), std::move(*command),
-                                                   deadline - context->clock.boot_now());
+  co_return WaitQueues::of(*context)->answer_waiter(std::move(requester), std::move(*command),
+                                                    deadline - context->clock.boot_now());
 }
 
 Task<api::Response> queue::finish(ServerContext* context, Requester requester, api::Request request,

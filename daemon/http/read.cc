@@ -92,10 +92,10 @@ class SpooledBody final : public api::BodyStream {
 /// one, because all that is left of a client who waits is this.
 class ParkedRead final : public api::Parked, public Subscriber {
  public:
-  ParkedRead(Guarded<Replica> replica, const ReadTurn& turn, ReadStyle style)
-      : mode_(turn.options.mode),
-        is_cached_(turn.options.cached),
-        is_hit_(turn.hit_age.has_value()),
+  ParkedRead(Guarded<Replica> replica, const ReadBarrier& barrier, ReadStyle style)
+      : mode_(barrier.options.mode),
+        is_cached_(barrier.options.cached),
+        is_hit_(barrier.hit_age.has_value()),
         style_(style),
         replica_(replica) {}
 
@@ -115,19 +115,19 @@ class ParkedRead final : public api::Parked, public Subscriber {
   api::Response answer(const Evaluation& found) const {
     const bool needs_leader = mode_ != api::Consistency::stale && !is_cached_;
     if (needs_leader && is_cut_off(replica_)) return api::error_response(cut_off_error());
-    return make_response(found, turn_of_answer(), style_);
+    return make_response(found, barrier_of_answer(), style_);
   }
 
   /// What is known of the leader is as of the answer, not as of the question.
-  ReadTurn turn_of_answer() const {
-    ReadTurn turn;
-    turn.options.mode = mode_;
-    turn.options.cached = is_cached_;
-    if (!replica_.read_permit_now(consistency_of(mode_), turn.permit)) {
-      replica_.read_permit_now(Consistency::stale, turn.permit);
+  ReadBarrier barrier_of_answer() const {
+    ReadBarrier barrier;
+    barrier.options.mode = mode_;
+    barrier.options.cached = is_cached_;
+    if (!replica_.read_permit_now(consistency_of(mode_), barrier.permit)) {
+      replica_.read_permit_now(Consistency::stale, barrier.permit);
     }
-    if (is_hit_) turn.hit_age = std::chrono::milliseconds(turn.permit.last_contact_ms);
-    return turn;
+    if (is_hit_) barrier.hit_age = std::chrono::milliseconds(barrier.permit.last_contact_ms);
+    return barrier;
   }
 
   const api::Consistency mode_;
@@ -153,73 +153,74 @@ std::string query_identity(const api::Request& request) {
   return identity;
 }
 
-Task<Result<ReadTurn>> wait_for_turn_of(ServerContext* context, const Requester* requester,
-                                        const api::Request* request, api::ReadOptions options) {
-  if (!options.cached) co_return co_await wait_for_turn(context, requester, std::move(options));
+Task<Result<ReadBarrier>> await_barrier_of(ServerContext* context, const Requester* requester,
+                                           const api::Request* request, api::ReadOptions options) {
+  if (!options.cached) co_return co_await await_barrier(context, requester, std::move(options));
   const auto control = parse_cache_control(request->header("cache-control"));
   if (!control.has_value()) co_return std::unexpected(control.error());
-  co_return co_await wait_for_cached_turn(context, requester, query_identity(*request), *control,
+  co_return co_await await_cached_barrier(context, requester, query_identity(*request), *control,
                                           std::move(options));
 }
 
-void add_read_headers(api::Response& response, std::uint64_t index, const ReadTurn& turn,
+void add_read_headers(api::Response& response, std::uint64_t index, const ReadBarrier& barrier,
                       ReadStyle style) {
   response.headers.reserve(response.headers.size() + 6);
   response.set_header("X-Consul-Index", std::to_string(std::max<std::uint64_t>(index, 1)));
-  response.set_header("X-Consul-KnownLeader", turn.permit.known_leader ? "true" : "false");
-  response.set_header("X-Consul-LastContact", std::to_string(turn.permit.last_contact_ms));
+  response.set_header("X-Consul-KnownLeader", barrier.permit.known_leader ? "true" : "false");
+  response.set_header("X-Consul-LastContact", std::to_string(barrier.permit.last_contact_ms));
   if (style.effective_consistency) {
-    response.set_header("X-Consul-Effective-Consistency", std::string(name_of(turn.options.mode)));
+    response.set_header("X-Consul-Effective-Consistency",
+                        std::string(name_of(barrier.options.mode)));
   }
   if (style.query_backend) response.set_header("X-Consul-Query-Backend", "blocking-query");
-  if (!turn.options.cached) return;
-  response.set_header("X-Cache", turn.hit_age ? "HIT" : "MISS");
-  if (turn.hit_age) {
-    const auto age = std::chrono::duration_cast<std::chrono::seconds>(*turn.hit_age);
+  if (!barrier.options.cached) return;
+  response.set_header("X-Cache", barrier.hit_age ? "HIT" : "MISS");
+  if (barrier.hit_age) {
+    const auto age = std::chrono::duration_cast<std::chrono::seconds>(*barrier.hit_age);
     response.set_header("Age", std::to_string(age.count()));
   }
 }
 
-api::Response make_response(const Evaluation& found, std::string body, const ReadTurn& turn,
+api::Response make_response(const Evaluation& found, std::string body, const ReadBarrier& barrier,
                             ReadStyle style) {
   api::Response response = begin_response(found);
   response.body = std::move(body);
-  add_read_headers(response, found.index, turn, style);
+  add_read_headers(response, found.index, barrier, style);
   return response;
 }
 
-api::Response make_response(const Evaluation& found, const ReadTurn& turn, ReadStyle style) {
+api::Response make_response(const Evaluation& found, const ReadBarrier& barrier, ReadStyle style) {
   api::Response response = begin_response(found);
   if (found.body.spooled) {
     response.body = std::make_unique<SpooledBody>(found.body.spooled);
   } else {
     response.body = found.body.text;
   }
-  add_read_headers(response, found.index, turn, style);
+  add_read_headers(response, found.index, barrier, style);
   return response;
 }
 
-void add_query_meta(api::JsonObject& object, const Evaluation& found, const ReadTurn& turn) {
+void add_query_meta(api::JsonObject& object, const Evaluation& found, const ReadBarrier& barrier) {
   constexpr std::uint64_t nanoseconds_per_ms = 1'000'000;  // LastContact is a Go duration.
   object.add("Index", found.index)
-      .add("LastContact", turn.permit.last_contact_ms * nanoseconds_per_ms)
-      .add("KnownLeader", turn.permit.known_leader)
-      .add("ConsistencyLevel", name_of(turn.options.mode))
+      .add("LastContact", barrier.permit.last_contact_ms * nanoseconds_per_ms)
+      .add("KnownLeader", barrier.permit.known_leader)
+      .add("ConsistencyLevel", name_of(barrier.options.mode))
       .add("NotModified", false)
       .add_raw("Backend", "0")
       .add("ResultsFilteredByACLs", found.is_filtered);
 }
 
-api::Response park(ServerContext& context, const ReadTurn& turn, ReadStyle style, Question question,
-                   const Evaluation* seen) {
-  const std::uint64_t index = turn.options.index;
+api::Response park(ServerContext& context, const ReadBarrier& barrier, ReadStyle style,
+                   Question question, const Evaluation* seen) {
+  const std::uint64_t index = barrier.options.index;
   // A question that does not block is answered as soon as it is evaluated.
   const Nanos wait =
-      index == 0 ? large_read_wait_max : api::with_jitter(turn.options.wait, context.rng.next());
+      index == 0 ? large_read_wait_max : api::with_jitter(barrier.options.wait, context.rng.next());
   const Known known{.index = index,
                     .found = seen == nullptr || seen->found,
                     .deadline = context.clock.boot_now() + wait};
-  auto parked = std::make_unique<ParkedRead>(context.replica, turn, style);
+  auto parked = std::make_unique<ParkedRead>(context.replica, barrier, style);
   subscribe(context, *parked, std::move(question), known, seen == nullptr);
   api::Response response;
   response.parked = std::move(parked);

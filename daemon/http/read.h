@@ -75,29 +75,29 @@ concept ReadQuery = requires(const T& query, const PermittedRows& rows, ListOutp
   { T::style } -> std::convertible_to<ReadStyle>;
 };
 
-/// wait_for_turn(), or wait_for_cached_turn() as the request's Cache-Control says.
-Task<Result<ReadTurn>> wait_for_turn_of(ServerContext* context, const Requester* requester,
-                                        const api::Request* request, api::ReadOptions options);
+/// await_barrier(), or await_cached_barrier() as the request's Cache-Control says.
+Task<Result<ReadBarrier>> await_barrier_of(ServerContext* context, const Requester* requester,
+                                           const api::Request* request, api::ReadOptions options);
 
 /// The response to what was found, with the headers of a read. Without `body` it is that of
 /// `found`, which is not copied.
-api::Response make_response(const Evaluation& found, std::string body, const ReadTurn& turn,
+api::Response make_response(const Evaluation& found, std::string body, const ReadBarrier& barrier,
                             ReadStyle style);
-api::Response make_response(const Evaluation& found, const ReadTurn& turn, ReadStyle style);
-void add_read_headers(api::Response& response, std::uint64_t index, const ReadTurn& turn,
+api::Response make_response(const Evaluation& found, const ReadBarrier& barrier, ReadStyle style);
+void add_read_headers(api::Response& response, std::uint64_t index, const ReadBarrier& barrier,
                       ReadStyle style);
 /// The members that Consul adds to some bodies: what is known of the read itself (its QueryMeta).
-void add_query_meta(api::JsonObject& object, const Evaluation& found, const ReadTurn& turn);
+void add_query_meta(api::JsonObject& object, const Evaluation& found, const ReadBarrier& barrier);
 
 /// What tells queries apart: path and parameters, without those that only say how to wait.
 std::string query_identity(const api::Request& request);
 
 /// Answers later. `seen` = nullptr: it was too large to be evaluated here.
-api::Response park(ServerContext& context, const ReadTurn& turn, ReadStyle style, Question question,
-                   const Evaluation* seen);
+api::Response park(ServerContext& context, const ReadBarrier& barrier, ReadStyle style,
+                   Question question, const Evaluation* seen);
 
 template <class T>
-concept KeptQuery = ReadQuery<T> && requires { requires T::is_kept; };
+concept CacheableQuery = ReadQuery<T> && requires { requires T::is_kept; };
 
 /// Reads ?filter= into the queries that understand it.
 template <class Query>
@@ -111,21 +111,21 @@ Result<void> take_filter(const api::Request& request, Query& query) {
 
 /// Whether that answers a request that knows the index `known`, 0 = nothing.
 inline bool is_answer(const Evaluation& found, std::uint64_t known) {
-  return known == 0 || found.is_news_to(known);
+  return known == 0 || found.is_newer_than(known);
 }
 
 /// Evaluates now and answers or parks. Does not suspend.
 template <ReadQuery Query>
 api::Response answer_read(ServerContext& context, const Requester& requester,
-                          const api::Request& request, const ReadTurn& turn, Query query) {
+                          const api::Request& request, const ReadBarrier& barrier, Query query) {
   if (auto taken = take_filter(request, query); !taken) return api::error_response(taken.error());
   ListOutput output;
   const std::optional<Evaluation> found = evaluate_now(context, requester, query, output);
   if (found && found->error) return api::error_response(*found->error);
-  if (found && is_answer(*found, turn.options.index)) {
-    return make_response(*found, std::move(output.text()), turn, Query::style);
+  if (found && is_answer(*found, barrier.options.index)) {
+    return make_response(*found, std::move(output.text()), barrier, Query::style);
   }
-  return park(context, turn, Query::style,
+  return park(context, barrier, Query::style,
               {.identity = query_identity(request),
                .interest = query.interest(),
                .query = PermittedQuery(context, requester, query)},
@@ -133,15 +133,16 @@ api::Response answer_read(ServerContext& context, const Requester& requester,
 }
 
 /// The same for a query that is kept: evaluates only if the answer is not at hand.
-template <KeptQuery Query>
+template <CacheableQuery Query>
 api::Response answer_read(ServerContext& context, const Requester& requester,
-                          const api::Request& request, const ReadTurn& turn, Query query) {
+                          const api::Request& request, const ReadBarrier& barrier, Query query) {
   std::string identity = query_identity(request);
   bool may_be_kept = true;
   if constexpr (requires { query.may_be_kept(); }) may_be_kept = query.may_be_kept();
-  KeptQuestion question = may_be_kept ? ask_kept(context, requester, identity) : KeptQuestion();
-  if (question.answer && is_answer(*question.answer, turn.options.index)) {
-    return make_response(*question.answer, turn, Query::style);
+  CacheLookup question =
+      may_be_kept ? look_up_response(context, requester, identity) : CacheLookup();
+  if (question.answer && is_answer(*question.answer, barrier.options.index)) {
+    return make_response(*question.answer, barrier, Query::style);
   }
   if (auto taken = take_filter(request, query); !taken) return api::error_response(taken.error());
   std::vector<Topic> unwatched;
@@ -155,17 +156,17 @@ api::Response answer_read(ServerContext& context, const Requester& requester,
       question.answer = std::make_shared<const Evaluation>(std::move(*found));
       Interest interest = query.interest();
       interest.topics.insert(interest.topics.end(), unwatched.begin(), unwatched.end());
-      keep_answer(context, question, std::move(interest), question.answer);
-      if (is_answer(*question.answer, turn.options.index)) {
-        return make_response(*question.answer, turn, Query::style);
+      cache_response(context, question, std::move(interest), question.answer);
+      if (is_answer(*question.answer, barrier.options.index)) {
+        return make_response(*question.answer, barrier, Query::style);
       }
     }
   }
-  return park(context, turn, Query::style,
+  return park(context, barrier, Query::style,
               {.identity = std::move(identity),
                .interest = query.interest(),
                .query = PermittedQuery(context, requester, query),
-               .kept_as = unwatched.empty() ? std::move(question.key) : AnswerKey()},
+               .cache_key = unwatched.empty() ? std::move(question.key) : ResponseKey()},
               question.answer.get());
 }
 
@@ -175,12 +176,13 @@ Task<api::Response> serve_read(ServerContext* context, Requester requester, api:
 
 /// Queries that can be asked of the past: what is kept looks at nodes, services and checks alone.
 template <class T>
-concept HasPast = (KeptQuery<T> || requires { requires T::has_past; }) && !requires { &T::at; };
+concept HasHistory =
+    (CacheableQuery<T> || requires { requires T::has_history; }) && !requires { &T::at; };
 
 /// serve_read() with `?at=`.
-template <HasPast Query>
-Task<api::Response> serve_past(ServerContext* context, Requester requester, api::Request request,
-                               Query query) {
+template <HasHistory Query>
+Task<api::Response> serve_historical(ServerContext* context, Requester requester,
+                                     api::Request request, Query query) {
   const auto at =
       PointInTime::parse(request.parameter("at").value_or(""), context->clock.wall_now());
   if (!at.has_value()) co_return api::error_response(at.error());
@@ -191,30 +193,31 @@ Task<api::Response> serve_past(ServerContext* context, Requester requester, api:
   if (auto taken = take_filter(request, query); !taken)
     co_return api::error_response(taken.error());
   co_return co_await serve_read(context, std::move(requester), std::move(request),
-                                past_query(std::move(query), *at));
+                                historical_query(std::move(query), *at));
 }
 
 /// The whole of a read endpoint, once its own parameters are in `query`.
 template <ReadQuery Query>
 Task<api::Response> serve_read(ServerContext* context, Requester requester, api::Request request,
                                Query query) {
-  if constexpr (HasPast<Query>) {
+  if constexpr (HasHistory<Query>) {
     if (request.has_parameter("at")) {
-      co_return co_await serve_past(context, std::move(requester), std::move(request),
-                                    std::move(query));
+      co_return co_await serve_historical(context, std::move(requester), std::move(request),
+                                          std::move(query));
     }
   }
   auto options = read_options(request, *context->settings);
   if (!options.has_value()) co_return api::error_response(options.error());
-  ReadTurn turn{.options = std::move(*options), .permit = {}};
+  ReadBarrier barrier{.options = std::move(*options), .permit = {}};
   // Only these are among what Consul's agents keep; the others ignore the parameter.
-  turn.options.cached = turn.options.cached && Query::style.effective_consistency;
-  if (turn.options.cached || !turn_now(*context, requester, turn)) {
-    auto waited = co_await wait_for_turn_of(context, &requester, &request, std::move(turn.options));
+  barrier.options.cached = barrier.options.cached && Query::style.effective_consistency;
+  if (barrier.options.cached || !try_barrier(*context, requester, barrier)) {
+    auto waited =
+        co_await await_barrier_of(context, &requester, &request, std::move(barrier.options));
     if (!waited.has_value()) co_return api::error_response(waited.error());
-    turn = std::move(*waited);
+    barrier = std::move(*waited);
   }
-  co_return answer_read(*context, requester, request, turn, std::move(query));
+  co_return answer_read(*context, requester, request, barrier, std::move(query));
 }
 
 /// A response that needs no waiting, as the task that a handler returns.

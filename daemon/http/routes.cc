@@ -22,7 +22,7 @@ namespace conclave::daemon {
 namespace {
 
 using enum api::Method;
-using enum Right;
+using enum Permission;
 using enum Scope;
 using enum AnsweredBy;
 
@@ -133,8 +133,8 @@ constexpr Endpoint server_endpoints[] = {
      Body::archive},
     {get, "/v1/operator/security", security::report, operator_read, own, leader},
     {put, "/v1/operator/security", security::change, acl_write, own, leader},
-    {post, "/v1/operator/security/pass", security::make_pass, acl_write, own, leader},
-    {del, "/v1/operator/security/pass/", security::remove_pass, acl_write, own, leader},
+    {post, "/v1/operator/security/pass", security::create_join_token, acl_write, own, leader},
+    {del, "/v1/operator/security/pass/", security::remove_join_token, acl_write, own, leader},
     {get, "/v1/operator/keyring", keyring::list, keyring_read, own, leader},
     {post, "/v1/operator/keyring", keyring::install, keyring_write, own, leader},
     {put, "/v1/operator/keyring", keyring::use, keyring_write, own, leader},
@@ -217,12 +217,12 @@ constexpr std::pair<std::string_view, api::NameOf> named_paths[] = {
 /// What LMDB's map can hold; the space on the disk is looked at besides.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
 
-struct WholeRight {
-  Right right;
+struct EndpointPermission {
+  Permission permission;
   api::Resource resource;
   api::Level level;
 };
-constexpr WholeRight whole_rights[] = {
+constexpr EndpointPermission endpoint_permissions[] = {
     {acl_write, api::Resource::acl, api::Level::write},
     {keyring_read, api::Resource::keyring, api::Level::read},
     {keyring_write, api::Resource::keyring, api::Level::write},
@@ -230,11 +230,13 @@ constexpr WholeRight whole_rights[] = {
     {operator_write, api::Resource::operator_, api::Level::write},
 };
 
-Result<void> check_whole(Right right, ServerContext& context, const Requester& requester) {
-  if (right == none || right == parts) return {};
-  const auto* const need = std::ranges::find(whole_rights, right, &WholeRight::right);
-  CONCLAVE_ASSERT(need != std::end(whole_rights));
-  return check_right(context, requester, need->resource, need->level);
+Result<void> check_whole(Permission permission, ServerContext& context,
+                         const Requester& requester) {
+  if (permission == none || permission == parts) return {};
+  const auto* const need =
+      std::ranges::find(endpoint_permissions, permission, &EndpointPermission::permission);
+  CONCLAVE_ASSERT(need != std::end(endpoint_permissions));
+  return check_permission(context, requester, need->resource, need->level);
 }
 
 /// Takes the body of somebody who may not send it, and keeps nothing.
@@ -260,9 +262,9 @@ void take_body(api::Route& route, const Endpoint& endpoint, ServerContext& conte
       return;
     case Body::archive:
       route.body_bytes_max = archive_bytes_max;
-      route.make_sink = [at = &context, right = endpoint.need.right](
+      route.make_sink = [at = &context, permission = endpoint.need.permission](
                             const api::Request& head) -> std::shared_ptr<api::BodySink> {
-        if (!check_whole(right, *at, requester_of(head, *at->settings))) {
+        if (!check_whole(permission, *at, requester_of(head, *at->settings))) {
           return std::make_shared<NoUpload>();
         }
         return std::make_shared<SnapshotUpload>(at->loop, *at->snapshots);
@@ -277,7 +279,7 @@ Result<void> check(const Endpoint& endpoint, ServerContext& context, const Reque
   if (endpoint.scope == Scope::own) {
     CONCLAVE_TRY(check_scope(request, *context.settings));
   }
-  return check_whole(endpoint.need.right, context, requester);
+  return check_whole(endpoint.need.permission, context, requester);
 }
 
 Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* context,
@@ -298,8 +300,8 @@ Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* co
 Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext* context,
                                         Requester requester, api::Request request,
                                         std::string rest) {
-  const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
-  if (!turn) co_return api::error_response(turn.error());
+  const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+  if (!barrier) co_return api::error_response(barrier.error());
   co_return co_await check_and_handle(endpoint, context, std::move(requester), std::move(request),
                                       std::move(rest));
 }
@@ -308,7 +310,7 @@ api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context
   api::HandlerFunction here = [row = &endpoint, at = &context](api::Request request,
                                                                std::string rest) {
     Requester requester = requester_of(request, *at->settings);
-    if (row->need.right == none) requester.token.clear();
+    if (row->need.permission == none) requester.token.clear();
     const bool writes_with_unknown_token = row->method != get && at->settings->acl.enabled &&
                                            !requester.token.empty() && !grant_now(*at, requester);
     const auto handle = writes_with_unknown_token ? catch_up_and_handle : check_and_handle;

@@ -26,7 +26,7 @@ enum class AnsweredBy : std::uint8_t {
 
 /// What a request needs as a whole. Whatever it shows or changes is asked for besides, row by row
 /// and command by command (daemon/access).
-enum class Right : std::uint8_t {
+enum class Permission : std::uint8_t {
   none,   ///< Open to everybody, even to a token that nobody has.
   parts,  ///< Only what its rows and commands need.
   acl_write,
@@ -38,8 +38,8 @@ enum class Right : std::uint8_t {
 
 /// There is no default: an endpoint that does not say what it needs does not compile.
 struct Need {
-  constexpr Need(Right whole) : right(whole) {}  // NOLINT(google-explicit-constructor)
-  Right right;
+  constexpr Need(Permission whole) : permission(whole) {}  // NOLINT(google-explicit-constructor)
+  Permission permission;
 };
 
 /// What the request's body may hold, and which setting says how much.

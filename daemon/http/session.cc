@@ -82,7 +82,7 @@ struct SessionLocks {
 Result<void> check_renewal(ServerContext& context, const Requester& requester,
                            const std::string& id) {
   if (!context.settings->acl.enabled) return {};
-  CONCLAVE_TRY_ASSIGN(const KeptGrant kept, grant_now(context, requester));
+  CONCLAVE_TRY_ASSIGN(const CachedGrant kept, grant_now(context, requester));
   const SessionListing known = read_session(whole_state(context).rows(), id);
   if (known.sessions.empty()) return {};
   return kept.grant->check(api::Resource::session, api::Level::write, known.sessions.front().node);
@@ -97,7 +97,7 @@ Task<api::Response> session::create(ServerContext* context, Requester requester,
   if (!requester.node_id.empty() && session->node == requester.node) {
     // It would live and end with another host.
     std::string objection =
-        co_await name_objection(context, &requester, requester.node, requester.node_id);
+        co_await name_conflict(context, &requester, requester.node, requester.node_id);
     if (!objection.empty()) co_return api::text_response(500, std::move(objection));
   }
   session->id = random_uuid();
@@ -130,8 +130,8 @@ Task<api::Response> session::renew(ServerContext* context, Requester requester, 
   SessionListing listing;
   if (*renewed) {
     // The leader renewed it; this server may have to catch up before it can show it.
-    auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
-    if (!turn.has_value()) co_return api::error_response(turn.error());
+    auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+    if (!barrier.has_value()) co_return api::error_response(barrier.error());
     listing = read_session(whole_state(*context).rows(), id);
   }
   if (listing.sessions.empty()) {

@@ -88,8 +88,8 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
   const auto upload = std::dynamic_pointer_cast<SnapshotUpload>(request->sink);
   // It was refused when it began, whatever the token grants by now.
   if (upload == nullptr) co_return fail(ErrorCode::denied, "Permission denied");
-  const auto turn = co_await wait_for_turn(context, requester, api::ReadOptions{});
-  if (!turn) co_return std::unexpected(turn.error());
+  const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
+  if (!barrier) co_return std::unexpected(barrier.error());
   RestoreTarget target{.has_access_control = context->settings->acl.enabled,
                        .operator_token = requester->token,
                        .now = context->clock.wall_now()};
@@ -131,11 +131,11 @@ Task<api::Response> snapshot::save(ServerContext* context, Requester requester,
   if (!for_consul) co_return api::error_response(for_consul.error());
   auto options = read_options(request, *context->settings);
   if (!options.has_value()) co_return api::error_response(options.error());
-  ReadTurn turn{.options = std::move(*options), .permit = {}};
-  if (!turn_now(*context, requester, turn)) {
-    auto waited = co_await wait_for_turn(context, &requester, turn.options);
+  ReadBarrier barrier{.options = std::move(*options), .permit = {}};
+  if (!try_barrier(*context, requester, barrier)) {
+    auto waited = co_await await_barrier(context, &requester, barrier.options);
     if (!waited.has_value()) co_return api::error_response(waited.error());
-    turn = std::move(*waited);
+    barrier = std::move(*waited);
   }
   auto saved =
       co_await (*for_consul ? context->snapshots->save_for_consul() : context->snapshots->save());
@@ -145,7 +145,7 @@ Task<api::Response> snapshot::save(ServerContext* context, Requester requester,
   const RaftConfigurationView configuration = co_await context->cluster.raft_configuration();
   api::Response response;
   response.content_type = "application/x-gzip";
-  add_read_headers(response, saved->index, turn, {});
+  add_read_headers(response, saved->index, barrier, {});
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(context->clock.wall_now());
   response.body =
       std::make_unique<ArchiveBody>(meta_of(*saved, configuration, *for_consul), std::move(*file),

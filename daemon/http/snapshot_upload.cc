@@ -35,7 +35,8 @@ api::ArchiveLimits limits_for(const std::string& directory) {
 /// What the snapshot has and a restore does not bring back, or not in working order.
 void note_losses(SnapshotSurvey& survey, const Seal* seal, std::vector<std::string>& notes) {
   constexpr std::pair<Table, std::string_view> dropped[] = {
-      {Table::claims, "holders and waiters of fair locks"}, {Table::changes, "changes in history"}};
+      {Table::lock_requests, "holders and waiters of fair locks"},
+      {Table::changes, "changes in history"}};
   for (const auto& [table, what] : dropped) {
     const std::uint64_t count = survey.row_counts[table];
     if (count > 0) notes.push_back(fmt::format("Not restored: {} ({}).", what, count));

@@ -56,7 +56,7 @@ class SnapshotUpload final : public api::BodySink,
   std::shared_ptr<Work> work_;  ///< The snapshot thread's while busy_.
   std::string waiting_;
   bool busy_ = false;
-  Waiter idle_;
+  Condition idle_;
 };
 
 }  // namespace conclave::daemon

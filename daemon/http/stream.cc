@@ -41,11 +41,11 @@ constexpr StreamFormRow forms[] = {
 };
 
 /// The client waits as long as there is nothing for him.
-class FollowedChanges final : public api::NewsStream {
+class FollowedChanges final : public api::LiveStream {
  public:
-  FollowedChanges(Loop& loop, std::unique_ptr<Follower> follower)
-      : follower_(std::move(follower)), alarm_(loop.executor()) {
-    follower_->on_news([this] { alarm_.ring(); });
+  FollowedChanges(Loop& loop, std::unique_ptr<Watcher> watcher)
+      : watcher_(std::move(watcher)), alarm_(loop.executor()) {
+    watcher_->on_news([this] { alarm_.ring(); });
   }
 
   Task<Result<std::string>> next() override {
@@ -55,10 +55,10 @@ class FollowedChanges final : public api::NewsStream {
       co_await boost::asio::post(here, boost::asio::use_awaitable_t<Executor>{});
     }
     while (!is_gone_) {
-      std::string text = follower_->next();
-      has_more_ = follower_->patience() == Nanos{};
-      if (!text.empty() || follower_->is_over()) co_return text;
-      co_await alarm_.wait(follower_->patience(), as_result);
+      std::string text = watcher_->next();
+      has_more_ = watcher_->patience() == Nanos{};
+      if (!text.empty() || watcher_->is_over()) co_return text;
+      co_await alarm_.wait(watcher_->patience(), as_result);
     }
     co_return std::string();
   }
@@ -68,7 +68,7 @@ class FollowedChanges final : public api::NewsStream {
   }
 
  private:
-  const std::unique_ptr<Follower> follower_;
+  const std::unique_ptr<Watcher> watcher_;
   Alarm alarm_;
   bool has_more_ = false;  ///< When it last told something, there was more.
   bool is_gone_ = false;
@@ -110,13 +110,13 @@ Result<Nanos> period_of(const api::Request& request) {
                               format_duration(every_max));
 }
 
-Result<FollowOptions> parse_options(const api::Request& request, const StreamFormRow& form) {
+Result<WatchOptions> parse_options(const api::Request& request, const StreamFormRow& form) {
   std::vector<std::string> on;
   for (const auto& [name, value] : request.query) {
     if (name == "on") on.push_back(value);
   }
   const std::string filter(request.parameter("filter").value_or(""));
-  FollowOptions options;
+  WatchOptions options;
   CONCLAVE_TRY_ASSIGN(options.selection, Selection::parse(on, filter));
   CONCLAVE_TRY_ASSIGN(options.after, resume_position_of(request));
   CONCLAVE_TRY_ASSIGN(options.every, period_of(request));
@@ -161,11 +161,11 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
   const std::uint64_t revision = read_meta(whole_state(*context).rows()).revision;
   if (!options->after || options->after->revision > revision || options->ends ||
       !is_in_contact(context->replica)) {
-    const auto turn = co_await wait_for_turn(context, &requester, api::ReadOptions{});
-    if (!turn && options->form == StreamForm::sse && !options->is_relayed) {
-      co_return api::failure_as_event(turn.error().message);
+    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+    if (!barrier && options->form == StreamForm::sse && !options->is_relayed) {
+      co_return api::failure_as_event(barrier.error().message);
     }
-    if (!turn) co_return api::error_response(turn.error());
+    if (!barrier) co_return api::error_response(barrier.error());
   }
   const auto allowed = look_as(*context, requester, [](MaySee) {});
   if (!allowed) co_return api::error_response(allowed.error());
@@ -182,8 +182,8 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
   }
   context->streams.add();
   response.body = std::make_unique<FollowedChanges>(
-      context->loop, std::make_unique<Follower>(*context, feed_of(*context), context->stream_gaps,
-                                                std::move(requester), std::move(*options)));
+      context->loop, std::make_unique<Watcher>(*context, feed_of(*context), context->stream_gaps,
+                                               std::move(requester), std::move(*options)));
   co_return response;
 }
 

@@ -85,12 +85,12 @@ Task<api::Response> answer_reads(ServerContext* context, Requester requester, ap
   const Nanos began = context->clock.boot_now();
   auto options = read_options(request, *context->settings);
   if (!options.has_value()) co_return api::error_response(options.error());
-  auto turn = co_await wait_for_turn(context, &requester, std::move(*options));
-  if (!turn.has_value()) co_return api::error_response(turn.error());
+  auto barrier = co_await await_barrier(context, &requester, std::move(*options));
+  if (!barrier.has_value()) co_return api::error_response(barrier.error());
   const auto read = read_txn_now(*context, requester, txn);
   if (!read.has_value()) co_return api::error_response(read.error());
   context->txn_reads.observe(context->clock.boot_now() - began);
-  const ReadPermit& permit = turn->permit;
+  const ReadPermit& permit = barrier->permit;
   const std::string_view known = permit.known_leader && !read->is_refused ? "true" : "false";
   // Consul embeds its QueryMeta; LastContact is a Go duration there: nanoseconds.
   auto response = txn_response(

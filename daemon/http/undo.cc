@@ -50,12 +50,12 @@ struct PlanUndo {
   bool may_split = false;
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
-    const auto left = plan(rows, KeptPast(rows.all(), prefix), output);
+    const auto left = plan(rows, History(rows.all(), prefix), output);
     if (!left) return Evaluation::refused(left.error());
     return {.form = Form::binary, .fence = *left};
   }
 
-  Result<void> check_unchanged(const PermittedRows& rows, const KeptPast& kept) const {
+  Result<void> check_unchanged(const PermittedRows& rows, const History& kept) const {
     CONCLAVE_TRY(kept.check(seen));
     std::optional<std::string> changed;
     const bool has_values = compare_revisions(rows, kept, seen, kept.meta().revision,
@@ -71,7 +71,7 @@ struct PlanUndo {
     return has_values ? Result<void>() : refuse(values_not_kept);
   }
 
-  Result<std::uint64_t> plan(const PermittedRows& rows, const KeptPast& kept,
+  Result<std::uint64_t> plan(const PermittedRows& rows, const History& kept,
                              ListOutput& output) const {
     CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
     if (seen != 0) CONCLAVE_TRY(check_unchanged(rows, kept));
@@ -171,10 +171,10 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   if (!seen) co_return api::text_response(400, seen.error().message);
   // Of each key that changes it is asked later.
   const auto allowed =
-      check_right(*context, requester, api::Resource::key, api::Level::write, prefix);
+      check_permission(*context, requester, api::Resource::key, api::Level::write, prefix);
   if (!allowed) co_return api::error_response(allowed.error());
-  const auto turn = co_await wait_for_turn(context, &requester, {});
-  if (!turn) co_return api::error_response(turn.error());
+  const auto barrier = co_await await_barrier(context, &requester, {});
+  if (!barrier) co_return api::error_response(barrier.error());
   PlanUndo query{std::move(prefix), **to, *seen, request.has_parameter("batches")};
   const auto plan =
       co_await evaluate_anywhere(context, &requester, query_identity(request), std::move(query));

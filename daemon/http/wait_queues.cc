@@ -35,7 +35,7 @@ struct QueueChanges {
 };
 
 /// It may be different in a moment.
-bool will_pass(const Error& error) {
+bool is_transient(const Error& error) {
   return error.code == ErrorCode::no_leader || error.code == ErrorCode::unknown_outcome;
 }
 
@@ -60,9 +60,9 @@ struct TaskWaiter {
 };
 
 /// Lives as long as somebody stands in it.
-class TaskLine : public std::enable_shared_from_this<TaskLine> {
+class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
  public:
-  TaskLine(ServerContext& context, std::string queue)
+  WaitQueue(ServerContext& context, std::string queue)
       : context_(context), queue_(std::move(queue)) {}
 
   void join(const std::shared_ptr<TaskWaiter>& waiter, Nanos wait) {
@@ -83,15 +83,15 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
   /// Rings at the next change of the queue.
   class Bell final : public Subscriber {
    public:
-    explicit Bell(TaskLine& line) : line_(line) {}
+    explicit Bell(WaitQueue& line) : line_(line) {}
 
    private:
     void receive(std::shared_ptr<const Evaluation>) override {
-      TaskLine& line = line_;
+      WaitQueue& line = line_;
       line.listen();  // This is gone now.
       line.look();
     }
-    TaskLine& line_;
+    WaitQueue& line_;
   };
 
   void listen() {
@@ -109,7 +109,7 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
   /// Once for all that happens in this turn of the loop.
   void look() {
     if (std::exchange(is_looking_, true)) return;
-    context_.loop.at_end_of_turn([line = weak_from_this()] {
+    context_.loop.at_end_of_iteration([line = weak_from_this()] {
       if (const auto alive = line.lock()) alive->serve();
     });
   }
@@ -145,17 +145,17 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
     }
   }
 
-  static Task<void> take(std::shared_ptr<TaskLine> line, std::shared_ptr<TaskWaiter> waiter) {
+  static Task<void> take(std::shared_ptr<WaitQueue> line, std::shared_ptr<TaskWaiter> waiter) {
     ServerContext& context = line->context_;
     const auto outcome = co_await commit(&context, &waiter->requester, waiter->command);
     const bool has_failed = !outcome.has_value();
-    if (has_failed && will_pass(outcome.error()))
+    if (has_failed && is_transient(outcome.error()))
       co_await sleep_for(context.loop, take_retry_after);
     --line->trying_;
     waiter->tries = false;
     const bool is_taken = !has_failed && outcome->done;
     const bool goes_on = !waiter->is_over && !is_taken &&
-                         (!has_failed || will_pass(outcome.error())) && waiter->complete;
+                         (!has_failed || is_transient(outcome.error())) && waiter->complete;
     if (!goes_on) line->leave(waiter);
     // If this server is behind, the bell is going to ring.
     line->look();
@@ -181,17 +181,17 @@ class TaskLine : public std::enable_shared_from_this<TaskLine> {
   }
 
   /// Only a server that is current may say that there is no task.
-  static Task<void> end_wait(std::shared_ptr<TaskLine> line, std::shared_ptr<TaskWaiter> waiter) {
-    const auto turn = co_await wait_for_turn(&line->context_, nullptr, api::ReadOptions{});
+  static Task<void> end_wait(std::shared_ptr<WaitQueue> line, std::shared_ptr<TaskWaiter> waiter) {
+    const auto barrier = co_await await_barrier(&line->context_, nullptr, api::ReadOptions{});
     waiter->is_over = true;
     if (waiter->tries || !waiter->complete) co_return;
-    if (turn && line->ready_tasks() > line->trying_) {
+    if (barrier && line->ready_tasks() > line->trying_) {
       waiter->tries = true;
       ++line->trying_;
       co_return co_await take(std::move(line), std::move(waiter));
     }
     line->leave(waiter);
-    waiter->answer(turn ? no_task(line->queue_) : api::error_response(turn.error()));
+    waiter->answer(barrier ? no_task(line->queue_) : api::error_response(barrier.error()));
   }
 
   ServerContext& context_;
@@ -207,7 +207,7 @@ namespace {
 /// What remains of the request while its client waits.
 class ParkedTaker final : public api::Parked {
  public:
-  ParkedTaker(std::shared_ptr<TaskLine> line, std::shared_ptr<TaskWaiter> waiter, Nanos wait)
+  ParkedTaker(std::shared_ptr<WaitQueue> line, std::shared_ptr<TaskWaiter> waiter, Nanos wait)
       : line_(std::move(line)), waiter_(std::move(waiter)), wait_(wait) {}
   ~ParkedTaker() override {
     waiter_->complete = nullptr;
@@ -221,29 +221,29 @@ class ParkedTaker final : public api::Parked {
   }
 
  private:
-  const std::shared_ptr<TaskLine> line_;
+  const std::shared_ptr<WaitQueue> line_;
   const std::shared_ptr<TaskWaiter> waiter_;
   const Nanos wait_;
 };
 
 }  // namespace
 
-std::shared_ptr<TaskLines> TaskLines::of(ServerContext& context) {
-  if (context.task_lines == nullptr) context.task_lines = std::make_shared<TaskLines>(context);
-  return context.task_lines;
+std::shared_ptr<WaitQueues> WaitQueues::of(ServerContext& context) {
+  if (context.wait_queues == nullptr) context.wait_queues = std::make_shared<WaitQueues>(context);
+  return context.wait_queues;
 }
 
-std::shared_ptr<TaskLine> TaskLines::line_of(const std::string& queue) {
+std::shared_ptr<WaitQueue> WaitQueues::line_of(const std::string& queue) {
   std::erase_if(lines_, [](const auto& entry) { return entry.second.expired(); });
   auto line = lines_[queue].lock();
   if (line == nullptr) {
-    line = std::make_shared<TaskLine>(context_, queue);
+    line = std::make_shared<WaitQueue>(context_, queue);
     lines_[queue] = line;
   }
   return line;
 }
 
-api::Response TaskLines::answer_waiter(Requester requester, Command command, Nanos wait) {
+api::Response WaitQueues::answer_waiter(Requester requester, Command command, Nanos wait) {
   // His request may end before an attempt for him does.
   note_changes(requester, command.body);
   requester.audit = nullptr;
@@ -259,8 +259,8 @@ api::Response TaskLines::answer_waiter(Requester requester, Command command, Nan
 Task<api::Response> answer_taker(ServerContext* context, Outcome taken) {
   if (read_meta(whole_state(*context).rows()).revision < taken.revision) {
     // Another server leads: this one may have to catch up.
-    const auto turn = co_await wait_for_turn(context, nullptr, api::ReadOptions{});
-    if (!turn.has_value()) co_return api::error_response(turn.error());
+    const auto barrier = co_await await_barrier(context, nullptr, api::ReadOptions{});
+    if (!barrier.has_value()) co_return api::error_response(barrier.error());
   }
   const ReadSnapshot snapshot = whole_state(*context);
   const auto task = find_task(snapshot.rows(), taken.fence);

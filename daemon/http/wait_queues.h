@@ -23,13 +23,13 @@ namespace conclave::daemon {
 /// Which task, and which attempt at it: `<task>-<attempt>`.
 inline constexpr const char* task_header = "X-Conclave-Task";
 
-class TaskLine;
+class WaitQueue;
 
-class TaskLines : public std::enable_shared_from_this<TaskLines> {
+class WaitQueues : public std::enable_shared_from_this<WaitQueues> {
  public:
-  explicit TaskLines(ServerContext& context) : context_(context) {}
+  explicit WaitQueues(ServerContext& context) : context_(context) {}
   /// Those of the context's loop.
-  static std::shared_ptr<TaskLines> of(ServerContext& context);
+  static std::shared_ptr<WaitQueues> of(ServerContext& context);
 
   /// Answers with a task as soon as there is one for the worker, or that there is none when `wait`
   /// is over. A server that cannot know that answers 500. Requires: it may take one, and `command`
@@ -37,11 +37,11 @@ class TaskLines : public std::enable_shared_from_this<TaskLines> {
   api::Response answer_waiter(Requester requester, Command command, Nanos wait);
 
  private:
-  friend class TaskLine;
-  std::shared_ptr<TaskLine> line_of(const std::string& queue);
+  friend class WaitQueue;
+  std::shared_ptr<WaitQueue> line_of(const std::string& queue);
 
   ServerContext& context_;
-  std::map<std::string, std::weak_ptr<TaskLine>> lines_;
+  std::map<std::string, std::weak_ptr<WaitQueue>> lines_;
 };
 
 /// The answer to who has taken a task: its body. Requires: the outcome of that TakeTask, done.

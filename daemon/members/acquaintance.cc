@@ -65,7 +65,7 @@ Task<Discovery::Round> Discovery::introduce_all(std::vector<std::string> address
 
 /// An error: that one does not belong here.
 Result<void> Discovery::note(const Introduction& said) {
-  const NodeCard& card = said.card;
+  const NodeInfo& card = said.card;
   if (card.node.id == parts_.card().node.id) {
     if (card.rpc_address == parts_.card().rpc_address) return {};
     if (!takes_part_) {
@@ -114,7 +114,7 @@ Task<Result<std::string>> Discovery::on_introduce(std::string body) {
   co_return api::encode_record(own);
 }
 
-bool Discovery::lists_alive(const NodeCard& card) {
+bool Discovery::lists_alive(const NodeInfo& card) {
   const auto member = find_member(parts_.reader.open().rows(), card.node.node);
   return member && member->id == card.node.id &&
          member->status == static_cast<std::uint64_t>(api::MemberStatus::alive);

@@ -93,7 +93,7 @@ void Discovery::take_part() {
 }
 
 /// The record may be out of date, and can only be mended once there is a leader.
-void Discovery::tell_links(const NodeCard& card) const {
+void Discovery::tell_links(const NodeInfo& card) const {
   if (!takes_part_ || !card.is_initialised() || !parts_.callbacks.met) return;
   parts_.callbacks.met(card.node.id, card.rpc_address);
 }

@@ -26,7 +26,7 @@ constexpr Nanos who_timeout = std::chrono::seconds(1);
 /// In which a new leader hears of every server that lives.
 constexpr Nanos hearing_max = std::chrono::seconds(3);
 
-raft::Server server_of(const NodeCard& card) {
+raft::Server server_of(const NodeInfo& card) {
   return {{card.node.id}, id_from(card.incarnation), card.rpc_address, raft::Suffrage::learner};
 }
 
@@ -45,7 +45,7 @@ Task<Result<void>> LeaderDuties::admit(JoinRequest request) {
 }
 
 Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
-  const NodeCard& card = request.card;
+  const NodeInfo& card = request.card;
   if (auto same = check_same_cluster(parts_.card(), card); !same) co_return same;
   ClusterFacts facts = cluster_facts(card);
   if (card.node.id != parts_.card().node.id && is_contested(card, facts)) {
@@ -100,7 +100,7 @@ Task<Result<void>> LeaderDuties::admit_in_turn(JoinRequest request) {
   co_return Result<void>();
 }
 
-Task<ClusterFacts> LeaderDuties::look_around(NodeCard card, ClusterFacts facts) {
+Task<ClusterFacts> LeaderDuties::look_around(NodeInfo card, ClusterFacts facts) {
   const auto itself = co_await who_answers_at(card.rpc_address);
   facts.is_where_it_says = itself && itself->node.id == card.node.id;
   const std::string former = former_address(card, facts);
@@ -113,7 +113,7 @@ Task<ClusterFacts> LeaderDuties::look_around(NodeCard card, ClusterFacts facts) 
   co_return facts;
 }
 
-Task<std::optional<NodeCard>> LeaderDuties::who_answers_at(std::string address) {
+Task<std::optional<NodeInfo>> LeaderDuties::who_answers_at(std::string address) {
   const std::string request = api::encode_record(Introduction{.card = parts_.card()});
   const auto reply =
       co_await parts_.rpc.call(std::move(address), api::RpcMethod::introduce, request, who_timeout);
@@ -164,7 +164,7 @@ Task<Result<void>> LeaderDuties::let_go_in_turn(LeaveRequest request) {
 }
 
 /// Who has the name that a newcomer wants hears of it, for its own log.
-Task<void> LeaderDuties::tell_namesake(NodeCard newcomer) {
+Task<void> LeaderDuties::tell_namesake(NodeInfo newcomer) {
   const auto member = find_member(parts_.reader.open().rows(), newcomer.node.node);
   // This server has said so.
   const bool is_self = member && member->id == parts_.card().node.id;

@@ -19,7 +19,7 @@
 namespace conclave::daemon {
 
 struct AgentMembershipOptions {
-  NodeCard card;                        ///< `server` is false.
+  NodeInfo card;                        ///< `server` is false.
   std::vector<std::string> start_join;  ///< As written; tried once.
   std::vector<std::string> retry_join;  ///< Tried whenever no server is reached.
   Nanos retry_interval{std::chrono::seconds(30)};

@@ -2,7 +2,7 @@
 
 namespace conclave::daemon {
 
-Task<Result<TurnTaking::Turn>> TurnTaking::take() {
+Task<Result<AsyncMutex::Turn>> AsyncMutex::take() {
   const Nanos deadline = clock_.boot_now() + patience_;
   if (taken_ && waiter_.waiting() >= waiting_max_) {
     co_return fail(ErrorCode::too_many, "too many changes of the members are waiting; try again");

@@ -13,15 +13,15 @@
 namespace conclave::daemon {
 
 /// Owned by one loop. Turns that outlive it (frames that die with the loop) end without effect.
-class TurnTaking {
+class AsyncMutex {
  public:
   /// At most `waiting_max` wait, each for at most `patience`; then too_many or unavailable.
-  TurnTaking(Loop& loop, const Clock& clock, std::size_t waiting_max, Nanos patience)
+  AsyncMutex(Loop& loop, const Clock& clock, std::size_t waiting_max, Nanos patience)
       : clock_(clock), waiting_max_(waiting_max), patience_(patience), waiter_(loop) {}
 
   class Turn {
    public:
-    explicit Turn(TurnTaking& owner) : owner_(&owner), alive_(owner.alive_) { owner.taken_ = true; }
+    explicit Turn(AsyncMutex& owner) : owner_(&owner), alive_(owner.alive_) { owner.taken_ = true; }
     ~Turn() {
       if (owner_ == nullptr || alive_.expired()) return;
       owner_->taken_ = false;
@@ -32,7 +32,7 @@ class TurnTaking {
     Turn& operator=(Turn&&) = delete;
 
    private:
-    TurnTaking* owner_;
+    AsyncMutex* owner_;
     std::weak_ptr<bool> alive_;
   };
 
@@ -42,7 +42,7 @@ class TurnTaking {
   const Clock& clock_;
   const std::size_t waiting_max_;
   const Nanos patience_;
-  Waiter waiter_;
+  Condition waiter_;
   bool taken_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -7,14 +7,14 @@
 namespace conclave::daemon {
 namespace {
 
-FirstMember first_member(const NodeCard& card) {
+FirstMember first_member(const NodeInfo& card) {
   return {.id = card.node.id,
           .name = card.node.node,
           .incarnation = card.incarnation,
           .address = card.rpc_address};
 }
 
-bool names(const BootstrapProposal& proposal, const NodeCard& server) {
+bool names(const BootstrapProposal& proposal, const NodeInfo& server) {
   return std::ranges::any_of(proposal.members, [&](const FirstMember& member) {
     return member.id == server.node.id && member.incarnation == server.incarnation;
   });
@@ -29,14 +29,14 @@ bool is_well_formed(const BootstrapProposal& proposal) {
 
 }  // namespace
 
-bool are_founders(const NodeCard& a, const NodeCard& b) {
+bool are_founders(const NodeInfo& a, const NodeInfo& b) {
   return a.server && b.server && !a.is_initialised() && !b.is_initialised() && a.expect > 1 &&
          a.expect == b.expect && a.node.datacenter == b.node.datacenter;
 }
 
-std::optional<BootstrapProposal> proposal_due(const NodeCard& self,
+std::optional<BootstrapProposal> proposal_due(const NodeInfo& self,
                                               const std::optional<BootstrapProposal>& accepted,
-                                              std::span<const NodeCard> heard,
+                                              std::span<const NodeInfo> heard,
                                               const UuidBytes& fresh_id) {
   if (self.is_initialised() || self.expect < 2) return std::nullopt;
   if (accepted) {
@@ -46,7 +46,7 @@ std::optional<BootstrapProposal> proposal_due(const NodeCard& self,
   BootstrapProposal proposal{.cluster_id = id_bytes(fresh_id),
                              .datacenter = self.node.datacenter,
                              .members = {first_member(self)}};
-  for (const NodeCard& other : heard) {
+  for (const NodeInfo& other : heard) {
     if (other.node.id == self.node.id) continue;
     // With a cluster within reach there is nothing to found.
     if (other.server && other.is_initialised()) return std::nullopt;
@@ -59,7 +59,7 @@ std::optional<BootstrapProposal> proposal_due(const NodeCard& self,
   return proposal;
 }
 
-Result<void> judge_proposal(const NodeCard& self, const std::optional<BootstrapProposal>& accepted,
+Result<void> judge_proposal(const NodeInfo& self, const std::optional<BootstrapProposal>& accepted,
                             const BootstrapProposal& proposal) {
   if (self.is_initialised()) {
     if (self.cluster_id == proposal.cluster_id) return {};
@@ -115,7 +115,7 @@ raft::Configuration first_configuration(const BootstrapProposal& proposal) {
   return configuration;
 }
 
-std::optional<std::string> expectation_conflict(const NodeCard& self, const NodeCard& other) {
+std::optional<std::string> expectation_conflict(const NodeInfo& self, const NodeInfo& other) {
   const bool both_wait = self.server && other.server && !self.is_initialised() &&
                          !other.is_initialised() && self.expect > 0 && other.expect > 0;
   if (!both_wait || self.expect == other.expect) return std::nullopt;

@@ -33,21 +33,21 @@ struct BootstrapPromise {
 
 /// Whether these two servers wait for each other: no log, the same expectation of two or more, the
 /// same datacenter.
-bool are_founders(const NodeCard& a, const NodeCard& b);
+bool are_founders(const NodeInfo& a, const NodeInfo& b);
 
 /// What `self` proposes now, if anything: what it has proposed and accepted before; or, when it has
 /// accepted nothing, the founders among `heard` and itself if they are exactly as many as expected,
 /// none has accepted anything, and its id is the lowest. `heard` may contain `self` and names each
 /// server once. `fresh_id`: 16 random bytes.
-std::optional<BootstrapProposal> proposal_due(const NodeCard& self,
+std::optional<BootstrapProposal> proposal_due(const NodeInfo& self,
                                               const std::optional<BootstrapProposal>& accepted,
-                                              std::span<const NodeCard> heard,
+                                              std::span<const NodeInfo> heard,
                                               const UuidBytes& fresh_id);
 
 /// Whether `self` may accept the proposal, or has accepted it already. The caller writes the
 /// promise before it answers. Refusals are `exists` (another one was accepted, or there is a log)
 /// and bad_request, with sentences that name both sides.
-Result<void> judge_proposal(const NodeCard& self, const std::optional<BootstrapProposal>& accepted,
+Result<void> judge_proposal(const NodeInfo& self, const std::optional<BootstrapProposal>& accepted,
                             const BootstrapProposal& proposal);
 
 /// True when hearing of an initialised server of `cluster_id` tells that what was accepted here has
@@ -59,7 +59,7 @@ bool is_committed_by(const std::optional<BootstrapProposal>& accepted,
 raft::Configuration first_configuration(const BootstrapProposal& proposal);
 
 /// Two servers that wait for different numbers; nullopt when they agree or do not wait.
-std::optional<std::string> expectation_conflict(const NodeCard& self, const NodeCard& other);
+std::optional<std::string> expectation_conflict(const NodeInfo& self, const NodeInfo& other);
 
 /// "n1 (id), n2 (id)".
 std::string member_names(const BootstrapProposal& proposal);

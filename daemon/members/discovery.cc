@@ -38,7 +38,7 @@ std::string joined(const std::vector<std::string>& texts) {
 Discovery::Discovery(MembershipParts& parts) : parts_(parts) {}
 
 bool Discovery::is_admitted() const {
-  const NodeCard& card = parts_.card();
+  const NodeInfo& card = parts_.card();
   if (!card.server) return !presented_.empty();
   return card.is_initialised() && raft::find_member(parts_.raft.configuration(), {card.node.id},
                                                     id_from(card.incarnation)) != nullptr;
@@ -82,7 +82,7 @@ Task<void> Discovery::seek() {
 
 /// When it changes, and once a minute.
 void Discovery::tell_search(const Round& round) {
-  const NodeCard& card = parts_.card();
+  const NodeInfo& card = parts_.card();
   const raft::Configuration configuration = parts_.raft.configuration();
   Search search{.self = card.node.node,
                 .has_cluster = !configuration.servers.empty(),

@@ -77,7 +77,7 @@ class Discovery {
   };
   Task<Round> introduce_all(std::vector<std::string> addresses);
   Result<void> note(const Introduction& said);
-  bool lists_alive(const NodeCard& card);
+  bool lists_alive(const NodeInfo& card);
   std::vector<std::string> addresses_to_try() const;
   void forget_silent();
 
@@ -92,7 +92,7 @@ class Discovery {
   Task<void> look_for_twin();
   void refuse_for_good(const std::string& why);
   void take_part();
-  void tell_links(const NodeCard& card) const;
+  void tell_links(const NodeInfo& card) const;
 
   // founding.cc
   Task<void> find_cluster();

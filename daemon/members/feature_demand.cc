@@ -11,7 +11,7 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos answer_max = std::chrono::seconds(5);
+constexpr Nanos version_call_timeout = std::chrono::seconds(5);
 /// Who asks again meanwhile is told the same.
 constexpr Nanos pause_after_failure = std::chrono::seconds(1);
 
@@ -50,13 +50,14 @@ Task<void> FeatureDemand::raise(std::uint64_t level, int attempts) {
 Task<Result<void>> FeatureDemand::ask_servers(std::uint64_t level) {
   const std::string self = replica_.leader().leader_id;
   const std::string question =
-      api::encode_record(SealCard{.feature_level = supported_feature_level, .keys = {}});
+      api::encode_record(SealExchange{.feature_level = supported_feature_level, .keys = {}});
   for (const raft::Server& server : raft_.configuration().servers) {
     if (server.id.value == self) continue;
     const std::string who = "server " + server.address;
-    const auto reply = co_await rpc_.call(server.address, exchange_seal, question, answer_max);
+    const auto reply =
+        co_await rpc_.call(server.address, exchange_seal, question, version_call_timeout);
     if (!reply) co_return fail(who, reply.error());
-    const auto card = api::decode_record<SealCard>(*reply);
+    const auto card = api::decode_record<SealExchange>(*reply);
     if (!card) co_return fail(who, card.error());
     if (card->feature_level < level) {
       co_return fail(ErrorCode::failed, who + " has an earlier version");

@@ -23,10 +23,10 @@ UuidBytes random_id() { return id_from({random_bytes(UuidBytes{}.size())}); }
 
 Task<void> Discovery::find_cluster() {
   forget_silent();
-  std::vector<NodeCard> cards;
-  const NodeCard* cluster = nullptr;
+  std::vector<NodeInfo> cards;
+  const NodeInfo* cluster = nullptr;
   for (const auto& [id, known] : known_) cards.push_back(known.said.card);
-  for (const NodeCard& card : cards) {
+  for (const NodeInfo& card : cards) {
     if (!card.is_initialised()) continue;
     if (cluster != nullptr && cluster->cluster_id != card.cluster_id) {
       say("two clusters", fmt::format("{} belongs to cluster {} and {} to cluster {}: this server "
@@ -145,7 +145,7 @@ Result<void> Discovery::become_member(NewLog log) {
     parts_.callbacks.give_up("cannot write the log: " + made.error().message);
     return made;
   }
-  NodeCard& card = parts_.options.card;
+  NodeInfo& card = parts_.options.card;
   card.cluster_id = id_bytes(log.cluster_id);
   card.recovery_epoch = log.recovery_epoch;
   card.accepted = {};
@@ -168,7 +168,7 @@ Result<void> Discovery::start() {
       list->done = false;
     }
   }
-  NodeCard& card = parts_.options.card;
+  NodeInfo& card = parts_.options.card;
   parts_.names.meet(card.node.id, card.node.node);
   leader_seen_ = parts_.clock.boot_now();
   const bool was_asked = !start_join_.done || !retry_join_.done;

@@ -22,19 +22,19 @@ const api::Member* member_of_id(const ClusterFacts& cluster, const std::string& 
   return at == cluster.members.end() ? nullptr : &*at;
 }
 
-std::string described(const NodeCard& card) {
+std::string described(const NodeInfo& card) {
   return fmt::format("{} ({}, {})", card.node.node, card.node.id, card.rpc_address);
 }
 
-bool is_at_place_of(const NodeCard& card, const api::Member& member) {
+bool is_at_place_of(const NodeInfo& card, const api::Member& member) {
   return member.address == card.node.address && member.port == card.serf_port;
 }
 
-bool has_name_of(const NodeCard& card, const api::Member& member) {
+bool has_name_of(const NodeInfo& card, const api::Member& member) {
   return member.id != card.node.id && equal_ignoring_case(member.name, card.node.node);
 }
 
-Result<void> take_name(const NodeCard& card, const ClusterFacts& cluster, JoinDecision& decision) {
+Result<void> take_name(const NodeInfo& card, const ClusterFacts& cluster, JoinDecision& decision) {
   for (const api::Member& member : cluster.members) {
     if (member.id == card.node.id) {
       if (!equal_ignoring_case(member.name, card.node.node)) decision.forget.push_back(member.name);
@@ -57,7 +57,7 @@ Result<void> take_name(const NodeCard& card, const ClusterFacts& cluster, JoinDe
   return {};
 }
 
-Result<void> take_address(const NodeCard& card, const ClusterFacts& cluster,
+Result<void> take_address(const NodeInfo& card, const ClusterFacts& cluster,
                           JoinDecision& decision) {
   // A member that moved to where another one was: that one has moved too, or is down, and stays.
   if (raft::find_server(cluster.configuration, {card.node.id}) != nullptr) return {};
@@ -81,7 +81,7 @@ Result<void> take_address(const NodeCard& card, const ClusterFacts& cluster,
 
 Result<void> take_place(const JoinRequest& request, const ClusterFacts& cluster,
                         JoinDecision& decision) {
-  const NodeCard& card = request.card;
+  const NodeInfo& card = request.card;
   const raft::NodeId id{card.node.id};
   const raft::Server* known = raft::find_server(cluster.configuration, id);
   if (known == nullptr) {
@@ -105,7 +105,7 @@ Result<void> take_place(const JoinRequest& request, const ClusterFacts& cluster,
 
 }  // namespace
 
-Result<void> check_same_cluster(const NodeCard& self, const NodeCard& other) {
+Result<void> check_same_cluster(const NodeInfo& self, const NodeInfo& other) {
   if (self.node.datacenter != other.node.datacenter) {
     return fail(
         ErrorCode::bad_request,
@@ -122,8 +122,8 @@ Result<void> check_same_cluster(const NodeCard& self, const NodeCard& other) {
   }
   if (self.recovery_epoch != other.recovery_epoch) {
     const bool other_is_old = other.recovery_epoch < self.recovery_epoch;
-    const NodeCard& old = other_is_old ? other : self;
-    const NodeCard& recovered = other_is_old ? self : other;
+    const NodeInfo& old = other_is_old ? other : self;
+    const NodeInfo& recovered = other_is_old ? self : other;
     return fail(ErrorCode::bad_request,
                 fmt::format("{} dates from before this cluster was recovered (epoch {}, {} is at "
                             "{}): start it with an empty data directory",
@@ -133,7 +133,7 @@ Result<void> check_same_cluster(const NodeCard& self, const NodeCard& other) {
   return {};
 }
 
-std::optional<std::string> name_conflict(const NodeCard& self, const NodeCard& other) {
+std::optional<std::string> name_conflict(const NodeInfo& self, const NodeInfo& other) {
   const bool same_name = equal_ignoring_case(self.node.node, other.node.node);
   if (!same_name || self.node.id == other.node.id) return std::nullopt;
   return fmt::format(
@@ -142,7 +142,7 @@ std::optional<std::string> name_conflict(const NodeCard& self, const NodeCard& o
       self.node.node, other.node.id, other.node.address, self.node.id);
 }
 
-bool is_contested(const NodeCard& card, const ClusterFacts& cluster) {
+bool is_contested(const NodeInfo& card, const ClusterFacts& cluster) {
   const bool by_member = std::ranges::any_of(cluster.members, [&](const api::Member& member) {
     const bool is_same_place = is_at_place_of(card, member);
     return !is_gone(member) &&
@@ -155,7 +155,7 @@ bool is_contested(const NodeCard& card, const ClusterFacts& cluster) {
   });
 }
 
-std::string former_address(const NodeCard& card, const ClusterFacts& cluster) {
+std::string former_address(const NodeInfo& card, const ClusterFacts& cluster) {
   const raft::Server* server = raft::find_server(cluster.configuration, {card.node.id});
   if (server != nullptr) return server->address == card.rpc_address ? "" : server->address;
   for (const api::Member& member : cluster.members) {
@@ -168,7 +168,7 @@ std::string former_address(const NodeCard& card, const ClusterFacts& cluster) {
 }
 
 Result<JoinDecision> judge_join(const JoinRequest& request, const ClusterFacts& cluster) {
-  const NodeCard& card = request.card;
+  const NodeInfo& card = request.card;
   if (card.node.node.empty() || card.node.id.empty()) {
     return fail(ErrorCode::bad_request, "a node that joins needs a name and an id");
   }

@@ -32,9 +32,9 @@ struct ClusterFacts {
 
 /// Whether the record has something against it that only those concerned can clear up: its id at
 /// another address, or somebody else who lives under its name or at its address.
-bool is_contested(const NodeCard& card, const ClusterFacts& cluster);
+bool is_contested(const NodeInfo& card, const ClusterFacts& cluster);
 /// Where the node of that id is on record, if that is not where the newcomer is; else "".
-std::string former_address(const NodeCard& card, const ClusterFacts& cluster);
+std::string former_address(const NodeInfo& card, const ClusterFacts& cluster);
 
 /// What is to be done before the member table shows the node alive; in this order.
 struct JoinDecision {
@@ -64,10 +64,10 @@ Result<void> check_speaker(const api::RpcPeer& peer, const std::string& id,
 
 /// That two nodes belong together: datacenter, cluster, recovery epoch. Either may have no cluster
 /// yet. `self` speaks.
-Result<void> check_same_cluster(const NodeCard& self, const NodeCard& other);
+Result<void> check_same_cluster(const NodeInfo& self, const NodeInfo& other);
 
 /// For the log of `self`, when another node has its name; nullopt: it has not.
-std::optional<std::string> name_conflict(const NodeCard& self, const NodeCard& other);
+std::optional<std::string> name_conflict(const NodeInfo& self, const NodeInfo& other);
 
 /// Whether a server may leave the configuration: true = remove it, false = it is not in it, or it
 /// is the only voter and just stops. An error: those who stay would have no majority alive.

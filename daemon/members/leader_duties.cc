@@ -58,7 +58,7 @@ Task<void> LeaderDuties::round() {
 /// This server's own registration, and what a new cluster begins with.
 Task<void> LeaderDuties::establish() {
   const std::uint64_t leadership = leadership_;
-  const NodeCard& card = parts_.card();
+  const NodeInfo& card = parts_.card();
   JoinRequest self{.card = card};
   auto done = co_await admit(std::move(self));
   if (done && !read_autopilot(parts_.reader.open().rows())) {

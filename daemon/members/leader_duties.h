@@ -55,9 +55,9 @@ class LeaderDuties {
 
   Task<Result<void>> admit_in_turn(JoinRequest request);
   /// Asks those whom the newcomer's card contradicts.
-  Task<ClusterFacts> look_around(NodeCard card, ClusterFacts facts);
-  Task<std::optional<NodeCard>> who_answers_at(std::string address);
-  Task<void> tell_namesake(NodeCard newcomer);
+  Task<ClusterFacts> look_around(NodeInfo card, ClusterFacts facts);
+  Task<std::optional<NodeInfo>> who_answers_at(std::string address);
+  Task<void> tell_namesake(NodeInfo newcomer);
   std::string rpc_address_of(const api::Member& member) const;
   /// Asks it now.
   Task<bool> answers(api::Member member);
@@ -82,13 +82,13 @@ class LeaderDuties {
   std::vector<std::string> members_to_look_at();
   std::vector<MemberFacts> read_facts(std::span<const std::string> names);
   /// As far as they concern a node that wants to join.
-  ClusterFacts cluster_facts(const NodeCard& card);
+  ClusterFacts cluster_facts(const NodeInfo& card);
   Heard heard_of(const std::string& id, const std::vector<raft::PeerStanding>& peers) const;
   /// By what raft heard of that server lately.
   bool is_heard(const std::string& id);
 
   MembershipParts& parts_;
-  TurnTaking turns_;
+  AsyncMutex turns_;
   NodeLeases leases_;
   MemberIndex index_;
   std::string looked_at_;  ///< The last key of the index whose turn it was.

@@ -209,7 +209,7 @@ bool Membership::is_only_voter() const {
 
 Task<Result<void>> Membership::leave_on_main() {
   discovery_.pause();
-  const NodeCard& card = parts_.card();
+  const NodeInfo& card = parts_.card();
   const bool belongs = !card.server || !parts_.raft.configuration().servers.empty();
   // The last one stops, and is what it was when it starts again.
   const bool stays = card.server && is_only_voter();

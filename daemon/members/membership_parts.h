@@ -27,7 +27,7 @@ struct MembershipParts {
   NodeNames names{reader};
   SecurityPort* security = nullptr;  ///< Set before Membership::start().
 
-  const NodeCard& card() const { return options.card; }
+  const NodeInfo& card() const { return options.card; }
 };
 
 /// One call to another node, or the error with the address before it.

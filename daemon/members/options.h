@@ -22,7 +22,7 @@
 namespace conclave::daemon {
 
 /// Access control, as far as the leader sees to it (acl_reconciler.h).
-struct AccessUpkeepOptions {
+struct AclReconcilerOptions {
   bool enabled = false;
   std::string initial_management;  ///< Secret of a token that may do everything; "" = none.
   std::shared_ptr<Seal> seal;      ///< Of every server, because a leader shares its keys.
@@ -31,7 +31,7 @@ struct AccessUpkeepOptions {
 struct MembershipOptions {
   /// This node. With a log: its incarnation, cluster id and recovery epoch are the log's; without
   /// one they are empty.
-  NodeCard card;
+  NodeInfo card;
   std::string promise_path;             ///< "<data_dir>/raft/bootstrap".
   std::string left_path;                ///< "<data_dir>/raft/left": left and not come back.
   std::string copy_path;                ///< "<data_dir>/raft/copy": address_change.cc.
@@ -44,7 +44,7 @@ struct MembershipOptions {
   api::AutopilotConfig autopilot;  ///< Of a new cluster.
   LeaseOptions leases;
   UpkeepOptions upkeep;
-  AccessUpkeepOptions access;
+  AclReconcilerOptions access;
   std::string domain = "consul";  ///< Of DNS, and of the names in certificates.
   /// `auto_encrypt.allow_tls`: agents get certificates without a join token, also in an open
   /// cluster.

@@ -53,9 +53,9 @@ std::vector<CommandBody> upkeep_of(const MemberFacts& facts, const UpkeepOptions
 
 // --- registration.cc: as Consul shows its members
 /// A node as /v1/agent/members shows it.
-api::Member member_of(const NodeCard& card, api::MemberStatus status);
+api::Member member_of(const NodeInfo& card, api::MemberStatus status);
 /// Its node, serfHealth, and for servers the `consul` service.
-Register registration_of(const NodeCard& card);
+Register registration_of(const NodeInfo& card);
 api::HealthCheck serf_health(const std::string& node, bool alive);
 api::NodeService consul_service(std::int64_t port);
 

@@ -17,7 +17,7 @@
 namespace conclave::daemon {
 
 /// A node as it presents itself.
-struct NodeCard {
+struct NodeInfo {
   api::Node node;  ///< As its agent registers it: id, name, address, datacenter, tags, meta.
   bool server = true;
   std::int64_t serf_port = 8301;
@@ -32,10 +32,10 @@ struct NodeCard {
   api::Bytes accepted;  ///< Cluster id of the first configuration that it has accepted.
 
   bool is_initialised() const { return !cluster_id.data.empty(); }
-  friend bool operator==(const NodeCard&, const NodeCard&) = default;
+  friend bool operator==(const NodeInfo&, const NodeInfo&) = default;
   static constexpr auto fields() {
     using api::field;
-    using C = NodeCard;
+    using C = NodeInfo;
     return api::FieldTable{field(1, "Node", &C::node),
                            field(2, "Server", &C::server),
                            field(3, "SerfPort", &C::serf_port),
@@ -53,7 +53,7 @@ struct NodeCard {
 
 /// Request and reply of introduce: whoever knows servers tells the other.
 struct Introduction {
-  NodeCard card;
+  NodeInfo card;
   std::string leader_address;        ///< "" = none known.
   std::vector<std::string> servers;  ///< RPC addresses of the servers known, at most servers_max.
   bool lists_you_alive = false;      ///< Reply: the member table here has the caller alive.
@@ -70,7 +70,7 @@ struct Introduction {
 
 /// "Here I am", to the leader. Of a member: every time it finds a new leader. Of others: let me in.
 struct JoinRequest {
-  NodeCard card;
+  NodeInfo card;
   /// Somebody asked for this: a join list, a command, a first start. Without it a server that was
   /// removed is not let in again.
   bool wants_in = false;

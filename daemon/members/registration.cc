@@ -33,7 +33,7 @@ api::NodeService consul_service(std::int64_t port) {
           .port = port};
 }
 
-api::Member member_of(const NodeCard& card, api::MemberStatus status) {
+api::Member member_of(const NodeInfo& card, api::MemberStatus status) {
   api::Member member{.id = card.node.id,
                      .name = card.node.node,
                      .address = card.node.address,
@@ -57,7 +57,7 @@ api::Member member_of(const NodeCard& card, api::MemberStatus status) {
   return member;
 }
 
-Register registration_of(const NodeCard& card) {
+Register registration_of(const NodeInfo& card) {
   Register registration{.node = card.node, .checks = {serf_health(card.node.node, true)}};
   if (card.server) registration.service = consul_service(card.server_port);
   return registration;

@@ -15,13 +15,13 @@ namespace conclave::daemon {
 inline constexpr api::RpcMethod exchange_seal{14};
 
 /// Request and reply of exchange_seal. Fields are only ever added.
-struct SealCard {
+struct SealExchange {
   std::uint64_t feature_level = 0;  ///< The largest that this version can apply.
   std::vector<api::Bytes> keys;     ///< Of the seal (base/run/seal.h).
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "FeatureLevel", &SealCard::feature_level),
-                           api::field(2, "Keys", &SealCard::keys)};
+    return api::FieldTable{api::field(1, "FeatureLevel", &SealExchange::feature_level),
+                           api::field(2, "Keys", &SealExchange::keys)};
   }
 };
 

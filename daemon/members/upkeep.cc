@@ -193,11 +193,11 @@ std::vector<MemberFacts> LeaderDuties::read_facts(std::span<const std::string> n
 }
 
 /// Servers, whoever has its name, and whoever has its id.
-ClusterFacts LeaderDuties::cluster_facts(const NodeCard& node) {
+ClusterFacts LeaderDuties::cluster_facts(const NodeInfo& node) {
   std::vector<std::string> names = members().servers();
   for (std::string& name : index_.names_of(node.node.id)) names.push_back(std::move(name));
   names.push_back(node.node.node);
-  const NodeCard& card = parts_.card();
+  const NodeInfo& card = parts_.card();
   return {.cluster_id = card.cluster_id,
           .recovery_epoch = card.recovery_epoch,
           .datacenter = card.node.datacenter,

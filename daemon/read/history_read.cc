@@ -78,7 +78,7 @@ class EntryCursor {
 
 }  // namespace
 
-void visit_versions(const KeptPast& kept, std::uint64_t before,
+void visit_versions(const History& kept, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit) {
   const ReadRows& rows = kept.rows();
   const std::string row_key = kv_key(kept.keys());
@@ -88,7 +88,7 @@ void visit_versions(const KeptPast& kept, std::uint64_t before,
     return after == deletions.begin() ? 0 : *std::prev(after);
   };
   std::optional<std::string_view> row = rows.get(row_key);
-  std::optional<PastRows> past;
+  std::optional<RowsAtRevision> past;
   if (before != 0) row = past.emplace(kept, before - 1).get(row_key);
   const std::uint64_t end = before == 0 ? UINT64_MAX : before;
   std::uint64_t revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(end);

@@ -14,7 +14,7 @@ namespace conclave::daemon {
 /// The versions of the key kept.keys(), newest first, that were made before revision `before` (0 =
 /// all), until the visitor returns false. The last one may be older than what is kept: then it is
 /// not known who made it and when. Requires: `before` is 0 or a revision that is kept.
-void visit_versions(const KeptPast& kept, std::uint64_t before,
+void visit_versions(const History& kept, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit);
 
 /// The keys below `prefix` whose value or flags differ between two states, or that exist in one of

@@ -18,44 +18,45 @@ std::string text_unless_zero(Nanos time) {
   return time == Nanos{} ? std::string() : format_duration(time);
 }
 
-api::LockClaim shown(const Claim& claim) {
-  const Stake& newest = claim.stakes.back();
-  return {.fence = claim.fence,
-          .owner = claim.owner,
-          .label = claim.label,
-          .text = claim.text,
-          .since = format_utc(claim.since),
-          .limit = claim.limit,
-          .locks = claim.locks,
-          .session = is_carrier_id(newest.session) ? "" : newest.session,
+api::LockParticipant shown(const LockRequest& lock_request) {
+  const Hold& newest = lock_request.holds.back();
+  return {.fence = lock_request.fence,
+          .owner = lock_request.owner,
+          .label = lock_request.label,
+          .text = lock_request.text,
+          .since = format_utc(lock_request.since),
+          .limit = lock_request.limit,
+          .locks = lock_request.locks,
+          .session = is_connection_lease(newest.session) ? "" : newest.session,
           .ttl = text_unless_zero(std::chrono::milliseconds(newest.ttl_ms)),
-          .refill = text_unless_zero(std::chrono::microseconds(claim.refill_us)),
-          .times = claim.times(),
-          .revoked = claim.is_revoked};
+          .refill = text_unless_zero(std::chrono::microseconds(lock_request.refill_us)),
+          .times = lock_request.times(),
+          .revoked = lock_request.is_revoked};
 }
 
-std::vector<api::LockClaim> first_claims(const ReadRows& rows, std::string_view lock, bool holds,
-                                         std::size_t most = lock_claims_shown_max) {
-  std::vector<api::LockClaim> claims;
-  visit_claims(rows, lock, holds, [&](const Claim& claim) {
-    claims.push_back(shown(claim));
-    return claims.size() < most;
+std::vector<api::LockParticipant> first_lock_requests(
+    const ReadRows& rows, std::string_view lock, bool is_holder,
+    std::size_t most = lock_participants_shown_max) {
+  std::vector<api::LockParticipant> lock_requests;
+  visit_lock_requests(rows, lock, is_holder, [&](const LockRequest& lock_request) {
+    lock_requests.push_back(shown(lock_request));
+    return lock_requests.size() < most;
   });
-  return claims;
+  return lock_requests;
 }
 
 std::optional<std::uint64_t> place_of(const ReadRows& rows, std::string_view lock,
                                       std::string_view owner) {
   if (owner.empty()) return std::nullopt;
-  const auto ref = read_row<ClaimRef>(rows, claim_by_owner_key(lock, owner));
-  const auto claim = ref ? find_claim(rows, ref->fence) : std::nullopt;
-  if (!claim) return std::nullopt;
-  return claim->holds ? 0 : count_waiting_through(rows, lock, claim->fence);
+  const auto ref = read_row<LockRequestRef>(rows, lock_request_by_owner_key(lock, owner));
+  const auto lock_request = ref ? find_lock_request(rows, ref->fence) : std::nullopt;
+  if (!lock_request) return std::nullopt;
+  return lock_request->is_holder ? 0 : count_waiting_through(rows, lock, lock_request->fence);
 }
 
 /// "" if it has given none.
-std::string quoted_name(const api::LockClaim& claim) {
-  const std::string& name = claim.label.empty() ? claim.owner : claim.label;
+std::string quoted_name(const api::LockParticipant& lock_request) {
+  const std::string& name = lock_request.label.empty() ? lock_request.owner : lock_request.label;
   return name.empty() ? "" : in_quotes(name);
 }
 
@@ -66,15 +67,15 @@ std::string refusal_text(const ReadRows& rows, const std::vector<std::string>& l
   for (const std::string& name : locks) {
     const auto lock = find_lock(rows, name);
     if (!lock || lock->has_place(limit)) continue;
-    const api::LockClaim holder = first_claims(rows, name, true, 1).at(0);
+    const api::LockParticipant holder = first_lock_requests(rows, name, true, 1).at(0);
     const std::string who = quoted_name(holder);
-    const bool waits_itself = own != 0 && rows.get(claim_by_lock_key(name, false, own));
+    const bool waits_itself = own != 0 && rows.get(lock_request_by_lock_key(name, false, own));
     return "lock " + in_quotes(name) + " is held " + (who.empty() ? "" : "by " + who + " ") +
            "since " + holder.since + ", and " +
            std::to_string(lock->waiting - (waits_itself ? 1 : 0)) + " wait for it\n";
   }
   for (const std::string& name : locks) {
-    const std::vector<api::LockClaim> next = first_claims(rows, name, false, 1);
+    const std::vector<api::LockParticipant> next = first_lock_requests(rows, name, false, 1);
     if (next.empty() || next.front().fence == own) continue;
     const std::string who = quoted_name(next.front());
     return "lock " + in_quotes(name) + " is awaited first by " +
@@ -94,8 +95,8 @@ LockRead read_lock(const ReadRows& rows, std::string_view lock, std::string_view
   read.holders = row->holder_count();
   read.gathered = row->gathered;
   read.info.waiting = row->waiting;
-  read.info.holders = first_claims(rows, lock, true);
-  read.info.queue = first_claims(rows, lock, false);
+  read.info.holders = first_lock_requests(rows, lock, true);
+  read.info.queue = first_lock_requests(rows, lock, false);
   read.info.place = place_of(rows, lock, owner);
   return read;
 }
@@ -105,7 +106,7 @@ std::uint64_t list_locks(const ReadRows& rows, std::string_view prefix,
   visit_locks(rows, prefix, [&](const LockRow& lock) {
     take({.lock = lock.name,
           .holding = lock.holder_count(),
-          .holders = first_claims(rows, lock.name, true, listed_holders_max),
+          .holders = first_lock_requests(rows, lock.name, true, listed_holders_max),
           .waiting = lock.waiting});
     return true;
   });

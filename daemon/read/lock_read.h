@@ -14,7 +14,7 @@
 namespace conclave::daemon {
 
 /// So many of those who hold a lock, and of those who wait, are shown; all are counted.
-inline constexpr std::size_t lock_claims_shown_max = 100;
+inline constexpr std::size_t lock_participants_shown_max = 100;
 
 /// The same of each lock in a list.
 inline constexpr std::size_t listed_holders_max = 10;

@@ -72,7 +72,7 @@ StateCounts count_state(const ReadRows& rows, std::uint64_t rows_in_all) {
     });
     from = std::move(next);
   }
-  for (const Shelf& shelf : read_shelves(rows)) others += shelf.count;
+  for (const RetainedPrefix& retained : read_retained_prefixes(rows)) others += retained.count;
   if (const auto versions = read_versions_summary(rows)) others += versions->count;
   const Meta meta = read_meta(rows);
   found.kv_entries = rows_in_all - others - meta.changes_count - 2 * meta.requests_count;

@@ -125,7 +125,7 @@ void Applier::apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
   const auto hands_over = [&](const Proposal& one) { return hands_lock_over(one.command, rows); };
   if (changes.topics.size() >= many_topics || std::ranges::any_of(entry.proposals, hands_over)) {
     // Who waits for it may do so at another server.
-    context_.main.at_end_of_turn([&context = context_] {
+    context_.main.at_end_of_iteration([&context = context_] {
       if (!context.stopped) context.host->share_commit();
     });
   }

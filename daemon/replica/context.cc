@@ -74,9 +74,9 @@ bool ReplicaContext::may_ask_leader() const {
   return rpc != nullptr && host != nullptr && !stopped && !is_leader() && leader.is_worth_asking();
 }
 
-void ReplicaContext::deliver_at_end_of_turn() {
+void ReplicaContext::deliver_at_end_of_iteration() {
   if (std::exchange(delivery_scheduled_, true)) return;
-  main.at_end_of_turn([this] {
+  main.at_end_of_iteration([this] {
     delivery_scheduled_ = false;
     answers.deliver();
   });

@@ -57,7 +57,7 @@ class ReplicaContext {
   raft::Index applied() const { return {store.applied().index}; }
   bool may_ask_leader() const;
   /// Hands over the collected answers when this turn of the loop ends.
-  void deliver_at_end_of_turn();
+  void deliver_at_end_of_iteration();
 
   Loop& main;
   const Clock& clock;

@@ -101,7 +101,7 @@ void Forwarder::carried(std::uint64_t call, Result<std::string> reply) {
   if (!reply && reply.error().code == ErrorCode::bad_request && term != raft::Term{}) {
     earlier_version_in_ = term.value;
     proposals_.put_back(std::move(batch));
-    return proposer_.flush_at_end_of_turn();
+    return proposer_.flush_at_end_of_iteration();
   }
   const auto answers = read_answers(reply, batch.size());
   std::vector<Proposal> again;
@@ -118,7 +118,7 @@ void Forwarder::carried(std::uint64_t call, Result<std::string> reply) {
   proposals_.put_back(std::move(again));
   settle_doubts();
   context_.answers.deliver();
-  proposer_.flush_at_end_of_turn();
+  proposer_.flush_at_end_of_iteration();
 }
 
 std::optional<Proposal> Forwarder::settle(Proposal proposal, Error error) {
@@ -159,7 +159,7 @@ void Forwarder::settle_doubts() {
     }
   }
   proposals_.put_back(std::move(again));
-  proposer_.flush_at_end_of_turn();
+  proposer_.flush_at_end_of_iteration();
 }
 
 void Forwarder::expire_doubts(Nanos now) {

@@ -47,7 +47,7 @@ class PeerCalls::Batch {
     CONCLAVE_ASSERT(open_ > 0);
     if (--open_ > 0) return;
     context_.answers.add(std::move(caller_), Result<ProposeAnswers>(std::move(answers_)));
-    context_.deliver_at_end_of_turn();
+    context_.deliver_at_end_of_iteration();
   }
 
  private:

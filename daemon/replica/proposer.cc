@@ -155,7 +155,7 @@ void Proposer::enqueue(Proposal&& proposal) {
   proposal.accepted = context_.clock.boot_now();
   proposal.deadline = proposal.accepted + context_.options.rpc_hold_timeout;
   proposals_.push(std::move(proposal));
-  flush_at_end_of_turn();
+  flush_at_end_of_iteration();
 }
 
 void Proposer::refuse(Proposal&& proposal, Error error) {
@@ -166,11 +166,11 @@ void Proposer::refuse(Proposal&& proposal, Error error) {
 }
 
 /// What one turn of the loop brings becomes one entry, or one call to the leader.
-void Proposer::flush_at_end_of_turn() {
+void Proposer::flush_at_end_of_iteration() {
   if (flush_scheduled_ || proposals_.queue_empty() || context_.host == nullptr) return;
   if (!context_.host->accepts_proposal() && !forwarder_.may_forward()) return;
   flush_scheduled_ = true;
-  context_.main.at_end_of_turn([this] {
+  context_.main.at_end_of_iteration([this] {
     flush_scheduled_ = false;
     flush();
   });
@@ -207,7 +207,7 @@ void Proposer::append_queued() {
     }
   }
   entry.proposals.erase(end, entry.proposals.end());
-  if (entry.proposals.empty()) return flush_at_end_of_turn();
+  if (entry.proposals.empty()) return flush_at_end_of_iteration();
   entry.term = context_.term();
   entry.cluster_time_ms = context_.cluster_clock.stamp(now);
   entry.wall_time = context_.clock.wall_now();
@@ -327,7 +327,7 @@ void Proposer::restart_deadlines() {
 void Proposer::look_at_overwritten(std::size_t queued) {
   if (proposals_.queued() <= queued) return;
   refuse_outdated();
-  flush_at_end_of_turn();
+  flush_at_end_of_iteration();
 }
 
 void Proposer::stop() {

@@ -37,7 +37,7 @@ class Proposer {
   void forget_agent(const std::string& node_id) { agent_order_.forget(node_id); }
   std::uint64_t count() const { return proposals_.count(); }
 
-  void flush_at_end_of_turn();
+  void flush_at_end_of_iteration();
   void flush();
   /// What is past its deadline.
   void expire(Nanos now);

@@ -56,7 +56,7 @@ void RaftReplica::schedule_tick() {
   timer_.async_wait([this](const boost::system::error_code& error) {
     if (error || context_.stopped) return;
     // After a stall, what arrived meanwhile is looked at first: a busy moment is not an election.
-    context_.main.at_end_of_turn([this] {
+    context_.main.at_end_of_iteration([this] {
       if (context_.stopped) return;
       tick();
       const auto now = std::chrono::steady_clock::now();
@@ -78,8 +78,8 @@ void RaftReplica::tick() {
   proposer_.refuse_outdated();
   proposer_.expire(now);
   reads_.expire(now);
-  reads_.ask_at_end_of_turn();
-  proposer_.flush_at_end_of_turn();
+  reads_.ask_at_end_of_iteration();
+  proposer_.flush_at_end_of_iteration();
   publish_standing();
   context_.answers.deliver();
 }
@@ -103,7 +103,7 @@ void RaftReplica::leadership_changed(raft::Role role, raft::Term term,
   proposer_.refuse_outdated();
   context_.leader.begin_anew();
   reads_.ask_again();
-  proposer_.flush_at_end_of_turn();
+  proposer_.flush_at_end_of_iteration();
 }
 
 void RaftReplica::lose_leadership() {
@@ -149,7 +149,7 @@ void RaftReplica::ready_for_proposal() {
     log_info("server", "cluster leadership acquired");
     for (const auto& listener : leadership_listeners_) listener(true);
     proposer_.resume_jobs();
-    reads_.ask_at_end_of_turn();
+    reads_.ask_at_end_of_iteration();
   }
   proposer_.flush();
 }

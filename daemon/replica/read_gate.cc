@@ -71,16 +71,16 @@ void ReadGate::accept(Consistency consistency, Caller<ReadPermit> caller) {
                  Waiting{consistency, context_.clock.boot_now() + context_.options.rpc_hold_timeout,
                          std::move(caller)});
   lane_of(consistency).waiting.push_back(id);
-  ask_at_end_of_turn();
+  ask_at_end_of_iteration();
 }
 
 ReadGate::Lane& ReadGate::lane_of(Consistency consistency) {
   return lanes_[consistency == Consistency::consistent ? 1 : 0];
 }
 
-void ReadGate::ask_at_end_of_turn() {
+void ReadGate::ask_at_end_of_iteration() {
   if (context_.host == nullptr || reads_.empty() || std::exchange(ask_scheduled_, true)) return;
-  context_.main.at_end_of_turn([this] {
+  context_.main.at_end_of_iteration([this] {
     ask_scheduled_ = false;
     ask();
   });
@@ -139,7 +139,7 @@ void ReadGate::leader_answered(Consistency consistency, std::uint64_t call,
     context_.leader.refused();
     confirmed(std::exchange(lane.asked, {}), std::unexpected(answer.error()));
   }
-  ask_at_end_of_turn();
+  ask_at_end_of_iteration();
 }
 
 void ReadGate::confirmed(const std::vector<std::uint64_t>& ids, const Result<raft::Index>& index) {
@@ -163,14 +163,14 @@ void ReadGate::ask_again() {
     lane.asked.clear();
     lane.call = 0;
   }
-  ask_at_end_of_turn();
+  ask_at_end_of_iteration();
 }
 
 void ReadGate::answer(std::uint64_t id) {
   auto read = reads_.extract(id);
   if (read.empty()) return;
   context_.answers.add(std::move(read.mapped().caller), Result<ReadPermit>(ReadPermit{true, 0}));
-  context_.deliver_at_end_of_turn();
+  context_.deliver_at_end_of_iteration();
 }
 
 void ReadGate::applied() {
@@ -221,7 +221,7 @@ void ReadGate::find_index(Caller<raft::Index> caller) {
   context_.host->request_read([this, held](Result<raft::Index> index) {
     context_.host->share_commit();
     context_.answers.add(std::move(*held), std::move(index));
-    context_.deliver_at_end_of_turn();
+    context_.deliver_at_end_of_iteration();
   });
 }
 

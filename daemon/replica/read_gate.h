@@ -38,7 +38,7 @@ class ReadGate {
   void ticked(std::uint64_t tick, Nanos now) { lease_clock_.ticked(tick, now); }
   /// Tells the other loops where this server stands: after every change of leader, lease or role.
   void publish();
-  void ask_at_end_of_turn();
+  void ask_at_end_of_iteration();
   /// Another leader, or none: whoever was asked is not waited for.
   void ask_again();
   /// The state has gone on.

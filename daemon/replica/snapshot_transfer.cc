@@ -71,7 +71,7 @@ struct SnapshotTransfer::Spread {
   std::set<raft::NodeId> have;
   std::size_t open = 0;  ///< Servers that have not answered.
   std::string last_error;
-  Waiter changed;
+  Condition changed;
 };
 
 Task<Result<void>> on_snapshot_thread(Loop* main, Snapshots* snapshots,

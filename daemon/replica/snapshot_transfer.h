@@ -53,7 +53,7 @@ class SnapshotTransfer {
   const raft::NodeId self_;
   api::Rpc* rpc_ = nullptr;
   std::set<std::string> fetching_;
-  Waiter fetched_;
+  Condition fetched_;
   std::deque<std::string> candidates_;
 };
 

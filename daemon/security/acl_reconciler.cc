@@ -16,13 +16,13 @@
 namespace conclave::daemon {
 namespace {
 
-SealCard card_of(const Seal& seal) {
-  SealCard card{.feature_level = supported_feature_level};
+SealExchange card_of(const Seal& seal) {
+  SealExchange card{.feature_level = supported_feature_level};
   for (std::string& key : seal.keys()) card.keys.push_back({std::move(key)});
   return card;
 }
 
-std::vector<std::string> keys_of(const SealCard& card) {
+std::vector<std::string> keys_of(const SealExchange& card) {
   std::vector<std::string> keys;
   for (const api::Bytes& key : card.keys) keys.push_back(key.data);
   return keys;
@@ -78,24 +78,24 @@ bool is_there(const ReadRows& rows, const api::AclObject& object) {
 
 }  // namespace
 
-void AccessUpkeep::set_leading(bool leading) {
+void AclReconciler::set_leading(bool leading) {
   leading_ = leading;
   told_.clear();
   may_have_orphans_ = leading;
 }
 
-bool AccessUpkeep::is_needed() {
+bool AclReconciler::is_needed() {
   return parts_.options.access.enabled || read_security(parts_.reader.open().rows());
 }
 
-Task<void> AccessUpkeep::round() {
+Task<void> AclReconciler::round() {
   if (in_round_ || !leading_ || parts_.stopped || !is_needed()) co_return;
   in_round_ = true;
   co_await look();
   in_round_ = false;
 }
 
-Task<void> AccessUpkeep::look() {
+Task<void> AclReconciler::look() {
   if (const auto kept = parts_.options.access.seal->ensure_key(); !kept) {
     tell_failure("cannot keep the key for the secrets of tokens", kept.error());
     co_return;
@@ -107,10 +107,10 @@ Task<void> AccessUpkeep::look() {
     co_await tell_servers();
     co_return;
   }
-  using Duty = Task<Result<void>> (AccessUpkeep::*)();
-  constexpr Duty duties[] = {&AccessUpkeep::raise_level, &AccessUpkeep::take_over_consul_records,
-                             &AccessUpkeep::write_what_is_missing, &AccessUpkeep::remove_ended,
-                             &AccessUpkeep::remove_orphans};
+  using Duty = Task<Result<void>> (AclReconciler::*)();
+  constexpr Duty duties[] = {&AclReconciler::raise_level, &AclReconciler::take_over_consul_records,
+                             &AclReconciler::write_what_is_missing, &AclReconciler::remove_ended,
+                             &AclReconciler::remove_orphans};
   for (const Duty duty : duties) {
     if (!leading_ || parts_.stopped) co_return;
     const auto done = co_await (this->*duty)();
@@ -123,7 +123,7 @@ Task<void> AccessUpkeep::look() {
   if (!is_new) co_await tell_servers();
 }
 
-Task<Result<void>> AccessUpkeep::prepare(api::SecurityStep step) {
+Task<Result<void>> AclReconciler::prepare(api::SecurityStep step) {
   if (step == api::SecurityStep::certified) {
     if (auto kept = parts_.options.access.seal->ensure_key(); !kept) co_return kept;
     if (auto told = co_await tell_servers(); !told) co_return told;
@@ -135,7 +135,7 @@ Task<Result<void>> AccessUpkeep::prepare(api::SecurityStep step) {
   co_return Result<void>();
 }
 
-Task<Result<void>> AccessUpkeep::tell_servers() {
+Task<Result<void>> AclReconciler::tell_servers() {
   Result<void> all;
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     const std::string& id = server.id.value;
@@ -152,12 +152,12 @@ Task<Result<void>> AccessUpkeep::tell_servers() {
   co_return all;
 }
 
-Task<Result<void>> AccessUpkeep::tell(raft::Server server) {
+Task<Result<void>> AclReconciler::tell(raft::Server server) {
   Seal& seal = *parts_.options.access.seal;
   const auto reply = co_await parts_.rpc.call(
       server.address, exchange_seal, api::encode_record(card_of(seal)), membership_call_timeout);
   if (!reply) co_return std::unexpected(reply.error());
-  const auto card = api::decode_record<SealCard>(*reply);
+  const auto card = api::decode_record<SealExchange>(*reply);
   if (!card) co_return std::unexpected(card.error());
   if (card->feature_level < access_control_level) {
     co_return fail(ErrorCode::failed, "it has an earlier version");
@@ -168,8 +168,8 @@ Task<Result<void>> AccessUpkeep::tell(raft::Server server) {
   co_return adopted;
 }
 
-Task<Result<std::string>> AccessUpkeep::on_exchange(api::RpcPeer peer, std::string body) {
-  const auto card = api::decode_record<SealCard>(body);
+Task<Result<std::string>> AclReconciler::on_exchange(api::RpcPeer peer, std::string body) {
+  const auto card = api::decode_record<SealExchange>(body);
   if (!card) co_return std::unexpected(card.error());
   if (parts_.replica.leader().leader_id != peer.node_id) {
     co_return fail(ErrorCode::denied, "only the leader is told the keys of the seal");
@@ -183,7 +183,7 @@ Task<Result<std::string>> AccessUpkeep::on_exchange(api::RpcPeer peer, std::stri
   co_return api::encode_record(card_of(*seal));
 }
 
-Task<Result<void>> AccessUpkeep::write(WriteAcl body) {
+Task<Result<void>> AclReconciler::write(WriteAcl body) {
   const auto outcome =
       co_await parts_.replica.propose_as_leader({.body = std::move(body), .request_id = {}});
   if (!outcome) co_return std::unexpected(outcome.error());
@@ -192,7 +192,7 @@ Task<Result<void>> AccessUpkeep::write(WriteAcl body) {
   co_return Result<void>();
 }
 
-Task<Result<void>> AccessUpkeep::raise_level() {
+Task<Result<void>> AclReconciler::raise_level() {
   const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
   if (level >= access_control_level) co_return Result<void>();
   const auto outcome = co_await parts_.replica.propose_as_leader(
@@ -202,7 +202,7 @@ Task<Result<void>> AccessUpkeep::raise_level() {
 }
 
 /// What a restore kept while there was no access control.
-Task<Result<void>> AccessUpkeep::take_over_consul_records() {
+Task<Result<void>> AclReconciler::take_over_consul_records() {
   std::vector<api::AclObject> objects;
   {
     const ReadSnapshot snapshot = parts_.reader.open();
@@ -222,8 +222,8 @@ Task<Result<void>> AccessUpkeep::take_over_consul_records() {
   co_return co_await write({.replaces_consul_records = true});
 }
 
-Task<Result<void>> AccessUpkeep::write_what_is_missing() {
-  const AccessUpkeepOptions& options = parts_.options.access;
+Task<Result<void>> AclReconciler::write_what_is_missing() {
+  const AclReconcilerOptions& options = parts_.options.access;
   const Nanos now = parts_.clock.wall_now();
   WriteAcl body;
   {
@@ -257,7 +257,7 @@ Task<Result<void>> AccessUpkeep::write_what_is_missing() {
   co_return co_await write(std::move(body));
 }
 
-Task<Result<void>> AccessUpkeep::remove_ended() {
+Task<Result<void>> AclReconciler::remove_ended() {
   for (;;) {
     const Nanos now = parts_.clock.wall_now();
     WriteAcl body;
@@ -273,7 +273,7 @@ Task<Result<void>> AccessUpkeep::remove_ended() {
 }
 
 /// Tokens of an auth method that was removed by a server that did not live to remove them, too.
-Task<Result<void>> AccessUpkeep::remove_orphans() {
+Task<Result<void>> AclReconciler::remove_orphans() {
   while (may_have_orphans_) {
     WriteAcl body;
     {
@@ -293,7 +293,7 @@ Task<Result<void>> AccessUpkeep::remove_orphans() {
   co_return Result<void>();
 }
 
-void AccessUpkeep::tell_failure(const std::string& what, const Error& error) {
+void AclReconciler::tell_failure(const std::string& what, const Error& error) {
   const std::string text = what + ": " + error.message;
   if (said_.is_new(text, parts_.clock.boot_now())) log_warn("acl", "{}", text);
 }

@@ -24,9 +24,9 @@
 
 namespace conclave::daemon {
 
-class AccessUpkeep {
+class AclReconciler {
  public:
-  explicit AccessUpkeep(MembershipParts& parts) : parts_(parts), node_tokens_(parts) {}
+  explicit AclReconciler(MembershipParts& parts) : parts_(parts), node_tokens_(parts) {}
 
   void set_leading(bool leading);
   /// Once a second. Returns when the round is done; a second one at the same time returns at once.

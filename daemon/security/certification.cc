@@ -13,10 +13,10 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos authority_ttl = std::chrono::hours(24 * 3650);
+constexpr Nanos ca_ttl = std::chrono::hours(24 * 3650);
 /// For nodes whose clocks are late. Certificates are good from half of their time ago, for the same
 /// reason, but no earlier than their authority.
-constexpr Nanos authority_backdated = std::chrono::hours(24 * 365);
+constexpr Nanos ca_backdated = std::chrono::hours(24 * 365);
 /// Limits of X.509 and DNS.
 constexpr std::size_t common_name_max = 64;
 constexpr std::size_t label_max = 63;
@@ -32,7 +32,7 @@ constexpr std::size_t name_max = 253;
 constexpr std::size_t more_names_max = 32;
 
 /// Adds what is not there yet, without names that it cannot have.
-void add_more(const NodeCertificate& wish, LeafWish& leaf) {
+void add_more(const NodeCertificate& wish, LeafRequest& leaf) {
   const auto add = [](const std::string& one, std::vector<std::string>& list) {
     const bool has_room = list.size() < more_names_max;
     if (has_room && std::ranges::find(list, one) == list.end()) list.push_back(one);
@@ -43,18 +43,19 @@ void add_more(const NodeCertificate& wish, LeafWish& leaf) {
   for (const std::string& address : wish.more.addresses) add(address, leaf.addresses);
 }
 
-LeafWish leaf_of(const NodeCertificate& wish, const api::ClusterSecurity& security) {
+LeafRequest leaf_of(const NodeCertificate& wish, const api::ClusterSecurity& security) {
   const api::Member& member = wish.member;
   const auto tag = member.tags.find("dc");
   const std::string datacenter = tag == member.tags.end() ? "dc1" : tag->second;
-  LeafWish leaf{.common_name = member.name.size() <= common_name_max ? member.name : member.id,
-                .names = {"localhost"},
-                .addresses = {"127.0.0.1", "::1"},
-                .uri = node_uri({.name = member.name, .id = member.id, .revision = wish.revision}),
-                .use = CertificateUse::server_and_client,
-                .valid_for = security.certificate_ttl,
-                .backdated = security.certificate_ttl / 2,
-                .public_key = wish.public_key};
+  LeafRequest leaf{
+      .common_name = member.name.size() <= common_name_max ? member.name : member.id,
+      .names = {"localhost"},
+      .addresses = {"127.0.0.1", "::1"},
+      .uri = node_uri({.name = member.name, .id = member.id, .revision = wish.revision}),
+      .use = CertificateUse::server_and_client,
+      .valid_for = security.certificate_ttl,
+      .backdated = security.certificate_ttl / 2,
+      .public_key = wish.public_key};
   if (is_server(member)) leaf.names.push_back(server_name(datacenter, wish.domain));
   if (is_label(member.name)) {
     leaf.names.push_back(fmt::format("{}.node.{}.{}", member.name, datacenter, wish.domain));
@@ -76,17 +77,17 @@ bool is_of(const api::Member& member, const CertificateFacts& facts,
 
 }  // namespace
 
-Result<void> add_authority(api::ClusterSecurity& security, Seal& seal,
-                           const std::string& datacenter, Nanos unix_now) {
+Result<void> add_ca(api::ClusterSecurity& security, Seal& seal, const std::string& datacenter,
+                    Nanos unix_now) {
   CONCLAVE_TRY_ASSIGN(
       const CertifiedKey made,
-      make_authority({.common_name = fmt::format("Conclave cluster authority {}", datacenter),
-                      .uri = {},
-                      .domains = {},
-                      .valid_for = authority_ttl + authority_backdated},
-                     unix_now - authority_backdated));
+      make_ca({.common_name = fmt::format("Conclave cluster authority {}", datacenter),
+               .uri = {},
+               .domains = {},
+               .valid_for = ca_ttl + ca_backdated},
+              unix_now - ca_backdated));
   CONCLAVE_TRY_ASSIGN(security.sealed_key.data, seal.close(made.key));
-  security.authorities = made.certificate + security.authorities;
+  security.ca_bundle = made.certificate + security.ca_bundle;
   return {};
 }
 
@@ -108,16 +109,16 @@ std::string server_name(const std::string& datacenter, const std::string& domain
 Result<std::string> certify(const NodeCertificate& wish, const std::string& present,
                             const api::ClusterSecurity& security, const Seal& seal,
                             Nanos unix_now) {
-  const LeafWish leaf = leaf_of(wish, security);
-  const std::string authority = security.authorities.substr(
-      0, security.authorities.find(end_of_certificate) + end_of_certificate.size());
+  const LeafRequest leaf = leaf_of(wish, security);
+  const std::string ca = security.ca_bundle.substr(
+      0, security.ca_bundle.find(end_of_certificate) + end_of_certificate.size());
   if (const auto facts = read_certificate(present)) {
     // One that is good for much longer was made before the lifetime was shortened.
     const bool is_too_long = facts->until - unix_now > 2 * security.certificate_ttl;
     const bool will_do = is_of(wish.member, *facts, security) && !is_too_long &&
                          facts->node->revision >= security.rotated_at &&
                          renewal_due(present, security, unix_now) > Nanos{} &&
-                         fulfils(present, leaf, authority);
+                         fulfils(present, leaf, ca);
     if (will_do) return std::string();
   }
   const auto key = seal.reveal(security.sealed_key.data);
@@ -127,8 +128,8 @@ Result<std::string> certify(const NodeCertificate& wish, const std::string& pres
                 "share the seal's keys with it");
   }
   CONCLAVE_TRY_ASSIGN(const CertifiedKey made,
-                      make_certificate(leaf, {.certificate = authority, .key = *key}, unix_now));
-  return made.certificate + authority;
+                      make_certificate(leaf, {.certificate = ca, .key = *key}, unix_now));
+  return made.certificate + ca;
 }
 
 Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& security,
@@ -148,7 +149,7 @@ bool is_shut_out(const api::ClusterSecurity& security, const std::string& node,
   const auto facts = read_certificate(certificate);
   return !facts || !facts->node || !equal_ignoring_case(facts->node->name, node) ||
          facts->node->revision < revoked->before ||
-         !is_issued_by(certificate, security.authorities, public_key);
+         !is_issued_by(certificate, security.ca_bundle, public_key);
 }
 
 }  // namespace conclave::daemon

@@ -21,8 +21,8 @@ namespace conclave::daemon {
 inline constexpr Nanos return_max = std::chrono::hours(24 * 30);
 
 /// Adds a new authority, before those that are trusted already: it signs from now on.
-Result<void> add_authority(api::ClusterSecurity& security, Seal& seal,
-                           const std::string& datacenter, Nanos unix_now);
+Result<void> add_ca(api::ClusterSecurity& security, Seal& seal, const std::string& datacenter,
+                    Nanos unix_now);
 
 /// What a node's certificate says.
 struct NodeCertificate {

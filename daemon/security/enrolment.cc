@@ -26,25 +26,25 @@ constexpr int attempts_max = 20;
 constexpr std::size_t name_bytes_max = 256;
 
 /// Says the same about a wrong id, a wrong secret and a pass whose time is over.
-std::unexpected<Error> bad_pass() {
+std::unexpected<Error> bad_join_token() {
   return fail(ErrorCode::denied,
               "the join token is not good (any more): make one with `conclave cluster join-token`");
 }
 
 /// Takes one use off the pass. Changes `security` only if there is something to write.
-Result<void> use_pass(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) {
-  const auto pass = std::ranges::find(security.passes, call.pass, &api::JoinPass::id);
+Result<void> use_join_token(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) {
+  const auto pass = std::ranges::find(security.join_tokens, call.pass, &api::JoinTokenRecord::id);
   // Hashes: how long it takes says nothing about the secret.
-  const bool is_good = pass != security.passes.end() && pass->expires_at > now &&
+  const bool is_good = pass != security.join_tokens.end() && pass->expires_at > now &&
                        pass->secret_hash.data == sha256(call.secret.data);
-  if (!is_good) return bad_pass();
+  if (!is_good) return bad_join_token();
   if (call.server && !pass->for_servers) {
     return fail(ErrorCode::denied,
                 "this join token is not for servers: make one with `conclave cluster join-token "
                 "-server`");
   }
   if (pass->uses_left == 1) {
-    security.passes.erase(pass);
+    security.join_tokens.erase(pass);
   } else if (pass->uses_left > 1) {
     --pass->uses_left;
   }
@@ -56,7 +56,7 @@ Result<void> judge_former(const EnrolCall& call, const api::ClusterSecurity& sec
   const auto facts = read_certificate(call.certificate);
   const bool is_its_own = call.is_proven && facts && facts->node &&
                           facts->node->name == call.name && facts->node->id == call.id &&
-                          is_issued_by(call.certificate, security.authorities, call.public_key);
+                          is_issued_by(call.certificate, security.ca_bundle, call.public_key);
   const bool is_revoked =
       is_its_own && std::ranges::any_of(security.revoked, [&](const api::RevokedNode& one) {
         return equal_ignoring_case(one.node, call.name) && facts->node->revision < one.before;
@@ -108,7 +108,7 @@ std::string enrolment_binding(const TlsStream& tls) {
   return tls.shared_secret("EXPORTER-conclave-enrolment");
 }
 
-Task<Result<std::string>> Enrolment::on_stranger(std::string details, std::string binding) {
+Task<Result<std::string>> Enrolment::on_unauthenticated(std::string details, std::string binding) {
   auto call = api::decode_record<EnrolCall>(details);
   if (!call || !is_sound(*call)) co_return refuse("the question cannot be read");
   if (strangers_ >= strangers_max) {
@@ -163,7 +163,7 @@ Result<void> Enrolment::judge_agent(const EnrolCall& call) const {
 
 Result<void> Enrolment::judge(const EnrolCall& call, api::ClusterSecurity& security,
                               Nanos now) const {
-  if (!call.pass.empty()) return use_pass(call, security, now);
+  if (!call.pass.empty()) return use_join_token(call, security, now);
   auto former = judge_former(call, security, now);
   return former || !parts_.options.certifies_agents ? former : judge_agent(call);
 }
@@ -172,7 +172,7 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
   const Nanos now = parts_.clock.wall_now();
   for (int attempt = 0;; ++attempt) {
     const api::ClusterSecurity before = security_.read();
-    if (before.authorities.empty()) {
+    if (before.ca_bundle.empty()) {
       co_return fail(ErrorCode::failed,
                      parts_.options.certifies_agents
                          ? "this cluster is making its authority: try again"

@@ -19,11 +19,11 @@ std::string enrolment_binding(const TlsStream& tls);
 
 class Enrolment {
  public:
-  Enrolment(MembershipParts& parts, SecurityUpkeep& security)
+  Enrolment(MembershipParts& parts, SecurityController& security)
       : parts_(parts), security_(security) {}
 
   /// A stranger's hello, and the details of the answer. Errors are told to him.
-  Task<Result<std::string>> on_stranger(std::string details, std::string binding);
+  Task<Result<std::string>> on_unauthenticated(std::string details, std::string binding);
   /// Passed on by another server.
   Task<Result<std::string>> on_pass(std::string body);
 
@@ -35,7 +35,7 @@ class Enrolment {
   Result<void> judge_agent(const EnrolCall& call) const;
 
   MembershipParts& parts_;
-  SecurityUpkeep& security_;
+  SecurityController& security_;
   std::size_t strangers_ = 0;  ///< That are being answered.
 };
 

@@ -14,15 +14,15 @@ namespace conclave::daemon {
 
 struct JoinToken {
   std::vector<std::string> servers;  ///< "ip:port" of RPC.
-  api::Bytes authority;  ///< SHA-256 of the certificate of who must have signed the servers'.
-  std::string id;        ///< Of the pass.
+  api::Bytes ca;   ///< SHA-256 of the certificate of who must have signed the servers'.
+  std::string id;  ///< Of the pass.
   api::Bytes secret;
 
   friend bool operator==(const JoinToken&, const JoinToken&) = default;
   static constexpr auto fields() {
     using api::field;
     using J = JoinToken;
-    return api::FieldTable{field(1, "Servers", &J::servers), field(2, "Authority", &J::authority),
+    return api::FieldTable{field(1, "Servers", &J::servers), field(2, "Authority", &J::ca),
                            field(3, "ID", &J::id), field(4, "Secret", &J::secret)};
   }
 };

@@ -16,52 +16,53 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos pass_ttl = std::chrono::hours(24);
-constexpr std::size_t passes_max = 1000;
+constexpr Nanos join_token_ttl = std::chrono::hours(24);
+constexpr std::size_t join_tokens_max = 1000;
 constexpr std::size_t secret_bytes = 32;
 
 }  // namespace
 
-Task<Result<api::NewJoinPass>> SecurityUpkeep::make_pass_on_main(api::JoinPassWish wish) {
+Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
+    api::JoinTokenRequest wish) {
   if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
   api::ClusterSecurity security = read();
   if (security.step == api::SecurityStep::open) {
     co_return fail(ErrorCode::failed,
                    "an open cluster needs no join tokens: whoever reaches it joins");
   }
-  if (security.passes.size() >= passes_max) {
+  if (security.join_tokens.size() >= join_tokens_max) {
     co_return fail(ErrorCode::too_many, "there are too many join tokens: remove some");
   }
-  Nanos ttl = pass_ttl;
+  Nanos ttl = join_token_ttl;
   if (!wish.ttl.empty()) {
     const auto given = parse_duration(wish.ttl);
     if (!given) co_return std::unexpected(given.error());
     if (*given <= Nanos{}) co_return refuse("the TTL of a join token must be positive");
     ttl = *given;
   }
-  JoinToken token{.authority = {fingerprint_of(security.authorities)},
+  JoinToken token{.ca = {fingerprint_of(security.ca_bundle)},
                   .id = random_uuid(),
                   .secret = {random_bytes(secret_bytes)}};
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     token.servers.push_back(server.address);
   }
-  const api::JoinPass pass{.id = token.id,
-                           .secret_hash = {sha256(token.secret.data)},
-                           .description = std::move(wish.description),
-                           .for_servers = wish.for_servers,
-                           .uses_left = wish.uses,
-                           .expires_at = parts_.clock.wall_now() + ttl};
-  security.passes.push_back(pass);
+  const api::JoinTokenRecord pass{.id = token.id,
+                                  .secret_hash = {sha256(token.secret.data)},
+                                  .description = std::move(wish.description),
+                                  .for_servers = wish.for_servers,
+                                  .uses_left = wish.uses,
+                                  .expires_at = parts_.clock.wall_now() + ttl};
+  security.join_tokens.push_back(pass);
   if (auto done = co_await write(std::move(security)); !done)
     co_return std::unexpected(done.error());
-  co_return api::NewJoinPass{
+  co_return api::NewJoinToken{
       .id = pass.id, .token = encode_join_token(token), .expires = format_utc(pass.expires_at)};
 }
 
-Task<Result<void>> SecurityUpkeep::remove_pass_on_main(std::string id) {
+Task<Result<void>> SecurityController::remove_join_token_on_main(std::string id) {
   if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
   api::ClusterSecurity security = read();
-  if (std::erase_if(security.passes, [&](const auto& pass) { return pass.id == id; }) == 0) {
+  if (std::erase_if(security.join_tokens, [&](const auto& pass) { return pass.id == id; }) == 0) {
     co_return fail(ErrorCode::not_found,
                    fmt::format("there is no join token with the ID \"{}\"", id));
   }

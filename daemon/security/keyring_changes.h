@@ -67,7 +67,7 @@ class KeyringChanges final : public KeyringOperations {
   NodeNames names_;
   const std::shared_ptr<api::ClusterKeyring> keyring_;
   const std::string self_id_;
-  TurnTaking turns_;
+  AsyncMutex turns_;
   Nanos adopted_at_;  ///< When this server has taken what is in force, or started.
   bool stopped_ = false;
 };

@@ -17,7 +17,7 @@ namespace {
 constexpr std::array<std::string_view, 3> phase_names = {"done", "trusted", "signing"};
 
 /// The first certificate, and the rest.
-std::pair<std::string, std::string> split_authorities(const std::string& pem) {
+std::pair<std::string, std::string> split_cas(const std::string& pem) {
   const std::size_t second = pem.find("-----BEGIN ", 1);
   return {pem.substr(0, second), second == pem.npos ? "" : pem.substr(second)};
 }
@@ -35,32 +35,32 @@ api::RotationPhase phase_after(api::RotationPhase phase) {
 
 Result<void> advance_rotation(api::ClusterSecurity& security, Seal& seal,
                               const std::string& datacenter, Nanos unix_now) {
-  const auto [signer, others] = split_authorities(security.authorities);
+  const auto [signer, others] = split_cas(security.ca_bundle);
   security.rotation = phase_after(security.rotation);
   security.rotated_at = api::ClusterSecurity::rotation_begins_now;
   switch (security.rotation) {
     case api::RotationPhase::trusted: {
       api::ClusterSecurity next;
-      CONCLAVE_TRY(add_authority(next, seal, datacenter, unix_now));
-      security.authorities = signer + next.authorities;
+      CONCLAVE_TRY(add_ca(next, seal, datacenter, unix_now));
+      security.ca_bundle = signer + next.ca_bundle;
       security.next_sealed_key = std::move(next.sealed_key);
       break;
     }
     case api::RotationPhase::signing:
-      security.authorities = others + signer;
+      security.ca_bundle = others + signer;
       security.sealed_key = std::exchange(security.next_sealed_key, {});
-      security.passes.clear();  // A join token names the CA that signs.
+      security.join_tokens.clear();  // A join token names the CA that signs.
       break;
     case api::RotationPhase::done:
-      security.authorities = signer;
+      security.ca_bundle = signer;
       break;
   }
   return {};
 }
 
-Task<Result<void>> SecurityUpkeep::rotate(std::string phase) {
+Task<Result<void>> SecurityController::rotate(std::string phase) {
   api::ClusterSecurity security = read();
-  if (security.authorities.empty()) co_return refuse("this cluster has no CA of its own");
+  if (security.ca_bundle.empty()) co_return refuse("this cluster has no CA of its own");
   if (feature_level(parts_.reader.open().rows()) < release_0_3_level) {
     co_return refuse(
         "this needs a higher feature level: run `conclave operator feature-level -raise`");
@@ -69,8 +69,8 @@ Task<Result<void>> SecurityUpkeep::rotate(std::string phase) {
   if (phase != phase_text(next)) {
     co_return refuse(fmt::format("the next phase is \"{}\", not \"{}\"", phase_text(next), phase));
   }
-  const auto standings = co_await ask_servers();
-  if (const auto behind = report_of(standings).rotation_waits_for; !behind.empty()) {
+  const auto statuses = co_await ask_servers();
+  if (const auto behind = report_of(statuses).rotation_waits_for; !behind.empty()) {
     co_return fail(ErrorCode::failed,
                    fmt::format("{} nodes have yet to renew their certificates, such as {}",
                                behind.size(), behind.front()));

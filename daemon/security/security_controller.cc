@@ -25,7 +25,7 @@ namespace {
 
 using Status = api::MemberStatus;
 
-constexpr Nanos standings_timeout = std::chrono::seconds(3);
+constexpr Nanos statuses_timeout = std::chrono::seconds(3);
 /// Nodes renew their leases several times in this time, and are then with another server.
 constexpr Nanos forget_after = std::chrono::minutes(2);
 constexpr Nanos cleaning_period = std::chrono::seconds(10);
@@ -76,18 +76,18 @@ std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
 }  // namespace
 
 template <class T>
-Task<T> SecurityUpkeep::on_main(Task<T> task) {
+Task<T> SecurityController::on_main(Task<T> task) {
   if (parts_.main.is_here()) co_return co_await std::move(task);
   co_return co_await run_on(parts_.main, std::move(task));
 }
 
-api::ClusterSecurity SecurityUpkeep::read() {
+api::ClusterSecurity SecurityController::read() {
   return read_security(parts_.reader.open().rows()).value_or(api::ClusterSecurity{});
 }
 
 // --- nodes
 
-void SecurityUpkeep::tick() {
+void SecurityController::tick() {
   number_ = read().modify_index;
   // A certificate names the address on record, which may change after this server got one.
   const auto own = find_member(parts_.reader.open().rows(), parts_.card().node.node);
@@ -106,28 +106,28 @@ void SecurityUpkeep::tick() {
   std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > forget_after; });
 }
 
-std::uint64_t SecurityUpkeep::news_for(const std::string& id) {
+std::uint64_t SecurityController::version_for(const std::string& id) {
   const auto at = heard_.find(id);
   if (at == heard_.end()) return 0;
   at->second.at = parts_.clock.boot_now();
   return number_;
 }
 
-void SecurityUpkeep::note(const SecurityCall& call) {
+void SecurityController::note(const SecurityCall& call) {
   if (heard_.size() >= heard_max && !heard_.contains(call.id)) return;
   const auto facts = read_certificate(call.certificate);
-  heard_[call.id] = {.standing = {.id = call.id,
-                                  .step = call.step,
-                                  .version = call.version,
-                                  .problem = call.problem,
-                                  .certificate_ends = facts ? facts->until : Nanos{}},
+  heard_[call.id] = {.status = {.id = call.id,
+                                .step = call.step,
+                                .version = call.version,
+                                .problem = call.problem,
+                                .certificate_ends = facts ? facts->until : Nanos{}},
                      .at = parts_.clock.boot_now()};
   if (facts && facts->node && read().rotated_at != 0) {
-    heard_[call.id].standing.certificate_revision = facts->node->revision;
+    heard_[call.id].status.certificate_revision = facts->node->revision;
   }
 }
 
-Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
+Result<SecurityReply> SecurityController::answer(const SecurityCall& call) {
   SecurityReply reply{.ask_again = ask_again_max};
   const ReadSnapshot snapshot = parts_.reader.open();
   const auto security = read_security(snapshot.rows());
@@ -146,8 +146,8 @@ Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
                     .revoked = security->revoked,
                     .token = {}};
   for (api::RevokedNode& one : reply.security.revoked) one.until = Nanos{};
-  if (security->authorities.empty()) return reply;
-  reply.authorities = security->authorities;
+  if (security->ca_bundle.empty()) return reply;
+  reply.ca_bundle = security->ca_bundle;
   const Nanos now = parts_.clock.wall_now();
   CONCLAVE_TRY_ASSIGN(
       reply.certificate,
@@ -166,7 +166,7 @@ Result<SecurityReply> SecurityUpkeep::answer(const SecurityCall& call) {
 }
 
 /// Tokens are made by the leader, and a node must not become `known` without its own.
-Task<Result<SecurityReply>> SecurityUpkeep::tell(SecurityCall call) {
+Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
   note(call);
   auto reply = answer(call);
   if (!reply || !needs_token(reply->security.step)) co_return reply;
@@ -191,7 +191,7 @@ Task<Result<SecurityReply>> SecurityUpkeep::tell(SecurityCall call) {
   co_return reply;
 }
 
-Task<Result<SecurityReply>> SecurityUpkeep::pass_on(SecurityCall call) {
+Task<Result<SecurityReply>> SecurityController::pass_on(SecurityCall call) {
   std::string leader = parts_.replica.leader().leader_address;
   if (leader.empty()) co_return no_leader();
   const auto reply = co_await parts_.rpc.call(std::move(leader), api::RpcMethod::pass_security,
@@ -200,7 +200,7 @@ Task<Result<SecurityReply>> SecurityUpkeep::pass_on(SecurityCall call) {
   co_return api::decode_record<SecurityReply>(*reply);
 }
 
-Task<Result<std::string>> SecurityUpkeep::on_tell(api::RpcPeer peer, std::string body) {
+Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::string body) {
   auto call = api::decode_record<SecurityCall>(body);
   if (!call) co_return std::unexpected(call.error());
   if (call->id != peer.node_id || call->name != peer.name) {
@@ -223,7 +223,7 @@ Task<Result<std::string>> SecurityUpkeep::on_tell(api::RpcPeer peer, std::string
   co_return api::encode_record(*reply);
 }
 
-Task<Result<std::string>> SecurityUpkeep::on_pass(std::string body) {
+Task<Result<std::string>> SecurityController::on_pass(std::string body) {
   auto call = api::decode_record<SecurityCall>(body);
   if (!call) co_return std::unexpected(call.error());
   if (!parts_.raft.is_leader()) co_return no_leader();
@@ -234,11 +234,11 @@ Task<Result<std::string>> SecurityUpkeep::on_pass(std::string body) {
 
 // --- the leader
 
-Task<void> SecurityUpkeep::round() {
+Task<void> SecurityController::round() {
   const bool is_due = parts_.options.certifies_agents && parts_.raft.is_leader() && !in_round_;
-  if (!is_due || !read().authorities.empty()) co_return;
+  if (!is_due || !read().ca_bundle.empty()) co_return;
   in_round_ = true;
-  if (auto done = co_await found_authority(); !done) {
+  if (auto done = co_await create_ca(); !done) {
     if (said_.is_new(done.error().message, parts_.clock.boot_now())) {
       log_warn("server", "agents cannot get certificates yet: {}", done.error().message);
     }
@@ -246,43 +246,43 @@ Task<void> SecurityUpkeep::round() {
   in_round_ = false;
 }
 
-Task<Result<void>> SecurityUpkeep::found_authority() {
+Task<Result<void>> SecurityController::create_ca() {
   if (auto done = co_await access_.prepare(api::SecurityStep::certified); !done) co_return done;
   api::ClusterSecurity security = read();
-  if (!security.authorities.empty()) co_return Result<void>();
-  auto made = add_authority(security, *parts_.options.access.seal, parts_.card().node.datacenter,
-                            parts_.clock.wall_now());
+  if (!security.ca_bundle.empty()) co_return Result<void>();
+  auto made = add_ca(security, *parts_.options.access.seal, parts_.card().node.datacenter,
+                     parts_.clock.wall_now());
   if (made) made = co_await write(std::move(security));
   co_return made;
 }
 
-std::vector<NodeStanding> SecurityUpkeep::standings() const {
+std::vector<NodeSecurityStatus> SecurityController::statuses() const {
   const Nanos now = parts_.clock.boot_now();
-  std::vector<NodeStanding> all;
+  std::vector<NodeSecurityStatus> all;
   for (const auto& [id, heard] : heard_) {
-    all.push_back(heard.standing);
+    all.push_back(heard.status);
     all.back().silent_for = now - heard.at;
   }
   return all;
 }
 
-Task<Result<std::string>> SecurityUpkeep::on_list() {
-  co_return api::encode_record(NodeStandings{standings()});
+Task<Result<std::string>> SecurityController::on_list() {
+  co_return api::encode_record(NodeSecurityStatuses{statuses()});
 }
 
 /// What all servers have heard, by node; the latest counts, since nodes move.
-Task<std::map<std::string, NodeStanding>> SecurityUpkeep::ask_servers() {
-  std::vector<NodeStanding> all = standings();
+Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers() {
+  std::vector<NodeSecurityStatus> all = statuses();
   std::vector<raft::Server> others = parts_.raft.configuration().servers;
   std::erase_if(others,
                 [&](const raft::Server& one) { return one.id.value == parts_.card().node.id; });
-  std::vector<Task<Result<NodeStandings>>> questions;
+  std::vector<Task<Result<NodeSecurityStatuses>>> questions;
   for (const raft::Server& server : others) questions.push_back(ask(server.address));
   for (auto& list : co_await run_together(&parts_.main, "security", std::move(questions))) {
     if (list) std::ranges::move(list->nodes, std::back_inserter(all));
   }
-  std::map<std::string, NodeStanding> latest;
-  for (NodeStanding& one : all) {
+  std::map<std::string, NodeSecurityStatus> latest;
+  for (NodeSecurityStatus& one : all) {
     const auto at = latest.find(one.id);
     if (at != latest.end() && at->second.silent_for <= one.silent_for) continue;
     latest[one.id] = std::move(one);
@@ -290,15 +290,15 @@ Task<std::map<std::string, NodeStanding>> SecurityUpkeep::ask_servers() {
   co_return latest;
 }
 
-Task<Result<NodeStandings>> SecurityUpkeep::ask(std::string address) {
+Task<Result<NodeSecurityStatuses>> SecurityController::ask(std::string address) {
   const auto reply = co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security, {},
-                                              standings_timeout);
+                                              statuses_timeout);
   if (!reply) co_return std::unexpected(reply.error());
-  co_return api::decode_record<NodeStandings>(*reply);
+  co_return api::decode_record<NodeSecurityStatuses>(*reply);
 }
 
-api::SecurityReport SecurityUpkeep::report_of(
-    const std::map<std::string, NodeStanding>& standings) {
+api::SecurityReport SecurityController::report_of(
+    const std::map<std::string, NodeSecurityStatus>& statuses) {
   const ReadSnapshot snapshot = parts_.reader.open();
   const auto security = read_security(snapshot.rows()).value_or(api::ClusterSecurity{});
   api::SecurityReport report{.step = std::string(api::step_text(security.step)),
@@ -313,22 +313,22 @@ api::SecurityReport SecurityUpkeep::report_of(
                                  .id = member.id,
                                  .server = is_server(member),
                                  .status = std::string(api::status_text(status))};
-    if (const auto at = standings.find(member.id); at != standings.end()) {
-      const NodeStanding& standing = at->second;
-      node.step = api::step_text(standing.step);
-      node.version = standing.version;
-      if (standing.problem.starts_with(sync_problem_prefix)) {
-        node.sync_problem = standing.problem.substr(sync_problem_prefix.size());
+    if (const auto at = statuses.find(member.id); at != statuses.end()) {
+      const NodeSecurityStatus& status = at->second;
+      node.step = api::step_text(status.step);
+      node.version = status.version;
+      if (status.problem.starts_with(sync_problem_prefix)) {
+        node.sync_problem = status.problem.substr(sync_problem_prefix.size());
       } else {
-        node.problem = standing.problem;
+        node.problem = status.problem;
       }
-      if (standing.certificate_ends > Nanos{}) {
-        node.certificate_ends = format_utc(standing.certificate_ends);
+      if (status.certificate_ends > Nanos{}) {
+        node.certificate_ends = format_utc(status.certificate_ends);
       }
     }
-    const auto heard = standings.find(member.id);
+    const auto heard = statuses.find(member.id);
     const std::uint64_t certified =
-        heard == standings.end() ? 0 : heard->second.certificate_revision;
+        heard == statuses.end() ? 0 : heard->second.certificate_revision;
     if (status == Status::alive && certified < security.rotated_at) {
       report.rotation_waits_for.push_back(member.name);
     }
@@ -336,27 +336,28 @@ api::SecurityReport SecurityUpkeep::report_of(
     report.nodes.push_back(std::move(node));
     return true;
   });
-  for (const api::JoinPass& pass : security.passes) {
-    report.passes.push_back({.id = pass.id,
-                             .description = pass.description,
-                             .for_servers = pass.for_servers,
-                             .uses_left = pass.uses_left,
-                             .expires = format_utc(pass.expires_at)});
+  for (const api::JoinTokenRecord& pass : security.join_tokens) {
+    report.join_tokens.push_back({.id = pass.id,
+                                  .description = pass.description,
+                                  .for_servers = pass.for_servers,
+                                  .uses_left = pass.uses_left,
+                                  .expires = format_utc(pass.expires_at)});
   }
   for (const api::RevokedNode& one : security.revoked) report.revoked.push_back(one.node);
   return report;
 }
 
-Task<Result<api::SecurityReport>> SecurityUpkeep::report_on_main() {
+Task<Result<api::SecurityReport>> SecurityController::report_on_main() {
   if (!parts_.raft.is_leader()) co_return no_leader();
-  const auto standings = co_await ask_servers();
-  co_return report_of(standings);
+  const auto statuses = co_await ask_servers();
+  co_return report_of(statuses);
 }
 
-Task<Result<void>> SecurityUpkeep::write(api::ClusterSecurity security) {
+Task<Result<void>> SecurityController::write(api::ClusterSecurity security) {
   const Nanos now = parts_.clock.wall_now();
   std::erase_if(security.revoked, [&](const api::RevokedNode& one) { return one.until <= now; });
-  std::erase_if(security.passes, [&](const api::JoinPass& one) { return one.expires_at <= now; });
+  std::erase_if(security.join_tokens,
+                [&](const api::JoinTokenRecord& one) { return one.expires_at <= now; });
   const auto outcome = co_await parts_.replica.propose_as_leader(
       {.body = SetSecurity{std::move(security)}, .request_id = {}});
   if (!outcome) co_return std::unexpected(outcome.error());
@@ -370,7 +371,7 @@ Task<Result<void>> SecurityUpkeep::write(api::ClusterSecurity security) {
   co_return Result<void>();
 }
 
-Task<Result<void>> SecurityUpkeep::change_on_main(api::SecurityWish wish) {
+Task<Result<void>> SecurityController::change_on_main(api::SecurityChange wish) {
   if (!parts_.raft.is_leader()) co_return no_leader();
   if (!wish.rotation.empty()) {
     if (wish.step.empty() && wish.certificate_ttl.empty()) co_return co_await rotate(wish.rotation);
@@ -393,16 +394,16 @@ Task<Result<void>> SecurityUpkeep::change_on_main(api::SecurityWish wish) {
       co_return refuse(fmt::format("the cluster is {} and cannot become {} in one step",
                                    api::step_text(security.step), wish.step));
     }
-    const auto standings = co_await ask_servers();
-    if (std::string lag = lag_of(report_of(standings), *step); !lag.empty()) {
+    const auto statuses = co_await ask_servers();
+    if (std::string lag = lag_of(report_of(statuses), *step); !lag.empty()) {
       co_return fail(ErrorCode::failed, std::move(lag));
     }
     if (*step > security.step) {
       if (auto done = co_await access_.prepare(*step); !done) co_return done;
     }
-    if (*step != api::SecurityStep::open && security.authorities.empty()) {
-      auto made = add_authority(security, *parts_.options.access.seal,
-                                parts_.card().node.datacenter, parts_.clock.wall_now());
+    if (*step != api::SecurityStep::open && security.ca_bundle.empty()) {
+      auto made = add_ca(security, *parts_.options.access.seal, parts_.card().node.datacenter,
+                         parts_.clock.wall_now());
       if (!made) co_return made;
     }
     security.step = *step;
@@ -413,34 +414,35 @@ Task<Result<void>> SecurityUpkeep::change_on_main(api::SecurityWish wish) {
   co_return written;
 }
 
-void SecurityUpkeep::add_revoked(api::ClusterSecurity& security, const std::string& node) const {
+void SecurityController::add_revoked(api::ClusterSecurity& security,
+                                     const std::string& node) const {
   std::erase_if(security.revoked,
                 [&](const api::RevokedNode& one) { return equal_ignoring_case(one.node, node); });
   const Nanos until = parts_.clock.wall_now() + security.certificate_ttl + return_max;
   security.revoked.push_back({.node = node, .until = until});
 }
 
-Task<Result<void>> SecurityUpkeep::revoke(std::string node) {
+Task<Result<void>> SecurityController::revoke(std::string node) {
   api::ClusterSecurity security = read();
   // With auto_encrypt whoever asks gets a new one.
-  const bool is_in_vain = security.authorities.empty() || parts_.options.certifies_agents;
+  const bool is_in_vain = security.ca_bundle.empty() || parts_.options.certifies_agents;
   if (is_in_vain) co_return Result<void>();
   add_revoked(security, node);
   if (auto written = co_await write(std::move(security)); !written) co_return written;
   co_return co_await access_.node_tokens().remove(std::move(node));
 }
 
-Task<Result<api::SecurityReport>> SecurityUpkeep::security_report() {
+Task<Result<api::SecurityReport>> SecurityController::security_report() {
   return on_main(report_on_main());
 }
-Task<Result<void>> SecurityUpkeep::change_security(api::SecurityWish wish) {
+Task<Result<void>> SecurityController::change_security(api::SecurityChange wish) {
   return on_main(change_on_main(std::move(wish)));
 }
-Task<Result<api::NewJoinPass>> SecurityUpkeep::make_pass(api::JoinPassWish wish) {
-  return on_main(make_pass_on_main(std::move(wish)));
+Task<Result<api::NewJoinToken>> SecurityController::create_join_token(api::JoinTokenRequest wish) {
+  return on_main(create_join_token_on_main(std::move(wish)));
 }
-Task<Result<void>> SecurityUpkeep::remove_pass(std::string id) {
-  return on_main(remove_pass_on_main(std::move(id)));
+Task<Result<void>> SecurityController::remove_join_token(std::string id) {
+  return on_main(remove_join_token_on_main(std::move(id)));
 }
 
 }  // namespace conclave::daemon

@@ -24,14 +24,15 @@
 
 namespace conclave::daemon {
 
-class SecurityUpkeep final : public SecurityOperations {
+class SecurityController final : public SecurityOperations {
  public:
-  SecurityUpkeep(MembershipParts& parts, AccessUpkeep& access) : parts_(parts), access_(access) {}
+  SecurityController(MembershipParts& parts, AclReconciler& access)
+      : parts_(parts), access_(access) {}
 
   /// Several times a second.
   void tick();
   /// LeaseReply::security, for a node that has renewed its lease here.
-  std::uint64_t news_for(const std::string& id);
+  std::uint64_t version_for(const std::string& id);
 
   // --- what nodes call, and this server for itself
   Task<Result<SecurityReply>> tell(SecurityCall call);
@@ -56,13 +57,13 @@ class SecurityUpkeep final : public SecurityOperations {
 
   // SecurityOperations
   Task<Result<api::SecurityReport>> security_report() override;
-  Task<Result<void>> change_security(api::SecurityWish wish) override;
-  Task<Result<api::NewJoinPass>> make_pass(api::JoinPassWish wish) override;
-  Task<Result<void>> remove_pass(std::string id) override;
+  Task<Result<void>> change_security(api::SecurityChange wish) override;
+  Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest wish) override;
+  Task<Result<void>> remove_join_token(std::string id) override;
 
  private:
   struct Heard {
-    NodeStanding standing;
+    NodeSecurityStatus status;
     Nanos at{};
   };
 
@@ -72,22 +73,22 @@ class SecurityUpkeep final : public SecurityOperations {
   Result<SecurityReply> answer(const SecurityCall& call);
   Task<Result<SecurityReply>> pass_on(SecurityCall call);
 
-  Task<Result<void>> found_authority();
+  Task<Result<void>> create_ca();
 
-  std::vector<NodeStanding> standings() const;
-  Task<std::map<std::string, NodeStanding>> ask_servers();
-  Task<Result<NodeStandings>> ask(std::string address);
-  api::SecurityReport report_of(const std::map<std::string, NodeStanding>& standings);
+  std::vector<NodeSecurityStatus> statuses() const;
+  Task<std::map<std::string, NodeSecurityStatus>> ask_servers();
+  Task<Result<NodeSecurityStatuses>> ask(std::string address);
+  api::SecurityReport report_of(const std::map<std::string, NodeSecurityStatus>& statuses);
 
   Task<Result<api::SecurityReport>> report_on_main();
-  Task<Result<void>> change_on_main(api::SecurityWish wish);
+  Task<Result<void>> change_on_main(api::SecurityChange wish);
   /// Takes the replacement of the CA to its next phase, which `phase` has to name.
   Task<Result<void>> rotate(std::string phase);
-  Task<Result<api::NewJoinPass>> make_pass_on_main(api::JoinPassWish wish);
-  Task<Result<void>> remove_pass_on_main(std::string id);
+  Task<Result<api::NewJoinToken>> create_join_token_on_main(api::JoinTokenRequest wish);
+  Task<Result<void>> remove_join_token_on_main(std::string id);
 
   MembershipParts& parts_;
-  AccessUpkeep& access_;
+  AclReconciler& access_;
   std::uint64_t number_ = 0;            ///< ClusterSecurity::modify_index.
   std::string own_address_;             ///< As the member table had it at the last tick.
   std::map<std::string, Heard> heard_;  ///< By id: who has told this server something.

@@ -1,8 +1,8 @@
 #pragma once
 
 /// What operators ask about the security of the cluster and have done to it: the port between
-/// daemon/http and SecurityUpkeep. Any loop may call and is resumed; the work is done on main. All
-/// of it is the leader's: ErrorCode::no_leader elsewhere. Errors are written for the operator.
+/// daemon/http and SecurityController. Any loop may call and is resumed; the work is done on main.
+/// All of it is the leader's: ErrorCode::no_leader elsewhere. Errors are written for the operator.
 
 #include <string>
 
@@ -17,9 +17,9 @@ class SecurityOperations {
   virtual ~SecurityOperations() = default;
   virtual Task<Result<api::SecurityReport>> security_report() = 0;
   /// A step is taken if every living node has carried out the present one.
-  virtual Task<Result<void>> change_security(api::SecurityWish wish) = 0;
-  virtual Task<Result<api::NewJoinPass>> make_pass(api::JoinPassWish wish) = 0;
-  virtual Task<Result<void>> remove_pass(std::string id) = 0;
+  virtual Task<Result<void>> change_security(api::SecurityChange wish) = 0;
+  virtual Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest wish) = 0;
+  virtual Task<Result<void>> remove_join_token(std::string id) = 0;
 };
 
 }  // namespace conclave::daemon

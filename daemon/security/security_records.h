@@ -79,7 +79,7 @@ struct SecurityCall {
 struct SecurityReply {
   NodeSecurity security;    ///< Without a token if the node has one.
   std::string certificate;  ///< PEM, followed by its authority's; "" = the present one is good.
-  std::string authorities;  ///< PEM of all that are to be trusted.
+  std::string ca_bundle;    ///< PEM of all that are to be trusted.
   Nanos ask_again{};        ///< After so long at the latest: then there is a new certificate.
 
   static constexpr auto fields() {
@@ -87,7 +87,7 @@ struct SecurityReply {
     using R = SecurityReply;
     return api::FieldTable{
         field(1, "Security", &R::security), field(2, "Certificate", &R::certificate),
-        field(3, "Authorities", &R::authorities), field(4, "AskAgain", &R::ask_again)};
+        field(3, "Authorities", &R::ca_bundle), field(4, "AskAgain", &R::ask_again)};
   }
 };
 
@@ -146,7 +146,7 @@ struct EnrolReply {
 };
 
 /// How far a node is, as it has told a server.
-struct NodeStanding {
+struct NodeSecurityStatus {
   std::string id;
   api::SecurityStep step = api::SecurityStep::open;
   std::string version;
@@ -158,7 +158,7 @@ struct NodeStanding {
 
   static constexpr auto fields() {
     using api::field;
-    using N = NodeStanding;
+    using N = NodeSecurityStatus;
     return api::FieldTable{field(1, "ID", &N::id),
                            field(2, "Step", &N::step),
                            field(3, "Version", &N::version),
@@ -170,11 +170,11 @@ struct NodeStanding {
 };
 
 /// Reply of list_security; the request is empty.
-struct NodeStandings {
-  std::vector<NodeStanding> nodes;
+struct NodeSecurityStatuses {
+  std::vector<NodeSecurityStatus> nodes;
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Nodes", &NodeStandings::nodes)};
+    return api::FieldTable{api::field(1, "Nodes", &NodeSecurityStatuses::nodes)};
   }
 };
 

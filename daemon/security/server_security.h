@@ -15,7 +15,7 @@ class ServerSecurity final : public SecurityPort {
   /// Sets MembershipParts::security, so construct it before Membership::start().
   ServerSecurity(MembershipParts& parts, api::RpcHandlers& handlers);
 
-  SecurityUpkeep& controller() { return controller_; }
+  SecurityController& controller() { return controller_; }
   Enrolment& enrolment() { return enrolment_; }
 
  private:
@@ -23,7 +23,7 @@ class ServerSecurity final : public SecurityPort {
   void tick() override { controller_.tick(); }
   void start_round() override;
   std::uint64_t version_for(const std::string& node_id) override {
-    return controller_.news_for(node_id);
+    return controller_.version_for(node_id);
   }
   bool revocation_shuts_out() override { return controller_.revocation_shuts_out(); }
   Task<Result<void>> revoke(std::string node) override {
@@ -31,8 +31,8 @@ class ServerSecurity final : public SecurityPort {
   }
 
   Loop& main_;
-  AccessUpkeep acl_;
-  SecurityUpkeep controller_;
+  AclReconciler acl_;
+  SecurityController controller_;
   Enrolment enrolment_;
 };
 

@@ -13,9 +13,10 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr std::array left_out_tables = {
-    Table::versions_summary, Table::history_floor,   Table::changes,          Table::key_versions,
-    Table::shelves,          Table::shelved_changes, Table::catalog_versions, Table::carriers};
+constexpr std::array left_out_tables = {Table::versions_summary,  Table::history_floor,
+                                        Table::changes,           Table::key_versions,
+                                        Table::retained_prefixes, Table::retained_changes,
+                                        Table::catalog_versions,  Table::connection_leases};
 constexpr std::array changed_tables = {Table::meta, Table::requests};
 
 std::string meta_without_history(std::string_view row) {

@@ -26,10 +26,10 @@ enum class TopicKind : std::uint8_t {
   coordinates,  ///< Network coordinates.
   acl,          ///< Anything of access control: tokens may grant something else now.
   lock,         ///< A lock with a queue: who holds it, who waits; name is the lock's.
-  claim,        ///< One claim to such locks; name is its number.
-  locks,        ///< Any of them.
-  queue,        ///< The tasks of a queue; name is the queue's.
-  queues,       ///< Any queue.
+  lock_request,  ///< One claim to such locks; name is its number.
+  locks,         ///< Any of them.
+  queue,         ///< The tasks of a queue; name is the queue's.
+  queues,        ///< Any queue.
 };
 
 struct Topic {

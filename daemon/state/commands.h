@@ -19,7 +19,8 @@ Outcome apply(const Txn& txn, const ApplyTime& time, Rows& rows, ChangeSet& chan
 
 // session.cc
 Outcome apply(const SessionCreate& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
-Outcome apply(const OpenCarrier& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const OpenConnectionLease& command, const ApplyTime& time, Rows& rows,
+              ChangeSet& changes);
 /// True also for a session that does not exist.
 Outcome apply(const SessionEnd& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
@@ -95,10 +96,10 @@ Outcome apply(const EndOverdue& command, const ApplyTime& time, Rows& rows, Chan
 
 // request.cc: outcomes kept under request ids, so that a command that arrives again is answered and
 // not applied again.
-std::optional<Outcome> kept_outcome(const ReadRows& rows, const std::string& request_id);
+std::optional<Outcome> stored_outcome(const ReadRows& rows, const std::string& request_id);
 /// Keeps an outcome and forgets the oldest. Changes no revision: nothing that a client sees has
 /// changed.
-void keep_outcome(Rows& rows, const std::string& request_id, const Outcome& outcome,
-                  const ApplyTime& time);
+void store_outcome(Rows& rows, const std::string& request_id, const Outcome& outcome,
+                   const ApplyTime& time);
 
 }  // namespace conclave::daemon

@@ -23,21 +23,21 @@ struct Purged {
 
 bool concerns(const Removal& removal, const ChangeRow& change) {
   if (!is_of_key(change) || change.without_values) return false;
-  return removal.kind == RemovalKind::past_values ? change.name.starts_with(removal.name)
-                                                  : change.name == removal.name;
+  return removal.kind == RemovalKind::historical_values ? change.name.starts_with(removal.name)
+                                                        : change.name == removal.name;
 }
 
 /// Keeps the byte counts right. The row may also have grown, by the mark that it has no values.
-void put_purged(Step& step, const Purged& change, bool is_shelved) {
+void put_purged(Step& step, const Purged& change, bool is_retained) {
   step.put(change.key, change.row);
-  if (!is_shelved) {
+  if (!is_retained) {
     step.meta().changes_bytes += change.row.size() - change.size_before;
     return;
   }
-  for (Shelf shelf : read_shelves(step.rows())) {
-    if (!change.key.starts_with(shelved_below(shelf.prefix))) continue;
-    shelf.bytes += change.row.size() - change.size_before;
-    step.put_record(shelf_key(shelf.prefix), shelf);
+  for (RetainedPrefix retained : read_retained_prefixes(step.rows())) {
+    if (!change.key.starts_with(retained_changes_below(retained.prefix))) continue;
+    retained.bytes += change.row.size() - change.size_before;
+    step.put_record(retained_prefix_key(retained.prefix), retained);
   }
 }
 
@@ -61,7 +61,7 @@ Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, Chan
     const bool is_new = !before || std::ranges::count(before->without_values, prefix) == 0;
     if (!is_new || step.meta().feature_level < release_0_3_level) continue;
     step.pending().push_back(
-        {.kind = RemovalKind::past_values, .name = prefix, .begun = step.revision()});
+        {.kind = RemovalKind::historical_values, .name = prefix, .begun = step.revision()});
   }
   run_removals(step);
   return step.finish(std::move(outcome), changes);
@@ -69,7 +69,8 @@ Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, Chan
 
 Outcome apply(const PurgeHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  const auto kind = command.is_prefix ? RemovalKind::past_values : RemovalKind::past_of_key;
+  const auto kind =
+      command.is_prefix ? RemovalKind::historical_values : RemovalKind::history_of_key;
   step.pending().push_back({.kind = kind, .name = command.key, .begun = step.revision()});
   run_removals(step);
   return step.finish({.done = true}, changes);
@@ -82,10 +83,10 @@ Outcome apply(const TrimHistory& command, const ApplyTime& time, Rows& rows, Cha
 
 /// Goes through the changes table first: what leaves it meanwhile arrives on the shelves.
 void purge_values(Step& step, Removal removal) {
-  const std::string shelved = table_key(Table::shelved_changes);
-  const bool is_at_shelves = removal.cursor >= shelved;
-  const std::string table = is_at_shelves ? shelved : table_key(Table::changes);
-  std::string next = is_at_shelves ? "" : shelved;
+  const std::string moved = table_key(Table::retained_changes);
+  const bool is_at_retained = removal.cursor >= moved;
+  const std::string table = is_at_retained ? moved : table_key(Table::changes);
+  std::string next = is_at_retained ? "" : moved;
   std::vector<Purged> purged;
   std::size_t visited = 0;
   const auto look = [&](std::string_view key, std::string_view row) {
@@ -97,14 +98,14 @@ void purge_values(Step& step, Removal removal) {
     const auto change = decode_row<ChangeRow>(row);
     const std::uint64_t revision =
         change_revision(key.substr(key.size() - change_key(0, 0).size()));
-    if (revision > removal.begun) return is_at_shelves;
+    if (revision > removal.begun) return is_at_retained;
     if (!concerns(removal, change)) return true;
     purged.push_back({std::string(key), without_values(change), row.size()});
     return true;
   };
   step.rows().scan_prefix_from(table, std::max(table, removal.cursor), look);
   step.note_read(visited);
-  for (const Purged& one : purged) put_purged(step, one, is_at_shelves);
+  for (const Purged& one : purged) put_purged(step, one, is_at_retained);
   if (next.empty()) return;
   removal.cursor = std::move(next);
   step.pending().push_back(std::move(removal));

@@ -18,9 +18,10 @@ namespace {
 
 /// Writes an entry whose texts may be borrowed from the row that it replaces.
 void put_entry(Step& step, KvView entry) {
-  std::string trail;
-  if (step.meta().feature_level >= trails_level) {
-    entry.trail = trail = Trail(entry.trail).with(step.next_change());
+  std::string version_chain;
+  if (step.meta().feature_level >= version_chains_level) {
+    entry.version_chain = version_chain =
+        VersionChain(entry.version_chain).with(step.next_change());
   }
   std::string name(entry.key);
   const std::string row = api::encode_record(entry);

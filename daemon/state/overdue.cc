@@ -20,7 +20,7 @@ Outcome apply(const EndOverdue&, const ApplyTime& time, Rows& rows, ChangeSet& c
 }
 
 bool end_one_overdue(Step& step, std::uint64_t through_ms) {
-  if (end_overdue_stake(step, through_ms)) return true;
+  if (end_overdue_hold(step, through_ms)) return true;
   const auto first = first_deadline(step.rows());
   if (!first || first->at_ms > through_ms) return false;
   if (first->what.task != 0) {

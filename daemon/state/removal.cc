@@ -208,11 +208,11 @@ void run_one(Step& step, Removal removal) {
       return remove_service(step, std::move(removal));
     case RemovalKind::node:
       return remove_node(step, std::move(removal));
-    case RemovalKind::past_values:
-    case RemovalKind::past_of_key:
+    case RemovalKind::historical_values:
+    case RemovalKind::history_of_key:
       return purge_values(step, std::move(removal));
-    case RemovalKind::session_stakes: {
-      const bool has_more = end_session_stake(step, removal.name);
+    case RemovalKind::session_holds: {
+      const bool has_more = end_session_hold(step, removal.name);
       return go_on(step, std::move(removal), has_more);
     }
     case RemovalKind::overdue: {

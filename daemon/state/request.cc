@@ -43,14 +43,14 @@ void forget_oldest(Rows& rows, Meta& meta, std::uint64_t now_ms) {
 
 }  // namespace
 
-std::optional<Outcome> kept_outcome(const ReadRows& rows, const std::string& request_id) {
+std::optional<Outcome> stored_outcome(const ReadRows& rows, const std::string& request_id) {
   const auto request = read_row<RequestRow>(rows, request_key(request_id));
   if (!request) return std::nullopt;
   return decode_row<Outcome>(request->outcome);
 }
 
-void keep_outcome(Rows& rows, const std::string& request_id, const Outcome& outcome,
-                  const ApplyTime& time) {
+void store_outcome(Rows& rows, const std::string& request_id, const Outcome& outcome,
+                   const ApplyTime& time) {
   Meta meta = read_meta(rows);
   std::string record = api::encode_record(outcome);
   if (record.size() > request_outcome_bytes_max) {

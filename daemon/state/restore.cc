@@ -51,7 +51,7 @@ struct Stamp {
   void operator()(auto& row) const { row.modify_index = revision; }
   void operator()(KvView& entry) const {
     entry.modify_index = revision;
-    entry.trail = {};  // Its changes are left behind.
+    entry.version_chain = {};  // Its changes are left behind.
     // A fence never goes back, and the holder that is restored is the only one.
     if (entry.fence != 0) entry.fence = revision;
   }
@@ -88,18 +88,18 @@ constexpr std::uint64_t revoked_grace_ms = 10'000;
 
 /// With the time that it had left at `before_ms`, from `now_ms` on. It has no owner that could take
 /// it again, and no text that would name a leader.
-Claim revoked(Claim claim, std::uint64_t before_ms, std::uint64_t now_ms) {
-  claim.is_revoked = true;
-  if (claim.label.empty()) claim.label = claim.owner;
-  claim.owner.clear();
-  claim.text.clear();
-  for (Stake& stake : claim.stakes) {
-    const bool has_time = stake.end_ms != 0 && !stake.is_provisional;
+LockRequest revoked(LockRequest lock_request, std::uint64_t before_ms, std::uint64_t now_ms) {
+  lock_request.is_revoked = true;
+  if (lock_request.label.empty()) lock_request.label = lock_request.owner;
+  lock_request.owner.clear();
+  lock_request.text.clear();
+  for (Hold& hold : lock_request.holds) {
+    const bool has_time = hold.end_ms != 0 && !hold.is_provisional;
     const std::uint64_t left_ms =
-        has_time ? std::max(stake.end_ms, before_ms + 1) - before_ms : revoked_grace_ms;
-    stake = {.number = stake.number, .ttl_ms = stake.ttl_ms, .end_ms = now_ms + left_ms};
+        has_time ? std::max(hold.end_ms, before_ms + 1) - before_ms : revoked_grace_ms;
+    hold = {.number = hold.number, .ttl_ms = hold.ttl_ms, .end_ms = now_ms + left_ms};
   }
-  return claim;
+  return lock_request;
 }
 
 }  // namespace
@@ -125,10 +125,11 @@ RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_m
     });
   }
   if (meta.feature_level < release_0_3_level) return basis;
-  visit_rows<Claim>(present, table_key(Table::claims), [&](const Claim& claim) {
-    if (claim.holds) basis.holders.push_back(claim);
-    return true;
-  });
+  visit_rows<LockRequest>(present, table_key(Table::lock_requests),
+                          [&](const LockRequest& lock_request) {
+                            if (lock_request.is_holder) basis.holders.push_back(lock_request);
+                            return true;
+                          });
   return basis;
 }
 
@@ -137,18 +138,18 @@ std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasi
                                                                std::uint64_t revision) {
   std::vector<std::pair<std::string, std::string>> rows;
   std::map<std::string, LockRow> locks;
-  for (const Claim& held : basis.holders) {
-    const Claim claim = revoked(held, basis.cluster_time_ms, now_ms);
-    rows.emplace_back(claim_key(claim.fence), api::encode_record(claim));
-    for (const Stake& stake : claim.stakes) {
-      rows.emplace_back(stake_by_end_key(stake.end_ms, stake.number),
-                        api::encode_record(StakeRef{claim.fence, stake.number}));
+  for (const LockRequest& held : basis.holders) {
+    const LockRequest lock_request = revoked(held, basis.cluster_time_ms, now_ms);
+    rows.emplace_back(lock_request_key(lock_request.fence), api::encode_record(lock_request));
+    for (const Hold& hold : lock_request.holds) {
+      rows.emplace_back(hold_by_end_key(hold.end_ms, hold.number),
+                        api::encode_record(HoldRef{lock_request.fence, hold.number}));
     }
-    for (const std::string& name : claim.locks) {
-      rows.emplace_back(claim_by_lock_key(name, true, claim.fence),
-                        api::encode_record(ClaimRef{claim.fence}));
+    for (const std::string& name : lock_request.locks) {
+      rows.emplace_back(lock_request_by_lock_key(name, true, lock_request.fence),
+                        api::encode_record(LockRequestRef{lock_request.fence}));
       locks.try_emplace(name, LockRow{.name = name, .modify_index = revision})
-          .first->second.add_holder(claim.limit);
+          .first->second.add_holder(lock_request.limit);
     }
   }
   for (const auto& [name, lock] : locks)

@@ -46,7 +46,7 @@ struct RestoreBasis {
   /// Of the tables that stay: key and row, in ascending order of keys.
   /// Such a row also takes the place of the snapshot's row with the same key.
   std::vector<std::pair<std::string, std::string>> present;
-  std::vector<Claim> holders;
+  std::vector<LockRequest> holders;
 };
 /// `cluster_time_ms`: of the entry that restores.
 RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms);

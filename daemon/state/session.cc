@@ -57,12 +57,12 @@ std::uint64_t lock_delay_end(const Step& step, const api::Session& session) {
   return step.now_ms() + static_cast<std::uint64_t>(ms);
 }
 
-void end_carrier(Step& step, const std::string& id) {
-  if (!step.rows().get(carrier_key(id))) return;
-  step.erase(carrier_key(id));
+void end_connection_lease(Step& step, const std::string& id) {
+  if (!step.rows().get(connection_lease_key(id))) return;
+  step.erase(connection_lease_key(id));
   step.session_ended(id);
   step.pending().push_back(
-      {.kind = RemovalKind::session_stakes, .name = id, .begun = step.revision()});
+      {.kind = RemovalKind::session_holds, .name = id, .begun = step.revision()});
 }
 
 }  // namespace
@@ -115,23 +115,24 @@ void end_session(Step& step, const std::string& id) {
         {.kind = RemovalKind::session_queries, .name = id, .begun = step.revision()});
     return false;
   });
-  if (first_stake_of_session(step.rows(), id)) {
+  if (first_hold_of_session(step.rows(), id)) {
     step.pending().push_back(
-        {.kind = RemovalKind::session_stakes, .name = id, .begun = step.revision()});
+        {.kind = RemovalKind::session_holds, .name = id, .begun = step.revision()});
   }
 }
 
-Outcome apply(const OpenCarrier& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+Outcome apply(const OpenConnectionLease& command, const ApplyTime& time, Rows& rows,
+              ChangeSet& changes) {
   Step step(rows, time);
-  step.put_record(carrier_key(command.id), Carrier{command.id, command.ttl});
+  step.put_record(connection_lease_key(command.id), ConnectionLeaseRow{command.id, command.ttl});
   step.session_began({.id = command.id, .ttl = command.ttl});
   return step.finish({.done = true}, changes);
 }
 
 Outcome apply(const SessionEnd& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  if (command.expired && is_carrier_id(command.id)) {
-    end_carrier(step, command.id);
+  if (command.expired && is_connection_lease(command.id)) {
+    end_connection_lease(step, command.id);
   } else {
     end_session(step, command.id);
   }
@@ -145,10 +146,11 @@ std::vector<ChangeSet::SessionBegan> live_sessions(const ReadRows& rows) {
     live.push_back({session.id, session.ttl});
     return true;
   });
-  visit_rows<Carrier>(rows, table_key(Table::carriers), [&](const Carrier& carrier) {
-    live.push_back({carrier.id, carrier.ttl});
-    return true;
-  });
+  visit_rows<ConnectionLeaseRow>(rows, table_key(Table::connection_leases),
+                                 [&](const ConnectionLeaseRow& carrier) {
+                                   live.push_back({carrier.id, carrier.ttl});
+                                   return true;
+                                 });
   return live;
 }
 

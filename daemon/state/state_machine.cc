@@ -73,11 +73,11 @@ Outcome apply(const Command& command, const ApplyTime& time, Rows& rows, ChangeS
                       command.body);
   };
   if (command.request_id.empty()) return carry_out();
-  if (auto kept = kept_outcome(rows, command.request_id)) return *std::move(kept);
+  if (auto kept = stored_outcome(rows, command.request_id)) return *std::move(kept);
   const Outcome outcome = carry_out();
   const auto* take = body_as<TakeTask>(command.body);
   if (take != nullptr && take->is_waiting && !outcome.done) return outcome;
-  keep_outcome(rows, command.request_id, outcome, time);
+  store_outcome(rows, command.request_id, outcome, time);
   return outcome;
 }
 

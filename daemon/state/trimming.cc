@@ -60,11 +60,11 @@ class Trimming {
     const bool looks_at_ages =
         is_configured && (is_demanded || occasion_.revision % trim_slack == 0);
     if (!is_full && !looks_at_ages && !is_demanded) return 0;
-    if (is_configured) open_shelves();
+    if (is_configured) open_retained_prefixes();
     const bool has_old = looks_at_ages && has_older(rows_, table_key(Table::changes), config_.age,
                                                     occasion_.wall_time);
     if (is_full || has_old || is_demanded) trim_table(has_old);
-    for (Shelf& shelf : shelves_) trim_shelf(shelf);
+    for (RetainedPrefix& retained : retained_prefixes_) trim_retained(retained);
     sweep_versions();
     for (const std::string& key : dropped_) rows_.erase(key);
     return trimmed_ + unshelved_;
@@ -81,32 +81,35 @@ class Trimming {
   bool gives_way(std::uint64_t bytes) const { return surplus_ > 0 && bytes > kept_bytes_min; }
 
   /// A new one begins where the changes table does, before that loses anything.
-  void open_shelves() {
-    shelves_ = read_shelves(rows_);
+  void open_retained_prefixes() {
+    retained_prefixes_ = read_retained_prefixes(rows_);
     for (const api::PrefixHistory& wanted : config_.prefixes) {
-      if (std::ranges::count(shelves_, wanted.prefix, &Shelf::prefix) > 0) continue;
+      if (std::ranges::count(retained_prefixes_, wanted.prefix, &RetainedPrefix::prefix) > 0)
+        continue;
       const auto oldest_ms = next_change_ms(rows_, meta_.changes_floor + 1);
-      shelves_.push_back({.prefix = wanted.prefix,
-                          .floor = meta_.changes_floor,
-                          .floor_ms = oldest_ms.value_or(to_unix_ms(occasion_.wall_time))});
+      retained_prefixes_.push_back(
+          {.prefix = wanted.prefix,
+           .floor = meta_.changes_floor,
+           .floor_ms = oldest_ms.value_or(to_unix_ms(occasion_.wall_time))});
     }
   }
   /// nullptr: it is not wanted any more.
-  const api::PrefixHistory* limits_of(const Shelf& shelf) const {
+  const api::PrefixHistory* limits_of(const RetainedPrefix& retained) const {
     const auto found =
-        std::ranges::find(config_.prefixes, shelf.prefix, &api::PrefixHistory::prefix);
+        std::ranges::find(config_.prefixes, retained.prefix, &api::PrefixHistory::prefix);
     return found == config_.prefixes.end() ? nullptr : &*found;
   }
-  Shelf* shelf_for(const ChangeRow& change) {
-    const auto found = std::ranges::find_if(shelves_, [&](const Shelf& shelf) {
-      return is_of_key(change) && change.name.starts_with(shelf.prefix) &&
-             limits_of(shelf) != nullptr;
-    });
-    return found == shelves_.end() ? nullptr : &*found;
+  RetainedPrefix* retained_prefix_for(const ChangeRow& change) {
+    const auto found =
+        std::ranges::find_if(retained_prefixes_, [&](const RetainedPrefix& retained) {
+          return is_of_key(change) && change.name.starts_with(retained.prefix) &&
+                 limits_of(retained) != nullptr;
+        });
+    return found == retained_prefixes_.end() ? nullptr : &*found;
   }
 
   void trim_table(bool has_old) {
-    std::vector<std::pair<std::string, std::string>> shelved;
+    std::vector<std::pair<std::string, std::string>> moved;
     std::uint64_t count = 0;
     HistoryFloor floor;
     rows_.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view row) {
@@ -123,52 +126,53 @@ class Trimming {
       meta_.changes_floor = std::max(meta_.changes_floor, revision);
       dropped_.emplace_back(key);
       if (keeps_history() && is_catalog_object(change.key)) sweep_due_ += sweep_per_change;
-      if (Shelf* const shelf = shelf_for(change)) {
-        ++shelf->count;
-        shelf->bytes += key.size() + row.size();
-        shelved.emplace_back(shelved_below(shelf->prefix).append(key), row);
+      if (RetainedPrefix* const retained = retained_prefix_for(change)) {
+        ++retained->count;
+        retained->bytes += key.size() + row.size();
+        moved.emplace_back(retained_changes_below(retained->prefix).append(key), row);
       } else {
         surplus_ -= std::min<std::uint64_t>(surplus_, row.size());
         drop_from_index(change, revision);
       }
       return true;
     });
-    for (const auto& [key, row] : shelved) rows_.put(key, row);
-    shelved_ = shelved.size();
+    for (const auto& [key, row] : moved) rows_.put(key, row);
+    moved_ = moved.size();
     if (trimmed_ == 0 || meta_.feature_level < release_0_3_level || config_.age == Nanos{}) return;
     rows_.put(table_key(Table::history_floor), api::encode_record(floor));
   }
 
-  void trim_shelf(Shelf& shelf) {
-    const api::PrefixHistory* const limits = limits_of(shelf);
+  void trim_retained(RetainedPrefix& retained) {
+    const api::PrefixHistory* const limits = limits_of(retained);
     if (limits == nullptr) {
       // It has missed what was trimmed just now, should it be wanted again.
-      shelf.floor = meta_.changes_floor;
-      shelf.floor_ms = to_unix_ms(occasion_.wall_time);
+      retained.floor = meta_.changes_floor;
+      retained.floor_ms = to_unix_ms(occasion_.wall_time);
     }
-    const std::string below = shelved_below(shelf.prefix);
+    const std::string below = retained_changes_below(retained.prefix);
     rows_.scan_prefix(below, [&](std::string_view stored_key, std::string_view row) {
       const std::uint64_t demanded = occasion_.demanded_bytes ? occasion_.added : 0;
-      if (unshelved_ == shelved_ + demanded + trim_extra_max) return false;
+      if (unshelved_ == moved_ + demanded + trim_extra_max) return false;
       const std::string_view key = stored_key.substr(below.size());
       const std::uint64_t revision = change_revision(key);
       const auto change = decode_row<ChangeRow>(row);
-      if (limits != nullptr && revision > shelf.floor) {
+      if (limits != nullptr && revision > retained.floor) {
         const bool is_old = is_older(change, limits->age, occasion_.wall_time);
-        if (shelf.bytes <= limits->bytes && !is_old && !gives_way(shelf.bytes)) return false;
-        shelf.floor = revision;
-        shelf.floor_ms = change.time_ms;
+        if (retained.bytes <= limits->bytes && !is_old && !gives_way(retained.bytes)) return false;
+        retained.floor = revision;
+        retained.floor_ms = change.time_ms;
       }
       ++unshelved_;
       surplus_ -= std::min<std::uint64_t>(surplus_, row.size());
-      --shelf.count;
-      shelf.bytes -= key.size() + row.size();
+      --retained.count;
+      retained.bytes -= key.size() + row.size();
       dropped_.emplace_back(stored_key);
       drop_from_index(change, revision);
       return true;
     });
-    if (limits == nullptr && shelf.count == 0) return rows_.erase(shelf_key(shelf.prefix));
-    rows_.put(shelf_key(shelf.prefix), api::encode_record(shelf));
+    if (limits == nullptr && retained.count == 0)
+      return rows_.erase(retained_prefix_key(retained.prefix));
+    rows_.put(retained_prefix_key(retained.prefix), api::encode_record(retained));
   }
 
   /// Goes round and round the versions of the catalog. To erase each with its change would touch
@@ -204,9 +208,9 @@ class Trimming {
   const TrimOccasion& occasion_;
   std::uint64_t surplus_;      ///< Of the bytes that were demanded, those that are still to go.
   std::uint64_t trimmed_ = 0;  ///< Changes that have left the table.
-  std::vector<Shelf> shelves_;
+  std::vector<RetainedPrefix> retained_prefixes_;
   std::vector<std::string> dropped_;  ///< Keys of rows; nothing is erased during a scan.
-  std::uint64_t shelved_ = 0;         ///< Changes that have come to shelves, and gone from them.
+  std::uint64_t moved_ = 0;           ///< Changes that have come to shelves, and gone from them.
   std::uint64_t unshelved_ = 0;
   std::uint64_t sweep_due_ = 0;
 };
@@ -224,15 +228,17 @@ std::optional<TrimHistory> trimming_due(const ReadRows& rows, Nanos wall_time,
   if (meta.feature_level < release_0_3_level) return std::nullopt;
   const api::HistoryConfig config = read_history(rows).value_or(api::HistoryConfig{});
   const std::uint64_t room = quota_bytes == 0 ? UINT64_MAX : quota_bytes / 4 * 3;
-  const bool can_give_way = meta.changes_bytes > kept_bytes_min ||
-                            std::ranges::any_of(read_shelves(rows), [](const Shelf& shelf) {
-                              return shelf.bytes > kept_bytes_min;
-                            });
+  const bool can_give_way =
+      meta.changes_bytes > kept_bytes_min ||
+      std::ranges::any_of(read_retained_prefixes(rows), [](const RetainedPrefix& retained) {
+        return retained.bytes > kept_bytes_min;
+      });
   if (state_bytes > room && can_give_way) return TrimHistory{state_bytes - room};
-  const bool has_old = has_older(rows, table_key(Table::changes), config.age, wall_time) ||
-                       std::ranges::any_of(config.prefixes, [&](const api::PrefixHistory& one) {
-                         return has_older(rows, shelved_below(one.prefix), one.age, wall_time);
-                       });
+  const bool has_old =
+      has_older(rows, table_key(Table::changes), config.age, wall_time) ||
+      std::ranges::any_of(config.prefixes, [&](const api::PrefixHistory& one) {
+        return has_older(rows, retained_changes_below(one.prefix), one.age, wall_time);
+      });
   return has_old ? std::optional(TrimHistory{}) : std::nullopt;
 }
 

@@ -57,7 +57,7 @@ void ChangeFeed::Listener::be_due() {
 }
 
 void ChangeFeed::start() {
-  follow_changes(context_, [weak = weak_from_this()] {
+  on_changes(context_, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->plan();
   });
 }
@@ -95,7 +95,7 @@ void ChangeFeed::plan() {
                                hand_out_later(weak_from_this(), &context_.loop, pause - since));
   }
   // After all that was applied in this turn.
-  context_.loop.at_end_of_turn([weak = weak_from_this()] {
+  context_.loop.at_end_of_iteration([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->hand_out();
   });
 }
@@ -141,7 +141,7 @@ void ChangeFeed::hand_out() {
 /// Each takes his news at once, so thousands would hold up everybody else.
 void ChangeFeed::wake_some() {
   const auto self = shared_from_this();  // Whoever is woken may leave, and be the last.
-  TurnShare share;
+  TimeSlice share;
   while (!due_.empty() && !share.is_used_up()) {
     share.note_told();
     Listener& next = due_.front();

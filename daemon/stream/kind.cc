@@ -38,8 +38,8 @@ struct Entry {
 };
 
 /// Somebody who holds locks or waits for them.
-struct LockClaim {
-  bool holds = false;
+struct LockParticipant {
+  bool is_holder = false;
   std::uint64_t fence = 0;
   std::vector<std::string> locks;
   std::string owner;
@@ -49,13 +49,13 @@ struct LockClaim {
 
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(0, "Holds", &LockClaim::holds),
-                           field(0, "Fence", &LockClaim::fence),
-                           field(0, "Locks", &LockClaim::locks),
-                           field(0, "Owner", &LockClaim::owner),
-                           field(0, "Text", &LockClaim::text),
-                           field(0, "Since", &LockClaim::since),
-                           field(0, "Label", &LockClaim::label, api::Show::omit_empty)};
+    return api::FieldTable{field(0, "Holds", &LockParticipant::is_holder),
+                           field(0, "Fence", &LockParticipant::fence),
+                           field(0, "Locks", &LockParticipant::locks),
+                           field(0, "Owner", &LockParticipant::owner),
+                           field(0, "Text", &LockParticipant::text),
+                           field(0, "Since", &LockParticipant::since),
+                           field(0, "Label", &LockParticipant::label, api::Show::omit_empty)};
   }
 };
 
@@ -90,15 +90,15 @@ Entry shown<Entry>(std::string_view row) {
 }
 
 template <>
-LockClaim shown<LockClaim>(std::string_view row) {
-  auto claim = decode_row<Claim>(row);
-  return {.holds = claim.holds,
-          .fence = claim.fence,
-          .locks = std::move(claim.locks),
-          .owner = std::move(claim.owner),
-          .text = std::move(claim.text),
-          .since = format_utc(claim.since),
-          .label = std::move(claim.label)};
+LockParticipant shown<LockParticipant>(std::string_view row) {
+  auto lock_request = decode_row<LockRequest>(row);
+  return {.is_holder = lock_request.is_holder,
+          .fence = lock_request.fence,
+          .locks = std::move(lock_request.locks),
+          .owner = std::move(lock_request.owner),
+          .text = std::move(lock_request.text),
+          .since = format_utc(lock_request.since),
+          .label = std::move(lock_request.label)};
 }
 
 template <>
@@ -126,8 +126,8 @@ std::vector<std::string> names_of_check(std::string_view row) {
   return {std::string(service.empty() ? node : service)};
 }
 
-std::vector<std::string> names_of_claim(std::string_view row) {
-  return decode_row<Claim>(row).locks;
+std::vector<std::string> names_of_lock_request(std::string_view row) {
+  return decode_row<LockRequest>(row).locks;
 }
 
 std::vector<ObjectId> ids_of_instance(std::string_view row) {
@@ -143,10 +143,10 @@ std::vector<ObjectId> ids_of_check(std::string_view row) {
   return ids;
 }
 
-std::vector<ObjectId> ids_of_claim(std::string_view row) {
-  const auto claim = decode_row<Claim>(row);
-  return {{"Fence", std::to_string(claim.fence), false},
-          {"Holds", claim.holds ? "true" : "false", false}};
+std::vector<ObjectId> ids_of_lock_request(std::string_view row) {
+  const auto lock_request = decode_row<LockRequest>(row);
+  return {{"Fence", std::to_string(lock_request.fence), false},
+          {"Holds", lock_request.is_holder ? "true" : "false", false}};
 }
 
 void write_key(std::string& out, std::string_view row) {
@@ -176,8 +176,8 @@ constexpr ObjectKind kinds[] = {
      write_shown<api::Node>, parse_filter_for<api::Node>},
     {"session", TopicKind::sessions, Table::sessions, true, named_by<&api::Session::id>,
      write_shown<api::Session>, parse_filter_for<api::Session>},
-    {"lock", TopicKind::claim, Table::claims, false, names_of_claim, write_shown<LockClaim>,
-     parse_filter_for<LockClaim>, ids_of_claim},
+    {"lock", TopicKind::lock_request, Table::lock_requests, false, names_of_lock_request,
+     write_shown<LockParticipant>, parse_filter_for<LockParticipant>, ids_of_lock_request},
     {"member", TopicKind::members, Table::members, true, named_by<&api::Member::name>,
      write_shown<Member>, parse_filter_for<Member>},
 };

@@ -14,9 +14,9 @@ namespace conclave::daemon {
 
 namespace {
 
-bool follows(const Onlooker& onlooker, const ObjectChange& change, const ObjectVersion& version) {
-  return onlooker.selection.has(change.kind(), version) &&
-         onlooker.may_see(change.key(), version.row, change.node());
+bool follows(const WatchFilter& filter, const ObjectChange& change, const ObjectVersion& version) {
+  return filter.selection.has(change.kind(), version) &&
+         filter.may_see(change.key(), version.row, change.node());
 }
 
 /// The place of the first of its names that was asked for.
@@ -42,25 +42,24 @@ bool look_alike(const ObjectKind& kind, std::string_view row, std::string_view o
 /// has left may not concern him at all.
 class NewestChanges {
  public:
-  NewestChanges(const ReadRows& rows, const Onlooker& onlooker)
-      : rows_(rows), onlooker_(onlooker) {}
+  NewestChanges(const ReadRows& rows, const WatchFilter& filter) : rows_(rows), filter_(filter) {}
 
   bool has(const ObjectChange& change) {
     const auto row = rows_.get(change.key());
-    if (!change.is_erased() && follows(onlooker_, change, change.now())) {
+    if (!change.is_erased() && follows(filter_, change, change.now())) {
       return row && look_alike(change.kind(), *row, change.now().row);
     }
-    if (!follows(onlooker_, change, change.before())) return false;
+    if (!follows(filter_, change, change.before())) return false;
     if (row) {
       const auto object = ObjectChange::of_object(rows_, change.kind(), change.key(), *row);
-      if (follows(onlooker_, *object, object->now())) return false;
+      if (follows(filter_, *object, object->now())) return false;
     }
     return left_.insert(change.key()).second;
   }
 
  private:
   const ReadRows& rows_;
-  const Onlooker& onlooker_;
+  const WatchFilter& filter_;
   std::set<std::string> left_;  ///< Row keys.
 };
 
@@ -73,14 +72,14 @@ std::string first_key_after(StreamPosition position) {
 }  // namespace
 
 bool add_change(EventText& text, const std::shared_ptr<const ObjectChange>& change,
-                const Onlooker& onlooker) {
-  const bool has_now = !change->is_erased() && follows(onlooker, *change, change->now());
-  const bool had_before = follows(onlooker, *change, change->before());
+                const WatchFilter& filter) {
+  const bool has_now = !change->is_erased() && follows(filter, *change, change->now());
+  const bool had_before = follows(filter, *change, change->before());
   if (!has_now && !had_before) return true;
   const Detail detail =
-      onlooker.detail == Detail::both && !had_before ? Detail::object : onlooker.detail;
+      filter.detail == Detail::both && !had_before ? Detail::object : filter.detail;
   return text.add(change, has_now ? Seen::set : Seen::gone, detail,
-                  name_asked_for(onlooker.selection, has_now ? change->now() : change->before()));
+                  name_asked_for(filter.selection, has_now ? change->now() : change->before()));
 }
 
 StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
@@ -98,10 +97,10 @@ StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
   return std::max(after, oldest);
 }
 
-StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const Onlooker& onlooker,
+StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const WatchFilter& filter,
                             EventText& text) {
   StreamPosition through{span.until};
-  NewestChanges newest(rows, onlooker);
+  NewestChanges newest(rows, filter);
   std::size_t looked_at = 0;
   std::uint64_t revision = span.after.revision;
   const std::string table = table_key(Table::changes);
@@ -117,11 +116,11 @@ StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const 
     const auto row = decode_row<ChangeRow>(stored);
     const auto subjects = subjects_of(row);
     const bool is_named = std::ranges::any_of(
-        subjects, [&](const std::string& one) { return onlooker.selection.names(one); });
+        subjects, [&](const std::string& one) { return filter.selection.names(one); });
     if (!is_named) return true;
     const auto change = ObjectChange::read(rows, key, row);
     if (span.only_newest && !newest.has(*change)) return true;
-    if (add_change(text, change, onlooker)) return true;
+    if (add_change(text, change, filter)) return true;
     through = *text.through();
     return false;
   });

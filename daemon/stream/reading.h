@@ -17,7 +17,7 @@
 namespace conclave::daemon {
 
 /// What he wants to be told, and may be.
-struct Onlooker {
+struct WatchFilter {
   const Selection& selection;
   Detail detail = Detail::object;
   MaySee may_see;
@@ -25,7 +25,7 @@ struct Onlooker {
 
 /// Adds the change if it concerns him. False: the text is full.
 bool add_change(EventText& text, const std::shared_ptr<const ObjectChange>& change,
-                const Onlooker& onlooker);
+                const WatchFilter& filter);
 
 /// Where to go on if one has everything up to `after`: there, unless changes after it are gone, or
 /// it is later than everything that has ever happened here.
@@ -45,7 +45,7 @@ inline constexpr std::size_t changes_read_max = 4096;
 /// Adds what concerns him, until the text is full or changes_read_max rows were looked at. Returns
 /// how far he has come: to the end of the span if nothing was left. Requires: next_known() is
 /// where it begins.
-StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const Onlooker& onlooker,
+StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const WatchFilter& filter,
                             EventText& text);
 
 /// Everything that he follows as it is now, with a bookmark at the end. Returns the revision.

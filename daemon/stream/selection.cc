@@ -55,7 +55,7 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
     }
     const std::string name = colon == std::string::npos ? "*" : one.substr(colon + 1);
     // As in paths. Only a transaction can write a key that begins with a slash.
-    const bool is_path = kind->table == Table::claims || kind->table == Table::kv;
+    const bool is_path = kind->table == Table::lock_requests || kind->table == Table::kv;
     if (is_path && name.starts_with('/'))
       add_subject(selection.interest_, subject_of(*kind, name.substr(1)));
     add_subject(selection.interest_, subject_of(*kind, name));

@@ -17,7 +17,7 @@ constexpr std::size_t piece_bytes = 128 << 10;
 constexpr Nanos look_for_leader_after = std::chrono::milliseconds(250);
 
 struct WriteSnapshot {
-  std::shared_ptr<const FollowOptions> options;
+  std::shared_ptr<const WatchOptions> options;
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     return {.index =
@@ -28,37 +28,37 @@ struct WriteSnapshot {
 }  // namespace
 
 /// Waits for one that is too large for this loop.
-class Follower::LargeSnapshot final : public Subscriber {
+class Watcher::LargeSnapshot final : public Subscriber {
  public:
-  explicit LargeSnapshot(Follower& follower) : follower_(follower) {}
+  explicit LargeSnapshot(Watcher& watcher) : watcher_(watcher) {}
 
  private:
   void receive(std::shared_ptr<const Evaluation> found) override {
-    follower_.snapshot_ = std::move(found);
-    follower_.wake();
+    watcher_.snapshot_ = std::move(found);
+    watcher_.wake();
   }
 
-  Follower& follower_;
+  Watcher& watcher_;
 };
 
-Follower::Follower(AccessContext& context, std::shared_ptr<ChangeFeed> feed, Counter& gaps,
-                   Requester requester, FollowOptions options)
+Watcher::Watcher(AccessContext& context, std::shared_ptr<ChangeFeed> feed, Counter& gaps,
+                 Requester requester, WatchOptions options)
     : context_(context),
       feed_(std::move(feed)),
       gaps_(gaps),
       requester_(std::move(requester)),
-      options_(std::make_shared<const FollowOptions>(std::move(options))),
+      options_(std::make_shared<const WatchOptions>(std::move(options))),
       needs_snapshot_(options_->has_snapshot && !options_->after) {
   position_ =
       options_->after.value_or(StreamPosition{read_meta(whole_state(context).rows()).revision});
   window_ = position_.revision;
 }
 
-Follower::~Follower() {
+Watcher::~Watcher() {
   if (has_joined()) feed_->leave(*this);
 }
 
-std::string Follower::next() {
+std::string Watcher::next() {
   if (is_over_) return {};
   if (needs_snapshot_) return next_of_snapshot();
   if (is_cut_off(context_.replica)) {
@@ -70,15 +70,15 @@ std::string Follower::next() {
   if (has_joined() && has_all_ && !may_have_news && !is_bookmark_due()) return {};
   EventText text(options_->form);
   const auto looked = look_as(context_, requester_, [&](MaySee may_see) {
-    const Onlooker onlooker{options_->selection, options_->detail, may_see};
+    const WatchFilter filter{options_->selection, options_->detail, may_see};
     if (has_joined() && is_dropped()) {
       position_ = std::max(position_, through());
       feed_->leave(*this);
     }
     if (has_joined()) {
-      take_news(onlooker, text);
+      take_news(filter, text);
     } else {
-      read_on(onlooker, text);
+      read_on(filter, text);
     }
   });
   if (!looked) return end_with(looked.error());
@@ -86,9 +86,9 @@ std::string Follower::next() {
   return text.take();
 }
 
-void Follower::take_news(const Onlooker& onlooker, EventText& text) {
+void Watcher::take_news(const WatchFilter& filter, EventText& text) {
   while (const auto change = front()) {
-    has_all_ = add_change(text, change, onlooker);
+    has_all_ = add_change(text, change, filter);
     if (!has_all_) {
       position_ = *text.through();
       return;
@@ -100,7 +100,7 @@ void Follower::take_news(const Onlooker& onlooker, EventText& text) {
   has_all_ = true;
 }
 
-void Follower::read_on(const Onlooker& onlooker, EventText& text) {
+void Watcher::read_on(const WatchFilter& filter, EventText& text) {
   const ReadSnapshot snapshot = whole_state(context_);
   const std::uint64_t revision = read_meta(snapshot.rows()).revision;
   has_all_ = false;
@@ -115,7 +115,7 @@ void Follower::read_on(const Onlooker& onlooker, EventText& text) {
   const bool collects = options_->every > Nanos{};
   if (!collects || position_ >= StreamPosition{window_}) window_ = revision;
   const ChangeSpan span{.after = position_, .until = window_, .only_newest = collects};
-  position_ = read_changes(snapshot.rows(), span, onlooker, text);
+  position_ = read_changes(snapshot.rows(), span, filter, text);
   has_all_ = position_ == StreamPosition{window_};
   if (!has_all_ || options_->ends) return;
   if (collects) {
@@ -125,11 +125,11 @@ void Follower::read_on(const Onlooker& onlooker, EventText& text) {
   }
 }
 
-bool Follower::is_bookmark_due() const {
+bool Watcher::is_bookmark_due() const {
   return !heard_at_ || context_.clock.boot_now() - *heard_at_ >= bookmark_period;
 }
 
-void Follower::add_bookmark(EventText& text) {
+void Watcher::add_bookmark(EventText& text) {
   const bool is_wanted = !heard_at_ || (text.is_empty() && is_bookmark_due());
   // It says that all is well. A stream that ends has just had its turn to read.
   is_bookmark_withheld_ = is_wanted && !options_->ends && !is_in_contact(context_.replica);
@@ -139,7 +139,7 @@ void Follower::add_bookmark(EventText& text) {
   is_over_ = options_->ends;
 }
 
-Nanos Follower::patience() const {
+Nanos Watcher::patience() const {
   if (needs_snapshot_) return bookmark_period;
   if (!has_all_) return {};
   if (is_bookmark_withheld_) return look_for_leader_after;
@@ -148,7 +148,7 @@ Nanos Follower::patience() const {
   return std::max<Nanos>(at - context_.clock.boot_now(), std::chrono::milliseconds(1));
 }
 
-void Follower::begin_snapshot() {
+void Watcher::begin_snapshot() {
   const WriteSnapshot query{options_};
   ListOutput output;
   auto found = evaluate_now(context_, requester_, query, output);
@@ -166,7 +166,7 @@ void Follower::begin_snapshot() {
   large_->await_next();
 }
 
-std::string Follower::next_of_snapshot() {
+std::string Watcher::next_of_snapshot() {
   if (!snapshot_ && !large_) begin_snapshot();
   if (!snapshot_) return {};
   if (snapshot_->error) return end_with(*snapshot_->error);
@@ -188,7 +188,7 @@ std::string Follower::next_of_snapshot() {
   return *piece;
 }
 
-std::string Follower::end_with(const Error& error) {
+std::string Watcher::end_with(const Error& error) {
   is_over_ = true;
   EventText text(options_->form);
   text.add_error(error.message);

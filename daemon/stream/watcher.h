@@ -26,7 +26,7 @@
 
 namespace conclave::daemon {
 
-struct FollowOptions {
+struct WatchOptions {
   Selection selection;
   StreamForm form = StreamForm::json;
   Detail detail = Detail::object;
@@ -42,16 +42,16 @@ struct FollowOptions {
   std::string identity;  ///< The same for those with the same selection, form and detail.
 };
 
-class Follower final : public ChangeFeed::Listener {
+class Watcher final : public ChangeFeed::Listener {
  public:
   /// While nothing concerns him, he is told so often how far he has come.
   static constexpr Nanos bookmark_period = std::chrono::seconds(10);
 
   /// Requires: this server has applied everything that the requester may know of. `gaps` counts how
   /// often changes were lost.
-  Follower(AccessContext& context, std::shared_ptr<ChangeFeed> feed, Counter& gaps,
-           Requester requester, FollowOptions options);
-  ~Follower() override;
+  Watcher(AccessContext& context, std::shared_ptr<ChangeFeed> feed, Counter& gaps,
+          Requester requester, WatchOptions options);
+  ~Watcher() override;
 
   /// What comes next; "" = there is nothing now.
   std::string next();
@@ -73,8 +73,8 @@ class Follower final : public ChangeFeed::Listener {
   }
   void begin_snapshot();
   std::string next_of_snapshot();
-  void take_news(const Onlooker& onlooker, EventText& text);
-  void read_on(const Onlooker& onlooker, EventText& text);
+  void take_news(const WatchFilter& filter, EventText& text);
+  void read_on(const WatchFilter& filter, EventText& text);
   bool is_bookmark_due() const;
   void add_bookmark(EventText& text);
   std::string end_with(const Error& error);
@@ -83,7 +83,7 @@ class Follower final : public ChangeFeed::Listener {
   const std::shared_ptr<ChangeFeed> feed_;
   Counter& gaps_;
   const Requester requester_;
-  const std::shared_ptr<const FollowOptions> options_;
+  const std::shared_ptr<const WatchOptions> options_;
   std::function<void()> told_;
 
   StreamPosition position_;   ///< He has everything up to here.

@@ -14,7 +14,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Begins what kept_token() makes.
+/// Begins what token_reference() makes.
 constexpr std::string_view kept_mark = "sha256:";
 
 std::optional<api::AclToken> find_by_hash(const ReadRows& rows, std::string_view secret_hash) {
@@ -88,14 +88,14 @@ std::optional<api::AclToken> find_acl_token_by_secret(const ReadRows& rows,
   return find_by_hash(rows, hash_of_secret(secret));
 }
 
-std::string kept_token(std::string_view secret) {
+std::string token_reference(std::string_view secret) {
   return std::string(kept_mark) + encode_base64(hash_of_secret(secret));
 }
 
-bool is_kept_token(std::string_view text) { return text.starts_with(kept_mark); }
+bool is_token_reference(std::string_view text) { return text.starts_with(kept_mark); }
 
-std::optional<api::AclToken> find_kept_token(const ReadRows& rows, std::string_view text) {
-  if (!is_kept_token(text)) return find_acl_token_by_secret(rows, text);
+std::optional<api::AclToken> find_referenced_token(const ReadRows& rows, std::string_view text) {
+  if (!is_token_reference(text)) return find_acl_token_by_secret(rows, text);
   const auto hash = decode_base64(text.substr(kept_mark.size()));
   return hash ? find_by_hash(rows, *hash) : std::nullopt;
 }

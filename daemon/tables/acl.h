@@ -54,10 +54,10 @@ std::optional<api::AclToken> find_acl_token_by_secret(const ReadRows& rows,
 
 /// How an object names a token whose rights it uses, as prepared queries do: who reads the state
 /// must not find the secret. Before this there was the secret itself.
-std::string kept_token(std::string_view secret);
-bool is_kept_token(std::string_view text);
+std::string token_reference(std::string_view secret);
+bool is_token_reference(std::string_view text);
 /// The token that such a text names, or whose secret it is.
-std::optional<api::AclToken> find_kept_token(const ReadRows& rows, std::string_view text);
+std::optional<api::AclToken> find_referenced_token(const ReadRows& rows, std::string_view text);
 
 std::optional<api::AclPolicy> find_acl_policy(const ReadRows& rows, std::string_view id);
 std::optional<api::AclPolicy> find_acl_policy_by_name(const ReadRows& rows, std::string_view name);

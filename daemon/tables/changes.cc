@@ -64,9 +64,10 @@ std::uint64_t change_revision(std::string_view change_key) {
 std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at) {
   if (!is_of_key(change)) return std::nullopt;
   if (change.op == ChangeOp::erase) return KeyVersionRow{at.sub_index};
-  const std::string_view trail = decode_row<KvView>(change.row).trail;
-  const bool is_indexed = trail.empty() ? is_drawn(at.revision) : Trail(trail).is_full();
-  return is_indexed ? std::optional(KeyVersionRow{at.sub_index, trail}) : std::nullopt;
+  const std::string_view version_chain = decode_row<KvView>(change.row).version_chain;
+  const bool is_indexed =
+      version_chain.empty() ? is_drawn(at.revision) : VersionChain(version_chain).is_full();
+  return is_indexed ? std::optional(KeyVersionRow{at.sub_index, version_chain}) : std::nullopt;
 }
 
 std::string key_versions_below(ChangeOp op, std::string_view kv_prefix) {

@@ -96,11 +96,11 @@ std::uint64_t change_revision(std::string_view change_key);
 /// are found again, and of every eighth version of a key, whose trail leads to the seven before it
 /// (version_chain.h). It costs writers little, because most changes have no row in it.
 struct KeyVersionRow {
-  std::uint64_t sub_index = 0;  ///< Of the change at that revision.
-  std::string_view trail = {};  ///< Of the row that it wrote.
+  std::uint64_t sub_index = 0;          ///< Of the change at that revision.
+  std::string_view version_chain = {};  ///< Of the row that it wrote.
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "SubIndex", &KeyVersionRow::sub_index),
-                           api::field(2, "Trail", &KeyVersionRow::trail)};
+                           api::field(2, "Trail", &KeyVersionRow::version_chain)};
   }
 };
 

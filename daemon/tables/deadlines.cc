@@ -40,10 +40,10 @@ std::optional<FirstDeadline> first_deadline(const ReadRows& rows) {
 }
 
 std::optional<std::uint64_t> next_deadline_ms(const ReadRows& rows) {
-  const auto stake = first_stake_end(rows);
+  const auto hold = first_hold_end(rows);
   const auto other = first_deadline(rows);
-  if (stake && other) return std::min(stake->end_ms, other->at_ms);
-  if (stake) return stake->end_ms;
+  if (hold && other) return std::min(hold->end_ms, other->at_ms);
+  if (hold) return hold->end_ms;
   return other ? std::optional(other->at_ms) : std::nullopt;
 }
 

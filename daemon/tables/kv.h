@@ -26,7 +26,8 @@ struct KvView {
   std::uint64_t fence = 0;
   std::uint64_t end_ms = 0;
   std::uint64_t ttl_ms = 0;
-  std::string_view trail;  ///< As in version_chain.h; empty if it was written below trails_level.
+  std::string_view version_chain;  ///< As in version_chain.h; empty if it was written below
+                                   ///< version_chains_level.
 
   friend bool operator==(const KvView&, const KvView&) = default;
   static constexpr auto fields() {
@@ -41,7 +42,7 @@ struct KvView {
                            field(8, "Fence", &KvView::fence),
                            field(9, "End", &KvView::end_ms),
                            field(10, "TTL", &KvView::ttl_ms),
-                           field(11, "Trail", &KvView::trail)};
+                           field(11, "Trail", &KvView::version_chain)};
   }
 };
 

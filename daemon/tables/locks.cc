@@ -15,9 +15,9 @@ std::string hashed_key(Table table, std::string_view lock) {
   return table_key(table) + hash128(lock);
 }
 
-std::string queue_key(std::string_view lock, bool holds) {
-  std::string key = hashed_key(Table::claims_by_lock, lock);
-  append_u8(key, holds ? 0 : 1);
+std::string queue_key(std::string_view lock, bool is_holder) {
+  std::string key = hashed_key(Table::requests_by_lock, lock);
+  append_u8(key, is_holder ? 0 : 1);
   return key;
 }
 
@@ -39,29 +39,33 @@ std::string lock_key(std::string_view lock) {
   return key;
 }
 
-std::string carrier_key(std::string_view id) { return name_key(Table::carriers, id); }
+std::string connection_lease_key(std::string_view id) {
+  return name_key(Table::connection_leases, id);
+}
 
-std::string claim_key(std::uint64_t fence) { return number_key(Table::claims, fence); }
+std::string lock_request_key(std::uint64_t fence) {
+  return number_key(Table::lock_requests, fence);
+}
 
-std::string claim_by_lock_key(std::string_view lock, bool holds, std::uint64_t fence) {
-  std::string key = queue_key(lock, holds);
+std::string lock_request_by_lock_key(std::string_view lock, bool is_holder, std::uint64_t fence) {
+  std::string key = queue_key(lock, is_holder);
   append_u64_be(key, fence);
   return key;
 }
 
-std::string claim_by_owner_key(std::string_view lock, std::string_view owner) {
-  return hashed_key(Table::claims_by_owner, lock) + hash128(owner);
+std::string lock_request_by_owner_key(std::string_view lock, std::string_view owner) {
+  return hashed_key(Table::requests_by_owner, lock) + hash128(owner);
 }
 
-std::string stake_by_session_key(std::string_view session, std::uint64_t stake) {
-  std::string key = name_key(Table::stakes_by_session, session);
-  append_u64_be(key, stake);
+std::string hold_by_session_key(std::string_view session, std::uint64_t hold) {
+  std::string key = name_key(Table::holds_by_session, session);
+  append_u64_be(key, hold);
   return key;
 }
 
-std::string stake_by_end_key(std::uint64_t end_ms, std::uint64_t stake) {
-  std::string key = number_key(Table::stakes_by_end, end_ms);
-  append_u64_be(key, stake);
+std::string hold_by_end_key(std::uint64_t end_ms, std::uint64_t hold) {
+  std::string key = number_key(Table::holds_by_end, end_ms);
+  append_u64_be(key, hold);
   return key;
 }
 
@@ -69,49 +73,51 @@ std::optional<LockRow> find_lock(const ReadRows& rows, std::string_view lock) {
   return read_row<LockRow>(rows, lock_key(lock));
 }
 
-std::optional<Claim> find_claim(const ReadRows& rows, std::uint64_t fence) {
-  return read_row<Claim>(rows, claim_key(fence));
+std::optional<LockRequest> find_lock_request(const ReadRows& rows, std::uint64_t fence) {
+  return read_row<LockRequest>(rows, lock_request_key(fence));
 }
 
-bool can_keep_stakes(const ReadRows& rows, std::string_view id) {
-  return rows.get(is_carrier_id(id) ? carrier_key(id) : session_key(id)).has_value();
+bool can_keep_holds(const ReadRows& rows, std::string_view id) {
+  return rows.get(is_connection_lease(id) ? connection_lease_key(id) : session_key(id)).has_value();
 }
 
-std::optional<Claim> find_holder(const ReadRows& rows, std::string_view lock, std::uint64_t fence) {
-  auto claim = find_claim(rows, fence);
-  if (!claim || !claim->holds || claim->is_revoked || !claim->is_for(lock)) return std::nullopt;
-  return claim;
+std::optional<LockRequest> find_holder(const ReadRows& rows, std::string_view lock,
+                                       std::uint64_t fence) {
+  auto lock_request = find_lock_request(rows, fence);
+  if (!lock_request || !lock_request->is_holder || lock_request->is_revoked ||
+      !lock_request->is_for(lock))
+    return std::nullopt;
+  return lock_request;
 }
 
 std::string not_held_text(std::string_view lock, std::uint64_t fence) {
   return "lock " + in_quotes(lock) + " is not held with fence " + std::to_string(fence);
 }
 
-std::optional<ClaimRef> first_waiting(const ReadRows& rows, std::string_view lock) {
-  return first_row<ClaimRef>(rows, queue_key(lock, false));
+std::optional<LockRequestRef> first_waiting(const ReadRows& rows, std::string_view lock) {
+  return first_row<LockRequestRef>(rows, queue_key(lock, false));
 }
 
 std::uint64_t count_waiting_through(const ReadRows& rows, std::string_view lock,
                                     std::uint64_t fence) {
   std::uint64_t count = 0;
-  visit_rows<ClaimRef>(rows, queue_key(lock, false), [&](const ClaimRef& ref) {
+  visit_rows<LockRequestRef>(rows, queue_key(lock, false), [&](const LockRequestRef& ref) {
     if (ref.fence <= fence) ++count;
     return ref.fence < fence;
   });
   return count;
 }
 
-std::optional<StakeRef> first_stake_of_session(const ReadRows& rows, std::string_view session) {
-  return first_row<StakeRef>(rows, name_key(Table::stakes_by_session, session));
+std::optional<HoldRef> first_hold_of_session(const ReadRows& rows, std::string_view session) {
+  return first_row<HoldRef>(rows, name_key(Table::holds_by_session, session));
 }
 
-std::optional<StakeEnd> first_stake_end(const ReadRows& rows) {
-  std::optional<StakeEnd> first;
-  rows.scan_prefix(table_key(Table::stakes_by_end),
-                   [&](std::string_view key, std::string_view row) {
-                     first = StakeEnd{load_u64_be(key.data() + 1), decode_row<StakeRef>(row)};
-                     return false;
-                   });
+std::optional<HoldEnd> first_hold_end(const ReadRows& rows) {
+  std::optional<HoldEnd> first;
+  rows.scan_prefix(table_key(Table::holds_by_end), [&](std::string_view key, std::string_view row) {
+    first = HoldEnd{load_u64_be(key.data() + 1), decode_row<HoldRef>(row)};
+    return false;
+  });
   return first;
 }
 
@@ -123,12 +129,12 @@ void visit_locks(const ReadRows& rows, std::string_view prefix,
   });
 }
 
-void visit_claims(const ReadRows& rows, std::string_view lock, bool holds,
-                  FunctionRef<bool(const Claim&)> visit) {
-  visit_rows<ClaimRef>(rows, queue_key(lock, holds), [&](const ClaimRef& ref) {
-    const auto claim = find_claim(rows, ref.fence);
+void visit_lock_requests(const ReadRows& rows, std::string_view lock, bool is_holder,
+                         FunctionRef<bool(const LockRequest&)> visit) {
+  visit_rows<LockRequestRef>(rows, queue_key(lock, is_holder), [&](const LockRequestRef& ref) {
+    const auto lock_request = find_lock_request(rows, ref.fence);
     // Somebody who may not see all locks of a claim does not see it.
-    return !claim || visit(*claim);
+    return !lock_request || visit(*lock_request);
   });
 }
 

@@ -68,7 +68,7 @@ struct LockRow {
 };
 
 /// What keeps a claim alive.
-struct Stake {
+struct Hold {
   std::uint64_t number = 0;     ///< The revision of the command that made it.
   std::string session;          ///< Ends with this session; "" = by time.
   std::uint64_t ttl_ms = 0;     ///< 0 = not by time.
@@ -76,26 +76,26 @@ struct Stake {
   std::string waits_by;         ///< While the claim waits, ends with this session, too.
   bool is_provisional = false;  ///< As in TakeLock: `waits_by` counts until it is confirmed.
 
-  friend bool operator==(const Stake&, const Stake&) = default;
+  friend bool operator==(const Hold&, const Hold&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
-        field(1, "Number", &Stake::number),    field(2, "Session", &Stake::session),
-        field(3, "TTL", &Stake::ttl_ms),       field(4, "End", &Stake::end_ms),
-        field(5, "WaitsBy", &Stake::waits_by), field(6, "Provisional", &Stake::is_provisional)};
+        field(1, "Number", &Hold::number),    field(2, "Session", &Hold::session),
+        field(3, "TTL", &Hold::ttl_ms),       field(4, "End", &Hold::end_ms),
+        field(5, "WaitsBy", &Hold::waits_by), field(6, "Provisional", &Hold::is_provisional)};
   }
 };
 
 /// Somebody who holds locks or waits for them.
-struct Claim {
+struct LockRequest {
   std::uint64_t fence = 0;         ///< The revision at which it arrived: its place, and its token.
   std::vector<std::string> locks;  ///< Ascending, no two the same.
   std::uint64_t limit = 1;         ///< As in TakeLock.
-  bool holds = false;
+  bool is_holder = false;
   std::string owner;
   std::string text;
   Nanos since{};  ///< Unix time since when it holds them, or waits.
-  std::vector<Stake> stakes;
+  std::vector<Hold> holds;
   /// As in TakeLock. Then it has one lock, and one stake with an end.
   std::uint64_t refill_us = 0;
   std::string label;
@@ -104,94 +104,98 @@ struct Claim {
 
   /// How often it has to be released.
   std::uint64_t times() const {
-    const auto count = std::ranges::count(stakes, false, &Stake::is_provisional);
+    const auto count = std::ranges::count(holds, false, &Hold::is_provisional);
     return std::max<std::uint64_t>(static_cast<std::uint64_t>(count), 1);
   }
   /// nullptr: it has none with that number.
-  const Stake* stake(std::uint64_t number) const {
-    const auto found = std::ranges::find(stakes, number, &Stake::number);
-    return found == stakes.end() ? nullptr : &*found;
+  const Hold* hold(std::uint64_t number) const {
+    const auto found = std::ranges::find(holds, number, &Hold::number);
+    return found == holds.end() ? nullptr : &*found;
   }
   bool is_for(std::string_view lock) const { return std::ranges::binary_search(locks, lock); }
 
-  friend bool operator==(const Claim&, const Claim&) = default;
+  friend bool operator==(const LockRequest&, const LockRequest&) = default;
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
-        field(1, "Fence", &Claim::fence),        field(2, "Locks", &Claim::locks),
-        field(3, "Limit", &Claim::limit),        field(4, "Holds", &Claim::holds),
-        field(5, "Owner", &Claim::owner),        field(6, "Text", &Claim::text),
-        field(7, "Since", &Claim::since),        field(8, "Stakes", &Claim::stakes),
-        field(9, "Refill", &Claim::refill_us),   field(10, "Label", &Claim::label),
-        field(11, "Revoked", &Claim::is_revoked)};
+        field(1, "Fence", &LockRequest::fence),        field(2, "Locks", &LockRequest::locks),
+        field(3, "Limit", &LockRequest::limit),        field(4, "Holds", &LockRequest::is_holder),
+        field(5, "Owner", &LockRequest::owner),        field(6, "Text", &LockRequest::text),
+        field(7, "Since", &LockRequest::since),        field(8, "Stakes", &LockRequest::holds),
+        field(9, "Refill", &LockRequest::refill_us),   field(10, "Label", &LockRequest::label),
+        field(11, "Revoked", &LockRequest::is_revoked)};
   }
 };
 
-/// As in OpenCarrier.
-struct Carrier {
+/// As in OpenConnectionLease.
+struct ConnectionLeaseRow {
   std::string id;
   std::string ttl;
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "ID", &Carrier::id), api::field(2, "TTL", &Carrier::ttl)};
+    return api::FieldTable{api::field(1, "ID", &ConnectionLeaseRow::id),
+                           api::field(2, "TTL", &ConnectionLeaseRow::ttl)};
   }
 };
 
 /// No session's id begins with it.
-inline constexpr std::string_view carrier_id_prefix = "carrier-";
-inline bool is_carrier_id(std::string_view id) { return id.starts_with(carrier_id_prefix); }
+inline constexpr std::string_view connection_lease_prefix = "carrier-";
+inline bool is_connection_lease(std::string_view id) {
+  return id.starts_with(connection_lease_prefix);
+}
 
 /// What an index row holds.
-struct ClaimRef {
+struct LockRequestRef {
   std::uint64_t fence = 0;
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Fence", &ClaimRef::fence)};
+    return api::FieldTable{api::field(1, "Fence", &LockRequestRef::fence)};
   }
 };
-struct StakeRef {
+struct HoldRef {
   std::uint64_t fence = 0;
-  std::uint64_t stake = 0;
+  std::uint64_t hold = 0;
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Fence", &StakeRef::fence),
-                           api::field(2, "Stake", &StakeRef::stake)};
+    return api::FieldTable{api::field(1, "Fence", &HoldRef::fence),
+                           api::field(2, "Stake", &HoldRef::hold)};
   }
 };
 
 std::string lock_key(std::string_view lock);
-std::string carrier_key(std::string_view id);
-std::string claim_key(std::uint64_t fence);
+std::string connection_lease_key(std::string_view id);
+std::string lock_request_key(std::uint64_t fence);
 /// First those who hold the lock, then those who wait; both in the order in which they arrived.
-std::string claim_by_lock_key(std::string_view lock, bool holds, std::uint64_t fence);
-std::string claim_by_owner_key(std::string_view lock, std::string_view owner);
-std::string stake_by_session_key(std::string_view session, std::uint64_t stake);
-std::string stake_by_end_key(std::uint64_t end_ms, std::uint64_t stake);
+std::string lock_request_by_lock_key(std::string_view lock, bool is_holder, std::uint64_t fence);
+std::string lock_request_by_owner_key(std::string_view lock, std::string_view owner);
+std::string hold_by_session_key(std::string_view session, std::uint64_t hold);
+std::string hold_by_end_key(std::uint64_t end_ms, std::uint64_t hold);
 
 std::optional<LockRow> find_lock(const ReadRows& rows, std::string_view lock);
-std::optional<Claim> find_claim(const ReadRows& rows, std::uint64_t fence);
+std::optional<LockRequest> find_lock_request(const ReadRows& rows, std::uint64_t fence);
 /// Whether the session or carrier that a stake names is there.
-bool can_keep_stakes(const ReadRows& rows, std::string_view id);
+bool can_keep_holds(const ReadRows& rows, std::string_view id);
 /// The claim that holds the lock with that token, unless it is revoked.
-std::optional<Claim> find_holder(const ReadRows& rows, std::string_view lock, std::uint64_t fence);
+std::optional<LockRequest> find_holder(const ReadRows& rows, std::string_view lock,
+                                       std::uint64_t fence);
 /// What a client is told if there is none.
 std::string not_held_text(std::string_view lock, std::uint64_t fence);
 /// Who has waited longest.
-std::optional<ClaimRef> first_waiting(const ReadRows& rows, std::string_view lock);
+std::optional<LockRequestRef> first_waiting(const ReadRows& rows, std::string_view lock);
 /// His place in the queue who waits under that number; 1 = he is next.
 std::uint64_t count_waiting_through(const ReadRows& rows, std::string_view lock,
                                     std::uint64_t fence);
-std::optional<StakeRef> first_stake_of_session(const ReadRows& rows, std::string_view session);
+std::optional<HoldRef> first_hold_of_session(const ReadRows& rows, std::string_view session);
 
 /// The stake that ends first, and when.
-struct StakeEnd {
+struct HoldEnd {
   std::uint64_t end_ms = 0;
-  StakeRef stake;
+  HoldRef hold;
 };
-std::optional<StakeEnd> first_stake_end(const ReadRows& rows);
+std::optional<HoldEnd> first_hold_end(const ReadRows& rows);
 
 /// All locks whose names begin with `prefix`, except that very long names are in another order.
 void visit_locks(const ReadRows& rows, std::string_view prefix,
                  FunctionRef<bool(const LockRow&)> visit);
 /// Those who hold the lock, or those who wait, in the order in which they arrived.
-void visit_claims(const ReadRows& rows, std::string_view lock, bool holds,
-                  FunctionRef<bool(const Claim&)> visit);
+void visit_lock_requests(const ReadRows& rows, std::string_view lock, bool is_holder,
+                         FunctionRef<bool(const LockRequest&)> visit);
 
 }  // namespace conclave::daemon

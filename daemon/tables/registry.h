@@ -60,8 +60,8 @@ namespace conclave::daemon {
   TABLE(0x51, node_indexes,        "Index",                 scan,  stamped, IndexRow)             \
   TABLE(0x60, changes,             "Change",                known, dropped, ChangeRow)            \
   TABLE(0x61, key_versions,        "Index",                 scan,  dropped, KeyVersionRow)        \
-  TABLE(0x62, shelves,             "History",               scan,  dropped, Shelf)                \
-  TABLE(0x63, shelved_changes,     "Change",                known, dropped, ChangeRow)            \
+  TABLE(0x62, retained_prefixes,   "History",               scan,  dropped, RetainedPrefix)       \
+  TABLE(0x63, retained_changes,    "Change",                known, dropped, ChangeRow)            \
   TABLE(0x64, catalog_versions,    "Index",                 known, dropped, CatalogVersion)       \
   TABLE(0x70, jobs,                "Job",                   scan,  stamped, JobRow)               \
   TABLE(0x71, requests,            "Request",               known, kept,    RequestRow)           \
@@ -77,12 +77,12 @@ namespace conclave::daemon {
   TABLE(0x97, acl_auth_methods,    "ACLAuthMethod",         scan,  stamped, api::AclAuthMethod)   \
   TABLE(0x98, acl_binding_rules,   "ACLBindingRule",        scan,  stamped, api::AclBindingRule)  \
   TABLE(0xA0, locks,               "Lock",                  scan,  dropped, LockRow)              \
-  TABLE(0xA1, claims,              "LockClaim",             scan,  dropped, Claim)                \
-  TABLE(0xA2, claims_by_lock,      "Index",                 scan,  dropped, ClaimRef)             \
-  TABLE(0xA3, claims_by_owner,     "Index",                 scan,  dropped, ClaimRef)             \
-  TABLE(0xA4, stakes_by_session,   "Index",                 scan,  dropped, StakeRef)             \
-  TABLE(0xA5, stakes_by_end,       "Index",                 scan,  dropped, StakeRef)             \
-  TABLE(0xA6, carriers,            "LockCarrier",           scan,  dropped, Carrier)              \
+  TABLE(0xA1, lock_requests,       "LockClaim",             scan,  dropped, LockRequest)          \
+  TABLE(0xA2, requests_by_lock,    "Index",                 scan,  dropped, LockRequestRef)       \
+  TABLE(0xA3, requests_by_owner,   "Index",                 scan,  dropped, LockRequestRef)       \
+  TABLE(0xA4, holds_by_session,    "Index",                 scan,  dropped, HoldRef)              \
+  TABLE(0xA5, holds_by_end,        "Index",                 scan,  dropped, HoldRef)              \
+  TABLE(0xA6, connection_leases,   "LockCarrier",           scan,  dropped, ConnectionLeaseRow)   \
   TABLE(0xA7, once_jobs,           "OnceJob",               scan,  kept,    OnceRow)              \
   TABLE(0xB0, queues,              "Queue",                 scan,  stamped, QueueRow)             \
   TABLE(0xB1, tasks,               "Task",                  scan,  kept,    QueuedTask)           \

@@ -66,7 +66,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool must_say_alive_ = false;
   bool running_ = false;
   bool hurry_ = false;
-  Waiter retry_;
+  Condition retry_;
   Nanos backoff_{};
 };
 

@@ -20,8 +20,8 @@ constexpr Nanos query_pause = std::chrono::seconds(1);
 constexpr std::int64_t first_port = 20'000;
 constexpr std::int64_t agent_port = 8301;
 
-daemon::NodeCard card_of(std::size_t number) {
-  daemon::NodeCard card;
+daemon::NodeInfo card_of(std::size_t number) {
+  daemon::NodeInfo card;
   card.node.id = random_uuid();
   card.node.node = fmt::format("agent-{:06}", number);
   card.node.address = fmt::format("10.{}.{}.{}", number >> 16, number >> 8 & 0xff, number & 0xff);
@@ -32,13 +32,13 @@ daemon::NodeCard card_of(std::size_t number) {
   return card;
 }
 
-agent::LinkOptions link_options(const daemon::NodeCard& card) {
+agent::LinkOptions link_options(const daemon::NodeInfo& card) {
   agent::LinkOptions options;
   options.node = card.node.node;
   return options;
 }
 
-agent::LocalOptions local_options(const daemon::NodeCard& card) {
+agent::LocalOptions local_options(const daemon::NodeInfo& card) {
   agent::LocalOptions options;
   options.node = card.node;
   return options;
@@ -136,10 +136,10 @@ Task<Result<void>> FleetAgent::greet(std::string address) {
   co_return Result<void>();
 }
 
-Task<Result<agent::ServerCalls::Standing>> FleetAgent::renew(std::string address) {
+Task<Result<agent::ServerCalls::HoldState>> FleetAgent::renew(std::string address) {
   const auto reply = co_await membership_.renew(std::move(address));
   if (!reply) co_return std::unexpected(reply.error());
-  co_return Standing{
+  co_return HoldState{
       .listed = reply->listed, .passed_on = reply->passed_on, .members = reply->members};
 }
 

@@ -73,7 +73,7 @@ class FleetAgent final : private agent::ServerCalls {
 
   // agent::ServerCalls, as in cli/run.
   Task<Result<void>> greet(std::string address) override;
-  Task<Result<Standing>> renew(std::string address) override;
+  Task<Result<HoldState>> renew(std::string address) override;
   Task<Result<void>> present(std::string address) override;
 
   api::RpcIdentity rpc_identity() const;
@@ -84,7 +84,7 @@ class FleetAgent final : private agent::ServerCalls {
   Loop& loop_;
   const FleetPlan& plan_;
   const std::size_t number_;
-  const daemon::NodeCard card_;
+  const daemon::NodeInfo card_;
   NoHandlers handlers_;
   agent::ServerList servers_;
   api::RpcClient rpc_;

@@ -66,7 +66,9 @@ void check(std::string_view bytes) {
   check_shown<api::NodeService>(bytes);
   check_shown<api::HealthCheck>(bytes);
   check_shown<api::KvEntry>(bytes);
-  check_command(bytes, daemon::parse_session);
+  check_command(bytes, [](std::string_view text, const daemon::ServerSettings& settings) {
+    return daemon::parse_session(text, settings, settings.node_name);
+  });
   check_command(bytes, daemon::parse_register);
   check_command(bytes, daemon::parse_deregister);
 }

@@ -292,7 +292,7 @@ std::vector<Spoken> all_that_is_spoken() {
   all.push_back(record<daemon::LeaderReply>("leader-reply"));
   all.push_back(record<daemon::BootstrapRequest>("bootstrap"));
   all.push_back(record<daemon::LeaseRenewal>("renew-node"));
-  // Only nodes that have shown that they can read it are told (SecurityUpkeep::news_for()).
+  // Only nodes that have shown that they can read it are told (SecurityController::version_for()).
   all.push_back(record_without(&daemon::LeaseReply::security, "renew-node-reply"));
   all.push_back(record<daemon::LeasePass>("pass-leases"));
   all.push_back(record<daemon::MemberList>("list-members-reply"));

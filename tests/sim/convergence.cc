@@ -13,7 +13,7 @@ void World::converge(SimTime limit) {
     timeline_.run_until(timeline_.now() + seconds);
     why = unsettled();
     if (!why.empty() && timeline_.now() >= limit) {
-      throw Violation(fmt::format("25: {}\n{}", why, standings()));
+      throw Violation(fmt::format("25: {}\n{}", why, statuses()));
     }
   }
   compare_with_model();
@@ -53,7 +53,7 @@ std::string World::unsettled() {
       return fmt::format("session {} lives", id);
     }
   }
-  if (!truth_.model().queues().claims().empty()) return "locks are held or awaited";
+  if (!truth_.model().queues().lock_requests().empty()) return "locks are held or awaited";
   if (!truth_.model().tasks().are_at_rest()) return "tasks are taken or delayed";
   for (const auto& server : servers_) {
     const SimStore& store = server->disk().store;
@@ -96,7 +96,7 @@ void World::compare_with_model() const {
   truth_.check_changes(stream_->revision(), rest);
 }
 
-std::string World::standings() const {
+std::string World::statuses() const {
   std::string out;
   for (const auto& server : servers_) {
     if (!server->runs()) {

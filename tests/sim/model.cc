@@ -21,7 +21,7 @@ Verdict Model::apply(const daemon::Command& command, std::uint64_t cluster_ms) {
   changed_ = false;
   touched_.clear();
   queued_fence_ = 0;
-  const bool may = command.lock.empty() || queues_.holds(command.lock, command.fence);
+  const bool may = command.lock.empty() || queues_.is_holder(command.lock, command.fence);
   const Result result = may ? carry_out(command.body) : Result::refused;
   if (changed_) ++revision_;
   Verdict verdict{result == Result::done, result == Result::refused, revision_, queued_fence_, {}};
@@ -193,7 +193,7 @@ Model::Result Model::carry_out(const KvOp& op) {
     case KvVerb::check_not_exists:
       return entry == nullptr ? Result::done : Result::undone;
     case KvVerb::check_fence:
-      return queues_.holds(op.key, op.index) ? Result::done : Result::undone;
+      return queues_.is_holder(op.key, op.index) ? Result::done : Result::undone;
     case KvVerb::add:
       return add(op, entry);
     case KvVerb::touch:

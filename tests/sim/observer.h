@@ -20,8 +20,8 @@ class Violation : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
-inline void require(bool holds, const char* what) {
-  if (!holds) throw Violation(what);
+inline void require(bool is_holder, const char* what) {
+  if (!is_holder) throw Violation(what);
 }
 
 std::uint64_t mix(std::uint64_t hash, std::uint64_t value);

@@ -76,13 +76,13 @@ void QueueClient::queue_up() {
 
 void QueueClient::await_turn() {
   if (outside_.closed || rng().chance(1, 20)) return leave();
-  const auto state = std::make_shared<Standing>(Standing::waits);
+  const auto state = std::make_shared<HoldState>(HoldState::waiting);
   read(
       Consistency::standard,
       [this, state](SimReplica& server, raft::Index) { *state = server.standing_of(fence_); },
       [this, state] {
-        if (*state == Standing::holds) return hold();
-        if (*state == Standing::gone) return act_within(seconds);
+        if (*state == HoldState::held) return hold();
+        if (*state == HoldState::gone) return act_within(seconds);
         after(rng().below(300 * milliseconds), [this] { await_turn(); });
       });
 }

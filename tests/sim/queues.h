@@ -12,7 +12,7 @@
 
 namespace conclave::sim {
 
-struct ModelStake {
+struct ModelHold {
   std::uint64_t number = 0;
   std::string session;
   std::string waits_by;
@@ -20,13 +20,13 @@ struct ModelStake {
   std::uint64_t end_ms = 0;
 };
 
-struct ModelClaim {
+struct ModelLockRequest {
   std::uint64_t fence = 0;
   std::vector<std::string> locks;
   std::uint64_t limit = 1;
-  bool holds = false;
+  bool is_holder = false;
   std::string owner = {};
-  std::vector<ModelStake> stakes = {};
+  std::vector<ModelHold> holds = {};
   std::uint64_t refill_ms = 0;
 };
 
@@ -45,21 +45,21 @@ class ModelQueues {
   Answer expire(std::uint64_t now_ms);
   void end_session(const std::string& session, std::uint64_t now_ms);
 
-  bool holds(const std::string& lock, std::uint64_t fence) const;
-  const std::vector<ModelClaim>& claims() const { return claims_; }
+  bool is_holder(const std::string& lock, std::uint64_t fence) const;
+  const std::vector<ModelLockRequest>& lock_requests() const { return lock_requests_; }
 
  private:
   /// Another stake in what the owner has.
-  Answer join(ModelClaim& claim, const daemon::TakeLock& command, ModelStake stake,
+  Answer join(ModelLockRequest& lock_request, const daemon::TakeLock& command, ModelHold hold,
               std::uint64_t now_ms);
   /// Whether nobody before it waits for the same, and all its locks have a place.
   bool can_hold(std::size_t place) const;
-  void grant(ModelClaim& claim, std::uint64_t now_ms);
+  void grant(ModelLockRequest& lock_request, std::uint64_t now_ms);
   void serve(std::uint64_t now_ms);
   template <class Ended>
-  bool end_stakes(const Ended& ended, std::uint64_t now_ms);
+  bool end_holds(const Ended& ended, std::uint64_t now_ms);
 
-  std::vector<ModelClaim> claims_;  ///< By fence.
+  std::vector<ModelLockRequest> lock_requests_;  ///< By fence.
   /// The clients have one token bucket. So long it had yet to be refilled when it was last used.
   std::uint64_t missing_ms_ = 0;
   std::uint64_t drawn_at_ms_ = 0;

@@ -156,10 +156,10 @@ Answer SimReplica::look_up(const std::string& key) const {
   return answer;
 }
 
-Standing SimReplica::standing_of(std::uint64_t claim) const {
-  const auto found = daemon::find_claim(server_.disk().store, claim);
-  if (!found) return Standing::gone;
-  return found->holds ? Standing::holds : Standing::waits;
+HoldState SimReplica::standing_of(std::uint64_t lock_request) const {
+  const auto found = daemon::find_lock_request(server_.disk().store, lock_request);
+  if (!found) return HoldState::gone;
+  return found->is_holder ? HoldState::held : HoldState::waiting;
 }
 
 void SimReplica::watch(std::string key, std::uint64_t index, SimTime wait, Done<Answer> done) {

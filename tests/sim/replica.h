@@ -40,7 +40,7 @@ template <class T>
 using Done = std::move_only_function<void(Result<T>)>;
 
 /// What has become of a claim to locks.
-enum class Standing : std::uint8_t { waits, holds, gone };
+enum class HoldState : std::uint8_t { waiting, held, gone };
 
 class SimReplica {
  public:
@@ -51,7 +51,7 @@ class SimReplica {
   void write(daemon::Command command, Done<daemon::Outcome> done);
   void permit(Consistency consistency, Done<void> done);
   Answer look_up(const std::string& key) const;
-  Standing standing_of(std::uint64_t claim) const;
+  HoldState standing_of(std::uint64_t lock_request) const;
   /// Answers when the key has a newer index than that, or after `wait`.
   void watch(std::string key, std::uint64_t index, SimTime wait, Done<Answer> done);
   std::vector<Change> changes_after(std::uint64_t revision) const;

@@ -98,7 +98,7 @@ class World {
   std::string unsettled();
   void write_last();
   void compare_with_model() const;
-  std::string standings() const;
+  std::string statuses() const;
 
   const bool trace_;
   Rng rng_;

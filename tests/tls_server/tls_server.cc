@@ -45,8 +45,8 @@ void use_identity(SSL_CTX* context, const Identity& identity) {
   EVP_PKEY_free(key);
 }
 
-void demand_certificates(SSL_CTX* context, const std::string& authority) {
-  X509* certificate = read_certificate(authority);
+void demand_certificates(SSL_CTX* context, const std::string& ca) {
+  X509* certificate = read_certificate(ca);
   X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate);
   X509_free(certificate);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);

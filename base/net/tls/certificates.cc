@@ -77,7 +77,7 @@ std::string raw_address(const std::string& text) {
   return {};
 }
 
-bool add_alternative_names(X509* certificate, const LeafWish& wish) {
+bool add_alternative_names(X509* certificate, const LeafRequest& wish) {
   const NamesPtr names(GENERAL_NAMES_new());
   for (const std::string& name : wish.names) {
     if (!add_name(names.get(), GEN_DNS, name)) return false;
@@ -174,9 +174,9 @@ Result<Signer> read_signer(const CertifiedKey& pem) {
 }
 
 /// The first name that the authority may not sign for; "" if there is none.
-std::string forbidden_name(X509* authority, const std::vector<std::string>& names) {
-  const ConstraintsPtr constraints(static_cast<NAME_CONSTRAINTS*>(
-      X509_get_ext_d2i(authority, NID_name_constraints, nullptr, nullptr)));
+std::string forbidden_name(X509* ca, const std::vector<std::string>& names) {
+  const ConstraintsPtr constraints(
+      static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(ca, NID_name_constraints, nullptr, nullptr)));
   if (constraints == nullptr) return {};
   const auto* trees = constraints->permittedSubtrees;
   for (const std::string& name : names) {
@@ -195,8 +195,8 @@ std::string forbidden_name(X509* authority, const std::vector<std::string>& name
 }
 
 /// Whoever trusts the authority would accept the certificate.
-Result<void> check(X509* certificate, X509* authority, const LeafWish& wish, Nanos unix_now) {
-  if (const std::string name = forbidden_name(authority, wish.names); !name.empty()) {
+Result<void> check(X509* certificate, X509* ca, const LeafRequest& wish, Nanos unix_now) {
+  if (const std::string name = forbidden_name(ca, wish.names); !name.empty()) {
     return refuse(
         fmt::format("x509: a root or intermediate certificate is not authorized to sign "
                     "for this name: DNS name \"{}\" is not permitted by any constraint",
@@ -205,7 +205,7 @@ Result<void> check(X509* certificate, X509* authority, const LeafWish& wish, Nan
   const std::unique_ptr<X509_STORE, OpensslRelease<X509_STORE_free>> store(X509_STORE_new());
   const std::unique_ptr<X509_STORE_CTX, OpensslRelease<X509_STORE_CTX_free>> chain(
       X509_STORE_CTX_new());
-  if (store == nullptr || chain == nullptr || X509_STORE_add_cert(store.get(), authority) != 1 ||
+  if (store == nullptr || chain == nullptr || X509_STORE_add_cert(store.get(), ca) != 1 ||
       X509_STORE_CTX_init(chain.get(), store.get(), certificate, nullptr) != 1) {
     return cannot_make();
   }
@@ -225,7 +225,7 @@ std::string usage_of(CertificateUse use) {
 
 }  // namespace
 
-Result<CertifiedKey> make_authority(const AuthorityWish& wish, Nanos unix_now) {
+Result<CertifiedKey> make_ca(const CaRequest& wish, Nanos unix_now) {
   const KeyPtr key = new_key();
   if (key == nullptr) return cannot_make();
   const CertificatePtr made = begin_certificate(key.get(), unix_now, unix_now + wish.valid_for);
@@ -248,9 +248,9 @@ Result<CertifiedKey> make_authority(const AuthorityWish& wish, Nanos unix_now) {
   return done ? to_pem(raw, key.get()) : cannot_make();
 }
 
-Result<CertifiedKey> make_certificate(const LeafWish& wish, const CertifiedKey& authority,
+Result<CertifiedKey> make_certificate(const LeafRequest& wish, const CertifiedKey& ca,
                                       Nanos unix_now) {
-  CONCLAVE_TRY_ASSIGN(const Signer signer, read_signer(authority));
+  CONCLAVE_TRY_ASSIGN(const Signer signer, read_signer(ca));
   for (const std::string& address : wish.addresses) {
     if (raw_address(address).empty()) {
       return refuse(fmt::format("\"{}\" is not an IP address", address));
@@ -339,7 +339,7 @@ bool is_signed(const std::string& public_key, std::string_view text, std::string
   return good;
 }
 
-bool is_issued_by(const std::string& pem, const std::string& authorities,
+bool is_issued_by(const std::string& pem, const std::string& ca_bundle,
                   const std::string& public_key) {
   const CertificatePtr leaf = first_certificate(pem);
   const KeyPtr key = read_public_key(public_key);
@@ -348,7 +348,7 @@ bool is_issued_by(const std::string& pem, const std::string& authorities,
     ERR_clear_error();
     return false;
   }
-  const BioPtr all = reading(authorities);
+  const BioPtr all = reading(ca_bundle);
   bool found = false;
   while (!found) {
     const CertificatePtr issuer(PEM_read_bio_X509(all.get(), nullptr, refuse_pass_phrase, nullptr));
@@ -370,9 +370,9 @@ std::string fingerprint_of(const std::string& pem) {
   return digest;
 }
 
-bool fulfils(const std::string& certificate, const LeafWish& wish, const std::string& authority) {
+bool fulfils(const std::string& certificate, const LeafRequest& wish, const std::string& ca) {
   const CertificatePtr leaf = first_certificate(certificate);
-  const CertificatePtr issuer = first_certificate(authority);
+  const CertificatePtr issuer = first_certificate(ca);
   const KeyPtr key = read_public_key(wish.public_key);
   if (leaf == nullptr || issuer == nullptr || key == nullptr) return false;
   X509* raw = leaf.get();

@@ -21,7 +21,7 @@ struct CertifiedKey {
   std::string key;
 };
 
-struct AuthorityWish {
+struct CaRequest {
   std::string common_name;  ///< "" = "Conclave Agent CA" and the serial number.
   std::string uri;          ///< An alternative name; "" = none.
   /// It can sign for these DNS domains only; empty = for all.
@@ -35,7 +35,7 @@ enum class CertificateUse : std::uint8_t {
   any,
 };
 
-struct LeafWish {
+struct LeafRequest {
   std::string common_name;
   std::vector<std::string> names;      ///< DNS names.
   std::vector<std::string> addresses;  ///< IP addresses.
@@ -48,9 +48,9 @@ struct LeafWish {
   std::string public_key{};
 };
 
-Result<CertifiedKey> make_authority(const AuthorityWish& wish, Nanos unix_now);
+Result<CertifiedKey> make_ca(const CaRequest& wish, Nanos unix_now);
 /// Errors: the authority cannot be read, its key is another's; it may not sign this, in Go's words.
-Result<CertifiedKey> make_certificate(const LeafWish& wish, const CertifiedKey& authority,
+Result<CertifiedKey> make_certificate(const LeafRequest& wish, const CertifiedKey& ca,
                                       Nanos unix_now);
 
 /// A new private key, PEM.
@@ -72,7 +72,7 @@ bool is_signed(const std::string& public_key, std::string_view text, std::string
 
 /// Whether one of these authorities (PEM) has signed the first certificate in `pem` for that public
 /// key, whatever the time.
-bool is_issued_by(const std::string& pem, const std::string& authorities,
+bool is_issued_by(const std::string& pem, const std::string& ca_bundle,
                   const std::string& public_key);
 
 /// SHA-256 of the first certificate in PEM, 32 raw bytes; "" if there is none.
@@ -80,6 +80,6 @@ std::string fingerprint_of(const std::string& pem);
 
 /// Whether `certificate` says what `wish` would, by that authority (PEM, the first one) and for
 /// that public key, whatever the time.
-bool fulfils(const std::string& certificate, const LeafWish& wish, const std::string& authority);
+bool fulfils(const std::string& certificate, const LeafRequest& wish, const std::string& ca);
 
 }  // namespace conclave

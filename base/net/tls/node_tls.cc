@@ -7,7 +7,7 @@
 namespace conclave {
 namespace {
 
-bool has_authorities(const TlsOptions& options) {
+bool has_cas(const TlsOptions& options) {
   return !options.ca_file.empty() || !options.ca_path.empty();
 }
 
@@ -19,15 +19,15 @@ Result<std::shared_ptr<NodeCertificates>> NodeCertificates::open(const NodeTlsOp
   return made;
 }
 
-std::shared_ptr<NodeCertificates> NodeCertificates::of_stranger() {
+std::shared_ptr<NodeCertificates> NodeCertificates::of_unauthenticated() {
   auto made = open({});
   CONCLAVE_ASSERT_WHY(made.has_value(), "there are no files to read");
-  (*made)->is_stranger_ = true;
+  (*made)->is_unauthenticated_ = true;
   return std::move(*made);
 }
 
 Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
-  if (options.verify_outgoing && !has_authorities(options.tls)) {
+  if (options.verify_outgoing && !has_cas(options.tls)) {
     return refuse("VerifyOutgoing set but no CA certificates were provided");
   }
   TlsOptions incoming = options.tls;
@@ -51,7 +51,7 @@ Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
 }
 
 bool NodeCertificates::calls_with_tls() const {
-  return is_stranger_ || has_authorities(options_.tls);
+  return is_unauthenticated_ || has_cas(options_.tls);
 }
 
 std::string no_server_certificate(const NodeTls& tls) {

@@ -25,7 +25,7 @@ class NodeCertificates {
   static Result<std::shared_ptr<NodeCertificates>> open(const NodeTlsOptions& options);
   /// For a node that knows no authority yet: calls with TLS and looks at nobody, which the caller
   /// has to do (DialWish::examine).
-  static std::shared_ptr<NodeCertificates> of_stranger();
+  static std::shared_ptr<NodeCertificates> of_unauthenticated();
   /// After an error everything is as before.
   Result<void> reload(const NodeTlsOptions& options);
 
@@ -45,7 +45,7 @@ class NodeCertificates {
  private:
   NodeCertificates() = default;
 
-  bool is_stranger_ = false;
+  bool is_unauthenticated_ = false;
   NodeTlsOptions options_;
   std::shared_ptr<ListenerTls> listener_;
   std::unique_ptr<TlsContext> caller_;

@@ -181,7 +181,7 @@ std::optional<CertifiedNode> TlsStream::certified_node() const {
   return certificate == nullptr ? std::nullopt : conclave::certified_node(certificate);
 }
 
-bool TlsStream::is_certified_by(const std::string& authority, const std::string& name) const {
+bool TlsStream::is_certified_by(const std::string& ca, const std::string& name) const {
   STACK_OF(X509)* shown = SSL_get_peer_cert_chain(state_->session.get());
   X509* leaf = SSL_get0_peer_certificate(state_->session.get());
   for (int i = 0; i < sk_X509_num(shown); ++i) {
@@ -189,7 +189,7 @@ bool TlsStream::is_certified_by(const std::string& authority, const std::string&
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned int size = 0;
     const bool is_it = X509_digest(issuer, EVP_sha256(), digest, &size) == 1 &&
-                       authority == std::string_view(reinterpret_cast<char*>(digest), size);
+                       ca == std::string_view(reinterpret_cast<char*>(digest), size);
     if (!is_it) continue;
     const std::unique_ptr<X509_STORE, OpensslRelease<X509_STORE_free>> store(X509_STORE_new());
     const std::unique_ptr<X509_STORE_CTX, OpensslRelease<X509_STORE_CTX_free>> chain(

@@ -64,7 +64,7 @@ class TlsStream {
   std::optional<CertifiedNode> certified_node() const;
   /// The peer's certificate is for this host name and signed by the authority whose certificate has
   /// this SHA-256, which the peer has shown, too. For who trusts nobody else yet.
-  bool is_certified_by(const std::string& authority, const std::string& name) const;
+  bool is_certified_by(const std::string& ca, const std::string& name) const;
   /// The handshake was made with the cluster's key, not with certificates.
   bool used_key() const;
   /// 32 bytes that only the two ends of this connection know (RFC 8446 section 7.5).

@@ -42,7 +42,8 @@ class Writer {
   explicit Writer(const JsonValue& token) : token_(token) {}
 
   /// What a token or a role has.
-  void write_rights(const JsonValue& owner, const std::string& indent, const std::string& inner) {
+  void write_permissions(const JsonValue& owner, const std::string& indent,
+                         const std::string& inner) {
     write_list(owner, "Policies", "Policies", indent, [&](const JsonValue& link) {
       const JsonValue& policy = linked(token_, "ExpandedPolicies", link);
       out_ += fmt::format("{0}Policy Name: {1}\n{0}\tID: {2}\n", inner,
@@ -63,7 +64,7 @@ class Writer {
       out_ += fmt::format("\tRole Name: {}\n\t\tID: {}\n\t\tDescription: {}\n",
                           printable(acl_text(role, "Name")), acl_text(role, "ID"),
                           printable(acl_text(role, "Description")));
-      write_rights(role, "\t\t", "\t\t\t");
+      write_permissions(role, "\t\t", "\t\t\t");
     });
   }
 
@@ -117,7 +118,7 @@ std::string show_expanded_token(const JsonValue& token, const AclFormat& format)
   std::string out = show_acl_object(acl_objects(AclKind::token), JsonValue(head), format);
   out.pop_back();  // The empty line after it.
   Writer writer(token);
-  writer.write_rights(token, "", "\t");
+  writer.write_permissions(token, "", "\t");
   writer.write_roles();
   out += writer.take();
   return out + fmt::format(

@@ -38,7 +38,7 @@ std::string_view contradiction_in(const ParsedFlags& flags) {
   return "";
 }
 
-int list(Terminal& terminal, const AgentClient& client, const std::string& node) {
+int list_maintenance(Terminal& terminal, const AgentClient& client, const std::string& node) {
   const auto checks = client.get<std::map<std::string, api::HealthCheck>>("/v1/agent/checks");
   if (!checks) return complain(terminal, "Error getting checks: " + checks.error().message);
   for (const auto& [id, check] : *checks) {
@@ -96,7 +96,7 @@ int run_maint(Terminal& terminal, const Arguments& arguments) {
   if (!node) return complain(terminal, "Error querying Consul agent: " + node.error().message);
   const bool changing = command.flags->is_on("enable") || command.flags->is_on("disable");
   if (changing) return change(terminal, *command.client, *command.flags);
-  return list(terminal, *command.client, *node);
+  return list_maintenance(terminal, *command.client, *node);
 }
 
 }  // namespace conclave::cli

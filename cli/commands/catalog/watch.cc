@@ -129,7 +129,7 @@ class WatchRun {
   const std::string type_;
   const std::vector<std::string> argv_;  ///< Empty: print and end.
   Process* child_ = nullptr;             ///< While it runs.
-  Waiter child_ended_;
+  Condition child_ended_;
   boost::asio::signal_set signals_;
   bool stopping_ = false;
 };

@@ -147,14 +147,14 @@ int run_cluster_join_token(Terminal& terminal, const Arguments& arguments) {
   if (!flags.positionals().empty()) return complain(terminal, "Too many arguments (expected 0)");
   const auto uses = parse_u64(flags.value("uses").value_or("0"));
   if (!uses) return complain(terminal, "-uses must be a whole number");
-  const api::JoinPassWish wish{.description = flags.value("description").value_or(""),
-                               .for_servers = flags.is_on("server"),
-                               .uses = *uses,
-                               .ttl = flags.value("ttl").value_or("")};
+  const api::JoinTokenRequest wish{.description = flags.value("description").value_or(""),
+                                   .for_servers = flags.is_on("server"),
+                                   .uses = *uses,
+                                   .ttl = flags.value("ttl").value_or("")};
   const auto answer =
       command.client->expect_ok("POST", "/v1/operator/security/pass", {}, api::to_json(wish));
-  const auto pass = answer ? decode_answer<api::NewJoinPass>(*answer)
-                           : Result<api::NewJoinPass>(std::unexpected(answer.error()));
+  const auto pass = answer ? decode_answer<api::NewJoinToken>(*answer)
+                           : Result<api::NewJoinToken>(std::unexpected(answer.error()));
   if (!pass) return complain(terminal, printable(pass.error().message));
   terminal.out << printable(pass->token) << "\n";
   terminal.err << "Good until " << printable(pass->expires)

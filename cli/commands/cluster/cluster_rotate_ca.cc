@@ -57,7 +57,7 @@ Result<void> carry_out_rotation(const AgentClient& client, const RotationStep& s
     } else {
       const auto answer =
           client.call("PUT", "/v1/operator/security", {},
-                      api::to_json(api::SecurityWish{.rotation = std::string(step.to)}));
+                      api::to_json(api::SecurityChange{.rotation = std::string(step.to)}));
       if (answer && answer->status == 200) continue;
       const Error error = answer ? unexpected_response(*answer) : answer.error();
       if (answer && answer->status < 500) return std::unexpected(error);

@@ -50,7 +50,7 @@ constexpr std::string_view open_usage = R"(Usage: conclave cluster open [flags]
       $ conclave cluster open -until known)";
 
 constexpr std::size_t secret_bytes_max = 4'096;
-constexpr Nanos patience_default = std::chrono::minutes(5);
+constexpr Nanos timeout_default = std::chrono::minutes(5);
 
 /// One row for each step: what happens when the cluster takes it, and when it goes back from it.
 struct StepText {
@@ -112,7 +112,7 @@ Result<Journey> read_journey(const ParsedFlags& flags, SecurityStep end) {
                     printable(word)));
   }
   Journey journey{.target = *target,
-                  .patience = patience_default,
+                  .patience = timeout_default,
                   .is_dry = flags.is_on("dry-run"),
                   .asks = !flags.is_on("yes")};
   if (const auto given = flags.value("timeout")) {

@@ -35,8 +35,9 @@ struct Try {
 };
 
 Try ask_for(const AgentClient& client, api::SecurityStep step) {
-  api::ClientRequest request = client.request(
-      "PUT", security_path, {}, api::to_json(api::SecurityWish{std::string(api::step_text(step))}));
+  api::ClientRequest request =
+      client.request("PUT", security_path, {},
+                     api::to_json(api::SecurityChange{std::string(api::step_text(step))}));
   request.timeout = request_max;
   const auto answer = client.send(request);
   if (!answer) return {std::unexpected(answer.error())};

@@ -26,9 +26,9 @@ constexpr std::string_view operator_wait_healthy_usage =
 
       $ systemctl restart conclave-server && conclave operator wait-healthy)";
 
-constexpr Nanos poll_interval = std::chrono::milliseconds(500);
+constexpr Nanos health_poll_interval = std::chrono::milliseconds(500);
 /// An agent that restarts may accept a request and never answer it.
-constexpr Nanos request_max = std::chrono::seconds(10);
+constexpr Nanos health_request_timeout = std::chrono::seconds(10);
 
 /// Why the cluster is not ready yet, "" when it is.
 std::string missing(const api::AutopilotHealth& health, const api::JsonValue& self) {
@@ -56,7 +56,7 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
 template <class T>
 Result<T> fetch(Terminal& terminal, const AgentClient& client, const std::string& path) {
   api::ClientRequest request = client.request("GET", path);
-  request.timeout = request_max;
+  request.timeout = health_request_timeout;
   CONCLAVE_TRY_ASSIGN(const api::ClientResponse response, terminal.http(request));
   if (response.status != 200 && response.status != 429) {
     return std::unexpected(unexpected_response(response));
@@ -121,7 +121,7 @@ int run_operator_wait_healthy(Terminal& terminal, const Arguments& arguments) {
       return exit_nothing_matched;
     }
     line.show(fmt::format("Waiting ({} s): {}", waited / std::chrono::seconds(1), why));
-    std::this_thread::sleep_for(std::min(poll_interval, *timeout - waited));
+    std::this_thread::sleep_for(std::min(health_poll_interval, *timeout - waited));
   }
 }
 

@@ -9,7 +9,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view authority_usage = R"(Usage: conclave tls ca create [flags]
+constexpr std::string_view ca_usage = R"(Usage: conclave tls ca create [flags]
 
   Makes a certificate authority for a cluster: consul-agent-ca.pem, which all agents and clients
   need, and consul-agent-ca-key.pem, which only signs new certificates and is best kept elsewhere.
@@ -22,10 +22,10 @@ Flags:
 
 )";
 
-constexpr std::uint64_t days_of_authority = 5 * 365;
+constexpr std::uint64_t ca_days = 5 * 365;
 constexpr Nanos days_of_zero = std::chrono::hours(24 * 365);
 
-std::vector<FlagSpec> authority_flags() {
+std::vector<FlagSpec> ca_flags() {
   return {
       {"additional-name-constraint", false,
        "with -name-constraint: another domain that it may sign for; may be repeated"},
@@ -37,8 +37,8 @@ std::vector<FlagSpec> authority_flags() {
   };
 }
 
-Result<AuthorityWish> read_wish(const ParsedFlags& flags, const std::string& domain) {
-  AuthorityWish wish;
+Result<CaRequest> read_wish(const ParsedFlags& flags, const std::string& domain) {
+  CaRequest wish;
   wish.common_name = flags.value("common-name").value_or("");
   const std::string cluster = flags.value("cluster-id").value_or("");
   if (!cluster.empty()) wish.uri = "spiffe://" + cluster + "." + domain;
@@ -48,7 +48,7 @@ Result<AuthorityWish> read_wish(const ParsedFlags& flags, const std::string& dom
   } else if (!wish.domains.empty()) {
     return refuse("-additional-name-constraint needs -name-constraint");
   }
-  CONCLAVE_TRY_ASSIGN(wish.valid_for, read_days(flags, days_of_authority));
+  CONCLAVE_TRY_ASSIGN(wish.valid_for, read_days(flags, ca_days));
   // As Consul understands it.
   if (wish.valid_for == Nanos{}) wish.valid_for = days_of_zero;
   return wish;
@@ -57,14 +57,14 @@ Result<AuthorityWish> read_wish(const ParsedFlags& flags, const std::string& dom
 }  // namespace
 
 int run_tls_ca_create(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = authority_flags();
+  const std::vector<FlagSpec> specs = ca_flags();
   const auto flags = parse_flags(specs, arguments);
   if (!flags) {
-    terminal.err << flags.error().message << "\n" << authority_usage << describe_flags(specs);
+    terminal.err << flags.error().message << "\n" << ca_usage << describe_flags(specs);
     return exit_failed;
   }
   if (flags->help()) {
-    terminal.out << authority_usage << describe_flags(specs);
+    terminal.out << ca_usage << describe_flags(specs);
     return exit_ok;
   }
   const std::string domain = flags->value("domain").value_or("consul");
@@ -77,7 +77,7 @@ int run_tls_ca_create(Terminal& terminal, const Arguments& arguments) {
   }
   const auto wish = read_wish(*flags, domain);
   if (!wish) return complain(terminal, wish.error().message);
-  const auto made = make_authority(*wish, system_clock().wall_now());
+  const auto made = make_ca(*wish, system_clock().wall_now());
   if (!made) return complain(terminal, made.error().message);
   const auto saved = save(*made, names, terminal.out);
   return saved ? exit_ok : complain(terminal, saved.error().message);

@@ -81,8 +81,9 @@ TlsFileNames free_names(const std::string& prefix) {
   }
 }
 
-LeafWish wish_for(const std::string& kind, const std::string& place, const ParsedFlags& flags) {
-  LeafWish wish;
+LeafRequest leaf_request_for(const std::string& kind, const std::string& place,
+                             const ParsedFlags& flags) {
+  LeafRequest wish;
   wish.common_name = kind + "." + place;
   wish.names = flags.all("additional-dnsname");
   if (const auto node = flags.value("node"); node && !node->empty()) {
@@ -97,20 +98,21 @@ LeafWish wish_for(const std::string& kind, const std::string& place, const Parse
   return wish;
 }
 
-Result<void> create(const std::string& kind, const ParsedFlags& flags, std::ostream& out) {
+Result<void> create_certificate(const std::string& kind, const ParsedFlags& flags,
+                                std::ostream& out) {
   const std::string domain = flags.value("domain").value_or("consul");
   const std::string dc = flags.value("dc").value_or("dc1");
-  const std::string ca = flags.value("ca").value_or(domain + "-agent-ca.pem");
+  const std::string ca_file = flags.value("ca").value_or(domain + "-agent-ca.pem");
   const std::string key = flags.value("key").value_or(domain + "-agent-ca-key.pem");
-  LeafWish wish = wish_for(kind, dc + "." + domain, flags);
+  LeafRequest wish = leaf_request_for(kind, dc + "." + domain, flags);
   CONCLAVE_TRY_ASSIGN(wish.valid_for, read_days(flags, days_of_certificate));
-  CertifiedKey authority;
-  CONCLAVE_TRY_ASSIGN(authority.certificate, read_pem(ca, "CA"));
-  CONCLAVE_TRY_ASSIGN(authority.key, read_pem(key, "CA key"));
+  CertifiedKey ca;
+  CONCLAVE_TRY_ASSIGN(ca.certificate, read_pem(ca_file, "CA"));
+  CONCLAVE_TRY_ASSIGN(ca.key, read_pem(key, "CA key"));
   if (kind == "server") out << server_warning;
-  out << fmt::format("==> Using {} and {}\n", ca, key);
+  out << fmt::format("==> Using {} and {}\n", ca_file, key);
   CONCLAVE_TRY_ASSIGN(const CertifiedKey made,
-                      make_certificate(wish, authority, system_clock().wall_now()));
+                      make_certificate(wish, ca, system_clock().wall_now()));
   return save(made, free_names(fmt::format("{}-{}-{}", dc, kind, domain)), out);
 }
 
@@ -133,7 +135,7 @@ int run_tls_cert_create(Terminal& terminal, const Arguments& arguments) {
   const std::string kind = kind_of(*flags);
   if (kind.empty()) return complain(terminal, "Please provide either -server, -client, or -cli");
   if (kind != "server" && flags->value("node")) return complain(terminal, "-node requires -server");
-  const auto done = create(kind, *flags, terminal.out);
+  const auto done = create_certificate(kind, *flags, terminal.out);
   return done ? exit_ok : complain(terminal, done.error().message);
 }
 

@@ -34,7 +34,7 @@ constexpr std::string_view doctor_usage = R"(Usage: conclave doctor [flags]
       $ conclave doctor -servers -http-addr=10.0.0.1:8500)";
 
 /// An agent that is in trouble may accept a request and never answer it.
-constexpr Nanos doctor_patience = std::chrono::seconds(10);
+constexpr Nanos doctor_timeout = std::chrono::seconds(10);
 constexpr std::string_view usual_configuration = "/etc/conclave";
 constexpr std::string_view usual_data_dir = "/var/lib/conclave";
 /// Of a data directory; a larger one is not looked through to the end.
@@ -93,7 +93,7 @@ class Examination {
  private:
   Result<api::ClientResponse> ask(const AgentClient& client, const std::string& path) {
     api::ClientRequest request = client.request("GET", path);
-    request.timeout = doctor_patience;
+    request.timeout = doctor_timeout;
     return terminal_.http(request);
   }
 

@@ -26,7 +26,7 @@ struct ChangedObject {
   }
 };
 
-struct PastEvent {
+struct HistoryEvent {
   std::string id;      ///< The revision.
   std::string kind;    ///< "kv", "check"; "bookmark" is the last one.
   std::string change;  ///< "set" or "delete".
@@ -36,7 +36,7 @@ struct PastEvent {
   ChangedObject object;
 
   static constexpr auto fields() {
-    using P = PastEvent;
+    using P = HistoryEvent;
     return api::FieldTable{api::field(0, "ID", &P::id),         api::field(0, "Kind", &P::kind),
                            api::field(0, "Change", &P::change), api::field(0, "Name", &P::name),
                            api::field(0, "Time", &P::time),     api::field(0, "By", &P::by),
@@ -45,6 +45,6 @@ struct PastEvent {
 };
 
 /// One event a line, the oldest first. What cannot be read is left out.
-std::vector<PastEvent> read_events(std::string_view lines);
+std::vector<HistoryEvent> read_events(std::string_view lines);
 
 }  // namespace conclave::cli

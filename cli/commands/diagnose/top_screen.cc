@@ -138,9 +138,9 @@ Rows critical_checks(const TopFacts& facts) {
 /// "12 app/counter, 0.5 app/size": how many changes of that kind each second, the most first, by
 /// what `name` of an event says.
 std::string most_changed(const TopFacts& facts, std::string_view kind,
-                         std::string PastEvent::* name) {
+                         std::string HistoryEvent::* name) {
   std::map<std::string, std::size_t> counts;
-  for (const PastEvent& event : facts.changes) {
+  for (const HistoryEvent& event : facts.changes) {
     const bool counts_here = event.kind == kind || kind.empty();
     if (counts_here && !(event.*name).empty()) ++counts[event.*name];
   }
@@ -217,9 +217,9 @@ std::vector<std::string> top_lines(const TopFacts& facts) {
       "  " + figures(amounts, [&](std::string_view name) { return facts.metrics.now.sum(name); }));
   lines.push_back("  " + sizes_of(facts.metrics.now));
   const std::pair<std::string_view, std::string> changed[] = {
-      {"Keys written most, each second:", most_changed(facts, "kv", &PastEvent::name)},
-      {"Who changes most, each second:", most_changed(facts, "", &PastEvent::by)},
-      {"Checks that change most, each second:", most_changed(facts, "check", &PastEvent::name)},
+      {"Keys written most, each second:", most_changed(facts, "kv", &HistoryEvent::name)},
+      {"Who changes most, each second:", most_changed(facts, "", &HistoryEvent::by)},
+      {"Checks that change most, each second:", most_changed(facts, "check", &HistoryEvent::name)},
   };
   for (const auto& [title, text] : changed) {
     if (!text.empty()) add_table(lines, title, {{text}});

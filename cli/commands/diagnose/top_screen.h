@@ -35,7 +35,7 @@ struct TopFacts {
   TwoLooks metrics;
   std::optional<api::AutopilotState> servers;
   std::vector<api::HealthCheck> critical;
-  std::vector<PastEvent>
+  std::vector<HistoryEvent>
       changes;  ///< What was changed between the two looks, in the whole cluster.
 };
 

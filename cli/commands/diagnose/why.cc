@@ -30,7 +30,7 @@ constexpr std::string_view why_usage = R"(Usage: conclave why [flags] NAME
       $ conclave why -type=node host-7
       $ conclave why backup/shop)";
 
-constexpr Nanos why_patience = std::chrono::seconds(15);
+constexpr Nanos why_timeout = std::chrono::seconds(15);
 
 /// Of which the past is asked for at a time.
 constexpr std::size_t subjects_max = 50;
@@ -115,7 +115,7 @@ class Inquiry {
     }
     if (query.size() == 2) return;
     api::ClientRequest request = client_.request("GET", "/v1/stream", std::move(query));
-    request.timeout = why_patience;
+    request.timeout = why_timeout;
     const auto response = terminal_.http(request);
     context_.events.clear();
     if (response && response->status == 200) context_.events = read_events(response->body);
@@ -126,7 +126,7 @@ class Inquiry {
   Result<std::optional<T>> find(const std::string& path,
                                 std::vector<AgentClient::Query> query = {}) {
     api::ClientRequest request = client_.request("GET", path, std::move(query));
-    request.timeout = why_patience;
+    request.timeout = why_timeout;
     CONCLAVE_TRY_ASSIGN(const api::ClientResponse response, terminal_.http(request));
     if (response.status == 403) is_hidden_ = true;
     if (response.status == 403 || response.status == 404) return std::nullopt;

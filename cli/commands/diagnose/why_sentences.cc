@@ -51,13 +51,13 @@ std::string quote_output(std::string_view output) {
   return fmt::format("and says \"{}\"", printable(text));
 }
 
-std::string ago(const PastEvent& event, const WhyContext& context) {
+std::string ago(const HistoryEvent& event, const WhyContext& context) {
   const auto time = parse_utc(event.time);
   return time ? time_in_words(std::max(context.now - *time, Nanos{})) + " ago" : "some time ago";
 }
 
 /// ", since 2026-03-01T10:00:00Z (5 minutes ago)"; "" for nullptr: that is not known.
-std::string since(const PastEvent* event, const WhyContext& context) {
+std::string since(const HistoryEvent* event, const WhyContext& context) {
   const auto time = event == nullptr ? refuse("") : parse_utc(event->time);
   if (!time) return "";
   return fmt::format(", since {} ({})", format_utc(std::chrono::floor<std::chrono::seconds>(*time)),
@@ -65,10 +65,10 @@ std::string since(const PastEvent* event, const WhyContext& context) {
 }
 
 /// The events after which a check had another status than before.
-std::vector<const PastEvent*> status_changes(const WhyContext& context) {
+std::vector<const HistoryEvent*> status_changes(const WhyContext& context) {
   std::map<std::pair<std::string, std::string>, std::string> statuses;
-  std::vector<const PastEvent*> changes;
-  for (const PastEvent& event : context.events) {
+  std::vector<const HistoryEvent*> changes;
+  for (const HistoryEvent& event : context.events) {
     if (event.kind != "check" || event.change != "set") continue;
     std::string& status = statuses[{event.object.node, event.object.check_id}];
     if (std::exchange(status, event.object.status) != event.object.status) {
@@ -79,9 +79,9 @@ std::vector<const PastEvent*> status_changes(const WhyContext& context) {
 }
 
 /// The event that gave a check its present status.
-const PastEvent* cause_of(const api::HealthCheck& check, const WhyContext& context) {
-  const PastEvent* last = nullptr;
-  for (const PastEvent* event : status_changes(context)) {
+const HistoryEvent* cause_of(const api::HealthCheck& check, const WhyContext& context) {
+  const HistoryEvent* last = nullptr;
+  for (const HistoryEvent* event : status_changes(context)) {
     const ChangedObject& object = event->object;
     if (object.node == check.node && object.check_id == check.check_id) last = event;
   }
@@ -90,7 +90,7 @@ const PastEvent* cause_of(const api::HealthCheck& check, const WhyContext& conte
 
 /// ` What happened: "port" on host-7 turned critical 5 minutes ago, passing 3 minutes ago.`
 std::string tell_events(const WhyContext& context) {
-  const std::vector<const PastEvent*> changes = status_changes(context);
+  const std::vector<const HistoryEvent*> changes = status_changes(context);
   std::string text;
   const std::size_t first = changes.size() - std::min(changes.size(), told_events_max);
   for (std::size_t n = first; n < changes.size(); ++n) {
@@ -224,18 +224,18 @@ std::string why_node(const NodeStory& story, const WhyContext& context) {
 
 namespace {
 
-const PastEvent* last_event(const WhyContext& context) {
-  const PastEvent* last = nullptr;
-  for (const PastEvent& event : context.events) {
+const HistoryEvent* last_event(const WhyContext& context) {
+  const HistoryEvent* last = nullptr;
+  for (const HistoryEvent& event : context.events) {
     if (event.kind == "kv") last = &event;
   }
   return last;
 }
 
 /// The event with which a session got the key that it holds now.
-const PastEvent* taken_by(const std::string& session, const WhyContext& context) {
-  const PastEvent* taken = nullptr;
-  for (const PastEvent& event : context.events) {
+const HistoryEvent* taken_by(const std::string& session, const WhyContext& context) {
+  const HistoryEvent* taken = nullptr;
+  for (const HistoryEvent& event : context.events) {
     if (event.kind != "kv") continue;
     if (event.object.session != session) {
       taken = nullptr;
@@ -246,14 +246,14 @@ const PastEvent* taken_by(const std::string& session, const WhyContext& context)
   return taken;
 }
 
-std::string who_did(const PastEvent& event) {
+std::string who_did(const HistoryEvent& event) {
   return event.by.empty() ? "a server, by itself" : printable(event.by);
 }
 
 }  // namespace
 
 std::string why_no_key(const std::string& key, const WhyContext& context) {
-  const PastEvent* last = last_event(context);
+  const HistoryEvent* last = last_event(context);
   if (last == nullptr || last->change != "delete") return "";
   const auto revision = parse_u64(last->id.substr(0, last->id.find('-')));
   return fmt::format(
@@ -267,7 +267,7 @@ std::string why_key(const KeyStory& story, const WhyContext& context) {
   const api::KvEntry& entry = story.entry;
   const std::string key = printable(entry.key);
   if (entry.session.empty()) {
-    const PastEvent* last = last_event(context);
+    const HistoryEvent* last = last_event(context);
     return fmt::format("The key {} is there, and nobody holds it as a lock.{}", key,
                        last == nullptr ? ""
                                        : fmt::format(" It was last written {} by {}.",
@@ -304,20 +304,22 @@ std::string why_key(const KeyStory& story, const WhyContext& context) {
 
 namespace {
 
-std::string who_claims(const api::LockClaim& claim) {
-  if (!claim.owner.empty()) return claim.owner;
-  return claim.text.empty() ? "somebody without a name" : fmt::format("\"{}\"", claim.text);
+std::string describe_participant(const api::LockParticipant& participant) {
+  if (!participant.owner.empty()) return participant.owner;
+  return participant.text.empty() ? "somebody without a name"
+                                  : fmt::format("\"{}\"", participant.text);
 }
 
 /// `web-1 for 3 minutes, until it is not renewed within 30s`
-std::string tell_holder(const api::LockClaim& claim, Nanos now) {
-  const auto began = parse_utc(claim.since);
+std::string tell_holder(const api::LockParticipant& participant, Nanos now) {
+  const auto began = parse_utc(participant.since);
   const std::string how_long =
       began ? " for " + time_in_words(std::max(now - *began, Nanos{})) : "";
-  const std::string end = !claim.session.empty() ? "as long as the session " + claim.session
-                          : claim.ttl.empty()    ? "as long as it stays connected"
-                                                 : "until it is not renewed within " + claim.ttl;
-  return who_claims(claim) + how_long + ", " + end;
+  const std::string end =
+      !participant.session.empty() ? "as long as the session " + participant.session
+      : participant.ttl.empty()    ? "as long as it stays connected"
+                                   : "until it is not renewed within " + participant.ttl;
+  return describe_participant(participant) + how_long + ", " + end;
 }
 
 }  // namespace
@@ -328,11 +330,11 @@ std::string why_lock(const api::LockInfo& lock, const WhyContext& context) {
                                 ? "Nobody waits for it."
                                 : fmt::format("{} {} for it, the first is {}.", lock.waiting,
                                               lock.waiting == 1 ? "waits" : "wait",
-                                              printable(who_claims(lock.queue.front())));
+                                              printable(describe_participant(lock.queue.front())));
   if (lock.holders.empty()) return fmt::format("The lock {} is free. {}", name, queue);
   std::vector<std::string> holders;
-  for (const api::LockClaim& claim : lock.holders) {
-    holders.push_back(tell_holder(claim, context.now));
+  for (const api::LockParticipant& participant : lock.holders) {
+    holders.push_back(tell_holder(participant, context.now));
   }
   return fmt::format(
       "The lock {} is held by {}. {} To take it away from its holder: "

@@ -18,9 +18,10 @@ namespace conclave::cli {
 
 /// What every answer may need.
 struct WhyContext {
-  std::string agent;              ///< Its address, for commands.
-  Nanos now{};                    ///< Unix time.
-  std::vector<PastEvent> events;  ///< What happened to it, the oldest first, as far as it is known.
+  std::string agent;  ///< Its address, for commands.
+  Nanos now{};        ///< Unix time.
+  std::vector<HistoryEvent>
+      events;  ///< What happened to it, the oldest first, as far as it is known.
 };
 
 std::string why_service(const std::vector<api::ServiceEntry>& instances, const WhyContext& context);

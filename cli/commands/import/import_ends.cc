@@ -60,8 +60,8 @@ Result<api::ClientResponse> ImportEnds::call(Side side, const std::string& metho
     auto response = client.call(method, path, query, body);
     if (response && side == Side::from) has_answered_ = true;
     // A wrong address fails at once. A write that got no answer may have been made.
-    const bool may_pass = response ? is_temporary(*response) : has_answered_ && method == "GET";
-    if (!may_pass || attempt == call_attempts_max) return response;
+    const bool is_transient = response ? is_temporary(*response) : has_answered_ && method == "GET";
+    if (!is_transient || attempt == call_attempts_max) return response;
     std::this_thread::sleep_for(pause);
   }
 }

@@ -124,7 +124,7 @@ Task<void> LeasedCommand::renew(const Lease* lease, std::uint64_t run) {
   if (run != runs_) co_return;
   if (renewed) {
     note_granted(*lease, asked_at);
-  } else if (!may_pass(renewed.error())) {
+  } else if (!is_transient(renewed.error())) {
     lose(renewed.error().message);
   }
 }
@@ -134,7 +134,7 @@ Task<Result<void>> LeasedCommand::finish(std::string method, std::string path,
   for (;;) {
     const Nanos limit = std::clamp(good_until_ - clock_.boot_now(), answer_time_min, request_limit);
     const auto told = co_await agent_.change(method, path, query, {}, limit);
-    if (told || !may_pass(told.error()) || clock_.boot_now() >= good_until_) {
+    if (told || !is_transient(told.error()) || clock_.boot_now() >= good_until_) {
       phase_ = Phase::without_lease;
       co_return told ? Result<void>() : std::unexpected(told.error());
     }

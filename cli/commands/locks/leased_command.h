@@ -67,7 +67,7 @@ class LeasedCommand {
   Loop& loop_;
   AgentTasks& agent_;
   const Clock& clock_ = system_clock();
-  Waiter changed_;
+  Condition changed_;
   ChildCommand child_;
   std::optional<Watchdog> watchdog_;
   boost::asio::signal_set signals_;

@@ -46,7 +46,7 @@ Task<void> ask(Loop* loop, Task<Result<api::ClientResponse>> request,
   loop->stop();
 }
 
-Result<api::ClientResponse> wait_for_turn(const Terminal& terminal, const AgentClient& client,
+Result<api::ClientResponse> await_barrier(const Terminal& terminal, const AgentClient& client,
                                           const std::string& path, const AgentTasks::Query& query,
                                           Nanos wait) {
   Loop loop("limit");
@@ -100,7 +100,7 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
   }
 
   const auto turn =
-      wait_for_turn(terminal, *command.client, "/v1/lock/" + escape_path(*name),
+      await_barrier(terminal, *command.client, "/v1/lock/" + escape_path(*name),
                     {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}}, wait);
   if (!turn && turn.error().code == ErrorCode::exists) {
     terminal.err << "not begun: too many others were first\n";

@@ -216,7 +216,7 @@ class LockRun {
         retries = options_.monitor_retries;
         continue;
       }
-      if (retries == 0 || !may_pass(held.error())) co_return lose(held.error().message);
+      if (retries == 0 || !is_transient(held.error())) co_return lose(held.error().message);
       --retries;
       index = 0;
       co_await sleep_for(loop_, monitor_retry_interval);
@@ -259,7 +259,7 @@ class LockRun {
   AgentTasks agent_;
   LockSession session_;
   std::unique_ptr<Claim> claim_;
-  Waiter changed_;
+  Condition changed_;
   ChildCommand child_;
   boost::asio::signal_set signals_;
   Acquisition acquisition_ = Acquisition::under_way;

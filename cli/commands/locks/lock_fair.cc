@@ -69,9 +69,9 @@ class FairRun {
                         .asked_at = asked_at};
       }
       const Error& error = taken.error();
-      if (error.code != ErrorCode::exists && !may_pass(error)) co_return std::unexpected(error);
+      if (error.code != ErrorCode::exists && !is_transient(error)) co_return std::unexpected(error);
       if (time_left() <= Nanos{}) co_return std::unexpected(error);
-      if (may_pass(error)) co_await sleep_for(loop_, ask_again_after);
+      if (is_transient(error)) co_await sleep_for(loop_, ask_again_after);
     }
   }
 
@@ -146,7 +146,7 @@ Result<Nanos> read_lease_time(const ParsedFlags& flags) {
 
 Task<void> watch_lock(Loop* loop, AgentTasks* agent, LeasedCommand* command, std::string path,
                       std::uint64_t fence, std::string owner) {
-  const auto is_ours = [fence](const api::LockClaim& one) {
+  const auto is_ours = [fence](const api::LockParticipant& one) {
     return one.fence == fence && !one.revoked;
   };
   for (std::uint64_t index = 0;;) {

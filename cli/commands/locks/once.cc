@@ -128,7 +128,7 @@ class OnceRun {
           {"ttl", format_duration(options_.lock.ttl)},
           {"retry", options_.retries ? "true" : "false"}};
       auto answer = co_await agent_.put_once("/v1/once/" + name_, std::move(query), id);
-      if (answer || !may_pass(answer.error()) || clock_.wall_now() >= give_up) co_return answer;
+      if (answer || !is_transient(answer.error()) || clock_.wall_now() >= give_up) co_return answer;
       co_await sleep_for(loop_, once_pause);
     }
   }

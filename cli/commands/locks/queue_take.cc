@@ -78,7 +78,7 @@ class TakeRun {
     if (is_empty_) co_return exit_too_late;
     failing_since_ = failing_since_.value_or(asked_at);
     const Nanos outage = system_clock().boot_now() - *failing_since_;
-    is_refused_ = !may_pass(task.error()) || outage > std::max(options_.wait, take_outage_min);
+    is_refused_ = !is_transient(task.error()) || outage > std::max(options_.wait, take_outage_min);
     const int code = not_run(task.error().message);
     if (options_.all && !is_refused_) co_await sleep_for(loop_, take_again_after);
     co_return code;

@@ -21,8 +21,8 @@ constexpr Nanos come_back_period = std::chrono::seconds(10);
 
 }  // namespace
 
-SecurityKeeper::SecurityKeeper(Loop& main, const Clock& clock, TlsPart& tls,
-                               const Identity& identity, std::string name, Tell tell)
+CertificateRenewer::CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls,
+                                       const Identity& identity, std::string name, Tell tell)
     : main_(main),
       clock_(clock),
       tls_(tls),
@@ -32,15 +32,15 @@ SecurityKeeper::SecurityKeeper(Loop& main, const Clock& clock, TlsPart& tls,
       tell_(std::move(tell)),
       wake_(main) {}
 
-Result<void> SecurityKeeper::read() {
+Result<void> CertificateRenewer::read() {
   CONCLAVE_TRY_ASSIGN(told_, load_node_security(data_dir_));
-  CONCLAVE_TRY_ASSIGN(papers_, load_node_papers(data_dir_));
-  const auto facts = read_certificate(papers_.certificate);
+  CONCLAVE_TRY_ASSIGN(credentials_, load_node_credentials(data_dir_));
+  const auto facts = read_certificate(credentials_.certificate);
   ends_ = facts ? facts->until : Nanos{};
   return {};
 }
 
-Result<void> SecurityKeeper::start(const TextList& objections) {
+Result<void> CertificateRenewer::start(const TextList& objections) {
   CONCLAVE_TRY(read());
   step_ = told_.step;
   if (!objections.empty() && step_ != api::SecurityStep::open) {
@@ -53,12 +53,12 @@ Result<void> SecurityKeeper::start(const TextList& objections) {
   return {};
 }
 
-void SecurityKeeper::stop() {
+void CertificateRenewer::stop() {
   stopped_ = true;
   wake_.notify_all();
 }
 
-void SecurityKeeper::heard(const std::string& server, std::uint64_t number) {
+void CertificateRenewer::heard(const std::string& server, std::uint64_t number) {
   server_ = server;
   number_ = number;
   // The server has forgotten this node: it was restarted, or the node's address has changed.
@@ -69,19 +69,19 @@ void SecurityKeeper::heard(const std::string& server, std::uint64_t number) {
   if (has_news() && clock_.boot_now() >= rest_until_) wake_.notify_all();
 }
 
-void SecurityKeeper::set_sync_problem(const std::string& problem) {
+void CertificateRenewer::set_sync_problem(const std::string& problem) {
   sync_problem_ = problem.empty() ? "" : std::string(daemon::sync_problem_prefix) + problem;
   asked_.reset();
   wake_.notify_all();
 }
 
-Nanos SecurityKeeper::time_left() const {
+Nanos CertificateRenewer::time_left() const {
   const bool is_used =
       tls_.nodes()->options().tls.certificate_file == SecurityFiles(data_dir_).certificate;
   return way_back_ && ends_ != Nanos{} && is_used ? ends_ - clock_.wall_now() : ask_period_max;
 }
 
-Task<void> SecurityKeeper::keep() {
+Task<void> CertificateRenewer::keep() {
   while (!stopped_) {
     const Nanos due = std::max(has_news() ? Nanos{} : next_ask_, rest_until_);
     const Nanos now = clock_.boot_now();
@@ -96,7 +96,7 @@ Task<void> SecurityKeeper::keep() {
   }
 }
 
-Task<void> SecurityKeeper::come_back() {
+Task<void> CertificateRenewer::come_back() {
   const auto done = co_await way_back_();
   if (stopped_) co_return;
   if (const auto kept = done ? read() : done; !kept) {
@@ -111,7 +111,7 @@ Task<void> SecurityKeeper::come_back() {
   tls_.look_now();
 }
 
-Task<void> SecurityKeeper::look() {
+Task<void> CertificateRenewer::look() {
   const std::string server = *server_;
   const std::string sync_problem = sync_problem_;
   auto call = make_call();
@@ -136,43 +136,43 @@ Task<void> SecurityKeeper::look() {
   }
 }
 
-Result<daemon::SecurityCall> SecurityKeeper::make_call() {
+Result<daemon::SecurityCall> CertificateRenewer::make_call() {
   // It is written with the first certificate that is made for it.
-  if (papers_.key.empty()) {
-    CONCLAVE_TRY_ASSIGN(papers_.key, make_key());
+  if (credentials_.key.empty()) {
+    CONCLAVE_TRY_ASSIGN(credentials_.key, make_key());
   }
-  CONCLAVE_TRY_ASSIGN(std::string public_key, public_key_of(papers_.key));
+  CONCLAVE_TRY_ASSIGN(std::string public_key, public_key_of(credentials_.key));
   return daemon::SecurityCall{.id = id_,
                               .name = name_,
                               .step = step_,
                               .has_token = !told_.token.empty(),
                               .public_key = std::move(public_key),
-                              .certificate = papers_.certificate,
+                              .certificate = credentials_.certificate,
                               .version = std::string(conclave_version),
                               .problem = problem_.empty() ? sync_problem_ : problem_};
 }
 
-Result<void> SecurityKeeper::take_papers(daemon::SecurityReply& reply) {
-  NodePapers papers = papers_;
+Result<void> CertificateRenewer::take_credentials(daemon::SecurityReply& reply) {
+  NodeCredentials credentials = credentials_;
   const bool is_renewed = !reply.certificate.empty();
-  if (is_renewed) papers.certificate = std::move(reply.certificate);
-  if (!reply.authorities.empty()) papers.authorities = std::move(reply.authorities);
-  if (papers == papers_) return {};
-  CONCLAVE_TRY(store_node_papers(data_dir_, papers));
-  papers_ = std::move(papers);
-  const auto facts = read_certificate(papers_.certificate);
+  if (is_renewed) credentials.certificate = std::move(reply.certificate);
+  if (!reply.ca_bundle.empty()) credentials.ca_bundle = std::move(reply.ca_bundle);
+  if (credentials == credentials_) return {};
+  CONCLAVE_TRY(store_node_credentials(data_dir_, credentials));
+  credentials_ = std::move(credentials);
+  const auto facts = read_certificate(credentials_.certificate);
   ends_ = facts ? facts->until : Nanos{};
   tls_.look_now();
   if (is_renewed) log_info("agent", "This node has a new certificate of its cluster");
   return {};
 }
 
-Task<Result<void>> SecurityKeeper::take(daemon::SecurityReply reply) {
+Task<Result<void>> CertificateRenewer::take(daemon::SecurityReply reply) {
   NodeSecurity& told = reply.security;
   // A server that replays its log may still know only a CA that has been replaced.
   const bool can_wait = ends_ - clock_.wall_now() > ask_period_max;
   if (told.number < told_.number && can_wait) co_return Result<void>();
-  if (auto taken = take_papers(reply); !taken) co_return taken;
+  if (auto taken = take_credentials(reply); !taken) co_return taken;
   if (told.number < std::max<std::uint64_t>(told_.number, 1)) co_return Result<void>();
   if (told.token.empty()) told.token = told_.token;
   if (told != told_) {
@@ -188,7 +188,7 @@ Task<Result<void>> SecurityKeeper::take(daemon::SecurityReply reply) {
 }
 
 /// Whatever comes of it is told at once, because the cluster waits for this node.
-Task<void> SecurityKeeper::follow() {
+Task<void> CertificateRenewer::follow() {
   const api::SecurityStep step = told_.step;
   const auto done = follow_ ? co_await follow_() : Result<void>();
   asked_.reset();

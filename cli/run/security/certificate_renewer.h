@@ -21,7 +21,7 @@
 
 namespace conclave::cli {
 
-class SecurityKeeper {
+class CertificateRenewer {
  public:
   /// Tells that server.
   using Tell = std::function<Task<Result<daemon::SecurityReply>>(std::string server,
@@ -29,8 +29,8 @@ class SecurityKeeper {
   /// Configures the node by what is in node_security.h. An error says what keeps it from that.
   using Follow = std::function<Task<Result<void>>()>;
 
-  SecurityKeeper(Loop& main, const Clock& clock, TlsPart& tls, const Identity& identity,
-                 std::string name, Tell tell);
+  CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls, const Identity& identity,
+                     std::string name, Tell tell);
 
   /// Call it before start().
   void connect(Follow follow) { follow_ = std::move(follow); }
@@ -54,7 +54,7 @@ class SecurityKeeper {
   Task<void> keep();
   Task<void> look();
   Result<daemon::SecurityCall> make_call();
-  Result<void> take_papers(daemon::SecurityReply& reply);
+  Result<void> take_credentials(daemon::SecurityReply& reply);
   Task<Result<void>> take(daemon::SecurityReply reply);
   Task<void> follow();
   Task<void> come_back();
@@ -74,7 +74,7 @@ class SecurityKeeper {
   Follow follow_;
   Follow way_back_;
   NodeSecurity told_;                                 ///< As kept.
-  NodePapers papers_;                                 ///< Likewise.
+  NodeCredentials credentials_;                       ///< Likewise.
   api::SecurityStep step_ = api::SecurityStep::open;  ///< What this node has carried out.
   std::string problem_;                               ///< Why no more; "" = nothing.
   std::string sync_problem_;
@@ -86,7 +86,7 @@ class SecurityKeeper {
   Nanos next_follow_{};  ///< After a failure.
   Nanos ends_{};         ///< The certificate, in Unix time; 0: there is none.
   bool stopped_ = false;
-  Waiter wake_;
+  Condition wake_;
   Repeats said_;
 };
 

@@ -32,13 +32,13 @@ namespace {
 
 constexpr Nanos dial_timeout = std::chrono::seconds(10);
 constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
-constexpr std::size_t pass_bytes_max = 256;
+constexpr std::size_t join_token_bytes_max = 256;
 /// Longer than it takes until a silent node counts as failed.
 constexpr Nanos former_self_wait_max = std::chrono::seconds(30);
 constexpr Nanos retry_period = std::chrono::seconds(2);
 
 /// With which join token this node has joined.
-std::string pass_path(const std::string& data_dir) {
+std::string join_token_path(const std::string& data_dir) {
   return SecurityFiles(data_dir).directory + "/joined-with";
 }
 
@@ -86,7 +86,7 @@ Result<Enrollee> enrollee_of(const AgentConfig& config, const Identity& identity
 struct Question {
   daemon::EnrolCall call;  ///< But for the proof.
   std::string key;         ///< Private.
-  std::string authority;   ///< SHA-256 of who must have certified the server; see Enrollee.
+  std::string ca;          ///< SHA-256 of who must have certified the server; see Enrollee.
 };
 
 /// One server's answer. Nothing is said to somebody else.
@@ -95,7 +95,7 @@ Task<Result<daemon::EnrolReply>> ask(Loop* loop, Enrollee self, Question questio
   const bool is_judged = self.certificates != nullptr;
   const auto examine = [question, name = self.server_name, address,
                         is_judged](const TlsStream& tls) -> Result<std::string> {
-    if (!is_judged && !tls.is_certified_by(question.authority, name)) {
+    if (!is_judged && !tls.is_certified_by(question.ca, name)) {
       return fail(
           ErrorCode::denied,
           fmt::format("who answers at {} is not {} of the cluster that the join token is for",
@@ -106,12 +106,12 @@ Task<Result<daemon::EnrolReply>> ask(Loop* loop, Enrollee self, Question questio
     return api::encode_record(call);
   };
   const Result<Dialled> dialled = co_await dial(
-      *loop,
-      {.address = address,
-       .hello = {.purpose = Purpose::enrol, .details = {}},
-       .timeout = dial_timeout,
-       .tls = {self.keyring, is_judged ? self.certificates : NodeCertificates::of_stranger()},
-       .examine = examine});
+      *loop, {.address = address,
+              .hello = {.purpose = Purpose::enrol, .details = {}},
+              .timeout = dial_timeout,
+              .tls = {self.keyring,
+                      is_judged ? self.certificates : NodeCertificates::of_unauthenticated()},
+              .examine = examine});
   if (!dialled) co_return std::unexpected(dialled.error());
   dialled->stream->close();
   if (dialled->answer.refusal) {
@@ -136,11 +136,11 @@ Task<Result<void>> enrol(Loop* loop, Enrollee self, Question question,
   const std::size_t end = reply->certificate.find(end_of_certificate);
   if (end == std::string::npos) co_return refuse("the answer has no certificate");
   const std::string& data_dir = self.identity.data_dir;
-  const NodePapers papers{
+  const NodeCredentials credentials{
       .certificate = reply->certificate,
       .key = question.key,
-      .authorities = reply->certificate.substr(end + end_of_certificate.size())};
-  if (auto kept = store_node_papers(data_dir, papers); !kept) co_return kept;
+      .ca_bundle = reply->certificate.substr(end + end_of_certificate.size())};
+  if (auto kept = store_node_credentials(data_dir, credentials); !kept) co_return kept;
   auto told = load_node_security(data_dir);
   if (!told) co_return std::unexpected(told.error());
   if (told->number >= reply->number) co_return Result<void>();
@@ -150,7 +150,7 @@ Task<Result<void>> enrol(Loop* loop, Enrollee self, Question question,
                                            .token = std::move(told->token)});
 }
 
-Result<Question> question_of(const Enrollee& self, std::string key, std::string authority) {
+Result<Question> question_of(const Enrollee& self, std::string key, std::string ca) {
   CONCLAVE_TRY_ASSIGN(std::string public_key, public_key_of(key));
   return Question{.call = {.id = self.identity.node_id,
                            .name = self.name,
@@ -160,7 +160,7 @@ Result<Question> question_of(const Enrollee& self, std::string key, std::string 
                            .more = self.more,
                            .token = self.token},
                   .key = std::move(key),
-                  .authority = std::move(authority)};
+                  .ca = std::move(ca)};
 }
 
 Task<void> enrol_into(Loop* loop, Enrollee self, Question question,
@@ -197,12 +197,13 @@ Task<void> enrol_at_last(Loop* loop, Enrollee self, Question question,
 
 Task<Result<void>> renew(Loop* loop, Result<Enrollee> self, std::vector<std::string> servers) {
   if (!self) co_return std::unexpected(self.error());
-  auto papers = load_node_papers(self->identity.data_dir);
-  auto question = papers ? question_of(*self, papers->key, fingerprint_of(papers->authorities))
-                         : Result<Question>(std::unexpected(papers.error()));
+  auto credentials = load_node_credentials(self->identity.data_dir);
+  auto question = credentials
+                      ? question_of(*self, credentials->key, fingerprint_of(credentials->ca_bundle))
+                      : Result<Question>(std::unexpected(credentials.error()));
   if (!question) co_return std::unexpected(question.error());
-  question->call.certificate = papers->certificate.substr(
-      0, papers->certificate.find(end_of_certificate) + end_of_certificate.size());
+  question->call.certificate = credentials->certificate.substr(
+      0, credentials->certificate.find(end_of_certificate) + end_of_certificate.size());
   co_return co_await enrol(loop, std::move(*self), std::move(*question), std::move(servers));
 }
 
@@ -224,8 +225,8 @@ Result<std::vector<std::string>> servers_to_ask(const AgentConfig& config,
 
 /// One that was renamed needs another.
 bool has_certificate(const std::string& data_dir, const std::string& name) {
-  const auto papers = load_node_papers(data_dir);
-  const auto facts = read_certificate(papers ? papers->certificate : "");
+  const auto credentials = load_node_credentials(data_dir);
+  const auto facts = read_certificate(credentials ? credentials->certificate : "");
   return facts && facts->node && equal_ignoring_case(facts->node->name, name);
 }
 
@@ -237,15 +238,15 @@ Result<TextList> join_by_token(const AgentConfig& config) {
   CONCLAVE_TRY_ASSIGN(const daemon::JoinToken token, daemon::decode_join_token(config.join_token));
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config));
   CONCLAVE_TRY_ASSIGN(const DataDir data_dir, DataDir::open(config.data_dir, config.node_id));
-  const std::string path = pass_path(data_dir.path());
+  const std::string path = join_token_path(data_dir.path());
   if (path_exists(path)) {
-    CONCLAVE_TRY_ASSIGN(const std::string used, read_file(path, pass_bytes_max));
+    CONCLAVE_TRY_ASSIGN(const std::string used, read_file(path, join_token_bytes_max));
     if (used == token.id) return token.servers;
   }
   CONCLAVE_TRY_ASSIGN(const Enrollee self,
                       enrollee_of(config, {data_dir.node_id(), address, data_dir.path()}));
   CONCLAVE_TRY_ASSIGN(std::string key, make_key());
-  CONCLAVE_TRY_ASSIGN(Question question, question_of(self, std::move(key), token.authority.data));
+  CONCLAVE_TRY_ASSIGN(Question question, question_of(self, std::move(key), token.ca.data));
   question.call.pass = token.id;
   question.call.secret = token.secret;
   Loop loop("enrolment");
@@ -295,7 +296,7 @@ void use_own_certificate(AgentConfig& config, const std::string& data_dir) {
   }
   const SecurityFiles files(data_dir);
   // Whoever has a certificate of his own meets nodes that have the cluster's.
-  config.rpc_tls.tls.also_ca_file = files.authorities;
+  config.rpc_tls.tls.also_ca_file = files.ca_bundle;
   if (!config.auto_encrypt.tls || !has_certificate(data_dir, config.node_name)) return;
   for (TlsOptions* tls : {&config.rpc_tls.tls, &config.https_tls}) {
     if (!tls->certificate_file.empty() || !tls->key_file.empty()) continue;

@@ -49,7 +49,7 @@ SecurityFiles::SecurityFiles(const std::string& data_dir)
       state(directory + "/node.json"),
       certificate(directory + "/node.pem"),
       key(directory + "/node-key.pem"),
-      authorities(directory + "/authorities.pem") {}
+      ca_bundle(directory + "/authorities.pem") {}
 
 Result<NodeSecurity> load_node_security(const std::string& data_dir) {
   const SecurityFiles files(data_dir);
@@ -84,21 +84,22 @@ Result<void> store_node_security(const std::string& data_dir, const NodeSecurity
   return write_file_atomically(files.state, api::to_json(kept) + "\n");
 }
 
-Result<NodePapers> load_node_papers(const std::string& data_dir) {
+Result<NodeCredentials> load_node_credentials(const std::string& data_dir) {
   const SecurityFiles files(data_dir);
-  NodePapers papers;
-  CONCLAVE_TRY_ASSIGN(papers.certificate, read_if_there(files.certificate));
-  CONCLAVE_TRY_ASSIGN(papers.key, read_if_there(files.key));
-  CONCLAVE_TRY_ASSIGN(papers.authorities, read_if_there(files.authorities));
-  return papers;
+  NodeCredentials credentials;
+  CONCLAVE_TRY_ASSIGN(credentials.certificate, read_if_there(files.certificate));
+  CONCLAVE_TRY_ASSIGN(credentials.key, read_if_there(files.key));
+  CONCLAVE_TRY_ASSIGN(credentials.ca_bundle, read_if_there(files.ca_bundle));
+  return credentials;
 }
 
-Result<void> store_node_papers(const std::string& data_dir, const NodePapers& papers) {
+Result<void> store_node_credentials(const std::string& data_dir,
+                                    const NodeCredentials& credentials) {
   const SecurityFiles files(data_dir);
   CONCLAVE_TRY(make_directories(files.directory));
-  CONCLAVE_TRY(write_if_changed(files.authorities, papers.authorities));
-  CONCLAVE_TRY(write_if_changed(files.key, papers.key));
-  return write_if_changed(files.certificate, papers.certificate);
+  CONCLAVE_TRY(write_if_changed(files.ca_bundle, credentials.ca_bundle));
+  CONCLAVE_TRY(write_if_changed(files.key, credentials.key));
+  return write_if_changed(files.certificate, credentials.certificate);
 }
 
 }  // namespace conclave::cli

@@ -26,7 +26,7 @@ struct SecurityFiles {
   std::string state;
   std::string certificate;
   std::string key;
-  std::string authorities;
+  std::string ca_bundle;
 };
 
 /// The default if nothing was ever told. An error says what to do.
@@ -36,18 +36,19 @@ Result<NodeSecurity> load_node_security(const std::string& data_dir);
 Result<void> store_node_security(const std::string& data_dir, const NodeSecurity& security);
 
 /// PEM.
-struct NodePapers {
+struct NodeCredentials {
   std::string certificate;
   std::string key;
-  std::string authorities;
+  std::string ca_bundle;
 
-  friend bool operator==(const NodePapers&, const NodePapers&) = default;
+  friend bool operator==(const NodeCredentials&, const NodeCredentials&) = default;
 };
 
 /// Empty where there is no file.
-Result<NodePapers> load_node_papers(const std::string& data_dir);
+Result<NodeCredentials> load_node_credentials(const std::string& data_dir);
 /// In an order in which certificate and key fit together at any moment as long as the key stays the
 /// same: it is made once, and again only for a node that is enrolled anew.
-Result<void> store_node_papers(const std::string& data_dir, const NodePapers& papers);
+Result<void> store_node_credentials(const std::string& data_dir,
+                                    const NodeCredentials& credentials);
 
 }  // namespace conclave::cli

@@ -19,17 +19,17 @@ namespace {
 // --- places
 
 /// In a bucket this decides when the claim ends.
-void add_holder(Step& step, LockRow& lock, Claim& claim) {
-  lock.add_holder(claim.limit);
+void add_holder(Step& step, LockRow& lock, LockRequest& lock_request) {
+  lock.add_holder(lock_request.limit);
   if (step.meta().feature_level >= release_0_3_level) {
-    lock.gathered = claim.limit == 0 ? lock.holder_count() : 0;
+    lock.gathered = lock_request.limit == 0 ? lock.holder_count() : 0;
   }
-  if (claim.refill_us == 0) return;
+  if (lock_request.refill_us == 0) return;
   const std::uint64_t now_us = step.now_ms() * 1000;
   // Places that were released need not be waited for.
-  const std::uint64_t latest_us = now_us + (lock.holder_count() - 1) * claim.refill_us;
-  lock.full_at_us = std::clamp(lock.full_at_us, now_us, latest_us) + claim.refill_us;
-  claim.stakes.front().end_ms = (lock.full_at_us + 999) / 1000;
+  const std::uint64_t latest_us = now_us + (lock.holder_count() - 1) * lock_request.refill_us;
+  lock.full_at_us = std::clamp(lock.full_at_us, now_us, latest_us) + lock_request.refill_us;
+  lock_request.holds.front().end_ms = (lock.full_at_us + 999) / 1000;
 }
 
 void remove_holder(LockRow& lock, std::uint64_t limit) {
@@ -53,18 +53,19 @@ void put_lock(Step& step, LockRow lock) {
   step.touch(TopicKind::lock, std::move(lock.name));
 }
 
-void put_claim(Step& step, const Claim& claim) {
-  const std::string name = std::to_string(claim.fence);
-  step.put_object(TopicKind::claim, name, claim_key(claim.fence), api::encode_record(claim));
-  step.touch(TopicKind::claim, name);
+void put_lock_request(Step& step, const LockRequest& lock_request) {
+  const std::string name = std::to_string(lock_request.fence);
+  step.put_object(TopicKind::lock_request, name, lock_request_key(lock_request.fence),
+                  api::encode_record(lock_request));
+  step.touch(TopicKind::lock_request, name);
 }
 
 /// For those who read the holder's text.
-void put_text(Step& step, Claim& claim, const std::string& text) {
-  if (claim.text == text) return;
-  claim.text = text;
-  for (const std::string& name : claim.locks) put_lock(step, *find_lock(step.rows(), name));
-  put_claim(step, claim);
+void put_text(Step& step, LockRequest& lock_request, const std::string& text) {
+  if (lock_request.text == text) return;
+  lock_request.text = text;
+  for (const std::string& name : lock_request.locks) put_lock(step, *find_lock(step.rows(), name));
+  put_lock_request(step, lock_request);
 }
 
 /// Whoever waits for the lock may have it now.
@@ -77,93 +78,95 @@ void owe(Step& step, const LockRow& lock) {
 }
 
 /// The index rows of a stake, and its time if that runs.
-void put_stake(Step& step, const Claim& claim, const Stake& stake) {
-  const StakeRef ref{.fence = claim.fence, .stake = stake.number};
-  for (const std::string& session : {stake.session, stake.waits_by}) {
-    if (!session.empty()) step.put_record(stake_by_session_key(session, stake.number), ref);
+void put_hold(Step& step, const LockRequest& lock_request, const Hold& hold) {
+  const HoldRef ref{.fence = lock_request.fence, .hold = hold.number};
+  for (const std::string& session : {hold.session, hold.waits_by}) {
+    if (!session.empty()) step.put_record(hold_by_session_key(session, hold.number), ref);
   }
-  if (stake.end_ms == 0) return;
-  step.put_record(stake_by_end_key(stake.end_ms, stake.number), ref);
-  step.expect_deadline(stake.end_ms);
+  if (hold.end_ms == 0) return;
+  step.put_record(hold_by_end_key(hold.end_ms, hold.number), ref);
+  step.expect_deadline(hold.end_ms);
 }
 
-void erase_stake(Step& step, const Stake& stake) {
-  for (const std::string& session : {stake.session, stake.waits_by}) {
-    if (!session.empty()) step.erase(stake_by_session_key(session, stake.number));
+void erase_hold(Step& step, const Hold& hold) {
+  for (const std::string& session : {hold.session, hold.waits_by}) {
+    if (!session.empty()) step.erase(hold_by_session_key(session, hold.number));
   }
-  if (stake.end_ms != 0) step.erase(stake_by_end_key(stake.end_ms, stake.number));
+  if (hold.end_ms != 0) step.erase(hold_by_end_key(hold.end_ms, hold.number));
 }
 
 /// Its claim holds the locks from now on.
-void begin_stake(Step& step, Stake& stake) {
-  if (!stake.is_provisional) stake.waits_by.clear();
-  if (stake.ttl_ms != 0) stake.end_ms = step.now_ms() + stake.ttl_ms;
+void begin_hold(Step& step, Hold& hold) {
+  if (!hold.is_provisional) hold.waits_by.clear();
+  if (hold.ttl_ms != 0) hold.end_ms = step.now_ms() + hold.ttl_ms;
 }
 
-void end_claim(Step& step, const Claim& claim) {
-  for (const std::string& name : claim.locks) {
+void end_lock_request(Step& step, const LockRequest& lock_request) {
+  for (const std::string& name : lock_request.locks) {
     auto lock = find_lock(step.rows(), name);
     CONCLAVE_ASSERT_WHY(lock.has_value(), "a lock with claims has a row");
-    step.erase(claim_by_lock_key(name, claim.holds, claim.fence));
-    if (!claim.owner.empty()) step.erase(claim_by_owner_key(name, claim.owner));
-    if (claim.holds) {
-      remove_holder(*lock, claim.limit);
+    step.erase(lock_request_by_lock_key(name, lock_request.is_holder, lock_request.fence));
+    if (!lock_request.owner.empty())
+      step.erase(lock_request_by_owner_key(name, lock_request.owner));
+    if (lock_request.is_holder) {
+      remove_holder(*lock, lock_request.limit);
     } else {
       --lock->waiting;
     }
     owe(step, *lock);
     put_lock(step, std::move(*lock));
   }
-  for (const Stake& stake : claim.stakes) erase_stake(step, stake);
-  const std::string name = std::to_string(claim.fence);
-  step.erase_object(TopicKind::claim, name, claim_key(claim.fence));
-  step.touch(TopicKind::claim, name);
+  for (const Hold& hold : lock_request.holds) erase_hold(step, hold);
+  const std::string name = std::to_string(lock_request.fence);
+  step.erase_object(TopicKind::lock_request, name, lock_request_key(lock_request.fence));
+  step.touch(TopicKind::lock_request, name);
 }
 
 /// False: it has no such stake.
-bool end_stake(Step& step, Claim claim, std::uint64_t number) {
-  const auto stake = std::ranges::find(claim.stakes, number, &Stake::number);
-  if (stake == claim.stakes.end()) return false;
-  if (claim.stakes.size() == 1) {
-    end_claim(step, claim);
+bool end_hold(Step& step, LockRequest lock_request, std::uint64_t number) {
+  const auto hold = std::ranges::find(lock_request.holds, number, &Hold::number);
+  if (hold == lock_request.holds.end()) return false;
+  if (lock_request.holds.size() == 1) {
+    end_lock_request(step, lock_request);
     return true;
   }
-  erase_stake(step, *stake);
-  claim.stakes.erase(stake);
-  put_claim(step, claim);
+  erase_hold(step, *hold);
+  lock_request.holds.erase(hold);
+  put_lock_request(step, lock_request);
   return true;
 }
 
 /// Nobody who arrived before it waits for one of its locks, and all of them have a place.
-bool can_hold(const ReadRows& rows, const Claim& claim) {
-  return std::ranges::all_of(claim.locks, [&](const std::string& name) {
+bool can_hold(const ReadRows& rows, const LockRequest& lock_request) {
+  return std::ranges::all_of(lock_request.locks, [&](const std::string& name) {
     const auto lock = find_lock(rows, name);
     const auto first = first_waiting(rows, name);
-    const bool is_next = !first || first->fence >= claim.fence;
-    return is_next && (!lock || lock->has_place(claim.limit));
+    const bool is_next = !first || first->fence >= lock_request.fence;
+    return is_next && (!lock || lock->has_place(lock_request.limit));
   });
 }
 
 // --- taking
 
 /// The claims of an owner to any of these locks.
-std::set<std::uint64_t> claims_of_owner(const Step& step, const std::vector<std::string>& locks,
-                                        const std::string& owner) {
-  std::set<std::uint64_t> claims;
-  if (owner.empty()) return claims;
+std::set<std::uint64_t> lock_requests_of_owner(const Step& step,
+                                               const std::vector<std::string>& locks,
+                                               const std::string& owner) {
+  std::set<std::uint64_t> lock_requests;
+  if (owner.empty()) return lock_requests;
   for (const std::string& name : locks) {
-    const auto ref = read_row<ClaimRef>(step.rows(), claim_by_owner_key(name, owner));
-    if (ref) claims.insert(ref->fence);
+    const auto ref = read_row<LockRequestRef>(step.rows(), lock_request_by_owner_key(name, owner));
+    if (ref) lock_requests.insert(ref->fence);
   }
-  return claims;
+  return lock_requests;
 }
 
-Stake make_stake(const Step& step, const TakeLock& command, bool holds) {
+Hold make_hold(const Step& step, const TakeLock& command, bool is_holder) {
   return {.number = step.revision(),
           .session = command.session,
           .ttl_ms = command.ttl_ms,
           .waits_by = command.waits_by == command.session ? std::string() : command.waits_by,
-          .is_provisional = command.is_provisional && !holds};
+          .is_provisional = command.is_provisional && !is_holder};
 }
 
 /// An error that another request at another time would not get.
@@ -172,97 +175,103 @@ Outcome conflict(Step& step, std::string error) {
 }
 
 /// Another stake in what the owner has already.
-Outcome join(Step& step, const TakeLock& command, Claim claim,
+Outcome join(Step& step, const TakeLock& command, LockRequest lock_request,
              const std::vector<std::string>& locks) {
-  const bool is_same = claim.limit == command.limit && std::ranges::includes(claim.locks, locks);
+  const bool is_same =
+      lock_request.limit == command.limit && std::ranges::includes(lock_request.locks, locks);
   if (!is_same) {
     return conflict(step,
                     in_quotes(command.owner) +
                         " has some of these locks, or waits for them, in another way: release them "
                         "first");
   }
-  if (!claim.holds && command.waits_by.empty()) return {};
-  if (claim.stakes.size() == claim_stakes_max) {
+  if (!lock_request.is_holder && command.waits_by.empty()) return {};
+  if (lock_request.holds.size() == request_holds_max) {
     return conflict(step, in_quotes(command.owner) + " has taken this lock " +
-                              std::to_string(claim_stakes_max) + " times and not released it");
+                              std::to_string(request_holds_max) + " times and not released it");
   }
-  Stake stake = make_stake(step, command, claim.holds);
-  if (claim.holds) begin_stake(step, stake);
-  put_stake(step, claim, stake);
-  claim.stakes.push_back(std::move(stake));
-  put_claim(step, claim);
-  if (!command.text.empty()) put_text(step, claim, command.text);
-  return {.done = claim.holds, .fence = claim.fence};
+  Hold hold = make_hold(step, command, lock_request.is_holder);
+  if (lock_request.is_holder) begin_hold(step, hold);
+  put_hold(step, lock_request, hold);
+  lock_request.holds.push_back(std::move(hold));
+  put_lock_request(step, lock_request);
+  if (!command.text.empty()) put_text(step, lock_request, command.text);
+  return {.done = lock_request.is_holder, .fence = lock_request.fence};
 }
 
 Outcome arrive(Step& step, const TakeLock& command, std::vector<std::string> locks) {
-  Claim claim{.fence = step.revision(),
-              .locks = std::move(locks),
-              .limit = command.limit,
-              .owner = command.owner,
-              .text = command.text,
-              .since = step.wall_time(),
-              .refill_us = command.refill_us,
-              .label = command.label};
-  claim.holds = can_hold(step.rows(), claim);
-  claim.stakes = {make_stake(step, command, claim.holds)};
-  if (!claim.holds && command.waits_by.empty()) return {};
+  LockRequest lock_request{.fence = step.revision(),
+                           .locks = std::move(locks),
+                           .limit = command.limit,
+                           .owner = command.owner,
+                           .text = command.text,
+                           .since = step.wall_time(),
+                           .refill_us = command.refill_us,
+                           .label = command.label};
+  lock_request.is_holder = can_hold(step.rows(), lock_request);
+  lock_request.holds = {make_hold(step, command, lock_request.is_holder)};
+  if (!lock_request.is_holder && command.waits_by.empty()) return {};
   std::vector<LockRow> rows;
-  for (const std::string& name : claim.locks) {
+  for (const std::string& name : lock_request.locks) {
     LockRow lock = find_lock(step.rows(), name).value_or(LockRow{.name = name});
-    if (!claim.holds && lock.waiting >= lock_waiters_max) {
+    if (!lock_request.is_holder && lock.waiting >= lock_waiters_max) {
       return {.error = "More than " + std::to_string(lock_waiters_max) + " wait for lock " +
                        in_quotes(name)};
     }
-    if (claim.holds) {
-      add_holder(step, lock, claim);
+    if (lock_request.is_holder) {
+      add_holder(step, lock, lock_request);
     } else {
       ++lock.waiting;
     }
     rows.push_back(std::move(lock));
   }
-  const ClaimRef ref{claim.fence};
+  const LockRequestRef ref{lock_request.fence};
   for (LockRow& lock : rows) {
-    step.put_record(claim_by_lock_key(lock.name, claim.holds, claim.fence), ref);
-    if (!claim.owner.empty()) step.put_record(claim_by_owner_key(lock.name, claim.owner), ref);
+    step.put_record(lock_request_by_lock_key(lock.name, lock_request.is_holder, lock_request.fence),
+                    ref);
+    if (!lock_request.owner.empty())
+      step.put_record(lock_request_by_owner_key(lock.name, lock_request.owner), ref);
     put_lock(step, std::move(lock));
   }
-  if (claim.holds) begin_stake(step, claim.stakes.front());
-  put_stake(step, claim, claim.stakes.front());
-  put_claim(step, claim);
-  return {.done = claim.holds, .fence = claim.fence};
+  if (lock_request.is_holder) begin_hold(step, lock_request.holds.front());
+  put_hold(step, lock_request, lock_request.holds.front());
+  put_lock_request(step, lock_request);
+  return {.done = lock_request.is_holder, .fence = lock_request.fence};
 }
 
 }  // namespace
 
 Outcome take_lock(Step& step, const TakeLock& command) {
-  if (std::string error = lock_objection(step.rows(), command); !error.empty()) {
+  if (std::string error = lock_error(step.rows(), command); !error.empty()) {
     return {.error = std::move(error)};
   }
   std::vector<std::string> locks = command.locks;
   std::ranges::sort(locks);
   locks.erase(std::ranges::unique(locks).begin(), locks.end());
-  const std::set<std::uint64_t> own = claims_of_owner(step, locks, command.owner);
+  const std::set<std::uint64_t> own = lock_requests_of_owner(step, locks, command.owner);
   if (own.empty()) return arrive(step, command, std::move(locks));
-  auto claim = find_claim(step.rows(), *own.begin());
-  CONCLAVE_ASSERT_WHY(claim.has_value(), "an index row leads to a claim");
-  return join(step, command, std::move(*claim), locks);
+  auto lock_request = find_lock_request(step.rows(), *own.begin());
+  CONCLAVE_ASSERT_WHY(lock_request.has_value(), "an index row leads to a claim");
+  return join(step, command, std::move(*lock_request), locks);
 }
 
 bool release_lock(Step& step, const ReleaseLock& command) {
-  auto claim = find_claim(step.rows(), command.fence);
-  if (!claim || !claim->is_for(command.lock) || (command.only_waiting && claim->holds)) {
+  auto lock_request = find_lock_request(step.rows(), command.fence);
+  if (!lock_request || !lock_request->is_for(command.lock) ||
+      (command.only_waiting && lock_request->is_holder)) {
     return false;
   }
-  if (command.stake != 0 && !command.all) return end_stake(step, std::move(*claim), command.stake);
-  if (command.all || claim->times() == 1) {
-    end_claim(step, *claim);
+  if (command.hold != 0 && !command.all)
+    return end_hold(step, std::move(*lock_request), command.hold);
+  if (command.all || lock_request->times() == 1) {
+    end_lock_request(step, *lock_request);
     return true;
   }
   const std::uint64_t newest =
-      std::ranges::find(claim->stakes.rbegin(), claim->stakes.rend(), false, &Stake::is_provisional)
+      std::ranges::find(lock_request->holds.rbegin(), lock_request->holds.rend(), false,
+                        &Hold::is_provisional)
           ->number;
-  return end_stake(step, std::move(*claim), newest);
+  return end_hold(step, std::move(*lock_request), newest);
 }
 
 Outcome apply(const TakeLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
@@ -279,67 +288,68 @@ Outcome apply(const ReleaseLock& command, const ApplyTime& time, Rows& rows, Cha
 
 Outcome apply(const RenewLock& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  if (std::string error = lock_objection(command); !error.empty()) {
+  if (std::string error = lock_error(command); !error.empty()) {
     return step.finish({.error = std::move(error)}, changes);
   }
-  auto claim = find_holder(step.rows(), command.lock, command.fence);
-  if (!claim || (command.confirms != 0 && claim->stake(command.confirms) == nullptr)) {
+  auto lock_request = find_holder(step.rows(), command.lock, command.fence);
+  if (!lock_request || (command.confirms != 0 && lock_request->hold(command.confirms) == nullptr)) {
     return step.finish({}, changes);
   }
-  for (Stake& stake : claim->stakes) {
-    if (command.confirms != 0 ? stake.number != command.confirms : stake.ttl_ms == 0) continue;
-    erase_stake(step, stake);
-    if (command.confirms != 0) stake.is_provisional = false;
-    if (command.ttl_ms != 0) stake.ttl_ms = command.ttl_ms;
-    begin_stake(step, stake);
-    put_stake(step, *claim, stake);
+  for (Hold& hold : lock_request->holds) {
+    if (command.confirms != 0 ? hold.number != command.confirms : hold.ttl_ms == 0) continue;
+    erase_hold(step, hold);
+    if (command.confirms != 0) hold.is_provisional = false;
+    if (command.ttl_ms != 0) hold.ttl_ms = command.ttl_ms;
+    begin_hold(step, hold);
+    put_hold(step, *lock_request, hold);
     // Nothing that others are told of.
-    step.put_record(claim_key(claim->fence), *claim);
+    step.put_record(lock_request_key(lock_request->fence), *lock_request);
   }
-  if (command.text) put_text(step, *claim, *command.text);
+  if (command.text) put_text(step, *lock_request, *command.text);
   return step.finish({.done = true}, changes);
 }
 
-bool end_session_stake(Step& step, const std::string& session) {
-  const auto ref = first_stake_of_session(step.rows(), session);
+bool end_session_hold(Step& step, const std::string& session) {
+  const auto ref = first_hold_of_session(step.rows(), session);
   if (!ref) return false;
-  auto claim = find_claim(step.rows(), ref->fence);
-  CONCLAVE_ASSERT_WHY(claim.has_value(), "an index row leads to a claim");
-  return end_stake(step, std::move(*claim), ref->stake);
+  auto lock_request = find_lock_request(step.rows(), ref->fence);
+  CONCLAVE_ASSERT_WHY(lock_request.has_value(), "an index row leads to a claim");
+  return end_hold(step, std::move(*lock_request), ref->hold);
 }
 
-bool end_overdue_stake(Step& step, std::uint64_t through_ms) {
-  const auto first = first_stake_end(step.rows());
+bool end_overdue_hold(Step& step, std::uint64_t through_ms) {
+  const auto first = first_hold_end(step.rows());
   if (!first || first->end_ms > through_ms) return false;
-  auto claim = find_claim(step.rows(), first->stake.fence);
-  CONCLAVE_ASSERT_WHY(claim.has_value(), "an index row leads to a claim");
-  return end_stake(step, std::move(*claim), first->stake.stake);
+  auto lock_request = find_lock_request(step.rows(), first->hold.fence);
+  CONCLAVE_ASSERT_WHY(lock_request.has_value(), "an index row leads to a claim");
+  return end_hold(step, std::move(*lock_request), first->hold.hold);
 }
 
 bool serve_queue(Step& step, const std::string& lock) {
   const auto first = first_waiting(step.rows(), lock);
   if (!first) return false;
-  auto claim = find_claim(step.rows(), first->fence);
-  CONCLAVE_ASSERT_WHY(claim.has_value(), "an index row leads to a claim");
-  if (!can_hold(step.rows(), *claim)) return false;
-  claim->holds = true;
-  claim->since = step.wall_time();
-  for (const Stake& stake : claim->stakes) erase_stake(step, stake);
-  for (const std::string& name : claim->locks) {
+  auto lock_request = find_lock_request(step.rows(), first->fence);
+  CONCLAVE_ASSERT_WHY(lock_request.has_value(), "an index row leads to a claim");
+  if (!can_hold(step.rows(), *lock_request)) return false;
+  lock_request->is_holder = true;
+  lock_request->since = step.wall_time();
+  for (const Hold& hold : lock_request->holds) erase_hold(step, hold);
+  for (const std::string& name : lock_request->locks) {
     LockRow row = *find_lock(step.rows(), name);
-    step.erase(claim_by_lock_key(name, false, claim->fence));
-    step.put_record(claim_by_lock_key(name, true, claim->fence), ClaimRef{claim->fence});
+    step.erase(lock_request_by_lock_key(name, false, lock_request->fence));
+    step.put_record(lock_request_by_lock_key(name, true, lock_request->fence),
+                    LockRequestRef{lock_request->fence});
     --row.waiting;
-    add_holder(step, row, *claim);
+    add_holder(step, row, *lock_request);
     // Who is next there now may have waited for this one only.
     if (name != lock) owe(step, row);
     put_lock(step, std::move(row));
   }
-  for (Stake& stake : claim->stakes) {
-    begin_stake(step, stake);
-    put_stake(step, *claim, stake);
+  for (Hold& hold : lock_request->holds) {
+    begin_hold(step, hold);
+    put_hold(step, *lock_request, hold);
   }
-  put_claim(step, *claim);
+  put_lock_request(step, *lock_request);
   return true;
 }
 

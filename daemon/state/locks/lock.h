@@ -42,8 +42,8 @@ namespace conclave::daemon {
 inline constexpr std::size_t lock_name_bytes_max = 1024;
 inline constexpr std::size_t lock_text_bytes_max = 4096;
 /// Locks of one claim, and its stakes.
-inline constexpr std::size_t claim_locks_max = 16;
-inline constexpr std::size_t claim_stakes_max = 64;
+inline constexpr std::size_t request_locks_max = 16;
+inline constexpr std::size_t request_holds_max = 64;
 /// Those who wait for one lock.
 inline constexpr std::uint64_t lock_waiters_max = 65'536;
 /// Shorter than this a client could not renew in time.
@@ -56,18 +56,18 @@ inline constexpr std::uint64_t refill_us_max = 24ull * 3600 * 1000 * 1000;
 /// The error of a TakeLock that names a session which does not exist.
 std::string invalid_session_text(const std::string& session);
 /// Why the command is refused; "" = it is not.
-std::string lock_objection(const ReadRows& rows, const TakeLock& command);
-std::string lock_objection(const RenewLock& command);
+std::string lock_error(const ReadRows& rows, const TakeLock& command);
+std::string lock_error(const RenewLock& command);
 /// What is wrong with it as a claim to a place in a bucket; "" = nothing, or it is none.
-std::string bucket_objection(const TakeLock& command);
+std::string bucket_error(const TakeLock& command);
 
 /// The commands, as parts of others. After a release, run_removals() grants the lock to the next.
 Outcome take_lock(Step& step, const TakeLock& command);
 bool release_lock(Step& step, const ReleaseLock& command);
 
 // Parts of removals (removal.h). Each does one piece of the work; false: there is nothing left.
-bool end_session_stake(Step& step, const std::string& session);
-bool end_overdue_stake(Step& step, std::uint64_t through_ms);
+bool end_session_hold(Step& step, const std::string& session);
+bool end_overdue_hold(Step& step, std::uint64_t through_ms);
 /// Grants the lock to who has waited longest, if he can have it now.
 bool serve_queue(Step& step, const std::string& lock);
 

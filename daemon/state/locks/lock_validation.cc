@@ -14,17 +14,17 @@ std::string too_long(const char* what, std::size_t size, std::size_t most) {
          std::to_string(most) + " bytes)";
 }
 
-std::string ttl_objection(std::uint64_t ttl_ms) {
+std::string ttl_error(std::uint64_t ttl_ms) {
   if (ttl_ms == 0 || (ttl_ms >= lock_ttl_ms_min && ttl_ms <= lock_ttl_ms_max)) return {};
   return "A lock's time must be between 1 second and 366 days";
 }
 
 }  // namespace
 
-std::string lock_objection(const ReadRows& rows, const TakeLock& command) {
+std::string lock_error(const ReadRows& rows, const TakeLock& command) {
   if (command.locks.empty()) return "Must name a lock";
-  if (command.locks.size() > claim_locks_max) {
-    return "At most " + std::to_string(claim_locks_max) + " locks can be taken at a time";
+  if (command.locks.size() > request_locks_max) {
+    return "At most " + std::to_string(request_locks_max) + " locks can be taken at a time";
   }
   for (const std::string& name : command.locks) {
     if (name.empty()) return "Must name a lock";
@@ -41,20 +41,20 @@ std::string lock_objection(const ReadRows& rows, const TakeLock& command) {
   if (command.text.size() > lock_text_bytes_max) {
     return too_long("The holder's text", command.text.size(), lock_text_bytes_max);
   }
-  if (std::string error = bucket_objection(command); !error.empty()) return error;
+  if (std::string error = bucket_error(command); !error.empty()) return error;
   if (command.refill_us == 0 && command.session.empty() == (command.ttl_ms == 0)) {
     return "A lock lasts either as long as a session or for a time";
   }
-  if (std::string error = ttl_objection(command.ttl_ms); !error.empty()) return error;
+  if (std::string error = ttl_error(command.ttl_ms); !error.empty()) return error;
   for (const std::string& session : {command.session, command.waits_by}) {
-    const bool is_missing = !session.empty() && !can_keep_stakes(rows, session);
+    const bool is_missing = !session.empty() && !can_keep_holds(rows, session);
     if (is_missing) return invalid_session_text(session);
   }
   return {};
 }
 
-std::string lock_objection(const RenewLock& command) {
-  if (std::string error = ttl_objection(command.ttl_ms); !error.empty()) return error;
+std::string lock_error(const RenewLock& command) {
+  if (std::string error = ttl_error(command.ttl_ms); !error.empty()) return error;
   if (!command.text || command.text->size() <= lock_text_bytes_max) return {};
   return too_long("The holder's text", command.text->size(), lock_text_bytes_max);
 }
@@ -63,7 +63,7 @@ std::string invalid_session_text(const std::string& session) {
   return "invalid session " + in_quotes(session);
 }
 
-std::string bucket_objection(const TakeLock& command) {
+std::string bucket_error(const TakeLock& command) {
   if (command.refill_us == 0) return {};
   if (command.refill_us < refill_us_min || command.refill_us > refill_us_max) {
     return "A bucket's refill time must be between 100 microseconds and 24 hours";

@@ -152,7 +152,7 @@ std::string objection(const PutTask& command) {
   return {};
 }
 
-std::string lease_objection(std::uint64_t lease_ms) {
+std::string lease_error(std::uint64_t lease_ms) {
   if (lease_ms >= task_lease_ms_min && lease_ms <= task_time_ms_max) return {};
   return "A lease must be between 1 second and 366 days";
 }
@@ -161,7 +161,7 @@ std::string objection(const TakeTask& command) {
   if (command.worker.size() > queue_name_bytes_max) {
     return long_name("The worker's name", command.worker.size());
   }
-  return lease_objection(command.lease_ms);
+  return lease_error(command.lease_ms);
 }
 
 /// Before the next attempt, when one more has failed.
@@ -287,7 +287,7 @@ Outcome apply(const TakeTask& command, const ApplyTime& time, Rows& rows, Change
 Outcome apply(const ChangeTask& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
   const bool is_renewal = command.verb == TaskVerb::renew && command.time_ms != 0;
-  std::string error = is_renewal ? lease_objection(command.time_ms) : std::string();
+  std::string error = is_renewal ? lease_error(command.time_ms) : std::string();
   if (command.time_ms > task_time_ms_max) error = "A task can be delayed by at most 366 days";
   if (!error.empty()) return step.finish({.error = std::move(error)}, changes);
 

@@ -5,7 +5,7 @@
 
 namespace conclave::daemon {
 
-std::optional<std::string_view> PastCatalog::get(std::string_view key) const {
+std::optional<std::string_view> CatalogAtRevision::get(std::string_view key) const {
   const auto now = rows_.get(key);
   if (now && written_at(key, *now) <= revision_) return now;
   if (!is_catalog_object(key)) return ended_by(ChangeOp::erase, key);
@@ -15,8 +15,8 @@ std::optional<std::string_view> PastCatalog::get(std::string_view key) const {
   return have_ended(rows_) ? std::optional(std::string_view()) : std::nullopt;
 }
 
-void PastCatalog::scan_prefix_from(std::string_view prefix, std::string_view from,
-                                   Visitor visit) const {
+void CatalogAtRevision::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                         Visitor visit) const {
   const OwnedRows erased = erased_since(prefix, from);
   auto next = erased.begin();
   bool goes_on = true;
@@ -35,7 +35,8 @@ void PastCatalog::scan_prefix_from(std::string_view prefix, std::string_view fro
 }
 
 /// The row of then, if it has ended in that way: only the first that did so since can be it.
-std::optional<std::string_view> PastCatalog::ended_by(ChangeOp end, std::string_view key) const {
+std::optional<std::string_view> CatalogAtRevision::ended_by(ChangeOp end,
+                                                            std::string_view key) const {
   const std::string from = catalog_version_key(end, key, revision_ + 1);
   const std::string_view of_key(from.data(), from.size() - sizeof revision_);
   std::optional<std::string_view> then;
@@ -49,8 +50,8 @@ std::optional<std::string_view> PastCatalog::ended_by(ChangeOp end, std::string_
 }
 
 /// nullopt: it was written after then.
-std::optional<std::string_view> PastCatalog::row_of(const CatalogVersion& version,
-                                                    std::uint64_t ended_at) const {
+std::optional<std::string_view> CatalogAtRevision::row_of(const CatalogVersion& version,
+                                                          std::uint64_t ended_at) const {
   if (version.written_at > revision_) return std::nullopt;
   if (!version.index_row.empty()) return version.index_row;
   const auto change = read_row<ChangeRow>(
@@ -60,8 +61,8 @@ std::optional<std::string_view> PastCatalog::row_of(const CatalogVersion& versio
 }
 
 /// The rows of then whose keys have been erased since, in order. Some may be there again.
-PastCatalog::OwnedRows PastCatalog::erased_since(std::string_view prefix,
-                                                 std::string_view from) const {
+CatalogAtRevision::OwnedRows CatalogAtRevision::erased_since(std::string_view prefix,
+                                                             std::string_view from) const {
   const std::string below = catalog_versions_below(ChangeOp::erase, prefix);
   OwnedRows erased;
   std::string last;      // Key of the version before the one at hand.

@@ -15,10 +15,11 @@
 
 namespace conclave::daemon {
 
-class PastCatalog final : public ReadRows {
+class CatalogAtRevision final : public ReadRows {
  public:
   /// Requires: every row that ended after `revision` has its version. `rows` outlive this object.
-  PastCatalog(const ReadRows& rows, std::uint64_t revision) : rows_(rows), revision_(revision) {}
+  CatalogAtRevision(const ReadRows& rows, std::uint64_t revision)
+      : rows_(rows), revision_(revision) {}
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override {

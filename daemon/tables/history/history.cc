@@ -83,18 +83,18 @@ std::optional<std::uint64_t> next_change_ms(const ReadRows& rows, std::uint64_t 
   return time_ms;
 }
 
-KeptPast::KeptPast(const ReadRows& rows, std::string_view keys)
+History::History(const ReadRows& rows, std::string_view keys)
     : rows_(rows), keys_(keys), meta_(read_meta(rows)), floor_(meta_.changes_floor) {
   if (meta_.history_index == 0 || keys.empty()) return;
-  for (const Shelf& shelf : read_shelves(rows)) {
-    if (!keys.starts_with(shelf.prefix) || shelf.floor >= floor_) continue;
-    floor_ = shelf.floor;
-    floor_ms_ = shelf.floor_ms;
-    with_shelf_.emplace(rows, shelf.prefix);
+  for (const RetainedPrefix& retained : read_retained_prefixes(rows)) {
+    if (!keys.starts_with(retained.prefix) || retained.floor >= floor_) continue;
+    floor_ = retained.floor;
+    floor_ms_ = retained.floor_ms;
+    with_retained_.emplace(rows, retained.prefix);
   }
 }
 
-Result<void> KeptPast::check(std::uint64_t revision) const {
+Result<void> History::check(std::uint64_t revision) const {
   if (revision > meta_.revision) {
     return refuse("revision " + std::to_string(revision) + " is yet to come: the latest is " +
                   std::to_string(meta_.revision));
@@ -104,7 +104,7 @@ Result<void> KeptPast::check(std::uint64_t revision) const {
                 " is not kept any more: the oldest that can be read is " + std::to_string(floor_));
 }
 
-Result<std::uint64_t> KeptPast::revision_at(std::uint64_t unix_ms) const {
+Result<std::uint64_t> History::revision_at(std::uint64_t unix_ms) const {
   const auto oldest = next_change_ms(rows(), floor_ + 1);
   const auto trimmed = read_row<HistoryFloor>(rows_, table_key(Table::history_floor));
   const bool knows_floor = trimmed && trimmed->revision == floor_;
@@ -148,13 +148,13 @@ std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_k
   return search_change(rows, kv_key, revision, Which::last, place);
 }
 
-std::optional<std::string_view> PastRows::get(std::string_view key) const {
+std::optional<std::string_view> RowsAtRevision::get(std::string_view key) const {
   if (is_of_catalog(key)) return catalog().get(key);
   const auto now = rows_.get(key);
   return table_of_key(key) == Table::kv ? entry_then(key, now.value_or("")) : now;
 }
 
-void PastRows::scan(std::string_view from, Visitor visit) const {
+void RowsAtRevision::scan(std::string_view from, Visitor visit) const {
   if (table_of_key(from) == Table::kv) return scan_entries(from, visit);
   if (is_of_catalog(from)) return catalog().scan(from, visit);
   rows_.scan(from, [&](std::string_view key, std::string_view row) {
@@ -162,26 +162,26 @@ void PastRows::scan(std::string_view from, Visitor visit) const {
   });
 }
 
-void PastRows::scan_prefix_from(std::string_view prefix, std::string_view from,
-                                Visitor visit) const {
+void RowsAtRevision::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                      Visitor visit) const {
   if (is_of_catalog(from)) return catalog().scan_prefix_from(prefix, from, visit);
   ReadRows::scan_prefix_from(prefix, from, visit);
 }
 
-const ReadRows& PastRows::catalog() const {
+const ReadRows& RowsAtRevision::catalog() const {
   if (catalog_) return *catalog_;
   const auto versions = read_versions_summary(rows_);
   if (versions && revision_ >= versions->since) {
-    catalog_ = std::make_unique<PastCatalog>(rows_, revision_);
+    catalog_ = std::make_unique<CatalogAtRevision>(rows_, revision_);
   } else {
-    catalog_ = std::make_unique<UndoneCatalog>(rows_, revision_);
+    catalog_ = std::make_unique<LegacyCatalog>(rows_, revision_);
   }
   return *catalog_;
 }
 
 /// `now`: its present row, "" = there is none.
-std::optional<std::string_view> PastRows::entry_then(std::string_view key,
-                                                     std::string_view now) const {
+std::optional<std::string_view> RowsAtRevision::entry_then(std::string_view key,
+                                                           std::string_view now) const {
   if (!now.empty()) {
     const auto entry = decode_row<KvView>(now);
     if (entry.modify_index <= revision_) return now;
@@ -197,7 +197,7 @@ std::optional<std::string_view> PastRows::entry_then(std::string_view key,
 
 /// Keys that were written together are mostly read together, and in the same order. So if the last
 /// key was changed in a transaction, the change behind that one may save a search in the index.
-std::optional<std::string_view> PastRows::entry_beside_last(std::string_view key) const {
+std::optional<std::string_view> RowsAtRevision::entry_beside_last(std::string_view key) const {
   if (last_found_.sub_index == 0 || guesses_left_ == 0) return std::nullopt;
   ++last_found_.sub_index;
   const auto change =
@@ -209,8 +209,8 @@ std::optional<std::string_view> PastRows::entry_beside_last(std::string_view key
 }
 
 /// Goes back from a change after then. Requires: no deletion between the two.
-std::optional<std::string_view> PastRows::entry_before(std::string_view key,
-                                                       ChangePlace change) const {
+std::optional<std::string_view> RowsAtRevision::entry_before(std::string_view key,
+                                                             ChangePlace change) const {
   while (true) {
     const auto first = first_change(rows_, key, change.revision, change.sub_index);
     if (!first || first->old_row.empty()) return std::nullopt;
@@ -234,16 +234,17 @@ std::optional<std::string_view> PastRows::entry_before(std::string_view key,
 
 /// Of an entry that was there then and has changed since: the earliest of these changes that is
 /// known without reading any. If the key had a trail all the time, that is the first one.
-ChangePlace PastRows::nearest_change(std::string_view key, const KvView& entry) const {
-  const Trail trail(entry.trail);
-  const ChangePlace known = trail.first_after(revision_).value_or(ChangePlace{entry.modify_index});
-  if (trail.reaches_back_to(revision_)) return known;
+ChangePlace RowsAtRevision::nearest_change(std::string_view key, const KvView& entry) const {
+  const VersionChain version_chain(entry.version_chain);
+  const ChangePlace known =
+      version_chain.first_after(revision_).value_or(ChangePlace{entry.modify_index});
+  if (version_chain.reaches_back_to(revision_)) return known;
   const auto indexed = next_indexed(ChangeOp::put, key);
   return indexed && indexed->revision <= known.revision ? *indexed : known;
 }
 
 /// The key's first change after then that the index knows.
-std::optional<ChangePlace> PastRows::next_indexed(ChangeOp op, std::string_view key) const {
+std::optional<ChangePlace> RowsAtRevision::next_indexed(ChangeOp op, std::string_view key) const {
   const std::string from = key_version_key(op, key, revision_ + 1);
   const std::string_view key_part(from.data(), from.size() - revision_bytes);
   std::optional<ChangePlace> next;
@@ -252,13 +253,13 @@ std::optional<ChangePlace> PastRows::next_indexed(ChangeOp op, std::string_view 
     const auto indexed = decode_row<KeyVersionRow>(row);
     const ChangePlace own{load_u64_be(found.data() + key_part.size()),
                           static_cast<std::uint32_t>(indexed.sub_index)};
-    next = Trail(indexed.trail).first_after(revision_).value_or(own);
+    next = VersionChain(indexed.version_chain).first_after(revision_).value_or(own);
     return false;
   });
   return next;
 }
 
-void PastRows::scan_entries(std::string_view from, Visitor visit) const {
+void RowsAtRevision::scan_entries(std::string_view from, Visitor visit) const {
   std::string position = key_versions_below(ChangeOp::erase, from);
   const std::string_view wanted = keys_.substr(0, tail_bytes_max);
   Entries deleted;
@@ -286,7 +287,8 @@ void PastRows::scan_entries(std::string_view from, Visitor visit) const {
 /// The next of its keys in the index of deletions, from `position` on, that existed then and does
 /// not now; `position` moves behind it. It looks no further than at `end`, unless that is "". Long
 /// keys that begin alike come together, because the index does not have them in order.
-PastRows::Entries PastRows::next_deleted(std::string& position, std::string_view end) const {
+RowsAtRevision::Entries RowsAtRevision::next_deleted(std::string& position,
+                                                     std::string_view end) const {
   if (position == no_position) return {};
   const std::string below = key_versions_below(ChangeOp::erase, table_key(Table::kv).append(keys_));
   constexpr std::size_t cut_at = 2 + key_version_bytes_max;  // With the table and the operation.

@@ -21,13 +21,13 @@
 namespace conclave::daemon {
 
 /// What is known of the past of the keys that begin with `keys`; with "", of everything.
-class KeptPast {
+class History {
  public:
   /// Both arguments outlive this object.
-  explicit KeptPast(const ReadRows& rows, std::string_view keys = {});
+  explicit History(const ReadRows& rows, std::string_view keys = {});
 
   /// The present ones, with all changes that are kept of these keys.
-  const ReadRows& rows() const { return with_shelf_ ? *with_shelf_ : rows_; }
+  const ReadRows& rows() const { return with_retained_ ? *with_retained_ : rows_; }
   const Meta& meta() const { return meta_; }
   std::string_view keys() const { return keys_; }
   /// Of this revision and earlier ones, changes may be missing.
@@ -44,7 +44,7 @@ class KeptPast {
   const Meta meta_;
   std::uint64_t floor_;  ///< Like the next as in Shelf.
   std::uint64_t floor_ms_ = UINT64_MAX;
-  std::optional<ShelfRows> with_shelf_;
+  std::optional<RetainedRows> with_retained_;
 };
 
 /// When the first change was made from that revision on, as Unix time.
@@ -66,10 +66,10 @@ std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_k
 /// is now. A scan ends with the table that it begins in. Views that get() returns live as long as
 /// this object and those of the rows below. These may end too early
 /// (daemon/access/metered_rows.h): then what is found is of no use, but still fits together.
-class PastRows final : public ReadRows {
+class RowsAtRevision final : public ReadRows {
  public:
-  /// Requires: KeptPast::check(). Only its keys may be asked for. `kept` outlives this object.
-  PastRows(const KeptPast& kept, std::uint64_t revision)
+  /// Requires: History::check(). Only its keys may be asked for. `kept` outlives this object.
+  RowsAtRevision(const History& kept, std::uint64_t revision)
       : rows_(kept.rows()), keys_(kept.keys()), revision_(revision) {}
 
   std::optional<std::string_view> get(std::string_view key) const override;

@@ -45,18 +45,18 @@ std::vector<std::pair<std::string, std::string>> index_rows(std::string_view key
 
 }  // namespace
 
-UndoneCatalog::UndoneCatalog(const ReadRows& rows, std::uint64_t revision) : rows_(rows) {
+LegacyCatalog::LegacyCatalog(const ReadRows& rows, std::uint64_t revision) : rows_(rows) {
   undo_objects(revision);
   undo_indexes();
 }
 
-std::optional<std::string_view> UndoneCatalog::get(std::string_view key) const {
+std::optional<std::string_view> LegacyCatalog::get(std::string_view key) const {
   const auto found = changed_.find(key);
   if (found == changed_.end()) return rows_.get(key);
   return found->second;
 }
 
-void UndoneCatalog::scan(std::string_view from, Visitor visit) const {
+void LegacyCatalog::scan(std::string_view from, Visitor visit) const {
   auto change = changed_.lower_bound(from);
   const auto end = changed_.end();
   const char table = from.front();
@@ -83,7 +83,7 @@ void UndoneCatalog::scan(std::string_view from, Visitor visit) const {
 }
 
 /// Goes back from change to change; the oldest has the last word.
-void UndoneCatalog::undo_objects(std::uint64_t then) {
+void LegacyCatalog::undo_objects(std::uint64_t then) {
   constexpr int changes_between_looks = 64;
   const Meta meta = read_meta(rows_);
   std::uint64_t revision = std::max({meta.nodes_index, meta.services_index, meta.checks_index});
@@ -107,7 +107,7 @@ void UndoneCatalog::undo_objects(std::uint64_t then) {
 }
 
 /// The index rows of the objects as they are now go, and those of the objects of then come.
-void UndoneCatalog::undo_indexes() {
+void LegacyCatalog::undo_indexes() {
   Changed indexes;
   for (const auto& [key, then] : changed_) {
     const auto now = rows_.get(key);

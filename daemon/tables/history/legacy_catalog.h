@@ -1,7 +1,7 @@
 #pragma once
 
-/// What PastCatalog shows, for revisions before catalog_versions_level, whose rows have left no
-/// versions: every change of the catalog since then is taken back, about a million a second.
+/// What CatalogAtRevision shows, for revisions before catalog_versions_level, whose rows have left
+/// no versions: every change of the catalog since then is taken back, about a million a second.
 
 #include <cstdint>
 #include <map>
@@ -13,10 +13,10 @@
 
 namespace conclave::daemon {
 
-class UndoneCatalog final : public ReadRows {
+class LegacyCatalog final : public ReadRows {
  public:
   /// Requires: all changes after `revision` are kept. `rows` outlive this object.
-  UndoneCatalog(const ReadRows& rows, std::uint64_t revision);
+  LegacyCatalog(const ReadRows& rows, std::uint64_t revision);
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override;

@@ -13,29 +13,30 @@ bool is_among_changes(std::string_view key) {
 
 }  // namespace
 
-std::string shelf_key(std::string_view prefix) {
-  return table_key(Table::shelves) + hash128(prefix);
+std::string retained_prefix_key(std::string_view prefix) {
+  return table_key(Table::retained_prefixes) + hash128(prefix);
 }
 
-std::vector<Shelf> read_shelves(const ReadRows& rows) {
-  std::vector<Shelf> shelves;
-  visit_rows<Shelf>(rows, table_key(Table::shelves), [&](const Shelf& shelf) {
-    shelves.push_back(shelf);
-    return true;
-  });
-  return shelves;
+std::vector<RetainedPrefix> read_retained_prefixes(const ReadRows& rows) {
+  std::vector<RetainedPrefix> retained_prefixes;
+  visit_rows<RetainedPrefix>(rows, table_key(Table::retained_prefixes),
+                             [&](const RetainedPrefix& retained) {
+                               retained_prefixes.push_back(retained);
+                               return true;
+                             });
+  return retained_prefixes;
 }
 
-std::string shelved_below(std::string_view prefix) {
-  return table_key(Table::shelved_changes) + hash128(prefix);
+std::string retained_changes_below(std::string_view prefix) {
+  return table_key(Table::retained_changes) + hash128(prefix);
 }
 
-std::optional<std::string_view> ShelfRows::get(std::string_view key) const {
+std::optional<std::string_view> RetainedRows::get(std::string_view key) const {
   const auto row = rows_.get(key);
   return row || !is_among_changes(key) ? row : rows_.get(below_ + std::string(key));
 }
 
-void ShelfRows::scan(std::string_view from, Visitor visit) const {
+void RetainedRows::scan(std::string_view from, Visitor visit) const {
   bool goes_on = true;
   if (is_among_changes(from)) {
     rows_.scan(below_ + std::string(from), [&](std::string_view key, std::string_view row) {

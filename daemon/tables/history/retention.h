@@ -16,7 +16,7 @@
 
 namespace conclave::daemon {
 
-struct Shelf {
+struct RetainedPrefix {
   std::string prefix;
   /// The keys below the prefix are known from this revision on, and from this Unix time on.
   std::uint64_t floor = 0;
@@ -24,26 +24,27 @@ struct Shelf {
   std::uint64_t bytes = 0;  ///< Of its rows, counted like Meta::changes_bytes.
   std::uint64_t count = 0;
 
-  friend bool operator==(const Shelf&, const Shelf&) = default;
+  friend bool operator==(const RetainedPrefix&, const RetainedPrefix&) = default;
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Prefix", &Shelf::prefix), field(2, "Floor", &Shelf::floor),
-                           field(3, "FloorTime", &Shelf::floor_ms),
-                           field(4, "Bytes", &Shelf::bytes), field(5, "Count", &Shelf::count)};
+    return api::FieldTable{
+        field(1, "Prefix", &RetainedPrefix::prefix), field(2, "Floor", &RetainedPrefix::floor),
+        field(3, "FloorTime", &RetainedPrefix::floor_ms), field(4, "Bytes", &RetainedPrefix::bytes),
+        field(5, "Count", &RetainedPrefix::count)};
   }
 };
 
-std::string shelf_key(std::string_view prefix);
-std::vector<Shelf> read_shelves(const ReadRows& rows);
+std::string retained_prefix_key(std::string_view prefix);
+std::vector<RetainedPrefix> read_retained_prefixes(const ReadRows& rows);
 /// What the keys of a shelf's changes begin with. The key that each had before follows.
-std::string shelved_below(std::string_view prefix);
+std::string retained_changes_below(std::string_view prefix);
 
 /// The rows as if the changes of one shelf had never left the changes table.
-class ShelfRows final : public ReadRows {
+class RetainedRows final : public ReadRows {
  public:
   /// `rows` outlive this object.
-  ShelfRows(const ReadRows& rows, std::string_view prefix)
-      : rows_(rows), below_(shelved_below(prefix)) {}
+  RetainedRows(const ReadRows& rows, std::string_view prefix)
+      : rows_(rows), below_(retained_changes_below(prefix)) {}
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override;

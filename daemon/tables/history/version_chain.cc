@@ -7,16 +7,16 @@
 
 namespace conclave::daemon {
 
-bool Trail::is_full() const {
+bool VersionChain::is_full() const {
   const auto ends_varint = [](char byte) { return static_cast<std::uint8_t>(byte) < 0x80; };
   return std::ranges::count_if(bytes_, ends_varint) == 2 * length_max;
 }
 
-bool Trail::reaches_back_to(std::uint64_t revision) const {
+bool VersionChain::reaches_back_to(std::uint64_t revision) const {
   return !bytes_.empty() && ByteReader(bytes_).varint() <= revision;
 }
 
-std::optional<ChangePlace> Trail::first_after(std::uint64_t revision) const {
+std::optional<ChangePlace> VersionChain::first_after(std::uint64_t revision) const {
   ChangePlace change;
   for (ByteReader reader(bytes_); !reader.at_end();) {
     change.revision += reader.varint();
@@ -26,7 +26,7 @@ std::optional<ChangePlace> Trail::first_after(std::uint64_t revision) const {
   return std::nullopt;
 }
 
-std::string Trail::with(ChangePlace change) const {
+std::string VersionChain::with(ChangePlace change) const {
   std::string bytes(is_full() ? "" : bytes_);
   std::uint64_t before = 0;
   for (ByteReader reader(bytes); !reader.at_end(); (void)reader.varint()) before += reader.varint();

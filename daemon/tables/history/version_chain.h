@@ -19,14 +19,14 @@ struct ChangePlace {
   std::uint32_t sub_index = 0;
 };
 
-class Trail {
+class VersionChain {
  public:
   /// Longer ones make rows larger, shorter ones the index.
   static constexpr std::size_t length_max = 8;
 
   /// `bytes`: for each change, oldest first, two varints: how much later than the one before its
   /// revision is, and its sub-index.
-  explicit Trail(std::string_view bytes) : bytes_(bytes) {}
+  explicit VersionChain(std::string_view bytes) : bytes_(bytes) {}
 
   bool is_full() const;
   /// Whether it has every change that came after that revision.

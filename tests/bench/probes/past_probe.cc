@@ -131,12 +131,12 @@ int run_probe(const std::string& folder, std::uint64_t versions) {
   Probe probe(**store, loop, versions);
   const auto now = [](const ReadRows& rows, auto look) { look(rows); };
   const auto lately = [&](const ReadRows& rows, auto look) {
-    look(PastRows(KeptPast(rows), read_meta(rows).revision - probe.keys()));
+    look(RowsAtRevision(History(rows), read_meta(rows).revision - probe.keys()));
   };
   const auto then = [&](const ReadRows& rows, auto look) {
     const Meta meta = read_meta(rows);
     const std::uint64_t age = probe.rng().below(meta.revision - meta.changes_floor);
-    look(PastRows(KeptPast(rows), meta.revision - age));
+    look(RowsAtRevision(History(rows), meta.revision - age));
   };
   probe.write("a write without history");
   probe.read("without history", now);

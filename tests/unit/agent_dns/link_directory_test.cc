@@ -72,9 +72,9 @@ class FakeServers final : public api::LastingRpc, public agent::ServerCalls {
     if (!up[address]) co_return fail(ErrorCode::io, "nobody at " + address);
     co_return Result<void>();
   }
-  Task<Result<Standing>> renew(std::string address) override {
+  Task<Result<HoldState>> renew(std::string address) override {
     if (!up[address]) co_return fail(ErrorCode::io, "nobody at " + address);
-    co_return Standing{.listed = true, .passed_on = passes_on[address], .members = 3};
+    co_return HoldState{.listed = true, .passed_on = passes_on[address], .members = 3};
   }
   Task<Result<void>> present(std::string) override { co_return Result<void>(); }
 
@@ -108,8 +108,8 @@ class Asking : public testing::Test {
  protected:
   Asking() {
     servers.learn({"a", "b"}, true);
-    views = std::make_unique<Views>(loop, clock, directory,
-                                    ViewLimits{.found_max = 3, .idle_max = 10min}, metrics);
+    views = std::make_unique<DnsCache>(loop, clock, directory,
+                                       ViewLimits{.found_max = 3, .idle_max = 10min}, metrics);
     views->set_options(options);
     fake.set("/v1/internal/dns/service/web", crowd(2));
     link.start();
@@ -171,7 +171,7 @@ class Asking : public testing::Test {
   agent::Link link{loop, clock, fake, fake, servers, link_options(), Rng(7), metrics};
   LinkDirectory directory{loop, loop, clock, link, directory_options(), Rng(3)};
   DnsOptions options;
-  std::unique_ptr<Views> views;
+  std::unique_ptr<DnsCache> views;
   std::vector<Result<Known>> found;
 };
 

@@ -60,7 +60,7 @@ class Remembering : public testing::Test {
 
   void use(ViewLimits limits) {
     views.reset();
-    views = std::make_unique<Views>(loop, clock, directory, limits, metrics);
+    views = std::make_unique<DnsCache>(loop, clock, directory, limits, metrics);
     views->set_options(options);
   }
   static Task<void> find_one(Remembering* self, Subject subject) {
@@ -81,7 +81,7 @@ class Remembering : public testing::Test {
   Metrics metrics;
   FakeDirectory directory{loop, clock};
   DnsOptions options;
-  std::unique_ptr<Views> views;
+  std::unique_ptr<DnsCache> views;
   std::vector<Result<Known>> found;
 };
 

@@ -72,10 +72,10 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
     if (!up[address]) co_return fail(ErrorCode::io, "nobody at " + address);
     co_return Result<void>();
   }
-  Task<Result<Standing>> renew(std::string address) override {
+  Task<Result<HoldState>> renew(std::string address) override {
     if (!up[address]) co_return fail(ErrorCode::io, "nobody at " + address);
     ++renewals;
-    co_return Standing{.listed = presented > 0, .passed_on = passes_on[address], .members = 3};
+    co_return HoldState{.listed = presented > 0, .passed_on = passes_on[address], .members = 3};
   }
   Task<Result<void>> present(std::string) override {
     ++presented;
@@ -95,7 +95,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
 
  private:
   Loop& loop_;
-  Waiter gone_;
+  Condition gone_;
 };
 
 class ShiftedClock final : public Clock {

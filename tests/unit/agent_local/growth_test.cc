@@ -103,7 +103,7 @@ TEST_F(Growth, what_is_to_be_told_is_listed_in_one_walk) {
 
 TEST_F(Growth, a_change_of_one_service_wakes_those_who_wait_for_it_and_no_others) {
   add(1), add(2);
-  const auto wait = [](Waiter* waiter) -> Task<void> { co_await waiter->wait_for(1min); };
+  const auto wait = [](Condition* waiter) -> Task<void> { co_await waiter->wait_for(1min); };
   for (const char* id : {"service-1", "service-2", ""}) {
     loop.spawn("wait", wait(&state.changes_of(id)));
   }

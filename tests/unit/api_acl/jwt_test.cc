@@ -225,7 +225,7 @@ TEST_F(Jwt, an_issuer_is_asked_for_his_keys) {
                                         .value());
   ASSERT_TRUE(made) << made.error().message;
   EXPECT_TRUE(made->fetches_keys());
-  EXPECT_EQ(made->server_authority, "-----BEGIN CERTIFICATE-----");
+  EXPECT_EQ(made->server_ca, "-----BEGIN CERTIFICATE-----");
   const std::string jwt = issuer.sign(R"({"exp":1700000100})");
   EXPECT_FALSE(is_signed(*made, jwt));
   JwtConfig fetched = *made;

@@ -41,9 +41,9 @@ struct Left {
   static constexpr auto fields() { return api::FieldTable{field(1, "Text", &Left::text)}; }
 };
 
-struct Right {
+struct Permission {
   static constexpr std::uint32_t record_tag = 7;
-  friend bool operator==(const Right&, const Right&) = default;
+  friend bool operator==(const Permission&, const Permission&) = default;
   static constexpr auto fields() { return api::FieldTable<>{}; }
 };
 
@@ -63,7 +63,7 @@ struct All {
   std::map<std::string, std::string> texts;
   std::map<std::string, std::vector<std::string>> lists;
   std::map<std::string, Inner> structs;
-  std::variant<Left, Right> either;
+  std::variant<Left, Permission> either;
 
   friend bool operator==(const All&, const All&) = default;
   static constexpr auto fields() {
@@ -96,7 +96,7 @@ All full() {
           .texts = {{"", ""}, {"k", "v"}},
           .lists = {{"a", {}}, {"b", {"", "x"}}},
           .structs = {{"s", {.weight = 0}}},
-          .either = Right{}};
+          .either = Permission{}};
 }
 
 std::string hex(const All& value) { return encode_hex(api::encode_record(value)); }
@@ -297,8 +297,8 @@ TEST(record, commands_come_back_from_the_log) {
                         .removed = {{AclKind::auth_method, "m"}},
                         .bootstrap = 0}},
       {.body = SetSecurity{{.step = api::SecurityStep::closed,
-                            .authorities = "PEM",
-                            .passes = {{.id = "p", .for_servers = true}},
+                            .ca_bundle = "PEM",
+                            .join_tokens = {{.id = "p", .for_servers = true}},
                             .revoked = {{"n", 4, std::chrono::seconds(9)}},
                             .modify_index = 3}}},
       {.body = FireEvent{{.id = "e", .name = "deploy", .payload = {"x"}, .service_filter = "web"}}},

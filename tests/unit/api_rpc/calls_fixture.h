@@ -63,7 +63,7 @@ inline Task<Result<std::string>> echo(RpcPeer peer, std::string body) {
 /// Answers once somebody says so.
 struct Gate {
   explicit Gate(Loop& loop) : opened(loop) {}
-  Waiter opened;
+  Condition opened;
   int waiting = 0;
   int passed = 0;
   bool is_open = false;

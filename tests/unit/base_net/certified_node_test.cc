@@ -36,33 +36,33 @@ TEST(CertifiedNode, is_revoked_by_name_and_revision) {
 
 TEST(NodeCertificate, is_made_for_a_key_that_its_signer_never_sees) {
   const Nanos now = system_clock().wall_now();
-  const auto authority = make_authority({.valid_for = std::chrono::hours(9)}, now).value();
+  const auto ca = make_ca({.valid_for = std::chrono::hours(9)}, now).value();
   const std::string key = make_key().value();
-  const LeafWish wish{.common_name = "a",
-                      .names = {"a.node.dc1.consul"},
-                      .addresses = {"10.0.0.1"},
-                      .uri = node_uri({.name = "a", .id = "1", .revision = 2}),
-                      .valid_for = std::chrono::hours(2),
-                      .backdated = std::chrono::hours(1),
-                      .public_key = public_key_of(key).value()};
-  const auto made = make_certificate(wish, authority, now);
+  const LeafRequest wish{.common_name = "a",
+                         .names = {"a.node.dc1.consul"},
+                         .addresses = {"10.0.0.1"},
+                         .uri = node_uri({.name = "a", .id = "1", .revision = 2}),
+                         .valid_for = std::chrono::hours(2),
+                         .backdated = std::chrono::hours(1),
+                         .public_key = public_key_of(key).value()};
+  const auto made = make_certificate(wish, ca, now);
   ASSERT_TRUE(made) << made.error().message;
   EXPECT_EQ(made->key, "");
   const auto facts = read_certificate(made->certificate);
   ASSERT_TRUE(facts);
   EXPECT_EQ(facts->until - facts->from, std::chrono::hours(3));
   EXPECT_EQ(facts->node, (CertifiedNode{.name = "a", .id = "1", .revision = 2}));
-  EXPECT_TRUE(fulfils(made->certificate, wish, authority.certificate));
-  LeafWish other = wish;
+  EXPECT_TRUE(fulfils(made->certificate, wish, ca.certificate));
+  LeafRequest other = wish;
   other.addresses = {"10.0.0.2"};
-  EXPECT_FALSE(fulfils(made->certificate, other, authority.certificate));
+  EXPECT_FALSE(fulfils(made->certificate, other, ca.certificate));
   other = wish;
   other.names.emplace_back("server.dc1.consul");
-  EXPECT_FALSE(fulfils(made->certificate, other, authority.certificate));
-  const auto stranger = make_authority({.valid_for = std::chrono::hours(9)}, now).value();
+  EXPECT_FALSE(fulfils(made->certificate, other, ca.certificate));
+  const auto stranger = make_ca({.valid_for = std::chrono::hours(9)}, now).value();
   EXPECT_FALSE(fulfils(made->certificate, wish, stranger.certificate));
-  EXPECT_TRUE(is_issued_by(made->certificate, stranger.certificate + authority.certificate,
-                           wish.public_key));
+  EXPECT_TRUE(
+      is_issued_by(made->certificate, stranger.certificate + ca.certificate, wish.public_key));
   EXPECT_FALSE(is_issued_by(made->certificate, stranger.certificate, wish.public_key));
   EXPECT_TRUE(is_signed(wish.public_key, "text", sign(key, "text")));
   EXPECT_FALSE(is_signed(wish.public_key, "text", sign(key, "test")));

@@ -44,7 +44,7 @@ class FullListener {
 class Tls : public testing::Test {
  protected:
   TlsServerOptions options(CertificateWish wish, TlsManners manners = TlsManners::echo) const {
-    return {.identity = authority.issue(wish), .manners = manners};
+    return {.identity = ca.issue(wish), .manners = manners};
   }
   std::shared_ptr<TlsContext> trusting() const {
     return std::make_shared<TlsContext>(TlsOptions{.ca_file = root.path()});
@@ -58,8 +58,8 @@ class Tls : public testing::Test {
     wanted.to_receive = 2;
     return outcome_of(wanted).error;
   }
-  const Authority authority;
-  const TemporaryFile root{authority.certificate()};
+  const Authority ca;
+  const TemporaryFile root{ca.certificate()};
   const CertificateWish here{.dns_names = {"web.example"}, .addresses = {"127.0.0.1", "::1"}};
 };
 
@@ -219,7 +219,7 @@ TEST_F(Tls, trusts_authorities_that_are_no_files) {
   Visit wish = to(server);
   wish.to_send = "hi";
   wish.to_receive = 2;
-  wish.context = std::make_shared<TlsContext>(TlsOptions{.ca_text = authority.certificate()});
+  wish.context = std::make_shared<TlsContext>(TlsOptions{.ca_text = ca.certificate()});
   EXPECT_EQ(outcome_of(wish).received, "hi");
   wish.context = std::make_shared<TlsContext>(TlsOptions{.ca_text = Authority().certificate()});
   EXPECT_EQ(outcome_of(wish).received, "");
@@ -255,13 +255,13 @@ TEST_F(Tls, names_files_that_cannot_be_used) {
 
 TEST_F(Tls, shows_its_own_certificate_when_asked) {
   TlsServerOptions strict = options(here, TlsManners::http);
-  strict.client_authority = authority.certificate();
+  strict.client_authority = ca.certificate();
   strict.version_max = TLS1_2_VERSION;
   const TlsServer server(std::move(strict));
   Visit wish = to(server);
   wish.to_send = "\r\n\r\n";
   EXPECT_EQ(outcome_of(wish).error, "remote error: tls: handshake failure");
-  const Identity own = authority.issue({.dns_names = {"client"}});
+  const Identity own = ca.issue({.dns_names = {"client"}});
   const TemporaryFile certificate(own.certificate);
   const TemporaryFile key(own.key);
   wish.context = std::make_shared<TlsContext>(TlsOptions{

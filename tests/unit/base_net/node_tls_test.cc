@@ -99,9 +99,9 @@ class NodePort : public testing::Test {
   Loop loop{"port"};
   bool caller_may_serve = false;
   bool called_may_serve = false;
-  Authority authority;
-  Papers server{authority, server_name};
-  Papers agent{authority, "client.dc1.consul"};
+  Authority ca;
+  Papers server{ca, server_name};
+  Papers agent{ca, "client.dc1.consul"};
   Papers stranger{Authority(), server_name};
   const std::string key = std::string(16, '1');
   const std::string other_key = std::string(16, '2');
@@ -211,7 +211,7 @@ struct Certified {
 
 class CertifiedPort : public NodePort {
  protected:
-  const CertifiedKey signer = make_authority({.valid_for = 1h}, system_clock().wall_now()).value();
+  const CertifiedKey signer = make_ca({.valid_for = 1h}, system_clock().wall_now()).value();
   const Certified one{signer, "one", true};
   const Certified two{signer, "two", false};
 };
@@ -226,7 +226,7 @@ TEST_F(CertifiedPort, refuses_revoked_certificates_on_both_sides) {
 }
 
 TEST_F(CertifiedPort, lets_strangers_ask_for_a_certificate_and_nothing_else) {
-  const NodeTls stranger(nullptr, NodeCertificates::of_stranger());
+  const NodeTls stranger(nullptr, NodeCertificates::of_unauthenticated());
   EXPECT_TRUE(says(meet(with(one.strict()), stranger), "has shown no certificate"));
   EXPECT_EQ(meet(with(one.strict()), stranger, Purpose::enrol), "welcome");
   EXPECT_TRUE(says(meet(with(one.options_without_demands()), {}, Purpose::enrol), "in the clear"));
@@ -234,13 +234,13 @@ TEST_F(CertifiedPort, lets_strangers_ask_for_a_certificate_and_nothing_else) {
 
 TEST_F(CertifiedPort, is_known_to_strangers_by_its_authority) {
   examine = [&](const TlsStream& tls) -> Result<std::string> {
-    const std::string authority = fingerprint_of(signer.certificate);
-    EXPECT_TRUE(tls.is_certified_by(authority, server_name));
-    EXPECT_FALSE(tls.is_certified_by(authority, "server.dc2.consul"));
+    const std::string ca = fingerprint_of(signer.certificate);
+    EXPECT_TRUE(tls.is_certified_by(ca, server_name));
+    EXPECT_FALSE(tls.is_certified_by(ca, "server.dc2.consul"));
     EXPECT_FALSE(tls.is_certified_by(fingerprint_of(one.made.certificate), server_name));
     return refuse("enough seen");
   };
-  const NodeTls stranger(nullptr, NodeCertificates::of_stranger());
+  const NodeTls stranger(nullptr, NodeCertificates::of_unauthenticated());
   EXPECT_TRUE(says(meet(with(one.strict()), stranger, Purpose::enrol), "enough seen"));
 }
 

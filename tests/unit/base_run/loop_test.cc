@@ -33,8 +33,8 @@ TEST(Loop, end_of_turn_work_runs_after_all_ready_handlers_in_order) {
   Loop loop("test");
   Order order;
   loop.post([&] {
-    loop.at_end_of_turn([&] { order.push_back("end 1"); });
-    loop.at_end_of_turn([&] { order.push_back("end 2"); });
+    loop.at_end_of_iteration([&] { order.push_back("end 1"); });
+    loop.at_end_of_iteration([&] { order.push_back("end 2"); });
     order.push_back("a");
   });
   boost::asio::post(loop.context(), [&] { order.push_back("b"); });
@@ -45,9 +45,9 @@ TEST(Loop, end_of_turn_work_runs_after_all_ready_handlers_in_order) {
 TEST(Loop, end_of_turn_work_registered_at_the_end_of_a_turn_waits_for_the_next) {
   Loop loop("test");
   Order order;
-  loop.at_end_of_turn([&] {
+  loop.at_end_of_iteration([&] {
     order.push_back("first");
-    loop.at_end_of_turn([&] { order.push_back("second"); });
+    loop.at_end_of_iteration([&] { order.push_back("second"); });
     loop.post([&] { order.push_back("between"); });
   });
   loop.run_ready();
@@ -59,7 +59,7 @@ TEST(Loop, run_does_the_end_of_turn_work_before_it_blocks) {
   Order order;
   loop.post([&] {
     order.push_back("work");
-    loop.at_end_of_turn([&] {
+    loop.at_end_of_iteration([&] {
       order.push_back("end");
       loop.stop();
     });
@@ -72,7 +72,7 @@ TEST(Loop, handlers_that_keep_each_other_ready_do_not_starve_the_end_of_the_turn
   Loop loop("test");
   std::function<void()> again = [&] { loop.post(again); };
   loop.post(again);
-  loop.post([&] { loop.at_end_of_turn([&] { loop.stop(); }); });
+  loop.post([&] { loop.at_end_of_iteration([&] { loop.stop(); }); });
   loop.run();
 }
 
@@ -182,7 +182,7 @@ TEST(Loop, destroys_what_it_never_ran_while_it_still_accepts_posts) {
   Loop loop("test");
   auto last_words = std::make_shared<PostsWhenDestroyed>(&loop);
   loop.post([last_words] {});
-  loop.at_end_of_turn([last_words] {});
+  loop.at_end_of_iteration([last_words] {});
   boost::asio::post(loop.context(), [last_words] {});
   last_words.reset();
 }

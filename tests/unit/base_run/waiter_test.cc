@@ -22,7 +22,7 @@ class Waiting : public testing::Test {
   }
 
   Loop loop_{"test"};
-  Waiter waiter_{loop_};
+  Condition waiter_{loop_};
   std::vector<int> woken_;
   std::vector<int> timed_out_;
 };

@@ -179,9 +179,9 @@ TEST(ChildEnd, is_described_in_gos_words) {
 }
 
 TEST(AgentTasks, what_may_pass_by_itself) {
-  EXPECT_TRUE(may_pass({ErrorCode::io, ""}));
-  EXPECT_TRUE(may_pass({ErrorCode::unavailable, ""}));
-  EXPECT_FALSE(may_pass({ErrorCode::failed, ""}));
+  EXPECT_TRUE(is_transient({ErrorCode::io, ""}));
+  EXPECT_TRUE(is_transient({ErrorCode::unavailable, ""}));
+  EXPECT_FALSE(is_transient({ErrorCode::failed, ""}));
 }
 
 }  // namespace

@@ -199,8 +199,8 @@ struct Server {
 class NoLeases final : public agent::ServerCalls {
  public:
   Task<Result<void>> greet(std::string) override { co_return Result<void>(); }
-  Task<Result<Standing>> renew(std::string) override {
-    co_return Standing{.listed = true, .passed_on = true, .members = 2};
+  Task<Result<HoldState>> renew(std::string) override {
+    co_return HoldState{.listed = true, .passed_on = true, .members = 2};
   }
   Task<Result<void>> present(std::string) override { co_return Result<void>(); }
 };
@@ -233,7 +233,7 @@ struct Agent {
                      nullptr, nullptr,           metrics};
   agent::Link link{main, system_clock(), rpc, leases, servers, {.node = "agent"}, Rng(1), metrics};
   agent::SharedQueries queries{main, link, metrics};
-  agent::Views views{main, system_clock(), link, {}, metrics};
+  agent::ReadCache views{main, system_clock(), link, {}, metrics};
   agent::ForwardContext context{link, queries, views};
   api::Router router{api::RouterOptions{}};
   api::HttpServer http{main, {}, router, metrics};

@@ -28,7 +28,7 @@ TEST_F(NodeSecurityFiles, say_nothing_before_anything_was_told) {
   const auto security = load_node_security(path());
   ASSERT_TRUE(security.has_value()) << security.error().message;
   EXPECT_EQ(*security, NodeSecurity{});
-  EXPECT_EQ(load_node_papers(path()).value(), NodePapers{});
+  EXPECT_EQ(load_node_credentials(path()).value(), NodeCredentials{});
 }
 
 TEST_F(NodeSecurityFiles, keep_what_was_told_for_this_user_alone) {
@@ -36,13 +36,13 @@ TEST_F(NodeSecurityFiles, keep_what_was_told_for_this_user_alone) {
                           .step = api::SecurityStep::enclosed,
                           .revoked = {{.node = "gone", .before = 9}},
                           .token = "secret"};
-  const NodePapers papers{.certificate = "c", .key = "k", .authorities = "a"};
-  ASSERT_TRUE(store_node_papers(path(), papers).has_value());
+  const NodeCredentials credentials{.certificate = "c", .key = "k", .ca_bundle = "a"};
+  ASSERT_TRUE(store_node_credentials(path(), credentials).has_value());
   ASSERT_TRUE(store_node_security(path(), told).has_value());
   EXPECT_EQ(load_node_security(path()).value(), told);
-  EXPECT_EQ(load_node_papers(path()).value(), papers);
+  EXPECT_EQ(load_node_credentials(path()).value(), credentials);
   const SecurityFiles files(path());
-  for (const std::string& file : {files.state, files.certificate, files.key, files.authorities}) {
+  for (const std::string& file : {files.state, files.certificate, files.key, files.ca_bundle}) {
     struct stat status{};
     ASSERT_EQ(::stat(file.c_str(), &status), 0) << file;
     EXPECT_EQ(status.st_mode & 0777, 0600u) << file;

@@ -26,7 +26,7 @@ class Keeper : public testing::Test {
     config.data_dir = scratch_.string();
     config.https_tls.verify = false;
     tls_ = TlsPart::open(config, loop_, system_clock(), metrics_).value();
-    keeper_ = std::make_unique<SecurityKeeper>(
+    keeper_ = std::make_unique<CertificateRenewer>(
         loop_, system_clock(), *tls_, Identity{"id", "127.0.0.1", scratch_.string()}, "name",
         [this](const std::string& server, daemon::SecurityCall call) {
           servers_.push_back(server);
@@ -53,19 +53,18 @@ class Keeper : public testing::Test {
   Metrics metrics_;
   Loop loop_{"keeper"};
   std::unique_ptr<TlsPart> tls_;
-  daemon::SecurityReply reply_{
-      .security = {}, .certificate = {}, .authorities = {}, .ask_again = 1h};
+  daemon::SecurityReply reply_{.security = {}, .certificate = {}, .ca_bundle = {}, .ask_again = 1h};
   std::vector<std::string> servers_;
   std::vector<daemon::SecurityCall> calls_;
   std::string obstacle_;
   int followed_ = 0;
-  std::unique_ptr<SecurityKeeper> keeper_;
+  std::unique_ptr<CertificateRenewer> keeper_;
 };
 
 TEST_F(Keeper, takes_what_it_is_told_and_says_so) {
   reply_.security = {.number = 5, .step = api::SecurityStep::certified, .token = "secret"};
   reply_.certificate = "certificate";
-  reply_.authorities = "authorities";
+  reply_.ca_bundle = "authorities";
   ASSERT_TRUE(keeper_->start({}));
   keeper_->heard("a", 5);
   ASSERT_TRUE(until([&] { return calls_.size() == 2; }));
@@ -77,7 +76,7 @@ TEST_F(Keeper, takes_what_it_is_told_and_says_so) {
   EXPECT_EQ(calls_[1].certificate, "certificate");
   EXPECT_EQ(calls_[1].public_key, calls_[0].public_key);
   EXPECT_EQ(load_node_security(scratch_.string()).value(), reply_.security);
-  EXPECT_EQ(load_node_papers(scratch_.string())->authorities, "authorities");
+  EXPECT_EQ(load_node_credentials(scratch_.string())->ca_bundle, "authorities");
   // There is nothing new, until another server has to know.
   keeper_->heard("a", 5);
   ASSERT_TRUE(until([&] {

@@ -205,7 +205,7 @@ TEST_F(Watching, others_get_their_turn_while_many_are_told) {
     if (seen < parked.size()) loop.post(look);
   };
   // Those of the hub's first turn have been told by then.
-  loop.at_end_of_turn([&] { look(); });
+  loop.at_end_of_iteration([&] { look(); });
   settle();
   EXPECT_EQ(answers.size(), parked.size());
   EXPECT_LE(most, 50u);

@@ -28,7 +28,7 @@ class KeptAnswersTest : public testing::Test {
   }
 
   Metrics metrics;
-  KeptAnswers answers{5, metrics};
+  ResponseCache answers{5, metrics};
 };
 
 TEST_F(KeptAnswersTest, a_change_drops_what_it_would_wake) {
@@ -61,7 +61,7 @@ TEST_F(KeptAnswersTest, a_restore_drops_everything) {
 }
 
 TEST_F(KeptAnswersTest, the_least_recently_asked_for_makes_room) {
-  constexpr std::size_t quarter = KeptAnswers::bytes_max / 4;
+  constexpr std::size_t quarter = ResponseCache::bytes_max / 4;
   for (const char* name : {"a", "b", "c"}) keep(name, wait_for(TopicKind::service, name), quarter);
   EXPECT_TRUE(is_kept("a"));
   keep("d", wait_for(TopicKind::service, "d"), quarter);
@@ -77,7 +77,7 @@ TEST_F(KeptAnswersTest, a_newer_answer_takes_the_place_of_the_old_one) {
 }
 
 TEST_F(KeptAnswersTest, errors_and_small_answers_are_not_kept) {
-  keep("small", {}, KeptAnswers::body_bytes_min - 1);
+  keep("small", {}, ResponseCache::body_bytes_min - 1);
   EXPECT_FALSE(is_kept("small"));
   answers.keep({"error", nullptr, false}, {},
                std::make_shared<const Evaluation>(Evaluation::refused({ErrorCode::denied, "no"})),

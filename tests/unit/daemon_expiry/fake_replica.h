@@ -72,7 +72,7 @@ class FakeReplica final : public Replica {
   std::optional<Error> failure;  ///< What proposals get.
 
  private:
-  Waiter released_;
+  Condition released_;
   std::vector<std::function<void(const std::shared_ptr<const ChangeSet>&)>> changes_listeners_;
   std::vector<std::function<void(bool)>> leadership_listeners_;
 };

@@ -87,9 +87,9 @@ class AccessTest : public ServerTest {
     if (!token.empty()) headers.push_back({"x-consul-token", std::string(token)});
     return call(method, target, std::move(body), std::move(headers));
   }
-  std::string denied(std::string_view token, std::string_view right) {
+  std::string denied(std::string_view token, std::string_view permission) {
     return "403 Permission denied: token with AccessorID '" + std::string(token) +
-           "-id' lacks permission '" + std::string(right);
+           "-id' lacks permission '" + std::string(permission);
   }
   std::shared_ptr<Waiting> wait_as(std::string_view token, const std::string& target) {
     const std::string with_token = target + "token=" + std::string(token);

@@ -158,7 +158,7 @@ TEST_F(AclTest, a_prepared_query_uses_a_token_that_nobody_finds_in_the_state) {
 }
 
 TEST_F(AclTest, the_secrets_of_an_auth_method_are_stored_where_only_this_server_can_read_them) {
-  const std::string ca = make_authority({.valid_for = std::chrono::hours(1)}, {})->certificate;
+  const std::string ca = make_ca({.valid_for = std::chrono::hours(1)}, {})->certificate;
   const std::string config =
       R"("Config":{"Host":"127.0.0.1","ServiceAccountJWT":"eyJhbGciOiJSUzI1NiJ9.e30.very-secrets",)"
       R"("CACert":)" +

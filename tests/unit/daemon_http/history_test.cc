@@ -158,7 +158,7 @@ TEST_F(HistoryTest, versions_are_listed_although_their_transactions_are_too_much
 }
 
 TEST_F(HistoryTest, a_prefix_may_have_a_longer_past) {
-  replica_.apply_now(SetFeatureLevel{shelves_level});
+  replica_.apply_now(SetFeatureLevel{retention_level});
   EXPECT_EQ(put("/v1/operator/history", R"({"Bytes":1048576,"Prefixes":[{"Prefix":"app/"}]})").body,
             "true");
   const std::string then = set("app/a", "1");

@@ -93,7 +93,7 @@ TEST_F(LockTest, everybody_sees_who_holds_it_and_what_he_says) {
   const std::string fence = take("a", "&owner=web1&limit=3&with=b");
   const api::LockInfo info = look("/v1/lock/b");
   ASSERT_EQ(info.holders.size(), 1u);
-  const api::LockClaim& holder = info.holders.front();
+  const api::LockParticipant& holder = info.holders.front();
   EXPECT_EQ(std::to_string(holder.fence), fence);
   EXPECT_EQ(holder.owner, "web1");
   EXPECT_EQ(holder.text, "me");

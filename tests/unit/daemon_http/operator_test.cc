@@ -178,7 +178,7 @@ class OperatorTest : public ServerTest {
       *out = co_await router->handle(std::move(asked));
     };
     context().loop.spawn("test", keep(&router_, std::move(request), &response));
-    for (int turn = 0; turn < 1000 && !response; ++turn) settle();
+    for (int barrier = 0; barrier < 1000 && !response; ++barrier) settle();
     EXPECT_TRUE(response.has_value()) << target;
     return response ? flatten(std::move(*response)) : Answer{};
   }

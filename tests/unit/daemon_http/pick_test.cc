@@ -17,11 +17,11 @@ class PickChoice : public testing::Test {
     for (int n = 0; n < count; ++n) list.push_back({.name = "host-" + std::to_string(n)});
     return list;
   }
-  std::string pick(const PickWish& wish, const std::vector<PickCandidate>& from) {
+  std::string pick(const PickOptions& wish, const std::vector<PickCandidate>& from) {
     return from[pick_one(wish, from, memory_, rng_)].name;
   }
   /// How often each is picked, with another key each time.
-  std::map<std::string, int> picks(PickWish wish, const std::vector<PickCandidate>& from) {
+  std::map<std::string, int> picks(PickOptions wish, const std::vector<PickCandidate>& from) {
     std::map<std::string, int> counts;
     for (int n = 0; n < pick_count; ++n) {
       wish.key = "user-" + std::to_string(n);
@@ -67,7 +67,7 @@ TEST_F(PickChoice, weights_count) {
 
 TEST_F(PickChoice, round_robin_goes_on_when_instances_come_and_go) {
   auto from = instances(3);
-  const PickWish wish{.by = PickBy::round_robin};
+  const PickOptions wish{.by = PickBy::round_robin};
   EXPECT_EQ(pick(wish, from), "host-0");
   EXPECT_EQ(pick(wish, from), "host-1");
   from.erase(from.begin() + 1);
@@ -79,7 +79,7 @@ TEST_F(PickChoice, round_robin_goes_on_when_instances_come_and_go) {
 
 TEST_F(PickChoice, least_recent_begins_with_new_ones) {
   auto from = instances(2);
-  const PickWish wish{.by = PickBy::least_recent};
+  const PickOptions wish{.by = PickBy::least_recent};
   for (const char* name : {"host-0", "host-1", "host-0"}) EXPECT_EQ(pick(wish, from), name);
   from.push_back({.name = "host-9"});
   for (const char* name : {"host-9", "host-1", "host-0", "host-9"}) {
@@ -92,8 +92,8 @@ TEST_F(PickChoice, weights_may_be_too_large_to_be_added) {
   auto from = instances(3);
   from[0].weight = from[1].weight = INT64_MAX;
   from[2].weight = 2;
-  for (const PickWish& wish :
-       {PickWish{.by = PickBy::weighted}, PickWish{.by = PickBy::hash, .bound = 1.25}}) {
+  for (const PickOptions& wish :
+       {PickOptions{.by = PickBy::weighted}, PickOptions{.by = PickBy::hash, .bound = 1.25}}) {
     auto counts = picks(wish, from);
     expect_share(counts["host-0"], 0.5);
     EXPECT_EQ(counts["host-2"], 0);
@@ -106,7 +106,7 @@ TEST_F(PickChoice, hash_moves_only_the_keys_of_the_instance_that_changes) {
   nine.erase(nine.begin() + 4);
   int moved = 0;
   for (int n = 0; n < pick_count; ++n) {
-    const PickWish wish{.by = PickBy::hash, .key = std::to_string(n)};
+    const PickOptions wish{.by = PickBy::hash, .key = std::to_string(n)};
     const std::string before = pick(wish, ten);
     const std::string after = pick(wish, nine);
     moved += before == after ? 0 : 1;
@@ -121,7 +121,7 @@ TEST_F(PickChoice, a_bound_limits_what_an_instance_gets) {
   std::map<std::string, int> counts;
   constexpr int picked = 1000;
   for (int n = 0; n < picked; ++n) {
-    const PickWish wish{
+    const PickOptions wish{
         .by = PickBy::hash, .key = n % 4 == 0 ? std::to_string(n) : "hot", .bound = 1.25};
     ++counts[pick(wish, from)];
   }

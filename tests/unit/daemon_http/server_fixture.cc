@@ -235,7 +235,7 @@ Answer ServerTest::get_large(std::string_view target, std::vector<api::Header> h
   Answer answer;
   if (response.parked == nullptr) return answer;
   response.parked->start([&](api::Response late) { answer = flatten(std::move(late)); });
-  for (int turn = 0; turn < 100 && answer.status == 0; ++turn) settle();
+  for (int round = 0; round < 100 && answer.status == 0; ++round) settle();
   return answer;
 }
 

@@ -17,8 +17,8 @@
 namespace conclave::daemon {
 namespace {
 
-NodeCard founder(int n, std::uint64_t expect = 3) {
-  NodeCard made;
+NodeInfo founder(int n, std::uint64_t expect = 3) {
+  NodeInfo made;
   made.node.id = "00000000-0000-0000-0000-00000000000" + std::to_string(n);
   made.node.node = "n" + std::to_string(n);
   made.node.datacenter = "dc1";
@@ -48,18 +48,18 @@ TEST(Bootstrap, lowest_id_proposes_exactly_the_expected) {
 TEST(Bootstrap, nobody_else_proposes) {
   struct Case {
     const char* what;
-    NodeCard self;
-    std::vector<NodeCard> heard;
+    NodeInfo self;
+    std::vector<NodeInfo> heard;
   };
-  NodeCard initialised = founder(2);
+  NodeInfo initialised = founder(2);
   initialised.cluster_id = id_bytes({7});
-  NodeCard promised = founder(2);
+  NodeInfo promised = founder(2);
   promised.accepted = id_bytes({7});
-  NodeCard elsewhere = founder(2);
+  NodeInfo elsewhere = founder(2);
   elsewhere.node.datacenter = "dc2";
-  NodeCard client = founder(2);
+  NodeInfo client = founder(2);
   client.server = false;
-  NodeCard has_log = founder(1);
+  NodeInfo has_log = founder(1);
   has_log.cluster_id = id_bytes({7});
   const Case cases[] = {
       {"not the lowest", founder(2), {founder(1), founder(3)}},
@@ -98,13 +98,13 @@ TEST(Bootstrap, each_accepts_one_proposal) {
 
 TEST(Bootstrap, proposals_that_do_not_fit_are_refused) {
   const BootstrapProposal proposal = proposal_of_three();
-  NodeCard wiped = founder(2);
+  NodeInfo wiped = founder(2);
   wiped.incarnation = id_bytes({4, 4});
-  NodeCard other_place = founder(2);
+  NodeInfo other_place = founder(2);
   other_place.node.datacenter = "dc2";
-  NodeCard other_cluster = founder(2);
+  NodeInfo other_cluster = founder(2);
   other_cluster.cluster_id = id_bytes({7});
-  NodeCard member = founder(2);
+  NodeInfo member = founder(2);
   member.cluster_id = proposal.cluster_id;
   EXPECT_FALSE(judge_proposal(wiped, std::nullopt, proposal));
   EXPECT_FALSE(judge_proposal(founder(4), std::nullopt, proposal));
@@ -201,7 +201,7 @@ class Founders {
 
  private:
   struct Introduce {
-    NodeCard from;
+    NodeInfo from;
   };
   struct Ask {
     BootstrapRequest request;
@@ -213,9 +213,9 @@ class Founders {
   };
   using Body = std::variant<Introduce, Ask, Accepted>;
   struct Server {
-    NodeCard card;  ///< Of it durable: incarnation, cluster_id; accepted follows from the promise.
+    NodeInfo card;  ///< Of it durable: incarnation, cluster_id; accepted follows from the promise.
     std::optional<BootstrapProposal> accepted;  ///< Durable.
-    std::map<std::string, NodeCard> heard;
+    std::map<std::string, NodeInfo> heard;
     std::set<std::size_t> acceptances;
   };
 
@@ -251,7 +251,7 @@ class Founders {
 
   void receive(std::size_t at, const Introduce& message) {
     Server& server = servers_[at];
-    const NodeCard& from = message.from;
+    const NodeInfo& from = message.from;
     if (from.node.id == server.card.node.id) return;
     server.heard[from.node.id] = from;
     if (server.card.is_initialised() || !from.is_initialised()) return;
@@ -262,7 +262,7 @@ class Founders {
   }
   void propose(std::size_t at) {
     Server& server = servers_[at];
-    std::vector<NodeCard> heard;
+    std::vector<NodeInfo> heard;
     for (const auto& [id, known] : server.heard) heard.push_back(known);
     const auto proposal =
         proposal_due(server.card, server.accepted, heard, {std::uint8_t(++ids_), 0xaa});

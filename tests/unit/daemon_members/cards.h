@@ -12,8 +12,8 @@ namespace conclave::daemon {
 
 inline std::string id(int n) { return "00000000-0000-0000-0000-00000000000" + std::to_string(n); }
 
-inline NodeCard card(int n, std::uint8_t incarnation = 1) {
-  NodeCard made;
+inline NodeInfo card(int n, std::uint8_t incarnation = 1) {
+  NodeInfo made;
   made.node = {.id = id(n),
                .node = "n" + std::to_string(n),
                .address = "10.0.0." + std::to_string(n),

@@ -41,10 +41,10 @@ class Others final : public api::Rpc {
   Task<Result<std::string>> call(std::string address, api::RpcMethod method, std::string body,
                                  Nanos) override {
     EXPECT_EQ(method, exchange_seal);
-    EXPECT_TRUE(api::decode_record<SealCard>(body)->keys.empty()) << "no secrets are told";
+    EXPECT_TRUE(api::decode_record<SealExchange>(body)->keys.empty()) << "no secrets are told";
     const std::uint64_t level = address == "c" ? level_of_last : supported_feature_level;
     if (level == 0) co_return fail(ErrorCode::not_found, "method 14 is not supported here");
-    co_return api::encode_record(SealCard{.feature_level = level, .keys = {}});
+    co_return api::encode_record(SealExchange{.feature_level = level, .keys = {}});
   }
   std::uint64_t level_of_last = supported_feature_level;
 };

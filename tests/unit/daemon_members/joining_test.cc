@@ -26,7 +26,7 @@ class Joining : public testing::Test {
   void set_status(int n, Status status) {
     cluster.members[static_cast<std::size_t>(n - 1)].status = static_cast<std::uint64_t>(status);
   }
-  Result<JoinDecision> judge(NodeCard who, bool wants_in = true) {
+  Result<JoinDecision> judge(NodeInfo who, bool wants_in = true) {
     return judge_join({.card = std::move(who), .wants_in = wants_in}, cluster);
   }
   ClusterFacts cluster;
@@ -39,7 +39,7 @@ TEST_F(Joining, a_member_that_says_hello_changes_nothing) {
 }
 
 TEST_F(Joining, a_member_at_a_new_address_is_moved) {
-  NodeCard moved = card(2);
+  NodeInfo moved = card(2);
   moved.rpc_address = "10.0.0.9:8300";
   EXPECT_EQ(*judge(moved, false), JoinDecision{.readdress = true});
 }
@@ -58,7 +58,7 @@ TEST_F(Joining, m3_a_removed_server_comes_back_only_if_it_is_asked_to) {
 }
 
 TEST_F(Joining, a_known_name_under_another_id) {
-  NodeCard newcomer = card(4);
+  NodeInfo newcomer = card(4);
   newcomer.node.node = "N2";
   const auto refused = judge(newcomer);
   ASSERT_FALSE(refused);
@@ -74,7 +74,7 @@ TEST_F(Joining, a_known_name_under_another_id) {
 }
 
 TEST_F(Joining, a_new_disk_takes_the_place_of_the_old_one_where_that_was) {
-  NodeCard wiped = card(4);
+  NodeInfo wiped = card(4);
   wiped.node.node = "n2";
   wiped.node.address = "10.0.0.2";
   wiped.rpc_address = "10.0.0.2:8300";
@@ -90,7 +90,7 @@ TEST_F(Joining, a_new_disk_takes_the_place_of_the_old_one_where_that_was) {
 
 TEST_F(Joining, a_copy_moves_nobody_whose_original_answers) {
   for (const std::uint8_t incarnation : {std::uint8_t{1}, std::uint8_t{7}}) {
-    NodeCard copy = card(2, incarnation);
+    NodeInfo copy = card(2, incarnation);
     copy.rpc_address = "10.0.0.9:8300";
     EXPECT_TRUE(is_contested(copy, cluster));
     cluster.twin = "10.0.0.2:8300";
@@ -106,10 +106,10 @@ TEST_F(Joining, a_copy_moves_nobody_whose_original_answers) {
 
 /// Machines made from one image: each would take the other's row away, for ever.
 TEST_F(Joining, an_agent_on_a_copied_directory_does_not_rename_the_one_that_runs) {
-  NodeCard agent = card(5);
+  NodeInfo agent = card(5);
   agent.server = false;
   cluster.members.push_back(member_of(agent, Status::alive));
-  NodeCard copy = agent;
+  NodeInfo copy = agent;
   copy.node.node = "n6";
   copy.node.address = "10.0.0.6";
   EXPECT_FALSE(is_contested(agent, cluster));
@@ -122,14 +122,14 @@ TEST_F(Joining, an_agent_on_a_copied_directory_does_not_rename_the_one_that_runs
 }
 
 TEST_F(Joining, a_member_at_the_old_address_of_another_one_removes_nobody) {
-  NodeCard moved = card(3);
+  NodeInfo moved = card(3);
   moved.rpc_address = "10.0.0.2:8300";
   set_status(2, Status::failed);
   EXPECT_EQ(*judge(moved), JoinDecision{.readdress = true});
 }
 
 TEST_F(Joining, a_known_address_under_another_id) {
-  NodeCard newcomer = card(4);
+  NodeInfo newcomer = card(4);
   newcomer.rpc_address = "10.0.0.2:8300";
   EXPECT_FALSE(judge(newcomer));
   set_status(2, Status::failed);
@@ -137,27 +137,27 @@ TEST_F(Joining, a_known_address_under_another_id) {
 }
 
 TEST_F(Joining, a_renamed_member_loses_its_old_row) {
-  NodeCard renamed = card(2);
+  NodeInfo renamed = card(2);
   renamed.node.node = "other";
   EXPECT_EQ(*judge(renamed), JoinDecision{.forget = {"n2"}});
 }
 
 TEST_F(Joining, a_client_touches_the_table_only) {
-  NodeCard client = card(4);
+  NodeInfo client = card(4);
   client.server = false;
   client.cluster_id = {};
   EXPECT_EQ(*judge(client), JoinDecision{});
 }
 
 TEST_F(Joining, a_server_writes_its_log_before_it_asks) {
-  NodeCard early = card(4);
+  NodeInfo early = card(4);
   early.cluster_id = {};
   EXPECT_FALSE(judge(early));
-  EXPECT_FALSE(judge(NodeCard{}));
+  EXPECT_FALSE(judge(NodeInfo{}));
 }
 
 TEST(SameCluster, m6_foreign_nodes_are_refused_with_both_names) {
-  NodeCard other = card(2);
+  NodeInfo other = card(2);
   EXPECT_TRUE(check_same_cluster(card(1), other));
   other.cluster_id = {};
   EXPECT_TRUE(check_same_cluster(card(1), other));

@@ -8,7 +8,7 @@ namespace conclave::daemon {
 namespace {
 
 using std::chrono::seconds;
-using Wish = KeyringWish;
+using AcquireRequest = KeyringWish;
 
 const std::string old_key(16, 'o');
 const std::string new_key(32, 'n');
@@ -19,20 +19,21 @@ api::KeyringRecord record(std::uint64_t term, std::uint64_t number, std::vector<
   return made;
 }
 
-std::string refusal(const api::KeyringRecord& now, Wish wish, const std::string& key,
+std::string refusal(const api::KeyringRecord& now, AcquireRequest wish, const std::string& key,
                     KeyringHolders holders = {}) {
   const auto next = next_keyring(now, wish, key, holders, 9);
   return next ? (*next ? "changed" : "nothing to do") : next.error().message;
 }
 
 TEST(KeyringRules, a_key_is_appended_used_and_removed) {
-  const auto installed = next_keyring(record(0, 0, {old_key}), Wish::install, new_key, {}, 3);
+  const auto installed =
+      next_keyring(record(0, 0, {old_key}), AcquireRequest::install, new_key, {}, 3);
   ASSERT_TRUE(installed && *installed);
   EXPECT_EQ(**installed, record(3, 1, {old_key, new_key}));
-  const auto used = next_keyring(**installed, Wish::use, new_key, {}, 3);
+  const auto used = next_keyring(**installed, AcquireRequest::use, new_key, {}, 3);
   ASSERT_TRUE(used && *used);
   EXPECT_EQ(**used, record(3, 2, {new_key, old_key}));
-  const auto removed = next_keyring(**used, Wish::remove, old_key, {}, 4);
+  const auto removed = next_keyring(**used, AcquireRequest::remove, old_key, {}, 4);
   ASSERT_TRUE(removed && *removed);
   EXPECT_EQ(**removed, record(4, 1, {new_key}));
   EXPECT_TRUE((*removed)->is_newer_than(**used));
@@ -40,29 +41,31 @@ TEST(KeyringRules, a_key_is_appended_used_and_removed) {
 
 TEST(KeyringRules, what_is_so_already_changes_nothing) {
   const auto both = record(3, 2, {new_key, old_key});
-  EXPECT_EQ(refusal(both, Wish::install, old_key), "nothing to do");
-  EXPECT_EQ(refusal(both, Wish::use, new_key), "nothing to do");
-  EXPECT_EQ(refusal(both, Wish::remove, std::string(16, 'x')), "nothing to do");
+  EXPECT_EQ(refusal(both, AcquireRequest::install, old_key), "nothing to do");
+  EXPECT_EQ(refusal(both, AcquireRequest::use, new_key), "nothing to do");
+  EXPECT_EQ(refusal(both, AcquireRequest::remove, std::string(16, 'x')), "nothing to do");
 }
 
 TEST(KeyringRules, nobody_is_left_outside) {
   const auto both = record(3, 2, {new_key, old_key});
-  EXPECT_EQ(refusal(both, Wish::use, std::string(16, 'x')), "Requested key is not in the keyring");
-  EXPECT_EQ(refusal(both, Wish::remove, new_key), "Removing the primary key is not allowed");
+  EXPECT_EQ(refusal(both, AcquireRequest::use, std::string(16, 'x')),
+            "Requested key is not in the keyring");
+  EXPECT_EQ(refusal(both, AcquireRequest::remove, new_key),
+            "Removing the primary key is not allowed");
   const KeyringHolders two_of_three{.servers = 3, .holders = 2};
-  EXPECT_EQ(refusal(both, Wish::install, std::string(16, 'x'), two_of_three), "changed");
-  EXPECT_TRUE(
-      refusal(both, Wish::use, old_key, two_of_three).starts_with("2/3 nodes reported success: "));
-  EXPECT_TRUE(refusal(both, Wish::remove, old_key, two_of_three)
+  EXPECT_EQ(refusal(both, AcquireRequest::install, std::string(16, 'x'), two_of_three), "changed");
+  EXPECT_TRUE(refusal(both, AcquireRequest::use, old_key, two_of_three)
                   .starts_with("2/3 nodes reported success: "));
-  EXPECT_TRUE(refusal(both, Wish::remove, old_key, {.agents_may_lag = true})
+  EXPECT_TRUE(refusal(both, AcquireRequest::remove, old_key, two_of_three)
+                  .starts_with("2/3 nodes reported success: "));
+  EXPECT_TRUE(refusal(both, AcquireRequest::remove, old_key, {.agents_may_lag = true})
                   .starts_with("not all agents have the key"));
 }
 
 TEST(KeyringRules, a_keyring_has_room_for_sixteen) {
   std::vector<std::string> keys;
   for (char c = 'a'; c < 'a' + 16; ++c) keys.emplace_back(16, c);
-  EXPECT_EQ(refusal(record(1, 1, keys), Wish::install, new_key),
+  EXPECT_EQ(refusal(record(1, 1, keys), AcquireRequest::install, new_key),
             "the keyring is full: remove one of its 16 keys first");
 }
 

@@ -68,7 +68,7 @@ TEST(Leases, few_agents_are_not_guarded) {
 }
 
 MemberFacts agent_facts(Status status, Lease lease) {
-  NodeCard card;
+  NodeInfo card;
   card.node.id = "id";
   card.node.node = "n";
   card.server = false;

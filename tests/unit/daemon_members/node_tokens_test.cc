@@ -58,7 +58,7 @@ class NodeTokensTest : public MembershipTest {
   }
 
   std::optional<MembershipParts> parts;
-  std::optional<AccessUpkeep> upkeep;
+  std::optional<AclReconciler> upkeep;
 };
 
 TEST_F(NodeTokensTest, are_for_one_node_and_the_services_on_it) {

@@ -129,7 +129,7 @@ TEST_F(Upkeep, clients_are_not_judged_by_raft) {
 }
 
 TEST(Registration, tags_say_what_the_server_expects) {
-  NodeCard founder = card(1);
+  NodeInfo founder = card(1);
   founder.expect = 3;
   const api::Member member = member_of(founder, Status::alive);
   EXPECT_EQ(member.tags.at("expect"), "3");

@@ -35,14 +35,14 @@ class SecurityTest : public MembershipTest {
     run(seconds(15));
     ASSERT_EQ(voters(node(1)), static_cast<std::size_t>(count));
   }
-  SecurityUpkeep& security(int n) {
+  SecurityController& security(int n) {
     return node(static_cast<std::size_t>(n)).security->controller();
   }
 
   /// Server n says how far it is, as its keeper would.
   Result<SecurityReply> tell(int n, api::SecurityStep step, const std::string& certificate = "",
                              bool has_token = false) {
-    const NodeCard& card = node(static_cast<std::size_t>(n)).options.card;
+    const NodeInfo& card = node(static_cast<std::size_t>(n)).options.card;
     return finish(security(n).tell({.id = card.node.id,
                                     .name = card.node.node,
                                     .step = step,
@@ -83,12 +83,12 @@ class SecurityTest : public MembershipTest {
     call.proof = {sign(key, binding)};
     const auto reply = finish(node(static_cast<std::size_t>(n))
                                   .security->enrolment()
-                                  .on_stranger(api::encode_record(call), binding));
+                                  .on_unauthenticated(api::encode_record(call), binding));
     if (!reply) return std::unexpected(reply.error());
     return api::decode_record<EnrolReply>(*reply);
   }
-  std::string pass(api::JoinPassWish wish = {}) {
-    return finish(security(1).make_pass(std::move(wish))).value().token;
+  std::string pass(api::JoinTokenRequest wish = {}) {
+    return finish(security(1).create_join_token(std::move(wish))).value().token;
   }
 
   const std::string key = make_key().value();
@@ -99,7 +99,7 @@ TEST_F(SecurityTest, an_open_cluster_tells_nothing) {
   start_servers(1);
   EXPECT_EQ(tell(1, open)->security, NodeSecurity{});
   EXPECT_EQ(report().step, "open");
-  EXPECT_FALSE(finish(security(1).make_pass({})).has_value());
+  EXPECT_FALSE(finish(security(1).create_join_token({})).has_value());
 }
 
 TEST_F(SecurityTest, each_step_waits_for_every_living_node) {
@@ -145,7 +145,7 @@ TEST_F(SecurityTest, any_server_renews_certificates_in_the_second_half_of_their_
   const std::string second = tell(2, certified, first)->certificate;
   ASSERT_NE(second, "");
   EXPECT_GT(read_certificate(second)->until, facts->until);
-  EXPECT_TRUE(is_issued_by(second, read_security(node(2).shared->rows)->authorities,
+  EXPECT_TRUE(is_issued_by(second, read_security(node(2).shared->rows)->ca_bundle,
                            public_key_of(key).value()));
 }
 
@@ -222,7 +222,7 @@ TEST_F(SecurityTest, only_nodes_that_have_told_something_hear_in_their_renewal_t
   // What there is no field for in the bytes either: it is the last one.
   reply.security = 1;
   EXPECT_TRUE(api::encode_record(reply).starts_with(earlier));
-  EXPECT_EQ(security(1).news_for("an earlier agent"), 0u);
+  EXPECT_EQ(security(1).version_for("an earlier agent"), 0u);
   const std::uint64_t number = read_security(node(1).shared->rows)->modify_index;
   EXPECT_EQ(api::decode_record<LeaseReply>(renew(node(1).id()))->security, number);
 }
@@ -306,8 +306,7 @@ TEST_F(SecurityTest, nodes_may_ask_for_any_name_but_the_clusters_own) {
 }
 
 TEST_F(SecurityTest, join_tokens_are_read_or_refused_without_being_repeated) {
-  const JoinToken token{
-      .servers = {"10.0.0.1:8300"}, .authority = {"a"}, .id = "i", .secret = {"s"}};
+  const JoinToken token{.servers = {"10.0.0.1:8300"}, .ca = {"a"}, .id = "i", .secret = {"s"}};
   EXPECT_EQ(decode_join_token(encode_join_token(token) + "\n").value(), token);
   for (const char* text : {"", "secret", "c2VjcmV0", "c2VjcmV0!"}) {
     const auto read = decode_join_token(text);

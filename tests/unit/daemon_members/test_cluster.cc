@@ -153,7 +153,7 @@ TestNode& TestCluster::start(MembershipOptions given, raft::Configuration log) {
   node.options.recorded = node.log_configuration;
   MembershipCallbacks callbacks;
   callbacks.initialise = [this, at = &node](const NewLog& log) -> Result<void> {
-    NodeCard& card = at->options.card;
+    NodeInfo& card = at->options.card;
     card.cluster_id = id_bytes(log.cluster_id);
     card.incarnation = id_bytes(log.incarnation);
     SharedState& shared = clusters[card.cluster_id.data];

@@ -206,7 +206,7 @@ class ReplicaClusterTest : public testing::Test {
  private:
   std::set<std::string> cut_off_;
   std::set<std::string> given_up_;
-  Waiter released_{loop};
+  Condition released_{loop};
   Links links_{*this};
 };
 

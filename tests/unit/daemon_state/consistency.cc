@@ -144,27 +144,31 @@ void expect_locks_consistent(const ReadRows& rows, const Meta& meta) {
   std::size_t by_session = 0;
   std::size_t by_end = 0;
   std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> counts;  // who hold, who wait
-  visit_rows<Claim>(rows, table_key(Table::claims), [&](const Claim& claim) {
-    EXPECT_FALSE(claim.stakes.empty());
-    for (const std::string& lock : claim.locks) {
-      ++by_lock;
-      EXPECT_TRUE(rows.get(claim_by_lock_key(lock, claim.holds, claim.fence)));
-      ++(claim.holds ? counts[lock].first : counts[lock].second);
-      if (claim.owner.empty()) continue;
-      ++by_owner;
-      EXPECT_TRUE(rows.get(claim_by_owner_key(lock, claim.owner)));
-    }
-    for (const Stake& stake : claim.stakes) {
-      EXPECT_EQ(stake.end_ms != 0, claim.holds && (stake.ttl_ms != 0 || claim.refill_us != 0));
-      by_end += stake.end_ms != 0 ? 1 : 0;
-      for (const std::string& session : {stake.session, stake.waits_by}) {
-        if (session.empty()) continue;
-        ++by_session;
-        EXPECT_TRUE(can_keep_stakes(rows, session)) << "locks end with their sessions and carriers";
-      }
-    }
-    return true;
-  });
+  visit_rows<LockRequest>(
+      rows, table_key(Table::lock_requests), [&](const LockRequest& lock_request) {
+        EXPECT_FALSE(lock_request.holds.empty());
+        for (const std::string& lock : lock_request.locks) {
+          ++by_lock;
+          EXPECT_TRUE(
+              rows.get(lock_request_by_lock_key(lock, lock_request.is_holder, lock_request.fence)));
+          ++(lock_request.is_holder ? counts[lock].first : counts[lock].second);
+          if (lock_request.owner.empty()) continue;
+          ++by_owner;
+          EXPECT_TRUE(rows.get(lock_request_by_owner_key(lock, lock_request.owner)));
+        }
+        for (const Hold& hold : lock_request.holds) {
+          EXPECT_EQ(hold.end_ms != 0,
+                    lock_request.is_holder && (hold.ttl_ms != 0 || lock_request.refill_us != 0));
+          by_end += hold.end_ms != 0 ? 1 : 0;
+          for (const std::string& session : {hold.session, hold.waits_by}) {
+            if (session.empty()) continue;
+            ++by_session;
+            EXPECT_TRUE(can_keep_holds(rows, session))
+                << "locks end with their sessions and carriers";
+          }
+        }
+        return true;
+      });
   visit_locks(rows, "", [&](const LockRow& lock) {
     std::uint64_t holders = 0;
     for (const HolderGroup& group : lock.holders) {
@@ -179,10 +183,10 @@ void expect_locks_consistent(const ReadRows& rows, const Meta& meta) {
     EXPECT_TRUE(holders > 0 || lock.waiting > 0);
     return true;
   });
-  EXPECT_EQ(by_lock, count(rows, Table::claims_by_lock));
-  EXPECT_EQ(by_owner, count(rows, Table::claims_by_owner));
-  EXPECT_EQ(by_session, count(rows, Table::stakes_by_session));
-  EXPECT_EQ(by_end, count(rows, Table::stakes_by_end));
+  EXPECT_EQ(by_lock, count(rows, Table::requests_by_lock));
+  EXPECT_EQ(by_owner, count(rows, Table::requests_by_owner));
+  EXPECT_EQ(by_session, count(rows, Table::holds_by_session));
+  EXPECT_EQ(by_end, count(rows, Table::holds_by_end));
   EXPECT_EQ(counts.size(), count(rows, Table::locks));
 }
 
@@ -257,9 +261,9 @@ void expect_consistent(const ReadRows& rows) {
   EXPECT_EQ(count(rows, Table::changes), meta.changes_count);
   EXPECT_EQ(count(rows, Table::catalog_versions),
             read_versions_summary(rows).value_or(VersionsSummary{}).count);
-  std::uint64_t shelved = 0;
-  for (const Shelf& shelf : read_shelves(rows)) shelved += shelf.count;
-  EXPECT_EQ(count(rows, Table::shelved_changes), shelved);
+  std::uint64_t moved = 0;
+  for (const RetainedPrefix& retained : read_retained_prefixes(rows)) moved += retained.count;
+  EXPECT_EQ(count(rows, Table::retained_changes), moved);
   EXPECT_EQ(count(rows, Table::requests), meta.requests_count);
   EXPECT_EQ(count(rows, Table::request_order), meta.requests_count);
 }

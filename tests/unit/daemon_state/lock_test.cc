@@ -46,19 +46,19 @@ class QueuedLocks : public Machine {
     finish(outcome);
     return outcome.done;
   }
-  bool holds(std::string_view lock, std::uint64_t fence) {
+  bool is_holder(std::string_view lock, std::uint64_t fence) {
     return find_holder(rows, lock, fence).has_value();
   }
   bool waits(std::uint64_t fence) {
-    const auto claim = find_claim(rows, fence);
-    return claim && !claim->holds;
+    const auto lock_request = find_lock_request(rows, fence);
+    return lock_request && !lock_request->is_holder;
   }
   /// Rows of locks, whatever they are.
   std::size_t lock_rows() {
     std::size_t count = 0;
     for (const Table table :
-         {Table::locks, Table::claims, Table::claims_by_lock, Table::claims_by_owner,
-          Table::stakes_by_session, Table::stakes_by_end}) {
+         {Table::locks, Table::lock_requests, Table::requests_by_lock, Table::requests_by_owner,
+          Table::holds_by_session, Table::holds_by_end}) {
       rows.scan_prefix(table_key(table),
                        [&](std::string_view, std::string_view) { return ++count > 0; });
     }
@@ -70,8 +70,8 @@ TEST_F(QueuedLocks, a_free_lock_is_held_at_once_under_a_token) {
   const Outcome outcome = take("a");
   EXPECT_TRUE(outcome.done);
   EXPECT_EQ(outcome.fence, outcome.revision);
-  EXPECT_TRUE(holds("a", outcome.fence));
-  EXPECT_FALSE(holds("b", outcome.fence));
+  EXPECT_TRUE(is_holder("a", outcome.fence));
+  EXPECT_FALSE(is_holder("b", outcome.fence));
   EXPECT_TRUE(woke(TopicKind::lock, "a"));
   EXPECT_EQ(changes.deadline_ms, now_ms + 10'000);
 }
@@ -89,16 +89,16 @@ TEST_F(QueuedLocks, waiters_get_it_in_the_order_in_which_they_came_one_at_a_time
   std::vector<std::uint64_t> fences;
   for (int i = 0; i < 5; ++i) fences.push_back(take("a").fence);
   for (std::size_t at = 0; at < fences.size(); ++at) {
-    EXPECT_TRUE(holds("a", fences[at]));
+    EXPECT_TRUE(is_holder("a", fences[at]));
     for (std::size_t later = at + 1; later < fences.size(); ++later) {
       EXPECT_TRUE(waits(fences[later]));
     }
     EXPECT_TRUE(release("a", fences[at]));
     if (at + 1 == fences.size()) break;
     // Nobody else is woken.
-    EXPECT_TRUE(woke(TopicKind::claim, std::to_string(fences[at + 1])));
+    EXPECT_TRUE(woke(TopicKind::lock_request, std::to_string(fences[at + 1])));
     if (at + 2 < fences.size()) {
-      EXPECT_FALSE(woke(TopicKind::claim, std::to_string(fences[at + 2])));
+      EXPECT_FALSE(woke(TopicKind::lock_request, std::to_string(fences[at + 2])));
     }
   }
   EXPECT_EQ(lock_rows(), 0u);
@@ -112,10 +112,10 @@ TEST_F(QueuedLocks, nobody_overtakes_who_waits) {
   const Outcome late = take("a", 0);
   EXPECT_TRUE(waits(late.fence));
   release("a", reader.fence);
-  EXPECT_TRUE(holds("a", writer.fence));
+  EXPECT_TRUE(is_holder("a", writer.fence));
   EXPECT_TRUE(waits(late.fence));
   release("a", writer.fence);
-  EXPECT_TRUE(holds("a", late.fence));
+  EXPECT_TRUE(is_holder("a", late.fence));
 }
 
 /// Who holds the lock, who comes, and whether he has a place.
@@ -150,29 +150,29 @@ TEST_F(QueuedLocks, several_are_taken_together_or_not_at_all) {
   const Outcome a = take("a");
   const Outcome both = run(wish({"b", "a", "b"}));
   EXPECT_TRUE(waits(both.fence));
-  EXPECT_EQ(find_claim(rows, both.fence)->locks, (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(find_lock_request(rows, both.fence)->locks, (std::vector<std::string>{"a", "b"}));
   const Outcome b = take("b");
   EXPECT_TRUE(waits(b.fence)) << "b is free, and somebody waits for it";
   release("a", a.fence);
-  EXPECT_TRUE(holds("a", both.fence));
-  EXPECT_TRUE(holds("b", both.fence));
+  EXPECT_TRUE(is_holder("a", both.fence));
+  EXPECT_TRUE(is_holder("b", both.fence));
   EXPECT_TRUE(waits(b.fence));
   release("b", both.fence);
-  EXPECT_TRUE(holds("b", b.fence));
-  EXPECT_FALSE(holds("a", both.fence));
+  EXPECT_TRUE(is_holder("b", b.fence));
+  EXPECT_FALSE(is_holder("a", both.fence));
 }
 
 TEST_F(QueuedLocks, those_who_want_the_same_locks_in_another_order_do_not_block_each_other) {
   const Outcome first = run(wish({"a", "b"}));
   const Outcome second = run(wish({"b", "c"}));
   const Outcome third = run(wish({"c", "a"}));
-  EXPECT_TRUE(holds("a", first.fence));
+  EXPECT_TRUE(is_holder("a", first.fence));
   release("a", first.fence);
-  EXPECT_TRUE(holds("c", second.fence));
+  EXPECT_TRUE(is_holder("c", second.fence));
   EXPECT_TRUE(waits(third.fence));
   release("b", second.fence);
-  EXPECT_TRUE(holds("a", third.fence));
-  EXPECT_TRUE(holds("c", third.fence));
+  EXPECT_TRUE(is_holder("a", third.fence));
+  EXPECT_TRUE(is_holder("c", third.fence));
 }
 
 TEST_F(QueuedLocks, when_a_waiter_leaves_who_was_behind_him_may_be_next) {
@@ -180,8 +180,8 @@ TEST_F(QueuedLocks, when_a_waiter_leaves_who_was_behind_him_may_be_next) {
   const Outcome writer = take("a");
   const Outcome late = take("a", 0);
   EXPECT_TRUE(release("a", writer.fence));
-  EXPECT_TRUE(holds("a", late.fence));
-  EXPECT_TRUE(holds("a", reader.fence));
+  EXPECT_TRUE(is_holder("a", late.fence));
+  EXPECT_TRUE(is_holder("a", reader.fence));
 }
 
 TEST_F(QueuedLocks, who_leaves_only_while_he_waits_keeps_what_he_was_granted) {
@@ -190,7 +190,7 @@ TEST_F(QueuedLocks, who_leaves_only_while_he_waits_keeps_what_he_was_granted) {
   const ReleaseLock leave{.lock = "a", .fence = second.fence, .only_waiting = true};
   release("a", first.fence);
   EXPECT_FALSE(run(leave).done);
-  EXPECT_TRUE(holds("a", second.fence));
+  EXPECT_TRUE(is_holder("a", second.fence));
 }
 
 TEST_F(QueuedLocks, an_owner_takes_his_lock_again_and_releases_it_as_often) {
@@ -201,9 +201,9 @@ TEST_F(QueuedLocks, an_owner_takes_his_lock_again_and_releases_it_as_often) {
   EXPECT_NE(inner.revision, outer.revision) << "another stake";
   const Outcome other = take_as("you", "a");
   EXPECT_TRUE(release("a", outer.fence));
-  EXPECT_TRUE(holds("a", outer.fence));
+  EXPECT_TRUE(is_holder("a", outer.fence));
   EXPECT_TRUE(release("a", outer.fence));
-  EXPECT_TRUE(holds("a", other.fence));
+  EXPECT_TRUE(is_holder("a", other.fence));
   EXPECT_FALSE(release("a", outer.fence));
 }
 
@@ -214,9 +214,9 @@ TEST_F(QueuedLocks, an_owner_who_asks_again_keeps_his_place) {
   const Outcome again = take_as("me", "a");
   EXPECT_EQ(again.fence, first.fence);
   // The connection of the first attempt is gone.
-  run(ReleaseLock{.lock = "a", .fence = first.fence, .stake = first.revision});
+  run(ReleaseLock{.lock = "a", .fence = first.fence, .hold = first.revision});
   release("a", holder.fence);
-  EXPECT_TRUE(holds("a", again.fence));
+  EXPECT_TRUE(is_holder("a", again.fence));
   EXPECT_TRUE(waits(behind.fence));
 }
 
@@ -236,12 +236,12 @@ TEST_F(QueuedLocks, its_time_begins_when_it_is_granted_and_ends_by_cluster_time)
   const Outcome second = take("a");
   now_ms += 9'999;
   run(EndOverdue{});
-  EXPECT_TRUE(holds("a", first.fence));
-  EXPECT_EQ(first_stake_end(rows)->end_ms, now_ms + 1);
+  EXPECT_TRUE(is_holder("a", first.fence));
+  EXPECT_EQ(first_hold_end(rows)->end_ms, now_ms + 1);
   now_ms += 1;
   finish(run(EndOverdue{}));
-  EXPECT_FALSE(find_claim(rows, first.fence));
-  EXPECT_TRUE(holds("a", second.fence));
+  EXPECT_FALSE(find_lock_request(rows, first.fence));
+  EXPECT_TRUE(is_holder("a", second.fence));
   EXPECT_EQ(changes.deadline_ms, now_ms + 10'000);
 }
 
@@ -250,9 +250,9 @@ TEST_F(QueuedLocks, a_renewal_begins_the_time_anew) {
   now_ms += 9'000;
   EXPECT_TRUE(run(RenewLock{.lock = "a", .fence = outcome.fence}).done);
   EXPECT_FALSE(woke(TopicKind::lock, "a")) << "nobody has to know";
-  EXPECT_EQ(first_stake_end(rows)->end_ms, now_ms + 10'000);
+  EXPECT_EQ(first_hold_end(rows)->end_ms, now_ms + 10'000);
   EXPECT_TRUE(run(RenewLock{.lock = "a", .fence = outcome.fence, .ttl_ms = 2'000}).done);
-  EXPECT_EQ(first_stake_end(rows)->end_ms, now_ms + 2'000);
+  EXPECT_EQ(first_hold_end(rows)->end_ms, now_ms + 2'000);
   EXPECT_FALSE(run(RenewLock{.lock = "a", .fence = outcome.fence + 1}).done);
   EXPECT_FALSE(run(RenewLock{.lock = "b", .fence = outcome.fence}).done);
 }
@@ -262,7 +262,7 @@ TEST_F(QueuedLocks, a_holder_may_change_what_he_says) {
   const RenewLock renewal{.lock = "a", .fence = outcome.fence, .text = "10.0.0.1:80"};
   EXPECT_TRUE(run(renewal).done);
   EXPECT_TRUE(woke(TopicKind::lock, "a"));
-  EXPECT_EQ(find_claim(rows, outcome.fence)->text, "10.0.0.1:80");
+  EXPECT_EQ(find_lock_request(rows, outcome.fence)->text, "10.0.0.1:80");
   EXPECT_EQ(find_lock(rows, "a")->modify_index, revision());
   run(renewal);
   EXPECT_FALSE(woke(TopicKind::lock, "a")) << "nothing has changed";
@@ -274,11 +274,11 @@ TEST_F(QueuedLocks, they_end_with_their_session) {
   const Outcome third = run(wish({"a"}, 1, "there"));
   const Outcome fourth = take("a");
   finish(end("there"));
-  EXPECT_FALSE(find_claim(rows, first.fence));
-  EXPECT_FALSE(find_claim(rows, third.fence)) << "those that waited, too";
-  EXPECT_TRUE(holds("a", second.fence));
+  EXPECT_FALSE(find_lock_request(rows, first.fence));
+  EXPECT_FALSE(find_lock_request(rows, third.fence)) << "those that waited, too";
+  EXPECT_TRUE(is_holder("a", second.fence));
   release("a", second.fence);
-  EXPECT_TRUE(holds("a", fourth.fence));
+  EXPECT_TRUE(is_holder("a", fourth.fence));
   release("a", fourth.fence);
   EXPECT_EQ(lock_rows(), 0u);
 }
@@ -287,8 +287,8 @@ TEST_F(QueuedLocks, who_waits_leaves_with_the_session_he_waits_by_and_who_holds_
   const Outcome holder = take("a");
   const Outcome waiter = take("a");
   finish(end("here"));
-  EXPECT_TRUE(holds("a", holder.fence));
-  EXPECT_FALSE(find_claim(rows, waiter.fence));
+  EXPECT_TRUE(is_holder("a", holder.fence));
+  EXPECT_FALSE(find_lock_request(rows, waiter.fence));
 }
 
 TEST_F(QueuedLocks, a_dead_session_is_not_served_before_it_is_forgotten) {
@@ -298,11 +298,11 @@ TEST_F(QueuedLocks, a_dead_session_is_not_served_before_it_is_forgotten) {
   const Outcome alive = take("a");
   const Outcome ended = end("there");
   for (const std::uint64_t fence : dead) {
-    EXPECT_FALSE(find_claim(rows, fence));
+    EXPECT_FALSE(find_lock_request(rows, fence));
   }
-  EXPECT_FALSE(find_claim(rows, holder.fence));
+  EXPECT_FALSE(find_lock_request(rows, holder.fence));
   finish(ended);
-  EXPECT_TRUE(holds("a", alive.fence));
+  EXPECT_TRUE(is_holder("a", alive.fence));
 }
 
 TEST_F(QueuedLocks, many_who_may_come_in_together_are_let_in_by_several_commands) {
@@ -312,10 +312,10 @@ TEST_F(QueuedLocks, many_who_may_come_in_together_are_let_in_by_several_commands
   const Outcome late = take("a");
   const Outcome released = run(ReleaseLock{.lock = "a", .fence = writer.fence});
   EXPECT_NE(released.job, 0u);
-  EXPECT_TRUE(holds("a", readers.front()));
+  EXPECT_TRUE(is_holder("a", readers.front()));
   EXPECT_TRUE(waits(readers.back()));
   EXPECT_GT(finish(released), 0);
-  for (const std::uint64_t reader : readers) EXPECT_TRUE(holds("a", reader));
+  for (const std::uint64_t reader : readers) EXPECT_TRUE(is_holder("a", reader));
   EXPECT_TRUE(waits(late.fence));
 }
 
@@ -415,7 +415,7 @@ TEST(FeatureLevels, new_fields_of_old_commands_need_a_new_level) {
   EXPECT_EQ(feature_level_of(CommandBody(TakeLock{.refill_us = 100})), buckets_level);
   EXPECT_EQ(feature_level_of(CommandBody(SetHistory{})), history_level);
   EXPECT_EQ(feature_level_of(CommandBody(SetHistory{.config = {.prefixes = {{.prefix = "a"}}}})),
-            shelves_level);
+            retention_level);
   EXPECT_EQ(feature_level_of(CommandBody(SetHistory::demand())), supported_feature_level);
   EXPECT_EQ((Command{.body = KvOp{}, .lock = "a"}.feature_level()), fenced_commands_level);
 }

@@ -23,9 +23,9 @@ class CatalogHistory : public Machine {
   std::uint64_t versions() { return read_versions_summary(rows).value().count; }
   /// The checks in that state then, each as id=output.
   static std::string in_state(const ReadRows& now, std::string_view status, std::uint64_t then) {
-    const KeptPast kept(now);
+    const History kept(now);
     std::string found;
-    visit_checks_by_status(PastRows(kept, then), status, [&](const api::HealthCheck& check) {
+    visit_checks_by_status(RowsAtRevision(kept, then), status, [&](const api::HealthCheck& check) {
       found += check.check_id + "=" + check.output + " ";
       return true;
     });
@@ -89,9 +89,9 @@ TEST_F(CatalogHistory, an_id_leads_to_the_node_that_had_it) {
   const std::uint64_t first = node("first", id).revision;
   const std::uint64_t second = node("second", id).revision;
   run(Deregister{.node = "second"});
-  const KeptPast kept(rows);
+  const History kept(rows);
   const auto holder = [&](std::uint64_t then) {
-    return find_node_by_id(PastRows(kept, then), id).value_or(api::Node{}).node;
+    return find_node_by_id(RowsAtRevision(kept, then), id).value_or(api::Node{}).node;
   };
   EXPECT_EQ(holder(nobody), "");
   EXPECT_EQ(holder(first), "first");
@@ -106,9 +106,9 @@ TEST_F(CatalogHistory, what_one_command_changes_and_removes_is_listed_as_it_was)
     return CatalogOp{.verb = verb, .at = at, .service_node = "n", .service = changed};
   };
   ASSERT_TRUE(run(Txn{.catalog_ops = {op(CatalogVerb::set, 0), op(CatalogVerb::remove, 1)}}).done);
-  const KeptPast kept(rows);
+  const History kept(rows);
   std::vector<std::string> tags;
-  visit_node_services(PastRows(kept, then), "n", [&](const api::NodeService& instance) {
+  visit_node_services(RowsAtRevision(kept, then), "n", [&](const api::NodeService& instance) {
     tags = instance.tags;
     return true;
   });

@@ -31,7 +31,7 @@ class Author {
     return command;
   }
   bool is_newest_level = false;
-  std::uint64_t newest_claim = 0;
+  std::uint64_t newest_lock_request = 0;
   std::uint64_t newest_task = 0;
   std::uint64_t newest_take = 0;
 
@@ -106,7 +106,8 @@ class Author {
   CommandBody lock_command() {
     const std::string lock = "l" + number(3);
     // Claims are numbered by revisions: most of these do not exist, the newest often do.
-    const std::uint64_t fence = newest_claim == 0 ? 1 : newest_claim - rng_.below(newest_claim) % 9;
+    const std::uint64_t fence =
+        newest_lock_request == 0 ? 1 : newest_lock_request - rng_.below(newest_lock_request) % 9;
     switch (rng_.below(6)) {
       case 0:
       case 1:
@@ -165,14 +166,14 @@ class Author {
     }
   }
 
-  std::string carrier() { return std::string(carrier_id_prefix) + number(3); }
+  std::string carrier() { return std::string(connection_lease_prefix) + number(3); }
 
   CommandBody newest_command() {
     const std::string job = "l" + number(4);
     switch (rng_.below(8)) {
       case 0:
       case 1:
-        return OpenCarrier{.id = carrier(), .ttl = "5s"};
+        return OpenConnectionLease{.id = carrier(), .ttl = "5s"};
       case 2:
         return SessionEnd{.id = carrier()};
       case 3:
@@ -180,7 +181,7 @@ class Author {
       case 5:
         return BeginRun{job, 1000, 1000 * rng_.below(9), "h", 2000, rng_.chance(1, 2)};
       case 6:
-        return EndRun{job, newest_claim, rng_.below(2)};
+        return EndRun{job, newest_lock_request, rng_.below(2)};
       default:
         return ForgetRuns{job};
     }
@@ -298,9 +299,9 @@ std::vector<std::pair<std::string, std::string>> rows_with_a_past(const ReadRows
 void expect_past(const ReadRows& now, const std::map<std::uint64_t, MemoryRows>& then) {
   for (const auto& [revision, rows] : then) {
     SCOPED_TRACE(testing::Message() << "revision " << revision);
-    const KeptPast kept(now);
+    const History kept(now);
     ASSERT_TRUE(kept.check(revision));
-    const PastRows past(kept, revision);
+    const RowsAtRevision past(kept, revision);
     ASSERT_EQ(rows_with_a_past(past), rows_with_a_past(rows));
     // Nor is anything found that was there at another time only.
     for (const auto& [key, row] : rows_with_a_past(now)) {
@@ -350,10 +351,10 @@ TEST_P(Random, equal_commands_give_equal_rows_and_consistent_indexes) {
       ASSERT_GT(outcome.fence, fence);
       fence = outcome.fence;
     }
-    const bool is_claim =
+    const bool is_lock_request =
         body_as<TakeLock>(command.body) != nullptr || body_as<BeginRun>(command.body) != nullptr;
-    if (is_claim && outcome.fence != 0) {
-      author.newest_claim = outcome.fence;
+    if (is_lock_request && outcome.fence != 0) {
+      author.newest_lock_request = outcome.fence;
     }
     if (body_as<TakeTask>(command.body) != nullptr && outcome.done) {
       author.newest_task = outcome.fence;

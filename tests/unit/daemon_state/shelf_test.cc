@@ -43,8 +43,8 @@ class Shelves : public Machine {
     for (int i = 0; i < count; ++i) write("noise", std::to_string(revision()));
   }
   std::string value_at(const std::string& key, std::uint64_t then) {
-    const KeptPast kept(rows, key);
-    return kept.check(then) ? values_below(PastRows(kept, then), key)[key] : "not kept";
+    const History kept(rows, key);
+    return kept.check(then) ? values_below(RowsAtRevision(kept, then), key)[key] : "not kept";
   }
 
   Nanos wall_{};
@@ -59,8 +59,8 @@ TEST_F(Shelves, busy_keys_do_not_push_out_the_past_of_a_prefix) {
   chatter();
   EXPECT_EQ(value_at("app/a", then), "1");
   EXPECT_EQ(value_at("other", then), "not kept");
-  EXPECT_FALSE(KeptPast(rows, "app").check(then)) << "that may be other keys, too";
-  EXPECT_FALSE(KeptPast(rows).check(then));
+  EXPECT_FALSE(History(rows, "app").check(then)) << "that may be other keys, too";
+  EXPECT_FALSE(History(rows).check(then));
 }
 
 TEST_F(Shelves, a_time_before_the_first_change_on_the_shelf_is_found) {
@@ -73,7 +73,7 @@ TEST_F(Shelves, a_time_before_the_first_change_on_the_shelf_is_found) {
   chatter();
   write("app/a", "bad");
   chatter();
-  const KeptPast kept(rows, "app/");
+  const History kept(rows, "app/");
   const auto then = kept.revision_at(then_ms);
   ASSERT_TRUE(then);
   EXPECT_EQ(value_at("app/a", *then), "good");
@@ -102,9 +102,9 @@ TEST_F(Shelves, one_that_is_not_wanted_goes_bit_by_bit_and_leaves_nothing) {
   for (int i = 0; i < 1000; ++i) write("app/a", std::to_string(i));
   keep({});
   chatter(1);
-  EXPECT_EQ(read_shelves(rows).size(), 1u);
+  EXPECT_EQ(read_retained_prefixes(rows).size(), 1u);
   chatter();
-  EXPECT_EQ(read_shelves(rows).size(), 0u);
+  EXPECT_EQ(read_retained_prefixes(rows).size(), 0u);
   rows.scan_prefix(key_versions_below(ChangeOp::put, kv_key("app/")),
                    [](std::string_view, std::string_view) {
                      ADD_FAILURE() << "a row of the index is left";
@@ -133,9 +133,10 @@ TEST_F(Shelves, what_is_said_to_be_kept_is_right_while_keys_and_settings_change_
     const std::uint64_t now = tick(std::move(txn));
     for (const char* prefix : {"a/", "a/1", "b/"}) {
       states[now][prefix] = values_below(rows, prefix);
-      const KeptPast kept(rows, prefix);
+      const History kept(rows, prefix);
       auto& [then, state] = *states.lower_bound(kept.floor() + rng.below(now - kept.floor() + 1));
-      ASSERT_EQ(values_below(PastRows(kept, then), prefix), state[prefix]) << then << " at " << now;
+      ASSERT_EQ(values_below(RowsAtRevision(kept, then), prefix), state[prefix])
+          << then << " at " << now;
       from_shelves += then < kept.meta().changes_floor ? 1 : 0;
     }
     if (i % 100 == 0) expect_consistent(rows);

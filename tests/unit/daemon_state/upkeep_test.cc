@@ -246,9 +246,9 @@ TEST_F(Changes, oldest_are_trimmed_by_number) {
   EXPECT_GT(meta().changes_floor, 100u);
 }
 
-class History : public Changes {
+class KeyHistory : public Changes {
  protected:
-  History() { run(SetFeatureLevel{history_level}); }
+  KeyHistory() { run(SetFeatureLevel{history_level}); }
 
   ChangeRow newest() { return decode_row<ChangeRow>(*rows.get(change_key(revision(), 0))); }
   /// Every index row leads to a change of its key, and none is missing.
@@ -268,7 +268,7 @@ class History : public Changes {
   }
 };
 
-TEST_F(History, changes_say_what_was_there_and_who_made_them) {
+TEST_F(KeyHistory, changes_say_what_was_there_and_who_made_them) {
   set("a", "1");
   EXPECT_EQ(newest().old_row, "");
   const std::string before(*rows.get(kv_key("a")));
@@ -279,10 +279,10 @@ TEST_F(History, changes_say_what_was_there_and_who_made_them) {
   EXPECT_EQ(newest().time_ms, 5u);
 }
 
-TEST_F(History, is_trimmed_by_bytes_with_its_index) {
+TEST_F(KeyHistory, is_trimmed_by_bytes_with_its_index) {
   run(SetHistory{.config = {.bytes = 1 << 20}});
   const std::string value(1000, 'v');
-  for (const std::uint64_t level : {history_level, trails_level}) {
+  for (const std::uint64_t level : {history_level, version_chains_level}) {
     run(SetFeatureLevel{level});
     const std::uint64_t before = revision();
     for (int i = 0; i < 2000; ++i) {
@@ -296,8 +296,8 @@ TEST_F(History, is_trimmed_by_bytes_with_its_index) {
   }
 }
 
-TEST_F(History, any_version_of_a_key_is_found_in_few_steps) {
-  run(SetFeatureLevel{trails_level});
+TEST_F(KeyHistory, any_version_of_a_key_is_found_in_few_steps) {
+  run(SetFeatureLevel{version_chains_level});
   std::vector<std::uint64_t> revisions;
   for (int round = 0; round < 100; ++round) {
     Txn txn;  // Each time at another place.
@@ -308,10 +308,10 @@ TEST_F(History, any_version_of_a_key_is_found_in_few_steps) {
     revisions.push_back(run(std::move(txn)).revision);
   }
   const CountedRows counted(rows);
-  const KeptPast kept(counted);
+  const History kept(counted);
   for (std::size_t round = 0; round < revisions.size(); ++round) {
     counted.count = 0;
-    const PastRows past(kept, revisions[round]);
+    const RowsAtRevision past(kept, revisions[round]);
     EXPECT_EQ(find_kv(past, "7").value_or(KvView{}).value, std::to_string(round));
     // The entry, a row of the index unless its own trail is long enough, and one change.
     EXPECT_LE(counted.count, round >= 96 ? 2 : 3) << round;
@@ -319,12 +319,12 @@ TEST_F(History, any_version_of_a_key_is_found_in_few_steps) {
   // If it is gone, its deletion is found and read first.
   kv(KvVerb::remove, "7");
   counted.count = 0;
-  EXPECT_EQ(find_kv(PastRows(kept, revisions[20]), "7").value_or(KvView{}).value, "20");
+  EXPECT_EQ(find_kv(RowsAtRevision(kept, revisions[20]), "7").value_or(KvView{}).value, "20");
   EXPECT_EQ(counted.count, 5);
 }
 
-TEST_F(History, keys_that_were_written_together_are_listed_without_the_index) {
-  run(SetFeatureLevel{trails_level});
+TEST_F(KeyHistory, keys_that_were_written_together_are_listed_without_the_index) {
+  run(SetFeatureLevel{version_chains_level});
   std::vector<std::uint64_t> revisions;
   for (int round = 0; round < 30; ++round) {
     Txn txn;
@@ -336,10 +336,10 @@ TEST_F(History, keys_that_were_written_together_are_listed_without_the_index) {
     revisions.push_back(run(std::move(txn)).revision);
   }
   const CountedRows counted(rows);
-  const KeptPast kept(counted);
+  const History kept(counted);
   for (const std::size_t round : {4u, 5u}) {
     counted.count = 0;
-    visit_kv(PastRows(kept, revisions[round]), "", [&](const KvView& entry) {
+    visit_kv(RowsAtRevision(kept, revisions[round]), "", [&](const KvView& entry) {
       EXPECT_EQ(entry.value, std::to_string(entry.key == "30" ? 4 : round)) << entry.key;
       return true;
     });
@@ -348,7 +348,7 @@ TEST_F(History, keys_that_were_written_together_are_listed_without_the_index) {
   }
 }
 
-TEST_F(History, is_trimmed_by_age) {
+TEST_F(KeyHistory, is_trimmed_by_age) {
   run(SetHistory{.config = {.age = std::chrono::seconds(10)}});
   ChangeSet all;
   for (int second = 0; second < 1000; ++second) {
@@ -360,7 +360,7 @@ TEST_F(History, is_trimmed_by_age) {
   expect_index();
 }
 
-TEST_F(History, leaves_out_values_that_are_not_to_be_kept) {
+TEST_F(KeyHistory, leaves_out_values_that_are_not_to_be_kept) {
   run(SetHistory{.config = {.without_values = {"secret/"}}});
   set("secret/a", "1");
   set("secret/a", "2");
@@ -372,7 +372,7 @@ TEST_F(History, leaves_out_values_that_are_not_to_be_kept) {
   EXPECT_EQ(decode_row<KvView>(newest().row).value, "1");
 }
 
-TEST_F(History, settings_are_written_by_those_who_saw_the_last_ones) {
+TEST_F(KeyHistory, settings_are_written_by_those_who_saw_the_last_ones) {
   const Outcome first = run(SetHistory{.config = {.age = Nanos(5)}, .cas = true});
   EXPECT_TRUE(first.done);
   EXPECT_FALSE(run(SetHistory{.config = {}, .cas = true}).done);

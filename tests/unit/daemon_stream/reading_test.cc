@@ -171,7 +171,7 @@ TEST_F(Reading, the_last_change_is_told_although_the_time_of_its_key_was_set_sin
   EXPECT_EQ(read({.only_newest = true}), written + " kv set alive\n");
 }
 
-TEST_F(Reading, only_the_last_change_of_a_claim_is_told) {
+TEST_F(Reading, only_the_last_change_of_a_lock_request_is_told) {
   const std::uint64_t first = run(TakeLock{.locks = {"l"}, .ttl_ms = 5000}).fence;
   begin();
   run(RenewLock{.lock = "l", .fence = first, .text = "one"});

@@ -22,14 +22,14 @@ using namespace std::chrono_literals;
 
 /// The files of the server with that id, from the authority that its cluster has itself.
 struct Papers {
-  Papers(const CertifiedKey& authority, const std::string& id)
-      : Papers(authority,
+  Papers(const CertifiedKey& ca, const std::string& id)
+      : Papers(ca,
                make_certificate(
                    {.common_name = id, .uri = node_uri({.name = id, .id = id}), .valid_for = 1h},
-                   authority, system_clock().wall_now())
+                   ca, system_clock().wall_now())
                    .value()) {}
-  Papers(const CertifiedKey& authority, const CertifiedKey& made)
-      : root(authority.certificate), certificate(made.certificate), key(made.key) {}
+  Papers(const CertifiedKey& ca, const CertifiedKey& made)
+      : root(ca.certificate), certificate(made.certificate), key(made.key) {}
 
   NodeTls tls() const {
     return {nullptr, NodeCertificates::open({.tls = {.ca_file = root.path(),
@@ -58,9 +58,9 @@ Task<void> dial_into(Loop* loop, DialWish wish, std::optional<Result<Dialled>>* 
 TEST(CertifiedServer, speaks_for_itself_only) {
   Metrics metrics;
   Loop loop("links");  // With it die the connections, which are counted.
-  const auto authority = make_authority({.valid_for = 1h}, system_clock().wall_now()).value();
-  const Papers of_a(authority, "a");
-  const Papers of_b(authority, "b");
+  const auto ca = make_ca({.valid_for = 1h}, system_clock().wall_now()).value();
+  const Papers of_a(ca, "a");
+  const Papers of_b(ca, "b");
   PeerLinks links(loop, server("a"), {}, of_a.tls(), [](const Message&) {}, metrics);
   Listener listener(
       loop, {}, of_a.tls(),
