@@ -109,7 +109,7 @@ Result<ReadOptions> parse_read_options(
 
 Result<void> check_datacenter(std::string_view asked, std::string_view own) {
   if (asked.empty() || asked == own) return {};
-  return fail(ErrorCode::failed, "No path to datacenter");
+  return fail(ErrorCode::failed, Reason::no_such_datacenter, "No path to datacenter");
 }
 
 Nanos with_jitter(Nanos wait, std::uint64_t random) {

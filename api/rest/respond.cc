@@ -23,10 +23,7 @@ Response text_response(int status, std::string text) {
 }
 
 Response error_response(const Error& error) {
-  // Clients match on these words, and expect a 403 whatever the kind of error.
-  const bool denied = error.message.find("Permission denied") != std::string::npos ||
-                      error.message.find("ACL not found") != std::string::npos;
-  return text_response(denied ? 403 : http_status(error.code), error.message);
+  return text_response(http_status(error.code), error.message);
 }
 
 Response failure_as_event(std::string_view message) {

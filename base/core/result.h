@@ -4,6 +4,7 @@
 /// (cas failed, lock held) and has its own type; an Error is something that can go wrong, returned
 /// in a Result; a mistake in the program is an assertion (base/core/assert.h).
 
+#include <cstdint>
 #include <expected>
 #include <string>
 #include <string_view>
@@ -29,10 +30,31 @@ enum class ErrorCode {
   conflict,         ///< What the request relies on is not so any more (409).
 };
 
+/// Why it failed, where a protocol has its own status or wording for that. Protocols branch on this
+/// and on ErrorCode, never on a message.
+enum class Reason : std::uint8_t {
+  none,
+  compacted,        ///< The revision is older than the history.
+  future_revision,  ///< The revision does not exist yet.
+  session_not_found,
+  token_not_found,
+  key_not_found,
+  index_mismatch,  ///< A compare-and-set found another index.
+  lock_not_held,   ///< The lock that the write depends on is not held with that fence.
+  no_space,        ///< A quota is used up, or the disk is nearly full.
+  value_too_large,
+  too_many_operations,  ///< In one transaction.
+  rate_limited,
+  overloaded,
+  cut_off,  ///< This server has lost contact with the leader.
+  no_such_datacenter,
+};
+
 /// A code and one sentence: what was tried, on what, and what the user can do about it.
 struct Error {
   ErrorCode code = ErrorCode::failed;
   std::string message;
+  Reason reason = Reason::none;
 
   friend bool operator==(const Error&, const Error&) = default;
 };
@@ -44,6 +66,10 @@ inline std::unexpected<Error> fail(ErrorCode code, std::string message) {
   return std::unexpected(Error{code, std::move(message)});
 }
 
+inline std::unexpected<Error> fail(ErrorCode code, Reason reason, std::string message) {
+  return std::unexpected(Error{code, std::move(message), reason});
+}
+
 /// What was asked for is wrong.
 inline std::unexpected<Error> refuse(std::string why) {
   return fail(ErrorCode::bad_request, std::move(why));
@@ -51,7 +77,8 @@ inline std::unexpected<Error> refuse(std::string why) {
 
 /// Prefixes an error with what was being done when it happened: "open /x: permission denied".
 inline std::unexpected<Error> fail(std::string_view doing, const Error& error) {
-  return std::unexpected(Error{error.code, std::string(doing) + ": " + error.message});
+  return std::unexpected(
+      Error{error.code, std::string(doing) + ": " + error.message, error.reason});
 }
 
 }  // namespace conclave

@@ -29,7 +29,7 @@ bool is_cut_off(Guarded<Replica> replica) {
   return contact_of(replica).last_contact_ms >= cut_off_after_ms;
 }
 
-Error cut_off_error() { return {ErrorCode::no_leader, "No cluster leader"}; }
+Error cut_off_error() { return {ErrorCode::no_leader, "No cluster leader", Reason::cut_off}; }
 
 Task<void> end_waits_when_cut_off(AccessContext* context) {
   for (bool was_cut_off = false;;) {

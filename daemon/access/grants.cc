@@ -110,11 +110,10 @@ Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
     if (settings.is_recovery != nullptr && (*settings.is_recovery)(secret)) {
       return grant_of_recovery_token(now);
     }
-    const bool is_bootstrapped = read_meta(rows).acl_bootstrap_index != 0;
-    return fail(ErrorCode::denied, is_bootstrapped
-                                       ? "ACL not found"
-                                       : "ACL system must be bootstrapped before making any "
-                                         "requests that require authorization: ACL not found");
+    if (read_meta(rows).acl_bootstrap_index != 0) return token_not_found();
+    return fail(ErrorCode::denied,
+                "ACL system must be bootstrapped before making any requests that require "
+                "authorization: ACL not found");
   }
   // Until a leader has written it.
   if (!token) token = api::anonymous_token(now);
@@ -125,7 +124,7 @@ Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_vi
                                             const GrantSettings& settings, Nanos now) {
   if (!settings.enabled || !is_token_reference(kept)) return grant_of(rows, kept, settings, now);
   auto token = find_referenced_token(rows, kept);
-  if (!token || !is_live(rows, *token, now)) return fail(ErrorCode::denied, "ACL not found");
+  if (!token || !is_live(rows, *token, now)) return token_not_found();
   return grant_of_holder(rows, std::move(*token), settings);
 }
 
@@ -133,7 +132,7 @@ Result<api::SharedGrant> grant_of_accessor(const ReadRows& rows, std::string_vie
                                            const GrantSettings& settings, Nanos now) {
   if (!settings.enabled) return api::unlimited_grant();
   auto token = find_acl_token(rows, accessor_id);
-  if (!token || !is_live(rows, *token, now)) return fail(ErrorCode::denied, "ACL not found");
+  if (!token || !is_live(rows, *token, now)) return token_not_found();
   return grant_of_holder(rows, std::move(*token), settings);
 }
 

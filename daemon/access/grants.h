@@ -26,6 +26,11 @@ struct GrantSettings {
   const std::function<bool(std::string_view secret)>* is_recovery = nullptr;
 };
 
+/// Consul's clients match on this text.
+inline std::unexpected<Error> token_not_found() {
+  return fail(ErrorCode::denied, Reason::token_not_found, "ACL not found");
+}
+
 /// What the token with this secret grants, as of `rows`; "" = the anonymous token. Depends on its
 /// arguments only, so that a blocking query can decide again after each change. `now` is Unix time.
 /// ErrorCode::denied `ACL not found` for a secret that nobody has, or whose time is over.

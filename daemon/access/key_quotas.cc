@@ -72,12 +72,12 @@ Result<void> check_usage(const api::KeyQuota& quota, const KeyUsage& used, const
     limits += fmt::format("{}{} of {} bytes", limits.empty() ? "" : ", ", used.bytes, quota.bytes);
   }
   if (!quota.token.empty()) {
-    return fail(ErrorCode::failed,
+    return fail(ErrorCode::failed, Reason::no_space,
                 fmt::format("the quota of this token is used up ({} that it may write): delete "
                             "some, or raise storage.token_quotas",
                             limits));
   }
-  return fail(ErrorCode::failed,
+  return fail(ErrorCode::failed, Reason::no_space,
               fmt::format("the quota of keys below {} is used up ({}): delete some, or raise "
                           "storage.key_quotas",
                           in_quotes(quota.prefix), limits));

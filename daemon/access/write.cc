@@ -11,6 +11,8 @@
 #include "daemon/access/key_quotas.h"
 #include "daemon/access/permissions.h"
 #include "daemon/access/read.h"
+#include "daemon/access/refusals.h"
+#include "daemon/access/size_limits.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/nodes.h"
 
@@ -48,8 +50,9 @@ Task<Result<Outcome>> propose(AccessContext* context, Command&& command) {
 Result<Outcome> refusal_or(Result<Outcome> outcome) {
   if (outcome.has_value() && !outcome->error.empty()) {
     const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
-    return fail(code, std::move(outcome->error));
+    outcome = fail(code, std::move(outcome->error));
   }
+  if (!outcome.has_value()) outcome.error().reason = reason_of_refusal(outcome.error().message);
   return outcome;
 }
 
@@ -104,9 +107,19 @@ Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
   return outcome;
 }
 
+Task<Result<Outcome>> failed_commit(Error error) { co_return std::unexpected(std::move(error)); }
+
 }  // namespace
 
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command) {
+  if (auto fits = check_sizes(*context->settings, command.body); !fits) {
+    return failed_commit(std::move(fits).error());
+  }
+  return commit_any_size(context, requester, std::move(command));
+}
+
+Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
+                                      Command command) {
   if (auto refusal = judge(*context, *requester, command)) {
     co_return std::move(*refusal);
   }
@@ -117,6 +130,9 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
 
 Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
                                       Command command, AgentWrite place) {
+  if (auto fits = check_sizes(*context->settings, command.body); !fits) {
+    co_return std::unexpected(std::move(fits).error());
+  }
   if (auto refusal = judge(*context, *requester, command)) {
     co_return std::move(*refusal);
   }

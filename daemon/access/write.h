@@ -17,9 +17,13 @@ namespace conclave::daemon {
 /// ErrorCode::denied), and returns its outcome. What the state machine refuses is an Error with
 /// ErrorCode::failed and its text, or ErrorCode::conflict if Command::lock is lost; a condition
 /// that did not hold is an Outcome with done == false. What needs a higher feature level than the
-/// cluster has waits a few seconds for it. Otherwise as Replica::propose().
+/// cluster has waits a few seconds for it. A command over a limit is ErrorCode::too_large
+/// (size_limits.h). Otherwise as Replica::propose().
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command);
 
+/// The same without the limits of size_limits.h, for an undo: its values were stored before.
+Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
+                                      Command command);
 /// The same for what an agent says about its node, in the order in which it said it.
 Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
                                       Command command, AgentWrite place);

@@ -134,7 +134,7 @@ Result<api::AclToken> token_of_path(const AclView& view, const std::string& id) 
     token = find_acl_token(view.rows, id);
     if (token && !is_live(view.rows, *token, view.now)) token.reset();
   }
-  if (!token) return fail(ErrorCode::denied, "ACL not found");
+  if (!token) return token_not_found();
   return std::move(*token);
 }
 

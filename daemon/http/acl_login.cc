@@ -126,7 +126,7 @@ Result<WriteAcl> log_in(const AclView& view, const api::AclAuthMethod& method,
 
 Result<WriteAcl> log_out(const AclView& view) {
   const auto token = live_token(view.rows, view.secret, view.now);
-  if (!token) return fail(ErrorCode::denied, "ACL not found");
+  if (!token) return token_not_found();
   if (token->auth_method.empty()) return fail(ErrorCode::denied, "Permission denied");
   return WriteAcl{.removed = {{AclKind::token, token->accessor_id}}};
 }

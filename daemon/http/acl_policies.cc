@@ -13,6 +13,7 @@
 #include "base/core/text.h"
 #include "base/core/uuid.h"
 #include "base/run/random.h"
+#include "daemon/access/grants.h"
 #include "daemon/http/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
@@ -172,7 +173,7 @@ void add_to_list(std::string& json, const api::AclPolicy& policy) {
 }
 
 AclAnswer policy_answer(const std::optional<api::AclPolicy>& policy) {
-  if (!policy) return fail(ErrorCode::denied, "ACL not found");
+  if (!policy) return token_not_found();
   return acl_json(*policy);
 }
 

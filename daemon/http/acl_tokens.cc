@@ -196,7 +196,7 @@ Result<WriteAcl> update(const AclView& view, const std::string& id, const TokenB
 Result<WriteAcl> clone(const AclView& view, const std::string& id, const TokenBody& body) {
   CONCLAVE_TRY(check_acl_id(token_lookup, id));
   auto token = find_live(view, id);
-  if (!token) return fail(ErrorCode::denied, "ACL not found");
+  if (!token) return token_not_found();
   if (!token->auth_method.empty()) {
     return fail(ErrorCode::failed, "Cannot clone a token created from an auth method");
   }
@@ -387,7 +387,7 @@ Task<api::Response> acl::get_token(ServerContext* context, Requester requester,
                           if (id.empty()) return refuse("Missing token ID");
                           CONCLAVE_TRY(check_acl_id(token_lookup, id));
                           const auto token = find_live(view, id);
-                          if (!token) return fail(ErrorCode::denied, "ACL not found");
+                          if (!token) return token_not_found();
                           if (is_expanded) return expanded_json(view, *token);
                           return acl_json(view.rows, *token, secret_for(view, *token));
                         });
@@ -398,7 +398,7 @@ Task<api::Response> acl::get_own_token(ServerContext* context, Requester request
   return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::nothing,
                         [](const AclView& view) -> AclAnswer {
                           auto token = live_token(view.rows, view.secret, view.now);
-                          if (!token) return fail(ErrorCode::denied, "ACL not found");
+                          if (!token) return token_not_found();
                           return acl_json(view.rows, std::move(*token), view.secret);
                         });
 }

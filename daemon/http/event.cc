@@ -73,7 +73,7 @@ Task<api::Response> event::fire(ServerContext* context, Requester requester, api
   if (!outcome.has_value()) {
     const Error& error = outcome.error();
     // Here Consul's clients get a 500 for a token that nobody has.
-    if (error.message == "ACL not found") co_return api::text_response(500, error.message);
+    if (error.reason == Reason::token_not_found) co_return api::text_response(500, error.message);
     co_return api::error_response(error);
   }
   // Under a request id it may be the event that an earlier attempt fired.

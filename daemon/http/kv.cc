@@ -9,6 +9,7 @@
 #include "api/http/target.h"
 #include "api/rest/path_rules.h"
 #include "base/core/text.h"
+#include "daemon/access/size_limits.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
@@ -190,13 +191,12 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
     op.verb = verb;
     op.session = *session;
   }
-  const std::uint64_t size_max = context.settings->kv_value_bytes_max;
-  if (request.body.size() > size_max) {
+  if (!check_value_size(*context.settings, op.key, request.body.size())) {
     return fail(ErrorCode::too_large,
                 fmt::format("Request body({} bytes) too large, max size: {} bytes. See "
                             "https://developer.hashicorp.com/docs/agent/config/"
                             "config-files#kv_max_value_size.",
-                            request.body.size(), size_max));
+                            request.body.size(), context.settings->kv_value_bytes_max));
   }
   op.value.data = op.verb == KvVerb::add ? std::string(more) : std::move(request.body);
   CONCLAVE_TRY_ASSIGN(Command command, make_command(request, std::move(op)));

@@ -56,15 +56,10 @@ Result<void> check_name(std::string_view queue) {
 constexpr const char* no_body_wanted =
     "This request takes no body, and the name of a queue cannot end in /take or /retry\n";
 
-Result<Command> parse_task(const ServerContext& context, api::Request& request, std::string queue) {
+Result<Command> parse_task(api::Request& request, std::string queue) {
   CONCLAVE_TRY(check_name(queue));
   // The end of the name may have been an empty variable, and no worker would see the task.
   if (request.path.ends_with('/')) return refuse("The name of a queue must not end in a slash");
-  if (request.body.size() > context.settings->kv_value_bytes_max) {
-    return fail(ErrorCode::too_large,
-                "The task is too large (" + std::to_string(request.body.size()) + " > " +
-                    std::to_string(context.settings->kv_value_bytes_max) + " bytes)");
-  }
   PutTask put{.queue = std::move(queue), .body = {std::move(request.body)}};
   put.order = text_of(request, "order");
   CONCLAVE_TRY(check_size("The order", put.order.size(), queue_name_bytes_max));
@@ -151,7 +146,7 @@ struct ListQueues {
 
 Task<api::Response> queue::put(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
-  auto command = parse_task(*context, request, std::move(name));
+  auto command = parse_task(request, std::move(name));
   if (!command.has_value()) co_return api::error_response(command.error());
   const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());

@@ -11,6 +11,7 @@
 
 #include "api/codec/reader.h"
 #include "api/rest/names.h"
+#include "daemon/access/size_limits.h"
 #include "daemon/http/check_body.h"
 
 namespace conclave::daemon {
@@ -201,11 +202,7 @@ Result<ParsedTxn> parse_txn(std::string_view text, const ServerSettings& setting
   auto json = api::parse_json(text);
   const auto* const ops = json.has_value() ? json->if_array() : nullptr;
   // Before they are read: each takes much more memory than its text.
-  if (ops != nullptr && ops->size() > settings.txn_ops_max) {
-    return fail(ErrorCode::too_large,
-                fmt::format("Transaction contains too many operations ({} > {})", ops->size(),
-                            settings.txn_ops_max));
-  }
+  if (ops != nullptr) CONCLAVE_TRY(check_operation_count(settings, ops->size()));
   Result<void> read = json.has_value() ? api::read_json(*json, bodies, api::request_rules)
                                        : std::unexpected(json.error());
   if (!read.has_value()) {
@@ -220,11 +217,7 @@ Result<ParsedTxn> parse_txn(std::string_view text, const ServerSettings& setting
       add(parsed, parsed.txn.catalog_ops, std::move(op), place);
       continue;
     }
-    if (body.kv->value.data.size() > settings.kv_value_bytes_max) {
-      return fail(ErrorCode::too_large,
-                  fmt::format("Value for key \"{}\" is too large ({} > {} bytes)", body.kv->key,
-                              body.kv->value.data.size(), settings.kv_value_bytes_max));
-    }
+    CONCLAVE_TRY(check_value_size(settings, body.kv->key, body.kv->value.data.size()));
     add(parsed, parsed.txn.ops, to_op(std::move(*body.kv)), place);
   }
   return parsed;

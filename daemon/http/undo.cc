@@ -154,7 +154,7 @@ Task<Result<std::uint64_t>> commit_batch(ServerContext* context, const Requester
   if (!command) co_return std::unexpected(command.error());
   // A repeated request plans what is left, so its batches are others than the first time.
   if (request->has_parameter("batches")) command->request_id = random_uuid();
-  const auto outcome = co_await commit(context, requester, std::move(*command));
+  const auto outcome = co_await commit_any_size(context, requester, std::move(*command));
   if (!outcome) co_return std::unexpected(outcome.error());
   if (outcome->txn_errors.empty()) co_return static_cast<std::uint64_t>(keys);
   co_return fail(ErrorCode::conflict, outcome->txn_errors.front().what);

@@ -11,6 +11,7 @@
 #include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
+#include "daemon/access/refusals.h"
 #include "daemon/http/parameters.h"
 #include "daemon/state/kv.h"
 
@@ -116,11 +117,12 @@ Result<Command> with_time(const api::Request& request, Command command) {
 
 api::Response fenced_refusal(const Outcome& outcome) {
   const std::string& what = outcome.txn_errors.front().what;
-  // What the write itself is refused for reads as it does alone.
-  if (what.ends_with("index is stale") || what.ends_with("doesn't exist")) {
+  const Reason reason = reason_of_refusal(what);
+  // The same answer as for the write without a fence.
+  if (reason == Reason::index_mismatch || reason == Reason::key_not_found) {
     return api::json_response("false");
   }
-  if (what.starts_with("lock ")) return api::text_response(409, what + "\n");
+  if (reason == Reason::lock_not_held) return api::text_response(409, what + "\n");
   return api::error_response({ErrorCode::failed, what});
 }
 

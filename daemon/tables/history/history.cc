@@ -96,12 +96,15 @@ History::History(const ReadRows& rows, std::string_view keys)
 
 Result<void> History::check(std::uint64_t revision) const {
   if (revision > meta_.revision) {
-    return refuse("revision " + std::to_string(revision) + " is yet to come: the latest is " +
-                  std::to_string(meta_.revision));
+    return fail(ErrorCode::bad_request, Reason::future_revision,
+                "revision " + std::to_string(revision) + " is yet to come: the latest is " +
+                    std::to_string(meta_.revision));
   }
   if (revision >= floor_) return {};
-  return refuse("revision " + std::to_string(revision) +
-                " is not kept any more: the oldest that can be read is " + std::to_string(floor_));
+  return fail(ErrorCode::bad_request, Reason::compacted,
+              "revision " + std::to_string(revision) +
+                  " is not kept any more: the oldest that can be read is " +
+                  std::to_string(floor_));
 }
 
 Result<std::uint64_t> History::revision_at(std::uint64_t unix_ms) const {
@@ -109,8 +112,9 @@ Result<std::uint64_t> History::revision_at(std::uint64_t unix_ms) const {
   const auto trimmed = read_row<HistoryFloor>(rows_, table_key(Table::history_floor));
   const bool knows_floor = trimmed && trimmed->revision == floor_;
   if (unix_ms < std::min(knows_floor ? trimmed->time_ms : floor_ms_, oldest.value_or(UINT64_MAX))) {
-    return refuse("the state of that time is not kept: the oldest revision that can be read is " +
-                  std::to_string(floor_));
+    return fail(ErrorCode::bad_request, Reason::compacted,
+                "the state of that time is not kept: the oldest revision that can be read is " +
+                    std::to_string(floor_));
   }
   // The first revision that is later lies in [low, high].
   std::uint64_t low = floor_ + 1;
