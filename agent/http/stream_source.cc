@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/http/target.h"
+#include "api/query/stream_position.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -35,14 +36,6 @@ std::string_view last_line_of(std::string_view events) {
   return events.substr(events.starts_with(label) ? label.size() : 0);
 }
 
-/// "42", or "42-3" if more of 42 follows after that.
-std::pair<std::uint64_t, std::uint64_t> place_of(std::string_view id) {
-  const std::size_t dash = id.find('-');
-  const std::uint64_t revision = parse_u64(id.substr(0, dash)).value_or(0);
-  if (dash == std::string_view::npos) return {revision, UINT64_MAX};
-  return {revision, parse_u64(id.substr(dash + 1)).value_or(0)};
-}
-
 }  // namespace
 
 std::size_t end_of_events(std::string_view text, bool is_sse, std::string& id) {
@@ -57,7 +50,7 @@ std::size_t end_of_events(std::string_view text, bool is_sse, std::string& id) {
 }
 
 bool has_come_to(std::string_view id, std::string_view other) {
-  return place_of(id) >= place_of(other);
+  return api::parse_position(id) >= api::parse_position(other);
 }
 
 std::string events_after(std::string_view events, bool is_sse, std::string_view id) {

@@ -12,7 +12,6 @@
 
 #include "api/audit/entry.h"
 #include "api/audit/options.h"
-#include "api/http/message.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
@@ -47,9 +46,5 @@ class AuditLog {
 
   const std::vector<std::unique_ptr<AuditWriter>> writers_;
 };
-
-/// Answers a request, and then writes its line if it needs one. `work` answers the request whose
-/// `audit` is the entry. The log outlives the request.
-Task<Response> audited(AuditLog* log, std::unique_ptr<AuditEntry> entry, Task<Response> work);
 
 }  // namespace conclave::api

@@ -2,8 +2,8 @@
 
 /// What the audit log says of one request: who asked, for what, whether he was allowed to, and what
 /// it changed. The router begins an entry and writes it when the response is known
-/// (api/rest/router.h); whoever decides adds what only he knows. Belongs to one request, and is
-/// touched by whoever answers that at the moment.
+/// (api/admission/admission.h); whoever decides adds what only he knows. Belongs to one request,
+/// and is touched by whoever answers that at the moment.
 
 #include <cstdint>
 #include <string>
@@ -14,9 +14,6 @@
 #include "base/core/duration.h"
 
 namespace conclave::api {
-
-struct Request;
-struct Response;
 
 /// One object that a request changes, or was to change.
 struct AuditChange {
@@ -31,6 +28,7 @@ struct AuditChange {
 
 struct AuditEntry {
   Nanos received{};  ///< Unix time.
+  std::string event_type;
   std::string method;
   std::string path;  ///< Decoded; without the query, which may contain a token.
   std::string address;
@@ -47,16 +45,19 @@ struct AuditEntry {
   bool is_passed_on = false;
 };
 
-/// Everything that does not only read is a decision, except for signs of life (renewals of
-/// sessions, locks and tasks, TTL checks), which come all the time and change nothing.
-AuditEntry begin_audit_entry(const Request& request, Nanos now);
+/// How a request ended.
+struct AuditResult {
+  std::string status;  ///< In the protocol's terms: "200".
+  bool is_denied = false;
+  std::string message = {};  ///< The error; written only for a denied request.
+};
 
-bool needs_audit_line(const AuditEntry& entry, const Response& response);
+bool needs_audit_line(const AuditEntry& entry, const AuditResult& result);
 
 /// One line of JSON with its end, in the form of Consul Enterprise and with members of our own
 /// behind that: docs/security.md. `id`: a new UUID. `now`: Unix time. Control characters are
 /// escaped.
-std::string audit_line(const AuditEntry& entry, const Response& response, std::string_view id,
+std::string audit_line(const AuditEntry& entry, const AuditResult& result, std::string_view id,
                        Nanos now);
 
 }  // namespace conclave::api

@@ -1,1 +1,2 @@
-conclave_library(DEPS base_core base_run api_audit api_codec api_http ZLIB::ZLIB)
+conclave_library(
+  DEPS base_core base_run api_codec api_http api_audit api_admission ZLIB::ZLIB)

@@ -12,6 +12,7 @@
 #include "api/codec/indent.h"
 #include "api/http/response_head.h"
 #include "api/http/target.h"
+#include "api/rest/audited.h"
 #include "api/rest/encodings.h"
 #include "api/rest/parameters.h"
 #include "api/rest/path_rules.h"
@@ -199,22 +200,20 @@ Router::Match Router::find(std::string_view path, Method method) const {
 }
 
 Task<Response> Router::handle(Request request) {
-  if (audit_ == nullptr) return dispatch(std::move(request));
-  auto entry = std::make_unique<AuditEntry>(begin_audit_entry(request, system_clock().wall_now()));
-  if (entry->is_decision) {
-    if (auto obstacle = audit_->obstacle()) {
-      return answer(text_response(503, std::move(*obstacle)), {});
-    }
-  }
-  request.audit = entry.get();
-  return audited(audit_, std::move(entry), dispatch(std::move(request)));
+  if (admission_.admits_all()) return dispatch(std::move(request));
+  const std::string endpoint = audited_path(request.path);
+  auto [refusal, audit] = admission_.admit(call_of(request, endpoint));
+  request.audit = audit.entry();
+  Task<Response> work =
+      refusal ? answer(refusal_response(*refusal), {}) : dispatch(std::move(request));
+  if (audit.entry() == nullptr) return work;
+  return audited(std::move(audit), std::move(work));
 }
 
 Task<Response> Router::dispatch(Request request) {
   Form form;
   form.pretty = options_.pretty_always || request.has_parameter("pretty");
   form.gzip = accepts_gzip(request.header("accept-encoding"));
-  if (auto refusal = answer_too_many(request)) return answer(std::move(*refusal), form);
   const Match match = find(request.path, request.method);
   if (auto early = answer_early(request, match)) return answer(std::move(*early), form);
   if (auto read = read_switches(request); !read) return answer(error_response(read.error()), form);
@@ -233,7 +232,7 @@ Task<Response> Router::answer(Response response, Form form) {
 Task<Response> Router::run(Task<Response> work, Loop* loop, Form form) {
   Response response;
   const Executor here = co_await boost::asio::this_coro::executor;
-  delay_.note_request(here);
+  admission_.note_request(here);
   if (loop == nullptr || loop->executor() == here) {
     response = co_await std::move(work);
   } else {
@@ -281,18 +280,6 @@ bool Router::compress(Response& response) const {
   if (!compressed) return false;
   response.body = std::move(*compressed);
   return true;
-}
-
-std::optional<Response> Router::answer_too_many(const Request& request) const {
-  if (!delay_.takes_all() && !delay_.takes(urgency_of(request))) {
-    if (limits_ != nullptr) limits_->count_late();
-    Response response = text_response(
-        429, "this server has more to do than it can: try again later or another one");
-    response.set_header("Retry-After", "5");
-    return response;
-  }
-  if (limits_ == nullptr || !limits_->is_on()) return std::nullopt;
-  return limits_->refuse(request, system_clock().boot_now());
 }
 
 std::optional<Response> Router::answer_early(const Request& request, const Match& match) const {

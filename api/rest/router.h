@@ -11,12 +11,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "api/audit/audit_log.h"
+#include "api/admission/admission.h"
 #include "api/http/server.h"
 #include "api/rest/encoding_cache.h"
-#include "api/rest/loop_delay.h"
 #include "api/rest/origins.h"
-#include "api/rest/request_limits.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 
@@ -94,10 +92,8 @@ class Router final : public HttpServer::Handler {
   /// The route with the longest matching pattern; of several with the same pattern, the one that
   /// allows `method`, if any does.
   Match find(std::string_view path, Method method) const;
-  /// handle() without the audit log.
+  /// handle() after admission.
   Task<Response> dispatch(Request request);
-  /// The answer to a request that is one too many.
-  std::optional<Response> answer_too_many(const Request& request) const;
   /// The answer if no handler is needed: unknown path, wrong method, blocked endpoint, ...
   std::optional<Response> answer_early(const Request& request, const Match& match) const;
   Task<Response> answer(Response response, Form form);
@@ -111,9 +107,7 @@ class Router final : public HttpServer::Handler {
   bool is_blocked(std::string_view path) const;
   bool may_write(const Request& request) const;
 
-  AuditLog* const audit_ = AuditLog::of_process();
-  RequestLimits* const limits_ = RequestLimits::of_process();
-  LoopDelay delay_;
+  Admission admission_;
   RouterOptions options_;
   std::vector<Route> routes_;
   /// Routes by the word after /v1/, longest pattern first: indexes into routes_.

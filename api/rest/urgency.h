@@ -4,17 +4,10 @@
 
 #include <cstdint>
 
+#include "api/admission/call.h"
 #include "api/http/message.h"
 
 namespace conclave::api {
-
-/// The most urgent first.
-enum class Urgency : std::uint8_t {
-  vital,  ///< Signs of life, what agents need themselves, what operators need to help. Always done.
-  write,
-  read,
-  bulk,  ///< Whole lists, snapshots, removals of whole trees.
-};
 
 Urgency urgency_of(const Request& request);
 

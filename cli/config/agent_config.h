@@ -10,12 +10,12 @@
 
 #include "agent/acl/options.h"
 #include "agent/dns/options.h"
+#include "api/admission/options.h"
 #include "api/audit/options.h"
 #include "api/model/agent_check.h"
 #include "api/model/agent_service.h"
 #include "api/model/autopilot.h"
 #include "api/model/key_quota.h"
-#include "api/rest/options.h"
 #include "base/core/duration.h"
 #include "base/net/options.h"
 #include "cli/config/settings.h"

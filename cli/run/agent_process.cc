@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/admission/request_limits.h"
 #include "api/audit/audit_log.h"
-#include "api/rest/request_limits.h"
 #include "base/core/text.h"
 #include "base/core/version.h"
 #include "base/run/log.h"

@@ -27,8 +27,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
       hub_(loop_, *reader_, shared.large_reads, shared.metrics),
       forwarder_(loop_, shared.main, shared.replica, shared.rpc, shared.leader_hold),
       context_{{loop_, shared.replica, *reader_, hub_, shared.clock, shared.metrics,
-                shared.settings, Rng(random_u64())},
-               shared.renewals,
+                shared.settings, Rng(random_u64()), shared.renewals, shared.seal},
                shared.cluster,
                forwarder_,
                &shared.snapshots,
@@ -37,7 +36,6 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
       router_(shared.router_options),
       default_token_(shared.tokens, router_),
       server_(loop_, shared.limits, default_token_, shared.metrics) {
-  context_.seal = shared.seal;
   router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
   daemon::add_server_routes(router_, context_);
 }

@@ -8,18 +8,22 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <typeindex>
 
+#include "api/admission/admission.h"
 #include "api/query/options.h"
 #include "base/core/duration.h"
 #include "base/core/rng.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
+#include "base/run/seal.h"
 #include "daemon/access/cached_read.h"
 #include "daemon/access/grants.h"
 #include "daemon/access/guarded.h"
 #include "daemon/access/hub.h"
 #include "daemon/access/token_cache.h"
+#include "daemon/expiry/renewals.h"
 #include "daemon/replica/replica.h"
 #include "daemon/store/store.h"
 
@@ -65,9 +69,27 @@ struct AccessContext {
   std::shared_ptr<const ServerSettings> settings;
   /// Random bytes for ids and jitter, not for secrets that guard anything.
   Rng rng;
+  Guarded<SessionRenewals> renewals;
+  std::shared_ptr<Seal> seal = nullptr;  ///< Not null with access control.
+  api::Admission admission = {};         ///< For protocols without a router: admitted.h.
   CachedReads cached_reads = {};
   TokenCache grants = {};
   Counter& reads = metrics.counter("consul.rpc.query", "Reads of the state, answered or begun");
+  Counter& watches_begun =
+      metrics.counter("conclave.stream.begun", "Clients who began to follow changes.");
+  Counter& watch_gaps =
+      metrics.counter("conclave.stream.gaps", "How often changes were lost to one of them.");
+  /// See service(). Last, so that they are destroyed first.
+  std::map<std::type_index, std::shared_ptr<void>> services = {};
+
+  /// This loop's object of a class from a higher layer, shared by all protocols: the change feed,
+  /// the wait queues. The first call constructs it from the arguments.
+  template <class T, class... Arguments>
+  std::shared_ptr<T> service(Arguments&&... arguments) {
+    std::shared_ptr<void>& slot = services[typeid(T)];
+    if (slot == nullptr) slot = std::make_shared<T>(std::forward<Arguments>(arguments)...);
+    return std::static_pointer_cast<T>(slot);
+  }
 };
 
 }  // namespace conclave::daemon

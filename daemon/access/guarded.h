@@ -39,7 +39,7 @@ class Guarded<Replica> {
   Replica& guarded_;
 };
 
-/// For the sources of daemon/access alone.
+/// For daemon/access and the services on it (acl, locks, stream); never for a protocol.
 struct Guard {
   template <class T>
   static T& open(const Guarded<T>& guarded) {

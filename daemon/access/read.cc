@@ -72,6 +72,11 @@ Evaluation evaluate_as(AccessContext& context, const Requester& requester, const
   return evaluate_permitted(permitted, !requester.token.empty(), ask);
 }
 
+Evaluation evaluate_as(AccessContext& context, const Requester& requester,
+                       FunctionRef<Evaluation(const PermittedRows&)> ask) {
+  return evaluate_as(context, requester, whole_state(context).rows(), ask);
+}
+
 CacheLookup look_up_response(AccessContext& context, const Requester& requester,
                              std::string identity) {
   CacheLookup question;

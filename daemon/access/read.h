@@ -60,6 +60,10 @@ Task<Result<ReadBarrier>> await_cached_barrier(AccessContext* context, const Req
 Evaluation evaluate_as(AccessContext& context, const Requester& requester, const ReadRows& rows,
                        FunctionRef<Evaluation(const PermittedRows&)> ask);
 
+/// The same in the current state, however many rows it reads: for small look-ups.
+Evaluation evaluate_as(AccessContext& context, const Requester& requester,
+                       FunctionRef<Evaluation(const PermittedRows&)> ask);
+
 /// What a query, called like an Evaluate with PermittedRows, finds now; its body is in `output`.
 /// nullopt: it looked at more than it may on a loop that serves others.
 template <class Query>

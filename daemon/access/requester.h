@@ -20,6 +20,8 @@ struct Requester {
   std::string token;    ///< The secret; "" = none.
   /// Subject of the certificate that the client has shown over HTTPS; "" = none.
   std::string certificate = {};
+  /// The datacenter that the request is for; "" = this one. See route() in admitted.h.
+  std::string datacenter = {};
   /// Of his request, while it is answered; nullptr: there is no audit log.
   api::AuditEntry* audit = nullptr;
 };

@@ -28,7 +28,7 @@ Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* r
 Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
                                       Command command, AgentWrite place);
 
-/// For what the requester may do as others have found out (daemon/http/acl_requests.h).
+/// For what the requester may do as others have found out (daemon/acl/acl_view.h).
 Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* requester,
                                      Command command);
 

@@ -5,6 +5,7 @@
 
 #include "agent/dns/finding_record.h"
 #include "base/core/text.h"
+#include "daemon/access/prepared_queries.h"
 #include "daemon/dns/look.h"
 #include "daemon/dns/store_directory.h"
 #include "daemon/http/read.h"
@@ -25,11 +26,9 @@ struct Sight {
   bool distances = false;
 };
 
-Sight sight_of(const ReadRows& rows, const std::string& name) {
-  const auto query = resolve_query(rows, name);
-  if (!query || !*query) return {};
-  const api::ServiceQuery& service = (*query)->service;
-  return {.service = service.service, .distances = !service.near.empty()};
+Sight sight_of(const std::optional<api::PreparedQuery>& query) {
+  if (!query) return {};
+  return {.service = query->service.service, .distances = !query->service.near.empty()};
 }
 
 struct LookUp {
@@ -65,7 +64,7 @@ struct LookUp {
       case Kind::node:
         return node_index(rows, subject.name);
       case Kind::query: {
-        const Sight now = sight_of(rows.all(), subject.name);
+        const Sight now = sight_of(resolve_query(rows.all(), subject.name).value_or(std::nullopt));
         const std::uint64_t distances = now.distances ? read_meta(rows).coordinates_index : 0;
         return std::max({query_index(rows), service_index(rows, now.service), distances});
       }
@@ -97,7 +96,8 @@ Task<api::Response> look(ServerContext* context, Requester requester, api::Reque
   query.part = static_cast<std::uint32_t>(*part);
   if constexpr (kind == Kind::query) {
     query.agent_node = requester.node;
-    query.sight = sight_of(whole_state(*context).rows(), query.subject.name);
+    const auto resolved = resolve_prepared_query(*context, query.subject.name);
+    if (resolved) query.sight = sight_of(resolved->query);
     // Requests are shared if their parameters are equal, but the result depends on the node.
     request.query.push_back({"node", query.agent_node});
   }

@@ -14,17 +14,12 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
-#include "base/core/uuid.h"
-#include "base/run/file.h"
-#include "base/run/log.h"
-#include "base/run/random.h"
 #include "daemon/access/grants.h"
-#include "daemon/access/permissions.h"
+#include "daemon/acl/bootstrap.h"
 #include "daemon/http/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/tables/acl.h"
-#include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
 
@@ -190,42 +185,10 @@ struct BootstrapBody {
   }
 };
 
-/// The index in the file that allows another bootstrap; 0 = there is no such file.
-std::uint64_t reset_index(const std::string& path) {
-  constexpr std::size_t bytes_max = 64;
-  if (path.empty() || !path_exists(path)) return 0;
-  const auto text = read_file(path, bytes_max);
-  const auto index = text ? parse_u64(trim_spaces(*text)) : std::nullopt;
-  if (!index) log_warn("acl", "{} holds no index: it is ignored", path);
-  return index.value_or(0);
-}
-
-Result<WriteAcl> bootstrap_now(const AclView& view, std::uint64_t reset, const std::string& text) {
-  const std::uint64_t index = read_meta(view.rows).acl_bootstrap_index;
-  if (index != 0 && reset != index) {
-    return fail(
-        ErrorCode::denied,
-        fmt::format("Permission denied: ACL bootstrap no longer allowed (reset index: {})", index));
-  }
-  BootstrapBody body;
-  if (!text.empty()) {
-    CONCLAVE_TRY_ASSIGN(body, read_acl_body<BootstrapBody>("Request decode failed", text));
-  }
-  std::string secret = std::move(body.bootstrap_secret);
-  if (secret.empty()) secret = random_uuid();
-  if (!is_uuid(secret)) return refuse("invalid bootstrap token: BootstrapSecret must be a UUID");
-  if (find_acl_token_by_secret(view.rows, secret)) {
-    return fail(ErrorCode::failed, "invalid bootstrap token: there is a token with that secret");
-  }
-  CONCLAVE_TRY_ASSIGN(std::string sealed, view.context.seal->close(secret));
-  api::AclToken token{.accessor_id = random_uuid(),
-                      .secret_hash = {hash_of_secret(secret)},
-                      .sealed_secret = {std::move(sealed)},
-                      .description = "Bootstrap Token (Global Management)",
-                      .policies = {{.id = std::string(api::management_policy_id)}},
-                      .created_at = view.now};
-  api::set_hash(token);
-  return WriteAcl{.objects = {std::move(token)}, .bootstrap = index};
+Result<std::string> bootstrap_secret_of(std::string_view text) {
+  if (text.empty()) return "";
+  CONCLAVE_TRY_ASSIGN(auto body, read_acl_body<BootstrapBody>("Request decode failed", text));
+  return std::move(body.bootstrap_secret);
 }
 
 }  // namespace
@@ -270,30 +233,15 @@ Task<api::Response> acl::rights(ServerContext* context, Requester requester, api
 Task<api::Response> acl::bootstrap(ServerContext* context, Requester requester,
                                    api::Request request, std::string) {
   if (!context->settings->acl.enabled) co_return co_await disabled(context, {}, {}, {});
-  requester.token.clear();
-  const std::string& directory = context->settings->data_dir;
-  const std::string path = directory.empty() ? "" : directory + "/acl-bootstrap-reset";
-  const std::uint64_t reset = reset_index(path);
-  const auto written =
-      co_await change_acl(context, &requester, AclNeed::nothing,
-                          [reset, text = std::move(request.body)](const AclView& view) {
-                            return bootstrap_now(view, reset, text);
-                          });
-  if (!written) co_return api::error_response(written.error());
-  if (reset != 0) {
-    if (const auto removed = remove_file(path); !removed) {
-      log_warn("acl", "the file is of no more use: {}", removed.error().message);
-    }
-  }
-  const auto& token = std::get<api::AclToken>(written->objects.front());
+  const auto made =
+      co_await bootstrap_acl(context, std::move(requester), bootstrap_secret_of(request.body));
+  if (!made) co_return api::error_response(made.error());
+  const api::AclToken& token = *made;
   const std::string secret = reveal_secret(*context, token);
   std::string json;
   api::JsonObject object(json);
   object.add("ID", secret);
-  {
-    const ReadSnapshot snapshot = whole_state(*context);
-    add_token_members(object, snapshot.rows(), token, secret);
-  }
+  add_token_members(object, token, secret);
   object.end();
   co_return api::json_response(std::move(json));
 }

@@ -5,6 +5,7 @@
 #include "api/codec/writer.h"
 #include "base/net/tls/self_signed.h"
 #include "base/run/random.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
@@ -53,10 +54,6 @@ struct GetRoots {
   }
 };
 
-bool has_root(ServerContext& context) {
-  return read_ca_root(whole_state(context).rows()).has_value();
-}
-
 /// Proposes one. If another server was faster its root stays.
 Task<Result<void>> make_root(ServerContext* context) {
   std::string trust_domain = random_uuid() + ".consul";
@@ -74,15 +71,13 @@ Task<Result<void>> make_root(ServerContext* context) {
 
 Task<api::Response> ca::roots(ServerContext* context, Requester requester, api::Request request,
                               std::string) {
-  if (!has_root(*context)) {
+  if (!has_ca_root(*context)) {
     const auto made = co_await make_root(context);
     if (!made.has_value()) co_return api::error_response(made.error());
   }
   const auto pem = request.parameter("pem");
   GetRoots query{.as_pem = pem.has_value() && parse_bool(*pem).value_or(false)};
-  if (auto security = read_security(whole_state(*context).rows())) {
-    query.ca_bundle = std::move(security->ca_bundle);
-  }
+  query.ca_bundle = node_ca_bundle(*context);
   co_return co_await serve_read(context, std::move(requester), std::move(request), query);
 }
 

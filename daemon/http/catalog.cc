@@ -201,7 +201,7 @@ Task<api::Response> catalog::services(ServerContext* context, Requester requeste
                                       api::Request request, std::string) {
   InstanceFilter filter = instance_filter(request);
   return serve_read(context, std::move(requester), std::move(request),
-                    ListServices{context->services, std::move(filter), {}});
+                    ListServices{context->known_services, std::move(filter), {}});
 }
 
 Task<api::Response> catalog::service(ServerContext* context, Requester requester,

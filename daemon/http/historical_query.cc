@@ -31,7 +31,7 @@ std::string as_rfc_3339(std::string_view text) {
 
 }  // namespace
 
-Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
+Result<PointInTime> parse_point_in_time(std::string_view text, Nanos now) {
   if (const auto revision = parse_u64(text)) return PointInTime{.revision = *revision};
   if (text.starts_with('-')) {
     const auto ago = parse_duration_with_days(text);
@@ -44,27 +44,11 @@ Result<PointInTime> PointInTime::parse(std::string_view text, Nanos now) {
                 "2026-03-01T10:00:00Z, or -10m for ten minutes ago");
 }
 
-Result<std::uint64_t> PointInTime::find(const History& kept) const {
-  if (kept.meta().feature_level < history_level) {
-    return refuse(
-        "history is not enabled yet: when all servers are upgraded, run `conclave operator "
-        "feature-level -raise`");
-  }
-  if (unix_ms) return kept.revision_at(*unix_ms);
-  Result<void> is_kept = kept.check(revision);
-  if (is_kept) return revision;
-  const bool looks_like_unix_time = revision >= 1'500'000'000 && revision < 4'000'000'000;
-  if (looks_like_unix_time) {
-    is_kept.error().message += " (a number is a revision; write a time as 2026-03-01T10:00:00Z)";
-  }
-  return std::unexpected(std::move(is_kept).error());
-}
-
 Result<std::optional<PointInTime>> point_of(const ServerContext& context,
                                             const api::Request& request, std::string_view name) {
   const auto text = request.parameter(name);
   if (!text) return std::nullopt;
-  return PointInTime::parse(*text, context.clock.wall_now());
+  return parse_point_in_time(*text, context.clock.wall_now());
 }
 
 bool compare_revisions(const PermittedRows& rows, const History& kept, std::uint64_t from,

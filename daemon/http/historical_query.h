@@ -12,22 +12,15 @@
 #include "api/model/history_report.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
+#include "daemon/access/point_in_time.h"
 #include "daemon/access/read.h"
 #include "daemon/http/context.h"
 #include "daemon/tables/history/history.h"
 
 namespace conclave::daemon {
 
-/// A revision, or a time that it has to be found by.
-struct PointInTime {
-  std::uint64_t revision = 0;
-  std::optional<std::uint64_t> unix_ms = std::nullopt;
-
-  /// "4711", "2026-03-01T10:00:00Z" or "-10m", ten minutes ago. `now`: Unix time.
-  static Result<PointInTime> parse(std::string_view text, Nanos now);
-  /// A revision that is kept. The error says why there is none.
-  Result<std::uint64_t> find(const History& kept) const;
-};
+/// "4711", "2026-03-01T10:00:00Z" or "-10m", ten minutes ago. `now`: Unix time.
+Result<PointInTime> parse_point_in_time(std::string_view text, Nanos now);
 
 /// That of the parameter; nullopt without it.
 Result<std::optional<PointInTime>> point_of(const ServerContext& context,

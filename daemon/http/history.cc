@@ -10,6 +10,7 @@
 #include "api/model/history_report.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
@@ -171,12 +172,13 @@ Task<api::Response> history::purge(ServerContext* context, Requester requester,
   return commit_and_answer(context, std::move(requester), std::move(*command));
 }
 
-Task<api::Response> history::read_configuration(ServerContext* context, Requester, api::Request,
-                                                std::string) {
+Task<api::Response> history::read_configuration(ServerContext* context, Requester requester,
+                                                api::Request, std::string) {
   const auto permit = co_await context->replica.read_permit(Consistency::standard);
   if (!permit) co_return api::error_response(permit.error());
-  const auto config = read_history(whole_state(*context).rows());
-  co_return api::json_response(api::to_json(settings_of(config.value_or(api::HistoryConfig{}))));
+  const auto config = read_history_config(*context, requester);
+  if (!config) co_return api::error_response(config.error());
+  co_return api::json_response(api::to_json(settings_of(*config)));
 }
 
 Task<api::Response> history::write_configuration(ServerContext* context, Requester requester,

@@ -119,9 +119,8 @@ std::string named_key(ServerContext& context, const Requester& requester,
   const bool is_prefix = request.has_parameter("recurse") || request.has_parameter("keys");
   auto clean = api::cleaned_key(name);
   if (!clean) return name;
-  const ReadSnapshot snapshot = whole_state(context);
   bool is_stored = false;
-  evaluate_as(context, requester, snapshot.rows(), [&](const PermittedRows& rows) -> Evaluation {
+  evaluate_as(context, requester, [&](const PermittedRows& rows) -> Evaluation {
     visit_kv(rows, name, [&](const KvView& entry) {
       is_stored = is_prefix || entry.key == name;
       return false;

@@ -12,12 +12,14 @@
 #include "api/rpc/forwarded.h"
 #include "base/core/text.h"
 #include "daemon/access/permissions.h"
+#include "daemon/access/sessions.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/lock_calls.h"
-#include "daemon/http/names.h"
+#include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
+#include "daemon/locks/holds.h"
 #include "daemon/read/lock_read.h"
 #include "daemon/read/small_tables.h"
 #include "daemon/state/locks/lock.h"
@@ -108,16 +110,6 @@ Result<AcquireRequest> parse_acquire(const ServerContext& context, api::Request&
   return wish;
 }
 
-/// The lock would last as long as somebody else's session.
-Result<void> check_session(ServerContext& context, const Requester& requester,
-                           const std::string& id) {
-  if (id.empty() || !context.settings->acl.enabled) return {};
-  const SessionListing known = read_session(whole_state(context).rows(), id);
-  if (known.sessions.empty()) return {};
-  return check_permission(context, requester, api::Resource::session, api::Level::write,
-                          known.sessions.front().node);
-}
-
 struct ReadLock {
   static constexpr ReadStyle style{};
   std::string name;
@@ -172,12 +164,8 @@ struct CheckFence {
 
 /// A request that neither waits nor depends on its connection.
 Task<api::Response> take_at_once(ServerContext* context, Requester requester, Command command) {
-  const TakeLock take = *body_as<TakeLock>(command.body);
-  const auto outcome = co_await commit(context, &requester, std::move(command));
-  if (!outcome.has_value()) co_return api::error_response(outcome.error());
-  if (outcome->done) co_return api::token_response(outcome->fence);
-  co_return api::text_response(
-      409, refusal_text(whole_state(*context).rows(), take.locks, take.limit, 0));
+  const auto fence = co_await try_lock(context, &requester, std::move(command));
+  co_return fence ? api::token_response(*fence) : api::error_response(fence.error());
 }
 
 /// The first of the calls by which an agent carries the claim itself.
@@ -197,13 +185,6 @@ Task<api::Response> take_and_carry(ServerContext* context, std::shared_ptr<api::
   co_return response ? std::move(*response) : api::error_response(response.error());
 }
 
-/// A lock of a session or a connection has no time that a renewal could set.
-bool has_no_time(const ServerContext& context, const std::string& lock, std::uint64_t fence) {
-  const auto lock_request = find_holder(whole_state(context).rows(), lock, fence);
-  return lock_request &&
-         std::ranges::all_of(lock_request->holds, [](const Hold& one) { return one.ttl_ms == 0; });
-}
-
 /// Release and renewal: 409 if it is not (any more) what the client thinks.
 Task<api::Response> change(ServerContext* context, Requester requester, Command command,
                            std::string lock, std::uint64_t fence) {
@@ -219,7 +200,7 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
                                std::string name) {
   auto wish = parse_acquire(*context, request, std::move(name));
   if (!wish.has_value()) return answered(api::error_response(wish.error()));
-  const auto allowed = check_session(*context, requester, wish->take.session);
+  const auto allowed = check_session_permission(*context, requester, wish->take.session);
   if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
   auto command = make_command(request, wish->take);
   if (!command.has_value()) return answered(api::error_response(command.error()));
@@ -262,7 +243,7 @@ Task<api::Response> lock::renew(ServerContext* context, Requester requester, api
   if (!fence.has_value()) return refused(fence.error().code, fence.error().message);
   const auto ttl_ms = ttl_of(request);
   if (!ttl_ms.has_value()) return refused(ttl_ms.error().code, ttl_ms.error().message);
-  if (*ttl_ms != 0 && has_no_time(*context, name, *fence)) {
+  if (*ttl_ms != 0 && has_no_ttl(*context, name, *fence)) {
     return refused(ErrorCode::bad_request,
                    "Invalid value for ?ttl: this lock was not taken with one");
   }

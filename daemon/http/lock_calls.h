@@ -16,11 +16,6 @@ namespace conclave::daemon {
 /// That of the context's loop.
 api::ConnectionLocks& connection_locks_of(ServerContext& context);
 
-/// For one request. `command` is a TakeLock that names neither a carrier nor `waits_by` yet. Only
-/// the first take() is written to the audit log.
-std::shared_ptr<api::LockCalls> lock_calls(ServerContext& context, Requester requester,
-                                           Command command, bool waits);
-
 /// For the router that answers other nodes; clients cannot reach these routes.
 void add_lock_call_routes(api::Router& router, ServerContext& context);
 

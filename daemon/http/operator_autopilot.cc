@@ -9,6 +9,7 @@
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "api/rest/respond.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
@@ -74,13 +75,13 @@ Result<void> read_body(const std::string& body, api::AutopilotConfig& config) {
 
 }  // namespace
 
-Task<api::Response> autopilot::read_configuration(ServerContext* context, Requester, api::Request,
-                                                  std::string) {
+Task<api::Response> autopilot::read_configuration(ServerContext* context, Requester requester,
+                                                  api::Request, std::string) {
   const auto permit = co_await context->replica.read_permit(Consistency::standard);
   if (!permit) co_return api::error_response(permit.error());
-  const auto config = read_autopilot(whole_state(*context).rows());
-  co_return api::json_response(
-      api::to_json(api::settings_of(config.value_or(api::AutopilotConfig{}))));
+  const auto config = read_autopilot_config(*context, requester);
+  if (!config) co_return api::error_response(config.error());
+  co_return api::json_response(api::to_json(api::settings_of(*config)));
 }
 
 Task<api::Response> autopilot::write_configuration(ServerContext* context, Requester requester,
@@ -122,7 +123,7 @@ Task<api::Response> autopilot::state(ServerContext* context, Requester, api::Req
   api::AutopilotState state{.healthy = report->healthy,
                             .failure_tolerance = report->failure_tolerance,
                             .optimistic_failure_tolerance = report->failure_tolerance,
-                            .feature_level = read_meta(whole_state(*context).rows()).feature_level};
+                            .feature_level = current_feature_level(*context)};
   for (const ServerHealth& server : report->servers) {
     state.servers.emplace(server.id, state_of(server));
     if (server.leader) state.leader = server.id;

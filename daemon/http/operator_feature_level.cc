@@ -6,6 +6,7 @@
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "api/rest/respond.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/access/guarded.h"
 #include "daemon/access/read.h"
 #include "daemon/access/write.h"
@@ -18,9 +19,8 @@ Task<api::Response> upgrade::read_level(ServerContext* context, Requester reques
                                         std::string) {
   const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
   if (!barrier) co_return api::error_response(barrier.error());
-  const api::FeatureLevelReport report{
-      .level = read_meta(whole_state(*context).rows()).feature_level,
-      .supported = supported_feature_level};
+  const api::FeatureLevelReport report{.level = current_feature_level(*context),
+                                       .supported = supported_feature_level};
   co_return api::json_response(api::to_json(report));
 }
 

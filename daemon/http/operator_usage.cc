@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/codec/writer.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/read/usage_read.h"
@@ -17,13 +18,13 @@ Task<api::Response> servers::usage(ServerContext* context, Requester requester,
   if (!options.has_value()) co_return api::error_response(options.error());
   const auto barrier = co_await await_barrier(context, &requester, std::move(*options));
   if (!barrier.has_value()) co_return api::error_response(barrier.error());
-  // Of everything: operator:read is enough for that.
-  UsageRead read = read_usage(whole_state(*context).rows());
-  const Evaluation found{.index = read.index};
+  auto read = read_cluster_usage(*context, requester);
+  if (!read) co_return api::error_response(read.error());
+  const Evaluation found{.index = read->index};
   std::string body;
   api::JsonObject object(body);
   object.add("Usage",
-             std::map<std::string, Usage>{{context->settings->datacenter, std::move(read.usage)}});
+             std::map<std::string, Usage>{{context->settings->datacenter, std::move(read->usage)}});
   add_query_meta(object, found, *barrier);
   object.end();
   co_return make_response(found, std::move(body), *barrier, {});

@@ -12,6 +12,8 @@
 #include "api/rpc/forwarded.h"
 #include "base/core/parse_bool.h"
 #include "base/core/text.h"
+#include "daemon/access/admitted.h"
+#include "daemon/locks/legacy_names.h"
 
 namespace conclave::daemon {
 
@@ -98,12 +100,13 @@ Requester requester_of(const api::Request& request, const ServerSettings& settin
           .address = request.client_address,
           .token = std::string(api::token_of(request)),
           .certificate = request.client_certificate,
+          .datacenter = std::string(request.parameter("dc").value_or("")),
           .audit = request.audit};
 }
 
-Result<void> check_scope(const api::Request& request, const ServerSettings& settings) {
-  CONCLAVE_TRY(api::check_datacenter(request.parameter("dc").value_or(std::string_view{}),
-                                     settings.datacenter));
+Result<void> check_scope(const AccessContext& context, const Requester& requester,
+                         const api::Request& request) {
+  CONCLAVE_TRY(route(context, requester));
   return check_enterprise(request);
 }
 
@@ -214,6 +217,13 @@ Result<bool> parse_passing(std::string_view text) {
   auto passing = text.empty() ? Result<bool>(true) : parse_bool(text);
   if (!passing) return fail(ErrorCode::bad_request, "Invalid value for ?passing");
   return passing;
+}
+
+Result<std::string> name_in_use(const AccessContext& context, std::string_view text,
+                                api::NameOf kind) {
+  Result<std::string> name = api::parse_name(text, kind);
+  if (kind != api::NameOf::lock || !name || *name == text) return name;
+  return is_legacy_lock_name(context, text) ? std::string(text) : name;
 }
 
 }  // namespace conclave::daemon

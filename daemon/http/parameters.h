@@ -9,6 +9,7 @@
 
 #include "api/http/message.h"
 #include "api/query/options.h"
+#include "api/rest/names.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "daemon/access/context.h"
@@ -23,7 +24,8 @@ namespace conclave::daemon {
 Requester requester_of(const api::Request& request, const ServerSettings& settings);
 
 /// Refuses other datacenters (500), and the namespaces and partitions of Consul Enterprise (400).
-Result<void> check_scope(const api::Request& request, const ServerSettings& settings);
+Result<void> check_scope(const AccessContext& context, const Requester& requester,
+                         const api::Request& request);
 
 /// How to read. `filter` is for the endpoints that have one (read.h); the others ignore it, as
 /// Consul does.
@@ -63,5 +65,9 @@ Result<bool> parse_bool(std::string_view text);
 
 /// `?passing`: nothing after it means true.
 Result<bool> parse_passing(std::string_view text);
+
+/// The name of a lock, queue or job: api::parse_name(), except for legacy names of locks.
+Result<std::string> name_in_use(const AccessContext& context, std::string_view text,
+                                api::NameOf kind);
 
 }  // namespace conclave::daemon

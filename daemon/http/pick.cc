@@ -169,12 +169,10 @@ Task<api::Response> pick::instance(ServerContext* context, Requester requester,
   // It does not wait for changes.
   auto barrier = co_await await_barrier_of(context, &requester, &request, std::move(*options));
   if (!barrier) co_return api::error_response(barrier.error());
-  const ReadSnapshot snapshot = whole_state(*context);
   std::string body;
-  const Evaluation result =
-      evaluate_as(*context, requester, snapshot.rows(), [&](const PermittedRows& rows) {
-        return pick_now(*context, rows, *wanted, list_of(request), body);
-      });
+  const Evaluation result = evaluate_as(*context, requester, [&](const PermittedRows& rows) {
+    return pick_now(*context, rows, *wanted, list_of(request), body);
+  });
   if (result.error) co_return api::error_response(*result.error);
   co_return make_response(result, std::move(body), *barrier, pick_style);
 }

@@ -9,6 +9,7 @@
 
 #include "api/codec/writer.h"
 #include "base/run/random.h"
+#include "daemon/access/prepared_queries.h"
 #include "daemon/access/value_permissions.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
@@ -146,20 +147,8 @@ api::Response failed(const Error& error, const ReadBarrier& barrier) {
   return response;
 }
 
-api::Response not_found_response(const ReadRows& rows, const ReadBarrier& barrier) {
-  return make_response(not_found(query_index(rows)), not_found_text, barrier, query_style);
-}
-
-/// What the holder of the token in a query may see.
-Evaluation evaluate_for_token(const ServerContext& context, std::string_view token,
-                              const ReadRows& rows,
-                              FunctionRef<Evaluation(const PermittedRows&)> ask) {
-  const GrantSettings settings = context.settings->grant_settings();
-  if (!settings.enabled) return ask(PermittedRows(rows));
-  const Nanos now = context.clock.wall_now();
-  const auto grant = grant_of_reference(rows, token, settings, now);
-  if (!grant) return Evaluation::refused(grant.error());
-  return evaluate_permitted(PermittedRows(rows, **grant, settings, now), true, ask);
+api::Response not_found_response(std::uint64_t index, const ReadBarrier& barrier) {
+  return make_response(not_found(index), not_found_text, barrier, query_style);
 }
 
 /// Whoever knows the id or name of a query may carry it out. What it finds is what he may see, or
@@ -167,11 +156,10 @@ Evaluation evaluate_for_token(const ServerContext& context, std::string_view tok
 api::Response execute_now(ServerContext& context, const Requester& requester,
                           const ReadBarrier& barrier, std::string_view id_or_name,
                           const ExecuteParameters& parameters) {
-  const ReadSnapshot snapshot = whole_state(context);
-  auto query = resolve_query(snapshot.rows(), id_or_name);
-  if (!query.has_value()) return failed(query.error(), barrier);
-  if (!query->has_value()) return not_found_response(snapshot.rows(), barrier);
-  api::PreparedQuery& found = **query;
+  auto resolved = resolve_prepared_query(context, id_or_name);
+  if (!resolved) return failed(resolved.error(), barrier);
+  if (!resolved->query) return not_found_response(resolved->index, barrier);
+  api::PreparedQuery& found = *resolved->query;
   found.service.only_passing = found.service.only_passing || parameters.only_passing;
   ListOutput nodes;
   const auto carry_out = [&](const PermittedRows& rows) -> Evaluation {
@@ -183,9 +171,7 @@ api::Response execute_now(ServerContext& context, const Requester& requester,
     list.end();
     return {.index = std::max(query_index(rows), service_index(rows, found.service.service))};
   };
-  const Evaluation result =
-      found.token.empty() ? evaluate_as(context, requester, snapshot.rows(), carry_out)
-                          : evaluate_for_token(context, found.token, snapshot.rows(), carry_out);
+  const Evaluation result = evaluate_for_query(context, requester, found, carry_out);
   if (result.error) return api::error_response(*result.error);
   std::string body;
   api::JsonObject object(body);
@@ -202,20 +188,19 @@ api::Response execute_now(ServerContext& context, const Requester& requester,
 
 api::Response explain_now(ServerContext& context, const Requester& requester,
                           const ReadBarrier& barrier, std::string_view id_or_name) {
-  const ReadSnapshot snapshot = whole_state(context);
-  auto query = resolve_query(snapshot.rows(), id_or_name);
-  if (!query.has_value()) return failed(query.error(), barrier);
-  if (!query->has_value()) return not_found_response(snapshot.rows(), barrier);
+  auto resolved = resolve_prepared_query(context, id_or_name);
+  if (!resolved) return failed(resolved.error(), barrier);
+  if (!resolved->query) return not_found_response(resolved->index, barrier);
   const auto show = [&](const PermittedRows& rows) -> Evaluation {
-    if (!may_read(rows.grant(), **query)) return denied();
-    show_token(rows, context.seal, **query);
+    if (!may_read(rows.grant(), *resolved->query)) return denied();
+    show_token(rows, context.seal, *resolved->query);
     return {.index = query_index(rows)};
   };
-  const Evaluation result = evaluate_as(context, requester, snapshot.rows(), show);
+  const Evaluation result = evaluate_as(context, requester, show);
   if (result.error) return api::error_response(*result.error);
   std::string body;
   api::JsonObject object(body);
-  object.add("Query", **query);
+  object.add("Query", *resolved->query);
   add_query_meta(object, result, barrier);
   object.end();
   return make_response(result, std::move(body), barrier, query_style);

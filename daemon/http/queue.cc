@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,13 +12,14 @@
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/access/contact.h"
 #include "daemon/access/permissions.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
-#include "daemon/http/wait_queues.h"
 #include "daemon/http/write.h"
+#include "daemon/locks/wait_queues.h"
 #include "daemon/read/queue_read.h"
 #include "daemon/state/locks/queue.h"
 
@@ -142,6 +144,39 @@ struct ListQueues {
   }
 };
 
+/// The header names the task and the attempt at it: `<task>-<attempt>`.
+api::Response task_response(Result<TakenTask> task) {
+  if (!task) {
+    Error& error = task.error();
+    if (error.code == ErrorCode::not_found || error.code == ErrorCode::conflict)
+      error.message += '\n';
+    return api::error_response(error);
+  }
+  api::Response response;
+  response.content_type = "application/octet-stream";
+  response.body = std::move(task->body);
+  response.set_header("X-Conclave-Task",
+                      std::to_string(task->id) + "-" + std::to_string(task->attempt));
+  return response;
+}
+
+/// What remains of the request while its worker waits.
+class ParkedWorker final : public api::Parked {
+ public:
+  ParkedWorker(AccessContext& context, Requester requester, Command command, Nanos timeout)
+      : wait_(context, std::move(requester), std::move(command)), timeout_(timeout) {}
+
+  void start(std::function<void(api::Response)> complete) override {
+    wait_.start(timeout_, [complete = std::move(complete)](Result<TakenTask> task) {
+      complete(task_response(std::move(task)));
+    });
+  }
+
+ private:
+  TaskWait wait_;
+  const Nanos timeout_;
+};
+
 }  // namespace
 
 Task<api::Response> queue::put(ServerContext* context, Requester requester, api::Request request,
@@ -178,8 +213,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
     co_return api::text_response(400, "?lock and ?wait exclude each other");
   }
   const bool is_clients_id = !command->request_id.empty();
-  const bool honours_ticket =
-      !waits || read_meta(whole_state(*context).rows()).feature_level >= release_0_3_level;
+  const bool honours_ticket = !waits || current_feature_level(*context) >= release_0_3_level;
   if (!is_clients_id && honours_ticket) command->request_id = ticket_of(request);
   const Nanos deadline = context->clock.boot_now() + *wait;
   if (!waits || !command->request_id.empty()) {
@@ -188,16 +222,20 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
     command->body = take;
     const auto outcome = co_await commit(context, &requester, *command);
     if (!outcome.has_value()) co_return api::error_response(outcome.error());
-    api::Response response =
-        outcome->done ? co_await answer_taker(context, *outcome) : no_task(name);
+    Result<TakenTask> task = no_task(name);
+    if (outcome->done) task = co_await read_taken_task(context, *outcome);
+    api::Response response = task_response(std::move(task));
     if (!waits || (outcome->done && (response.status != 409 || is_clients_id))) co_return response;
     if (outcome->done) command->request_id.clear();  // That task has been given back.
   } else if (is_cut_off(context->replica)) {
     const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
     if (!barrier.has_value()) co_return api::error_response(barrier.error());
   }
-  co_return WaitQueues::of(*context)->answer_waiter(std::move(requester), std::move(*command),
-                                                    deadline - context->clock.boot_now());
+  api::Response response;
+  response.parked = std::make_unique<ParkedWorker>(
+      *context, std::move(requester), std::move(*command), deadline - context->clock.boot_now());
+  response.watches_client = true;
+  co_return response;
 }
 
 Task<api::Response> queue::finish(ServerContext* context, Requester requester, api::Request request,

@@ -184,7 +184,7 @@ template <HasHistory Query>
 Task<api::Response> serve_historical(ServerContext* context, Requester requester,
                                      api::Request request, Query query) {
   const auto at =
-      PointInTime::parse(request.parameter("at").value_or(""), context->clock.wall_now());
+      parse_point_in_time(request.parameter("at").value_or(""), context->clock.wall_now());
   if (!at.has_value()) co_return api::error_response(at.error());
   if (request.has_parameter("index")) {
     co_return api::error_response(

@@ -10,9 +10,7 @@
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 #include "daemon/access/permissions.h"
-#include "daemon/http/acl_login.h"
 #include "daemon/http/forwarding.h"
-#include "daemon/http/names.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
 #include "daemon/http/snapshot_upload.h"
@@ -277,7 +275,7 @@ void take_body(api::Route& route, const Endpoint& endpoint, ServerContext& conte
 Result<void> check(const Endpoint& endpoint, ServerContext& context, const Requester& requester,
                    const api::Request& request) {
   if (endpoint.scope == Scope::own) {
-    CONCLAVE_TRY(check_scope(request, *context.settings));
+    CONCLAVE_TRY(check_scope(context, requester, request));
   }
   return check_whole(endpoint.need.permission, context, requester);
 }

@@ -7,6 +7,7 @@
 #include "api/codec/writer.h"
 #include "base/core/utc.h"
 #include "base/run/random.h"
+#include "daemon/access/sessions.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
@@ -78,16 +79,6 @@ struct SessionLocks {
   }
 };
 
-/// Whoever may renew a session also sees it.
-Result<void> check_renewal(ServerContext& context, const Requester& requester,
-                           const std::string& id) {
-  if (!context.settings->acl.enabled) return {};
-  CONCLAVE_TRY_ASSIGN(const CachedGrant kept, grant_now(context, requester));
-  const SessionListing known = read_session(whole_state(context).rows(), id);
-  if (known.sessions.empty()) return {};
-  return kept.grant->check(api::Resource::session, api::Level::write, known.sessions.front().node);
-}
-
 }  // namespace
 
 Task<api::Response> session::create(ServerContext* context, Requester requester,
@@ -123,21 +114,9 @@ Task<api::Response> session::destroy(ServerContext* context, Requester requester
 Task<api::Response> session::renew(ServerContext* context, Requester requester, api::Request,
                                    std::string id) {
   if (id.empty()) co_return api::text_response(400, "Missing session");
-  const auto allowed = check_renewal(*context, requester, id);
-  if (!allowed.has_value()) co_return api::error_response(allowed.error());
-  auto renewed = co_await context->renewals.renew(id);
-  if (!renewed.has_value()) co_return api::error_response(renewed.error());
-  SessionListing listing;
-  if (*renewed) {
-    // The leader renewed it; this server may have to catch up before it can show it.
-    auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
-    if (!barrier.has_value()) co_return api::error_response(barrier.error());
-    listing = read_session(whole_state(*context).rows(), id);
-  }
-  if (listing.sessions.empty()) {
-    co_return api::text_response(404, "Session id '" + id + "' not found");
-  }
-  co_return api::json_response(api::to_json(listing.sessions));
+  auto session = co_await renew_session(context, &requester, std::move(id));
+  if (!session) co_return api::error_response(session.error());
+  co_return api::json_response(api::to_json(std::vector{std::move(*session)}));
 }
 
 Task<api::Response> session::info(ServerContext* context, Requester requester, api::Request request,

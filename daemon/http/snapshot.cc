@@ -10,6 +10,7 @@
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/access/guarded.h"
 #include "daemon/access/write.h"
 #include "daemon/http/handlers.h"
@@ -90,15 +91,9 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
   if (upload == nullptr) co_return fail(ErrorCode::denied, "Permission denied");
   const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
   if (!barrier) co_return std::unexpected(barrier.error());
-  RestoreTarget target{.has_access_control = context->settings->acl.enabled,
-                       .operator_token = requester->token,
-                       .now = context->clock.wall_now()};
-  {
-    const ReadSnapshot state = whole_state(*context);
-    target.rows = access_rows_of(state.rows());
-    if (auto security = read_security(state.rows())) target.revoked = std::move(security->revoked);
-  }
-  auto arrived = co_await upload->finish(std::move(target), is_dry_run);
+  auto target = read_restore_target(*context, *requester);
+  if (!target) co_return std::unexpected(target.error());
+  auto arrived = co_await upload->finish(std::move(*target), is_dry_run);
   if (is_dry_run && arrived && !arrived->unused.empty()) {
     arrived->plan.notes.push_back(
         "Stored without effect, for a later version or for the way back to Consul: " +
@@ -109,7 +104,7 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
 
 /// A server of an earlier release would stop at a snapshot that it cannot read.
 Task<Result<Outcome>> restore_snapshot(ServerContext* context, SnapshotUpload::Arrived arrived) {
-  std::uint64_t level = read_meta(whole_state(*context).rows()).feature_level;
+  std::uint64_t level = current_feature_level(*context);
   if (arrived.feature_level >= release_0_3_level && level < arrived.feature_level) {
     if (const auto raised = co_await raise_feature_level(context); !raised) {
       ::unlink(arrived.path.c_str());

@@ -15,8 +15,10 @@
 #include "base/core/printable.h"
 #include "base/run/alarm.h"
 #include "daemon/access/all_changes.h"
+#include "daemon/access/cluster_state.h"
 #include "daemon/access/contact.h"
 #include "daemon/access/read.h"
+#include "daemon/http/event_text.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/historical_query.h"
 #include "daemon/stream/watcher.h"
@@ -43,8 +45,13 @@ constexpr StreamFormRow forms[] = {
 /// The client waits as long as there is nothing for him.
 class FollowedChanges final : public api::LiveStream {
  public:
-  FollowedChanges(Loop& loop, std::unique_ptr<Watcher> watcher)
-      : watcher_(std::move(watcher)), alarm_(loop.executor()) {
+  /// `hides_cut_off`: the client is an agent, which continues at another server if the stream just
+  /// ends.
+  FollowedChanges(Loop& loop, std::unique_ptr<Watcher> watcher, StreamForm form, bool hides_cut_off)
+      : watcher_(std::move(watcher)),
+        alarm_(loop.executor()),
+        form_(form),
+        hides_cut_off_(hides_cut_off) {
     watcher_->on_news([this] { alarm_.ring(); });
   }
 
@@ -55,7 +62,9 @@ class FollowedChanges final : public api::LiveStream {
       co_await boost::asio::post(here, boost::asio::use_awaitable_t<Executor>{});
     }
     while (!is_gone_) {
-      std::string text = watcher_->next();
+      EventBatch batch = watcher_->next();
+      if (hides_cut_off_ && batch.error && batch.error->reason == Reason::cut_off) break;
+      std::string text = event_text(std::move(batch), form_);
       has_more_ = watcher_->patience() == Nanos{};
       if (!text.empty() || watcher_->is_over()) co_return text;
       co_await alarm_.wait(watcher_->patience(), as_result);
@@ -70,6 +79,8 @@ class FollowedChanges final : public api::LiveStream {
  private:
   const std::unique_ptr<Watcher> watcher_;
   Alarm alarm_;
+  const StreamForm form_;
+  const bool hides_cut_off_;
   bool has_more_ = false;  ///< When it last told something, there was more.
   bool is_gone_ = false;
 };
@@ -95,7 +106,7 @@ Result<std::optional<StreamPosition>> resume_position_of(const api::Request& req
     if (name == "after" && request.header("last-event-id").empty()) text = value;
   }
   if (text.empty()) return std::nullopt;
-  const auto position = parse_position(text);
+  const auto position = api::parse_position(text);
   if (position) return position;
   return invalid("after", in_quotes(text) + " is not the ID of an event");
 }
@@ -110,7 +121,7 @@ Result<Nanos> period_of(const api::Request& request) {
                               format_duration(every_max));
 }
 
-Result<WatchOptions> parse_options(const api::Request& request, const StreamFormRow& form) {
+Result<WatchOptions> parse_options(const api::Request& request, StreamForm form) {
   std::vector<std::string> on;
   for (const auto& [name, value] : request.query) {
     if (name == "on") on.push_back(value);
@@ -120,9 +131,6 @@ Result<WatchOptions> parse_options(const api::Request& request, const StreamForm
   CONCLAVE_TRY_ASSIGN(options.selection, Selection::parse(on, filter));
   CONCLAVE_TRY_ASSIGN(options.after, resume_position_of(request));
   CONCLAVE_TRY_ASSIGN(options.every, period_of(request));
-  options.form = form.form;
-  if (options.form == StreamForm::text && request.has_parameter("ids"))
-    options.form = StreamForm::text_with_ids;
   const bool has_old = request.has_parameter("old");
   if (request.has_parameter("keys")) {
     if (has_old) return refuse("?keys and ?old exclude each other");
@@ -130,22 +138,19 @@ Result<WatchOptions> parse_options(const api::Request& request, const StreamForm
   } else if (has_old) {
     options.detail = Detail::both;
   }
-  options.has_snapshot = request.has_parameter("snapshot");
   options.ends = request.has_parameter("once");
-  options.identity = "stream";
+  if (!request.has_parameter("snapshot")) return options;
+  options.write_snapshot = [detail = options.detail, form](const PermittedRows& rows,
+                                                           const Selection& selection,
+                                                           ListOutput& output) {
+    return write_snapshot(rows, selection, detail, form, output);
+  };
+  options.snapshot_identity = "stream";
   on.push_back(filter);
-  on.push_back(std::to_string(static_cast<int>(options.form)));
+  on.push_back(std::to_string(static_cast<int>(form)));
   on.emplace_back(options.detail == Detail::name ? "keys" : "");
-  for (const std::string& part : on) options.identity.append(1, '\0').append(part);
+  for (const std::string& part : on) options.snapshot_identity.append(1, '\0').append(part);
   return options;
-}
-
-std::shared_ptr<ChangeFeed> feed_of(ServerContext& context) {
-  if (context.change_feed == nullptr) {
-    context.change_feed = std::make_shared<ChangeFeed>(context);
-    context.change_feed->start();
-  }
-  return context.change_feed;
 }
 
 }  // namespace
@@ -154,36 +159,32 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
                                    api::Request request, std::string) {
   const auto form = form_of(request);
   if (!form) co_return api::error_response(form.error());
-  auto options = parse_options(request, **form);
+  const bool has_ids = (*form)->form == StreamForm::text && request.has_parameter("ids");
+  const StreamForm encoding = has_ids ? StreamForm::text_with_ids : (*form)->form;
+  auto options = parse_options(request, encoding);
   if (!options) co_return api::error_response(options.error());
-  options->is_relayed = !requester.node_id.empty();
-  // A client that resumes needs no read index, unless this server may be behind.
-  const std::uint64_t revision = read_meta(whole_state(*context).rows()).revision;
-  if (!options->after || options->after->revision > revision || options->ends ||
-      !is_in_contact(context->replica)) {
-    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
-    if (!barrier && options->form == StreamForm::sse && !options->is_relayed) {
-      co_return api::failure_as_event(barrier.error().message);
-    }
-    if (!barrier) co_return api::error_response(barrier.error());
-  }
-  const auto allowed = look_as(*context, requester, [](MaySee) {});
-  if (!allowed) co_return api::error_response(allowed.error());
-  requester.audit = nullptr;  // It ends with the request.
+  const bool is_relayed = !requester.node_id.empty();
+  const bool hides_cut_off = is_relayed && !options->ends;
 
+  auto watcher = co_await begin_watch(context, std::move(requester), std::move(*options));
+  if (!watcher) {
+    // A browser reconnects only after a 200.
+    const bool is_event =
+        encoding == StreamForm::sse && !is_relayed && watcher.error().code != ErrorCode::denied;
+    co_return is_event ? api::failure_as_event(watcher.error().message)
+                       : api::error_response(watcher.error());
+  }
   api::Response response;
   response.content_type = (*form)->type;
   response.set_header("Cache-Control", "no-store");
   response.set_header("X-Accel-Buffering", "no");  // For nginx.
-  if (read_meta(whole_state(*context).rows()).feature_level < named_nodes_level) {
+  if (current_feature_level(*context) < named_nodes_level) {
     response.set_header("X-Conclave-Warning",
                         "events lack details at this cluster's feature level: run `conclave "
                         "operator feature-level -raise`");
   }
-  context->streams.add();
-  response.body = std::make_unique<FollowedChanges>(
-      context->loop, std::make_unique<Watcher>(*context, feed_of(*context), context->stream_gaps,
-                                               std::move(requester), std::move(*options)));
+  response.body = std::make_unique<FollowedChanges>(context->loop, std::move(*watcher), encoding,
+                                                    hides_cut_off);
   co_return response;
 }
 

@@ -9,12 +9,14 @@
 #include <string_view>
 #include <vector>
 
+#include "api/query/stream_position.h"
 #include "daemon/store/rows.h"
 #include "daemon/stream/kind.h"
-#include "daemon/stream/position.h"
 #include "daemon/tables/changes.h"
 
 namespace conclave::daemon {
+
+using api::StreamPosition;
 
 /// An object before or after a change.
 struct ObjectVersion {

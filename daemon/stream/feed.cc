@@ -57,6 +57,7 @@ void ChangeFeed::Listener::be_due() {
 }
 
 void ChangeFeed::start() {
+  if (std::exchange(is_started_, true)) return;
   on_changes(context_, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->plan();
   });

@@ -14,12 +14,12 @@
 #include <memory>
 #include <vector>
 
+#include "api/query/stream_position.h"
 #include "base/core/duration.h"
 #include "base/run/loop.h"
 #include "daemon/access/context.h"
 #include "daemon/access/topic_index.h"
 #include "daemon/stream/change.h"
-#include "daemon/stream/position.h"
 #include "daemon/stream/selection.h"
 
 namespace conclave::daemon {
@@ -72,7 +72,7 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
 
   /// `context` outlives this object.
   explicit ChangeFeed(AccessContext& context) : context_(context) {}
-  /// Begins to look at the state.
+  /// Subscribes to changes; later calls do nothing.
   void start();
 
   /// From now on he gets what comes after `since`, the newest revision of a snapshot that was
@@ -98,6 +98,7 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
                                                        &Listener::due_place_>,
                          boost::intrusive::constant_time_size<false>>
       due_;  ///< To be woken.
+  bool is_started_ = false;
   bool is_waking_ = false;
   std::uint64_t revision_ = 0;   ///< Handed out up to here.
   std::uint64_t acl_index_ = 0;  ///< Meta::acl_index as of then.

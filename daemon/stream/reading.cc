@@ -71,15 +71,18 @@ std::string first_key_after(StreamPosition position) {
 
 }  // namespace
 
-bool add_change(EventText& text, const std::shared_ptr<const ObjectChange>& change,
+bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& change,
                 const WatchFilter& filter) {
   const bool has_now = !change->is_erased() && follows(filter, *change, change->now());
   const bool had_before = follows(filter, *change, change->before());
   if (!has_now && !had_before) return true;
   const Detail detail =
       filter.detail == Detail::both && !had_before ? Detail::object : filter.detail;
-  return text.add(change, has_now ? Seen::set : Seen::gone, detail,
-                  name_asked_for(filter.selection, has_now ? change->now() : change->before()));
+  return batch.add(
+      {.change = change,
+       .sight = has_now ? Seen::set : Seen::gone,
+       .detail = detail,
+       .name = name_asked_for(filter.selection, has_now ? change->now() : change->before())});
 }
 
 StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
@@ -98,7 +101,7 @@ StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
 }
 
 StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const WatchFilter& filter,
-                            EventText& text) {
+                            EventBatch& batch) {
   StreamPosition through{span.until};
   NewestChanges newest(rows, filter);
   std::size_t looked_at = 0;
@@ -120,20 +123,15 @@ StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const 
     if (!is_named) return true;
     const auto change = ObjectChange::read(rows, key, row);
     if (span.only_newest && !newest.has(*change)) return true;
-    if (add_change(text, change, filter)) return true;
-    through = *text.through();
+    if (add_change(batch, change, filter)) return true;
+    through = batch.events.back().position;
     return false;
   });
-  text.end();
   return through;
 }
 
-std::uint64_t write_snapshot(const PermittedRows& rows, const Selection& selection, Detail detail,
-                             StreamForm form, ListOutput& output) {
-  const std::uint64_t revision = read_meta(rows).revision;
-  EventText text(form);
-  text.begin_snapshot();
-  output.text() += text.take();
+void visit_selected(const PermittedRows& rows, const Selection& selection, Detail detail,
+                    FunctionRef<void(const WatchEvent&)> visit) {
   for (const ObjectKind& kind : all_kinds()) {
     if (!selection.has_any(kind)) continue;
     std::string below = table_key(kind.table);
@@ -146,16 +144,12 @@ std::uint64_t write_snapshot(const PermittedRows& rows, const Selection& selecti
       const bool may_see = object->node().empty() ||
                            rows.check(api::Resource::node, api::Level::read, object->node());
       if (!may_see || !selection.has(kind, object->now())) return true;
-      text.add_object(*object, detail == Detail::both ? Detail::object : detail,
-                      name_asked_for(selection, object->now()));
-      output.text() += text.take();
-      output.settle();
+      visit({.change = object,
+             .detail = detail == Detail::both ? Detail::object : detail,
+             .name = name_asked_for(selection, object->now())});
       return true;
     });
   }
-  text.add_bookmark({revision});
-  output.text() += text.take();
-  return revision;
 }
 
 }  // namespace conclave::daemon

@@ -11,7 +11,7 @@
 #include "daemon/access/list_output.h"
 #include "daemon/access/permitted_rows.h"
 #include "daemon/store/rows.h"
-#include "daemon/stream/event_text.h"
+#include "daemon/stream/event_batch.h"
 #include "daemon/stream/selection.h"
 
 namespace conclave::daemon {
@@ -23,8 +23,8 @@ struct WatchFilter {
   MaySee may_see;
 };
 
-/// Adds the change if it concerns him. False: the text is full.
-bool add_change(EventText& text, const std::shared_ptr<const ObjectChange>& change,
+/// Adds the change if it concerns him. False: the batch is full.
+bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& change,
                 const WatchFilter& filter);
 
 /// Where to go on if one has everything up to `after`: there, unless changes after it are gone, or
@@ -42,14 +42,14 @@ struct ChangeSpan {
 /// Looked at in one go: a millisecond or two.
 inline constexpr std::size_t changes_read_max = 4096;
 
-/// Adds what concerns him, until the text is full or changes_read_max rows were looked at. Returns
+/// Adds what concerns him, until the batch is full or changes_read_max rows were looked at. Returns
 /// how far he has come: to the end of the span if nothing was left. Requires: next_known() is
 /// where it begins.
 StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const WatchFilter& filter,
-                            EventText& text);
+                            EventBatch& batch);
 
-/// Everything that he follows as it is now, with a bookmark at the end. Returns the revision.
-std::uint64_t write_snapshot(const PermittedRows& rows, const Selection& selection, Detail detail,
-                             StreamForm form, ListOutput& output);
+/// Visits every selected object as it is now, as if it had just been set.
+void visit_selected(const PermittedRows& rows, const Selection& selection, Detail detail,
+                    FunctionRef<void(const WatchEvent&)> visit);
 
 }  // namespace conclave::daemon

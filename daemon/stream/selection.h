@@ -3,12 +3,14 @@
 /// What somebody follows: a set of objects, by their kinds and names and by a filter expression. A
 /// change is about it if the object is in the set afterwards, or was before.
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/core/result.h"
 #include "daemon/access/interest.h"
+#include "daemon/access/key_range.h"
 #include "daemon/stream/change.h"
 #include "daemon/stream/kind.h"
 
@@ -22,6 +24,8 @@ class Selection {
   /// `on`: "kv", "kv:app/color", "kv:app/*"; none = everything. The filter accepts objects of each
   /// kind by their own members; a kind without them is left out.
   static Result<Selection> parse(const std::vector<std::string>& on, std::string_view filter);
+
+  static Selection of_keys(KeyRange range);
 
   /// By name. The filter is not asked.
   bool names(std::string_view subject) const;
@@ -42,6 +46,7 @@ class Selection {
 
   Interest interest_;
   std::vector<ChosenKind> kinds_;
+  std::optional<KeyRange> subjects_;  ///< Set: only these, although the interest may be wider.
 };
 
 }  // namespace conclave::daemon

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "daemon/access/cluster_state.h"
 #include "daemon/access/contact.h"
 #include "daemon/access/permissions.h"
 #include "daemon/access/read.h"
@@ -20,8 +21,7 @@ struct WriteSnapshot {
   std::shared_ptr<const WatchOptions> options;
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
-    return {.index =
-                write_snapshot(rows, options->selection, options->detail, options->form, output)};
+    return {.index = options->write_snapshot(rows, options->selection, output)};
   }
 };
 
@@ -41,34 +41,29 @@ class Watcher::LargeSnapshot final : public Subscriber {
   Watcher& watcher_;
 };
 
-Watcher::Watcher(AccessContext& context, std::shared_ptr<ChangeFeed> feed, Counter& gaps,
-                 Requester requester, WatchOptions options)
+Watcher::Watcher(AccessContext& context, Requester requester, WatchOptions options)
     : context_(context),
-      feed_(std::move(feed)),
-      gaps_(gaps),
+      feed_(context.service<ChangeFeed>(context)),
       requester_(std::move(requester)),
       options_(std::make_shared<const WatchOptions>(std::move(options))),
-      needs_snapshot_(options_->has_snapshot && !options_->after) {
-  position_ =
-      options_->after.value_or(StreamPosition{read_meta(whole_state(context).rows()).revision});
+      needs_snapshot_(options_->write_snapshot != nullptr && !options_->after) {
+  position_ = options_->after.value_or(StreamPosition{current_revision(context)});
   window_ = position_.revision;
+  feed_->start();
 }
 
 Watcher::~Watcher() {
   if (has_joined()) feed_->leave(*this);
 }
 
-std::string Watcher::next() {
+EventBatch Watcher::next() {
   if (is_over_) return {};
   if (needs_snapshot_) return next_of_snapshot();
-  if (is_cut_off(context_.replica)) {
-    std::string error = end_with(cut_off_error());
-    return options_->is_relayed && !options_->ends ? std::string() : error;
-  }
+  if (is_cut_off(context_.replica)) return end_with(cut_off_error());
   if (next_window_at_ > Nanos{} && context_.clock.boot_now() < next_window_at_) return {};
   const bool may_have_news = std::exchange(has_news_, false);
   if (has_joined() && has_all_ && !may_have_news && !is_bookmark_due()) return {};
-  EventText text(options_->form);
+  EventBatch batch;
   const auto looked = look_as(context_, requester_, [&](MaySee may_see) {
     const WatchFilter filter{options_->selection, options_->detail, may_see};
     if (has_joined() && is_dropped()) {
@@ -76,46 +71,47 @@ std::string Watcher::next() {
       feed_->leave(*this);
     }
     if (has_joined()) {
-      take_news(filter, text);
+      take_news(filter, batch);
     } else {
-      read_on(filter, text);
+      read_on(filter, batch);
     }
   });
   if (!looked) return end_with(looked.error());
-  if (has_all_) add_bookmark(text);
-  return text.take();
+  if (has_all_) add_bookmark(batch);
+  return batch;
 }
 
-void Watcher::take_news(const WatchFilter& filter, EventText& text) {
+void Watcher::take_news(const WatchFilter& filter, EventBatch& batch) {
   while (const auto change = front()) {
-    has_all_ = add_change(text, change, filter);
+    has_all_ = add_change(batch, change, filter);
     if (!has_all_) {
-      position_ = *text.through();
+      position_ = batch.events.back().position;
       return;
     }
     pop_front();
   }
-  text.end();
   position_ = through();
   has_all_ = true;
 }
 
-void Watcher::read_on(const WatchFilter& filter, EventText& text) {
+void Watcher::read_on(const WatchFilter& filter, EventBatch& batch) {
   const ReadSnapshot snapshot = whole_state(context_);
   const std::uint64_t revision = read_meta(snapshot.rows()).revision;
   has_all_ = false;
   const StreamPosition known = next_known(snapshot.rows(), position_);
   if (known != position_) {
-    gaps_.add();
-    text.add_gap(position_, known, !options_->has_snapshot);
+    context_.watch_gaps.add();
+    batch.gap = {.after = position_,
+                 .through = known,
+                 .snapshot_follows = options_->write_snapshot != nullptr};
     position_ = known;
-    needs_snapshot_ = options_->has_snapshot;
+    needs_snapshot_ = options_->write_snapshot != nullptr;
     return;
   }
   const bool collects = options_->every > Nanos{};
   if (!collects || position_ >= StreamPosition{window_}) window_ = revision;
   const ChangeSpan span{.after = position_, .until = window_, .only_newest = collects};
-  position_ = read_changes(snapshot.rows(), span, filter, text);
+  position_ = read_changes(snapshot.rows(), span, filter, batch);
   has_all_ = position_ == StreamPosition{window_};
   if (!has_all_ || options_->ends) return;
   if (collects) {
@@ -129,13 +125,13 @@ bool Watcher::is_bookmark_due() const {
   return !heard_at_ || context_.clock.boot_now() - *heard_at_ >= bookmark_period;
 }
 
-void Watcher::add_bookmark(EventText& text) {
-  const bool is_wanted = !heard_at_ || (text.is_empty() && is_bookmark_due());
+void Watcher::add_bookmark(EventBatch& batch) {
+  const bool is_wanted = !heard_at_ || (batch.is_empty() && is_bookmark_due());
   // It says that all is well. A stream that ends has just had its turn to read.
   is_bookmark_withheld_ = is_wanted && !options_->ends && !is_in_contact(context_.replica);
   if (is_bookmark_withheld_) return;
-  if (is_wanted) text.add_bookmark(position_);
-  if (!text.is_empty()) heard_at_ = context_.clock.boot_now();
+  if (is_wanted) batch.progress = position_;
+  if (!batch.is_empty()) heard_at_ = context_.clock.boot_now();
   is_over_ = options_->ends;
 }
 
@@ -159,19 +155,19 @@ void Watcher::begin_snapshot() {
   }
   large_ = std::make_unique<LargeSnapshot>(*this);
   subscribe(context_, *large_,
-            {.identity = options_->identity,
+            {.identity = options_->snapshot_identity,
              .interest = {},
              .query = PermittedQuery(context_, requester_, query)},
             {}, true);
   large_->await_next();
 }
 
-std::string Watcher::next_of_snapshot() {
+EventBatch Watcher::next_of_snapshot() {
   if (!snapshot_ && !large_) begin_snapshot();
   if (!snapshot_) return {};
   if (snapshot_->error) return end_with(*snapshot_->error);
   const auto& [text, file] = snapshot_->body;
-  const Result<std::string> piece =
+  Result<std::string> piece =
       file ? file->read(sent_, piece_bytes) : text->substr(sent_, piece_bytes);
   if (!piece) return end_with(piece.error());
   sent_ += piece->size();
@@ -185,14 +181,31 @@ std::string Watcher::next_of_snapshot() {
     snapshot_ = nullptr;
     large_ = nullptr;
   }
-  return *piece;
+  EventBatch batch;
+  batch.snapshot = std::move(*piece);
+  return batch;
 }
 
-std::string Watcher::end_with(const Error& error) {
+EventBatch Watcher::end_with(const Error& error) {
   is_over_ = true;
-  EventText text(options_->form);
-  text.add_error(error.message);
-  return text.take();
+  EventBatch last;
+  last.error = error;
+  return last;
+}
+
+Task<Result<std::unique_ptr<Watcher>>> begin_watch(AccessContext* context, Requester requester,
+                                                   WatchOptions options) {
+  // A client that resumes needs no read barrier, unless this server may be behind.
+  if (!options.after || options.after->revision > current_revision(*context) || options.ends ||
+      !is_in_contact(context->replica)) {
+    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+    if (!barrier) co_return std::unexpected(barrier.error());
+  }
+  const auto allowed = look_as(*context, requester, [](MaySee) {});
+  if (!allowed) co_return std::unexpected(allowed.error());
+  requester.audit = nullptr;  // The entry ends with the request.
+  context->watches_begun.add();
+  co_return std::make_unique<Watcher>(*context, std::move(requester), std::move(options));
 }
 
 }  // namespace conclave::daemon

@@ -19,27 +19,28 @@
 #include "daemon/access/context.h"
 #include "daemon/access/evaluation.h"
 #include "daemon/access/requester.h"
-#include "daemon/stream/event_text.h"
+#include "daemon/stream/event_batch.h"
 #include "daemon/stream/feed.h"
 #include "daemon/stream/reading.h"
 #include "daemon/stream/selection.h"
 
 namespace conclave::daemon {
 
+/// Encodes the selected objects (visit_selected() in reading.h) and returns the revision of the
+/// rows. May run on another thread.
+using SnapshotEncoder = std::function<std::uint64_t(
+    const PermittedRows& rows, const Selection& selection, ListOutput& output)>;
+
 struct WatchOptions {
   Selection selection;
-  StreamForm form = StreamForm::json;
   Detail detail = Detail::object;
-  std::optional<StreamPosition> after;  ///< Nothing: he begins now.
-  /// He gets everything as it is first, and again whenever changes are lost to him.
-  bool has_snapshot = false;
-  bool ends = false;  ///< When he has everything that there is.
-  /// For an agent. If this server is cut off, the stream ends without an error event, so that the
-  /// agent goes on at another server.
-  bool is_relayed = false;
-  /// Not zero: he gets the changes of so much time together, and the last one of each object only.
+  std::optional<StreamPosition> after = std::nullopt;  ///< nullopt: begin now.
+  bool ends = false;                                   ///< End when the watcher has caught up.
+  /// Not zero: deliver once in each such period, and only the last change of each object.
   Nanos every{};
-  std::string identity;  ///< The same for those with the same selection, form and detail.
+  /// Set: send a snapshot first, unless `after` is set, and again after each gap.
+  SnapshotEncoder write_snapshot = nullptr;
+  std::string snapshot_identity = {};  ///< Equal for watchers that can share a snapshot.
 };
 
 class Watcher final : public ChangeFeed::Listener {
@@ -47,14 +48,12 @@ class Watcher final : public ChangeFeed::Listener {
   /// While nothing concerns him, he is told so often how far he has come.
   static constexpr Nanos bookmark_period = std::chrono::seconds(10);
 
-  /// Requires: this server has applied everything that the requester may know of. `gaps` counts how
-  /// often changes were lost.
-  Watcher(AccessContext& context, std::shared_ptr<ChangeFeed> feed, Counter& gaps,
-          Requester requester, WatchOptions options);
+  /// Use begin_watch().
+  Watcher(AccessContext& context, Requester requester, WatchOptions options);
   ~Watcher() override;
 
-  /// What comes next; "" = there is nothing now.
-  std::string next();
+  /// Empty if there is nothing now.
+  EventBatch next();
   /// Nothing comes after what next() has returned.
   bool is_over() const { return is_over_; }
   /// After next() has returned nothing: when to ask again. Zero: there is more to look at. Asking
@@ -72,16 +71,15 @@ class Watcher final : public ChangeFeed::Listener {
     if (told_) told_();
   }
   void begin_snapshot();
-  std::string next_of_snapshot();
-  void take_news(const WatchFilter& filter, EventText& text);
-  void read_on(const WatchFilter& filter, EventText& text);
+  EventBatch next_of_snapshot();
+  void take_news(const WatchFilter& filter, EventBatch& batch);
+  void read_on(const WatchFilter& filter, EventBatch& batch);
   bool is_bookmark_due() const;
-  void add_bookmark(EventText& text);
-  std::string end_with(const Error& error);
+  void add_bookmark(EventBatch& batch);
+  EventBatch end_with(const Error& error);
 
   AccessContext& context_;
   const std::shared_ptr<ChangeFeed> feed_;
-  Counter& gaps_;
   const Requester requester_;
   const std::shared_ptr<const WatchOptions> options_;
   std::function<void()> told_;
@@ -100,5 +98,9 @@ class Watcher final : public ChangeFeed::Listener {
   std::uint64_t sent_ = 0;                ///< Bytes of it.
   std::unique_ptr<LargeSnapshot> large_;  ///< While it is made elsewhere.
 };
+
+/// Waits until this server is current enough, and checks the requester's token.
+Task<Result<std::unique_ptr<Watcher>>> begin_watch(AccessContext* context, Requester requester,
+                                                   WatchOptions options);
 
 }  // namespace conclave::daemon

@@ -38,10 +38,10 @@ constexpr std::string_view deregister_usage =
       $ conclave services deregister -id=web
       $ conclave services deregister web.json)";
 
-using Definitions = std::vector<ServiceDefinition>;
+using ServiceDefinitions = std::vector<ServiceDefinition>;
 
 /// Reads files as the agent reads its configuration, and ignores everything except services.
-Result<Definitions> read_files(const std::vector<std::string>& names, Terminal& terminal) {
+Result<ServiceDefinitions> read_files(const std::vector<std::string>& names, Terminal& terminal) {
   Settings settings;
   for (const std::string& name : names) {
     if (name != "-") {
@@ -54,7 +54,7 @@ Result<Definitions> read_files(const std::vector<std::string>& names, Terminal& 
   for (const std::string& warning : settings.warnings()) {
     terminal.err << "Warning: " << warning << "\n";
   }
-  Definitions services;
+  ServiceDefinitions services;
   for (const Definition& definition : settings.definitions()) {
     if (definition.kind != "service") continue;
     CONCLAVE_TRY_ASSIGN(const ServiceDefinition service, read_service(definition));
@@ -167,7 +167,8 @@ int run_services_register(Terminal& terminal, const Arguments& arguments) {
   }
   const auto given = service_of_flags(*command.flags);
   if (!given) return complain(terminal, printable("Error: " + given.error().message));
-  auto services = by_flags ? Result<Definitions>(Services{*given}) : read_files(files, terminal);
+  auto services = by_flags ? Result<ServiceDefinitions>(ServiceDefinitions{*given})
+                           : read_files(files, terminal);
   if (!services) return complain(terminal, printable("Error: " + services.error().message));
   for (ServiceDefinition& service : *services) {
     if (!by_flags) fill_in(*given, service);

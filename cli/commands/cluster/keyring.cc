@@ -66,7 +66,7 @@ Result<std::string> send_change(const AgentClient& client, const Change& change,
   }
 }
 
-int list(Terminal& terminal, const AgentClient& client, bool primary) {
+int list_keys(Terminal& terminal, const AgentClient& client, bool primary) {
   terminal.out << (primary ? "==> Gathering installed primary encryption keys...\n"
                            : "==> Gathering installed encryption keys...\n");
   const auto rings = client.get<std::vector<api::Keyring>>("/v1/operator/keyring");
@@ -105,7 +105,7 @@ int run_keyring(Terminal& terminal, const Arguments& arguments) {
     const auto done = send_change(*command.client, change, *key);
     return done ? exit_ok : keyring_failed(terminal, done.error());
   }
-  return list(terminal, *command.client, command.flags->is_on("list-primary"));
+  return list_keys(terminal, *command.client, command.flags->is_on("list-primary"));
 }
 
 }  // namespace conclave::cli

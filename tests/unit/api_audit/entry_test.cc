@@ -8,6 +8,7 @@
 
 #include "api/codec/json_value.h"
 #include "api/http/message.h"
+#include "api/rest/audited.h"
 
 namespace conclave::api {
 namespace {
@@ -21,11 +22,16 @@ Request request(Method method, std::string method_text, std::string path) {
   return made;
 }
 
-Response response(int status, std::string body = {}) {
+AuditResult response(int status, std::string body = {}) {
   Response made;
   made.status = status;
   made.body = std::move(body);
-  return made;
+  return audit_result_of(made);
+}
+
+AuditEntry begin_audit_entry(const Request& asked, Nanos now) {
+  const std::string endpoint = audited_path(asked.path);
+  return audit_entry_of(call_of(asked, endpoint), now);
 }
 
 bool has_line(const Request& asked, int status) {

@@ -2,9 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "api/rest/loop_delay.h"
+#include "api/admission/loop_delay.h"
+#include "api/admission/request_limits.h"
+#include "api/rest/audited.h"
 #include "api/rest/origins.h"
-#include "api/rest/request_limits.h"
 #include "api/rest/urgency.h"
 #include "base/run/sleep.h"
 
@@ -26,7 +27,7 @@ class Limits : public testing::Test {
   /// How many of so many are answered.
   int answered(const Request& asked, int count, Nanos now) {
     int answers = 0;
-    for (int n = 0; n < count; ++n) answers += limits.refuse(asked, now) ? 0 : 1;
+    for (int n = 0; n < count; ++n) answers += limits.refuse(call_of(asked, {}), now) ? 0 : 1;
     return answers;
   }
   std::string exceeded(const std::string& type) const {
@@ -55,7 +56,7 @@ TEST_F(Limits, answer_ten_seconds_worth_at_once_and_then_the_rate) {
   EXPECT_EQ(answered(read, 1000, 100s), 100);
   EXPECT_EQ(answered(write, 1000, 100s), 20);
   EXPECT_EQ(answered(read, 1000, 101s), 10);
-  const auto refusal = limits.refuse(write, 101s + 900ms);
+  const auto refusal = limits.refuse(call_of(write, {}), 101s + 900ms);
   EXPECT_FALSE(refusal.has_value());  // One of the two of this second.
   EXPECT_EQ(exceeded("global/write"), "980");
 }
@@ -63,8 +64,10 @@ TEST_F(Limits, answer_ten_seconds_worth_at_once_and_then_the_rate) {
 TEST_F(Limits, say_when_to_come_again) {
   limits.configure({.mode = LimitMode::enforcing, .address = {.writes = 1}});
   EXPECT_EQ(answered(write, 1000, 100s), 10);
-  const auto refusal = limits.refuse(write, 100s);
-  ASSERT_TRUE(refusal.has_value());
+  const auto refused = limits.refuse(call_of(write, {}), 100s);
+  ASSERT_TRUE(refused.has_value());
+  EXPECT_EQ(refused->error.reason, Reason::rate_limited);
+  const auto refusal = std::optional(refusal_response(*refused));
   EXPECT_EQ(refusal->status, 429);
   EXPECT_EQ(refusal->headers.at(0).name, "Retry-After");
   EXPECT_EQ(refusal->headers.at(0).value, "1");

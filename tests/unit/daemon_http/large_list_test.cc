@@ -88,12 +88,12 @@ TEST_F(LargeListTest, takes_every_form) {
 TEST_F(LargeListTest, blocks_until_something_below_it_changes) {
   const std::string target = fmt::format("/v1/kv/big/?recurse&index={}", 2 + keys);
   const auto waiting = wait_for(target);
-  for (int barrier = 0; barrier < 10; ++barrier) settle();
+  for (int round = 0; round < 10; ++round) settle();
   set("elsewhere", "x");
-  for (int barrier = 0; barrier < 10; ++barrier) settle();
+  for (int round = 0; round < 10; ++round) settle();
   EXPECT_FALSE(waiting->answer.has_value());
   set("big/0007", "changed");
-  for (int barrier = 0; barrier < 10; ++barrier) settle();
+  for (int round = 0; round < 10; ++round) settle();
   ASSERT_TRUE(waiting->answer.has_value());
   EXPECT_EQ(waiting->answer->index(), 4u + keys);
   EXPECT_EQ(waiting->answer->body, in_parts());

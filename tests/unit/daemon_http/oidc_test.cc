@@ -1,4 +1,4 @@
-#include "daemon/http/oidc.h"
+#include "daemon/acl/oidc.h"
 
 #include <gtest/gtest.h>
 

@@ -178,7 +178,7 @@ class OperatorTest : public ServerTest {
       *out = co_await router->handle(std::move(asked));
     };
     context().loop.spawn("test", keep(&router_, std::move(request), &response));
-    for (int barrier = 0; barrier < 1000 && !response; ++barrier) settle();
+    for (int round = 0; round < 1000 && !response; ++round) settle();
     EXPECT_TRUE(response.has_value()) << target;
     return response ? flatten(std::move(*response)) : Answer{};
   }
@@ -188,11 +188,11 @@ class OperatorTest : public ServerTest {
   FakeRpc rpc_;
   FollowingReplica following_{replica_};
   LeaderForwarder forwarder_{context().loop, context().loop, following_, rpc_, Nanos{0}};
-  ServerContext context_{{context().loop, context().replica, context().reader, context().hub,
-                          context().clock, context().metrics, context().settings, Rng(1)},
-                         context().renewals,
-                         operations_,
-                         forwarder_};
+  ServerContext context_{
+      {context().loop, context().replica, context().reader, context().hub, context().clock,
+       context().metrics, context().settings, Rng(1), context().renewals},
+      operations_,
+      forwarder_};
   api::Router router_{api::RouterOptions{}};
   RouterUpstream leader_{router_};
 };

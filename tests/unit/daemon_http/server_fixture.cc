@@ -164,8 +164,8 @@ struct ServerTest::Parts {
                     [this](std::function<void()> step) { loop.post(std::move(step)); }),
         hub(loop, reader, large_reads, metrics),
         forwarder(loop, loop, test.replica_, rpc, Nanos{0}),
-        context{{loop, test.replica_, reader, hub, system_clock(), metrics, test.settings_, Rng(1)},
-                renewals,
+        context{{loop, test.replica_, reader, hub, system_clock(), metrics, test.settings_, Rng(1),
+                 renewals},
                 cluster,
                 forwarder},
         router(api::RouterOptions{}) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
+#include "daemon/http/event_text.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {
@@ -32,11 +33,11 @@ class Reading : public Machine {
     const auto may_see = [&](std::string_view, std::string_view row, std::string_view) {
       return !row.contains(asked.hidden);
     };
-    EventText text(asked.form);
+    EventBatch batch;
     position = read_changes(
         rows, {.after = position, .until = revision(), .only_newest = asked.only_newest},
-        {*selection, asked.detail, may_see}, text);
-    return text.take();
+        {*selection, asked.detail, may_see}, batch);
+    return event_text(std::move(batch), asked.form);
   }
   std::string snapshot(const Asked& asked) {
     const auto selection = Selection::parse(asked.on, asked.filter);
@@ -71,7 +72,7 @@ TEST_F(Reading, ids_say_whether_more_of_a_transaction_follows) {
   const StreamPosition before = position;
   EXPECT_EQ(read({}), id() + "-0 kv set a\n" + id() + "-1 kv set b\n" + id() + " kv set c\n");
   // Who has lost his connection in the middle gets the rest.
-  position = *parse_position(id() + "-0");
+  position = *api::parse_position(id() + "-0");
   EXPECT_EQ(read({}), id() + "-1 kv set b\n" + id() + " kv set c\n");
   // What he did not ask for does not follow.
   position = before;
@@ -205,7 +206,7 @@ TEST_F(Reading, long_texts_come_in_parts_without_a_gap) {
   std::string names;
   int parts = 0;
   for (std::string part; !(part = read({.form = StreamForm::json})).empty(); ++parts) {
-    EXPECT_LT(part.size(), 2 * EventText::bytes_max);
+    EXPECT_LT(part.size(), 2 * EventBatch::bytes_max);
     for (std::size_t at = 0; (at = part.find("\"Name\":\"", at)) != std::string::npos; ++at) {
       names += part[at + 8];
     }
@@ -228,7 +229,7 @@ TEST_F(Reading, many_changes_are_looked_at_in_slices) {
 TEST_F(Reading, a_gap_is_noticed) {
   MemoryRows state;
   state.put(meta_key(), api::encode_record(Meta{.revision = 100, .changes_floor = 50}));
-  const auto next = [&](StreamPosition after) { return to_text(next_known(state, after)); };
+  const auto next = [&](StreamPosition after) { return api::to_text(next_known(state, after)); };
   const auto check = [&] {
     EXPECT_EQ(next({49}), "50");
     EXPECT_EQ(next({50, 3}), "50");

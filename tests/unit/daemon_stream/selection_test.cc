@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "daemon/stream/position.h"
+#include "api/query/stream_position.h"
 
 namespace conclave::daemon {
 namespace {
@@ -66,12 +66,12 @@ TEST(Selection, only_rows_below_a_common_prefix_are_looked_at) {
 }
 
 TEST(StreamPosition, texts) {
-  EXPECT_EQ(to_text({42}), "42");
-  EXPECT_EQ(to_text({42, 3}), "42-3");
-  EXPECT_EQ(parse_position("42"), StreamPosition{42});
-  EXPECT_EQ(parse_position("42-3"), (StreamPosition{42, 3}));
+  EXPECT_EQ(api::to_text({42}), "42");
+  EXPECT_EQ(api::to_text({42, 3}), "42-3");
+  EXPECT_EQ(api::parse_position("42"), StreamPosition{42});
+  EXPECT_EQ(api::parse_position("42-3"), (StreamPosition{42, 3}));
   for (const char* wrong : {"", "-", "42-", "-3", "4x", "42-4294967295", "42-3-1"}) {
-    EXPECT_EQ(parse_position(wrong), std::nullopt) << wrong;
+    EXPECT_EQ(api::parse_position(wrong), std::nullopt) << wrong;
   }
   EXPECT_LT((StreamPosition{42, 3}), StreamPosition{42});
 }

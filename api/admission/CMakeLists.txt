@@ -1,0 +1,2 @@
+conclave_library(
+  DEPS base_core base_run api_audit fmt::fmt)

@@ -1,0 +1,65 @@
+#pragma once
+
+/// The one gate for client requests of every protocol: overload shedding, rate limits and the audit
+/// log. One object for each loop and listener; loop thread only.
+
+#include <memory>
+#include <optional>
+
+#include "api/admission/call.h"
+#include "api/admission/loop_delay.h"
+#include "api/admission/request_limits.h"
+#include "api/audit/audit_log.h"
+#include "base/run/loop.h"
+
+namespace conclave::api {
+
+/// `now` is Unix time.
+AuditEntry audit_entry_of(const Call& call, Nanos now);
+
+/// A request's entry in the audit log, from admission until its result is known.
+class AuditScope {
+ public:
+  AuditScope() = default;
+  AuditScope(AuditLog& log, AuditEntry entry)
+      : log_(&log), entry_(std::make_unique<AuditEntry>(std::move(entry))) {}
+
+  /// nullptr: nothing is audited. The address is stable when the scope moves.
+  AuditEntry* entry() const { return entry_.get(); }
+  /// Writes the line if the request needs one, and waits for enforced sinks.
+  Task<void> finish(AuditResult result) const;
+  /// The same without waiting.
+  void finish_now(const AuditResult& result) const;
+
+ private:
+  std::optional<std::string> line(const AuditResult& result) const;
+
+  AuditLog* log_ = nullptr;
+  std::unique_ptr<AuditEntry> entry_;
+};
+
+struct Admitted {
+  std::optional<Refusal> refusal;  ///< Set: answer with this, and do nothing else.
+  AuditScope audit;                ///< To be finished after a refusal, too.
+};
+
+/// Uses the audit log and the limits that the process had when it was constructed.
+class Admission {
+ public:
+  Admitted admit(const Call& call) const;
+  /// True: admit() would neither refuse nor audit anything, so the caller may skip it.
+  bool admits_all() const {
+    return audit_ == nullptr && delay_.takes_all() && (limits_ == nullptr || !limits_->is_on());
+  }
+  /// Call it for every request: overload is measured only while requests arrive.
+  void note_request(const Executor& here) { delay_.note_request(here); }
+
+ private:
+  std::optional<Refusal> refuse(const Call& call) const;
+
+  AuditLog* const audit_ = AuditLog::of_process();
+  RequestLimits* const limits_ = RequestLimits::of_process();
+  LoopDelay delay_;
+};
+
+}  // namespace conclave::api

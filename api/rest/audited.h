@@ -1,0 +1,25 @@
+#pragma once
+
+/// HTTP requests and responses in the terms of admission (api/admission/admission.h).
+
+#include <string>
+
+#include "api/admission/admission.h"
+#include "api/http/message.h"
+#include "base/run/loop.h"
+
+namespace conclave::api {
+
+/// The path, with secrets hidden.
+std::string audited_path(std::string_view path);
+/// Every write is audited except heartbeats: renewals of sessions, locks and tasks, and TTL checks.
+/// The result refers to both arguments.
+Call call_of(const Request& request, std::string_view endpoint);
+
+Response refusal_response(const Refusal& refusal);
+AuditResult audit_result_of(const Response& response);
+
+/// Runs `work`, and then finishes the scope with its response.
+Task<Response> audited(AuditScope scope, Task<Response> work);
+
+}  // namespace conclave::api

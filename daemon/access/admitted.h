@@ -1,0 +1,53 @@
+#pragma once
+
+/// How a protocol runs a client's request: admitted() applies overload shedding, rate limits,
+/// routing by datacenter and the audit log. HTTP's router also runs on agents, so it uses
+/// api::Admission and route() directly.
+
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "api/admission/admission.h"
+#include "base/core/result.h"
+#include "daemon/access/context.h"
+#include "daemon/access/requester.h"
+
+namespace conclave::daemon {
+
+/// What a protocol says about one request. The texts are for the audit log.
+struct Operation {
+  api::Urgency urgency = api::Urgency::read;
+  bool writes = false;
+  std::string event_type;  ///< One for each protocol.
+  std::string name;        ///< "Put"
+  std::string target;      ///< A key or a path; never a secret.
+};
+
+/// Whether this server answers for the requester's datacenter; else Reason::no_such_datacenter.
+Result<void> route(const AccessContext& context, const Requester& requester);
+
+// The steps of admitted().
+api::Admitted admit(AccessContext& context, const Requester& requester, const Operation& operation);
+/// `error`: nullptr = success.
+api::AuditResult audit_result_of(const Error* error);
+
+/// Calls `work(const Requester*)`, which returns a Task<Result<T>>, unless the request is refused.
+/// Returns when the audit line is written.
+template <class Work>
+std::invoke_result_t<Work&, const Requester*> admitted(AccessContext* context, Requester requester,
+                                                       Operation operation, Work work) {
+  using Answer = typename std::invoke_result_t<Work&, const Requester*>::value_type;
+  const api::Admitted admission = admit(*context, requester, operation);
+  requester.audit = admission.audit.entry();
+  Answer answer = fail(ErrorCode::failed, {});
+  if (admission.refusal) {
+    answer = std::unexpected(admission.refusal->error);
+  } else {
+    answer = co_await work(&requester);
+  }
+  co_await admission.audit.finish(audit_result_of(answer ? nullptr : &answer.error()));
+  co_return answer;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,35 @@
+#pragma once
+
+/// Facts about the cluster as a whole, as far as this server has applied the log. The functions
+/// without a requester return what any client may know.
+
+#include <cstdint>
+#include <string>
+
+#include "api/model/autopilot.h"
+#include "api/model/history.h"
+#include "base/core/result.h"
+#include "daemon/access/context.h"
+#include "daemon/access/requester.h"
+#include "daemon/access/restored_access.h"
+#include "daemon/read/usage_read.h"
+
+namespace conclave::daemon {
+
+std::uint64_t current_revision(const AccessContext& context);
+std::uint64_t current_feature_level(const AccessContext& context);
+
+bool has_ca_root(const AccessContext& context);
+/// PEM of the CAs that certify nodes, the signing one first; "" in an open cluster.
+std::string node_ca_bundle(const AccessContext& context);
+
+// These need `operator:read`.
+Result<api::AutopilotConfig> read_autopilot_config(AccessContext& context,
+                                                   const Requester& requester);
+Result<api::HistoryConfig> read_history_config(AccessContext& context, const Requester& requester);
+Result<UsageRead> read_cluster_usage(AccessContext& context, const Requester& requester);
+
+/// What a restore keeps of the present cluster. Needs `acl:write`.
+Result<RestoreTarget> read_restore_target(AccessContext& context, const Requester& requester);
+
+}  // namespace conclave::daemon

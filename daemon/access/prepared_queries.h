@@ -1,0 +1,29 @@
+#pragma once
+
+/// Prepared queries. As in Consul, knowing the ID or name of a query is the permission to run it.
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "api/model/prepared_query.h"
+#include "daemon/access/context.h"
+#include "daemon/access/permitted_rows.h"
+#include "daemon/access/requester.h"
+
+namespace conclave::daemon {
+
+struct ResolvedQuery {
+  std::optional<api::PreparedQuery> query;  ///< With its template filled in; nullopt: not found.
+  std::uint64_t index = 0;                  ///< Of all prepared queries.
+};
+/// The result holds the query's token: show it only after a permission check.
+Result<ResolvedQuery> resolve_prepared_query(const AccessContext& context,
+                                             std::string_view id_or_name);
+
+/// Evaluates with the query's token if it has one, else with the requester's.
+Evaluation evaluate_for_query(AccessContext& context, const Requester& requester,
+                              const api::PreparedQuery& query,
+                              FunctionRef<Evaluation(const PermittedRows&)> ask);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,22 @@
+#pragma once
+
+/// Sessions, for every protocol. They are created and destroyed by commit() (write.h).
+
+#include <string>
+
+#include "api/model/kv.h"
+#include "base/core/result.h"
+#include "daemon/access/context.h"
+#include "daemon/access/requester.h"
+
+namespace conclave::daemon {
+
+/// The requester needs `session:write` on the session's node. An unknown session passes.
+Result<void> check_session_permission(AccessContext& context, const Requester& requester,
+                                      const std::string& id);
+
+/// Restarts the session's TTL and returns the session. Reason::session_not_found if it has ended.
+Task<Result<api::Session>> renew_session(AccessContext* context, const Requester* requester,
+                                         std::string id);
+
+}  // namespace conclave::daemon

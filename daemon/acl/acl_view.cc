@@ -1,0 +1,109 @@
+#include "daemon/acl/acl_view.h"
+
+#include <chrono>
+#include <utility>
+#include <variant>
+
+#include "api/acl/built_in.h"
+#include "api/audit/entry.h"
+#include "base/run/sleep.h"
+#include "daemon/access/grants.h"
+#include "daemon/access/permissions.h"
+#include "daemon/access/read.h"
+#include "daemon/access/write.h"
+#include "daemon/tables/acl.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// A change is made anew so often when others are faster.
+constexpr int change_tries = 32;
+
+Result<api::SharedGrant> caller_of(const AccessContext& context, const Requester& requester,
+                                   const ReadRows& rows, AclNeed need) {
+  CONCLAVE_TRY_ASSIGN(api::SharedGrant caller,
+                      grant_of(rows, requester.token, context.settings->grant_settings(),
+                               context.clock.wall_now()));
+  if (requester.audit != nullptr) requester.audit->accessor_id = caller->accessor_id;
+  if (need != AclNeed::nothing) {
+    const auto level = need == AclNeed::read ? api::Level::read : api::Level::write;
+    CONCLAVE_TRY(caller->check(api::Resource::acl, level));
+  }
+  return caller;
+}
+
+Result<WriteAcl> prepare(const AccessContext& context, const Requester& requester, AclNeed need,
+                         const AclChange& change) {
+  Result<WriteAcl> body;
+  CONCLAVE_TRY(
+      read_acl(context, requester, need, [&](const AclView& view) { body = change(view); }));
+  return body;
+}
+
+/// Makes the objects look as a read would return them.
+void complete_written(const ReadRows& rows, WriteAcl& written, std::uint64_t revision) {
+  for (api::AclObject& object : written.objects) {
+    std::visit(
+        [&](auto& one) {
+          if (one.create_index == 0) one.create_index = revision;
+          one.modify_index = revision;
+          if constexpr (requires { one.policies; }) complete_links(rows, one);
+        },
+        object);
+  }
+}
+
+}  // namespace
+
+Result<void> read_acl(const AccessContext& context, const Requester& requester, AclNeed need,
+                      FunctionRef<void(const AclView&)> read) {
+  const ReadSnapshot snapshot = whole_state(context);
+  CONCLAVE_TRY_ASSIGN(const auto caller, caller_of(context, requester, snapshot.rows(), need));
+  read({.rows = snapshot.rows(),
+        .caller = *caller,
+        .secret = requester.token,
+        .context = context,
+        .now = context.clock.wall_now()});
+  return {};
+}
+
+Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* requester, AclNeed need,
+                                  AclChange change) {
+  for (int tries = 0; tries < change_tries; ++tries) {
+    // The leader may be writing the built-in policies and tokens just now.
+    if (tries > change_tries / 2) co_await sleep_for(context->loop, std::chrono::milliseconds(100));
+    const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
+    if (!barrier) co_return std::unexpected(barrier.error());
+    auto body = prepare(*context, *requester, need, change);
+    if (!body) co_return std::unexpected(body.error());
+    if (body->objects.empty() && body->removed.empty()) co_return std::move(*body);
+    // Who may do it was decided above: logins and the bootstrap are for those without a right.
+    const auto outcome =
+        co_await commit_decided(context, requester, {.body = *body, .request_id = {}});
+    if (!outcome) co_return std::unexpected(outcome.error());
+    if (!outcome->done) continue;
+    complete_written(whole_state(*context).rows(), *body, outcome->revision);
+    co_return std::move(*body);
+  }
+  co_return fail(ErrorCode::unavailable,
+                 "others change access control at the same time; nothing was done: try again");
+}
+
+std::string reveal_secret(const AccessContext& context, const api::AclToken& token) {
+  if (token.accessor_id == api::anonymous_token_id) return std::string(api::anonymous_secret);
+  const auto secret = context.seal ? context.seal->reveal(token.sealed_secret.data) : std::nullopt;
+  return secret.value_or(std::string(hidden_secret));
+}
+
+std::string secret_for(const AclView& view, const api::AclToken& token) {
+  const bool may_see = view.caller.allows(api::Resource::acl, api::Level::write);
+  return may_see ? reveal_secret(view.context, token) : std::string(hidden_secret);
+}
+
+Result<void> set_secret(const AclView& view, const std::string& secret, api::AclToken& token) {
+  token.secret_hash.data = hash_of_secret(secret);
+  CONCLAVE_TRY_ASSIGN(token.sealed_secret.data, view.context.seal->close(secret));
+  return {};
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,53 @@
+#pragma once
+
+/// Reading and changing ACL objects for a requester. The rules in this folder are plain functions
+/// of an AclView: the current state, and the requester's permissions in it.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "api/acl/grant.h"
+#include "base/core/result.h"
+#include "daemon/access/context.h"
+#include "daemon/access/requester.h"
+#include "daemon/command/command.h"
+#include "daemon/store/rows.h"
+
+namespace conclave::daemon {
+
+struct AclView {
+  const ReadRows& rows;
+  const api::Grant& caller;
+  const std::string& secret;  ///< The requester's; "" = none.
+  const AccessContext& context;
+  Nanos now;  ///< Unix time.
+};
+
+/// What a request needs. `nothing`: any token, or none.
+enum class AclNeed : std::uint8_t { nothing, read, write };
+
+/// Checks the requester's permission, then calls `read`. The caller has passed a read barrier.
+Result<void> read_acl(const AccessContext& context, const Requester& requester, AclNeed need,
+                      FunctionRef<void(const AclView&)> read);
+
+/// Makes the command that is asked for of what is there now. It is asked again if somebody else was
+/// faster.
+using AclChange = std::function<Result<WriteAcl>(const AclView& view)>;
+/// Returns what was written, with its indexes and the names in its links.
+Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* requester, AclNeed need,
+                                  AclChange change);
+
+/// In place of a secret for those who may not see it, or when it cannot be opened here.
+inline constexpr std::string_view hidden_secret = "<hidden>";
+
+/// What is in a token's seal, or hidden_secret.
+std::string reveal_secret(const AccessContext& context, const api::AclToken& token);
+/// The same for a caller who may see it; hidden_secret for others.
+std::string secret_for(const AclView& view, const api::AclToken& token);
+
+/// Stores the secret's hash and its sealed form in the token.
+Result<void> set_secret(const AclView& view, const std::string& secret, api::AclToken& token);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,20 @@
+#pragma once
+
+/// The rules for writing and deleting binding rules, which give permissions to logins.
+
+#include <string>
+
+#include "api/model/acl.h"
+#include "base/core/result.h"
+#include "daemon/acl/acl_view.h"
+
+namespace conclave::daemon {
+
+inline constexpr std::string_view rule_lookup = "failed acl binding rule lookup";
+
+/// `id` "" = a new one.
+Result<WriteAcl> put_rule(const AclView& view, api::AclBindingRule rule, const std::string& id);
+
+Result<WriteAcl> remove_rule(const AclView& view, const std::string& id);
+
+}  // namespace conclave::daemon

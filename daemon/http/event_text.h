@@ -1,0 +1,26 @@
+#pragma once
+
+/// Events as /v1/stream sends them: Server-Sent Events, JSON lines, or lines of words for shell
+/// scripts.
+///
+///   {"ID":"42","Kind":"kv","Change":"set","Name":"app/color","New":{...}}
+
+#include <cstdint>
+#include <string>
+
+#include "daemon/access/list_output.h"
+#include "daemon/access/permitted_rows.h"
+#include "daemon/stream/event_batch.h"
+#include "daemon/stream/selection.h"
+
+namespace conclave::daemon {
+
+enum class StreamForm : std::uint8_t { json, sse, text, text_with_ids };
+
+std::string event_text(EventBatch batch, StreamForm form);
+
+/// All selected objects, then a bookmark. Returns the revision.
+std::uint64_t write_snapshot(const PermittedRows& rows, const Selection& selection, Detail detail,
+                             StreamForm form, ListOutput& output);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,49 @@
+#pragma once
+
+/// Taking locks, waiting for them and releasing them, for every protocol. daemon/state/locks/lock.h
+/// has the rules.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "api/locks/calls.h"
+#include "base/core/result.h"
+#include "daemon/access/context.h"
+#include "daemon/access/evaluation.h"
+#include "daemon/access/interest.h"
+#include "daemon/access/permitted_rows.h"
+#include "daemon/access/requester.h"
+#include "daemon/command/command.h"
+
+namespace conclave::daemon {
+
+/// Commits a TakeLock that does not wait, and returns the fence. ErrorCode::conflict says who holds
+/// the lock.
+Task<Result<std::uint64_t>> try_lock(AccessContext* context, const Requester* requester,
+                                     Command command);
+
+/// For one request. `command` is a TakeLock that names neither a carrier nor `waits_by` yet. Only
+/// the first take() is written to the audit log.
+std::shared_ptr<api::LockCalls> lock_calls(AccessContext& context, Requester requester,
+                                           Command command, bool waits);
+
+/// A query whose index is the api::HoldState of the hold.
+struct WatchHold {
+  api::LockHold hold;
+
+  Interest interest() const;
+  Evaluation operator()(const PermittedRows& rows, ListOutput& output) const;
+};
+
+/// api::LockCalls::confirm().
+Task<Result<bool>> confirm_hold(AccessContext* context, Requester requester, api::LockHold hold);
+/// api::LockCalls::release(). An agent may release a hold that depends on its own lease, whose ID
+/// no other node knows. For any other hold it needs its client's permission.
+Task<Result<std::string>> release_hold_for_agent(AccessContext* context, const Requester* requester,
+                                                 api::LockHold hold);
+
+/// True if the holder has the lock by a session or a connection only, so there is no TTL to renew.
+bool has_no_ttl(const AccessContext& context, const std::string& lock, std::uint64_t fence);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,15 @@
+#include "daemon/locks/legacy_names.h"
+
+#include "daemon/access/permissions.h"
+#include "daemon/command/feature_level.h"
+#include "daemon/tables/locks.h"
+#include "daemon/tables/meta.h"
+
+namespace conclave::daemon {
+
+bool is_legacy_lock_name(const AccessContext& context, std::string_view name) {
+  const auto state = whole_state(context);
+  return read_meta(state.rows()).feature_level < release_0_3_level || find_lock(state.rows(), name);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,57 @@
+#pragma once
+
+/// Workers that wait for tasks at this server. The workers of one queue wait in order. When tasks
+/// are ready, that many workers from the front try to take one; the others are not woken. A worker
+/// that loses to a worker at another server keeps its place.
+///
+/// Waiting is not part of the state: it costs no writes, and if the server dies, no task was given
+/// to a client that is gone. Everything here runs on the context's loop.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "base/run/loop.h"
+#include "daemon/access/context.h"
+#include "daemon/access/requester.h"
+#include "daemon/command/command.h"
+
+namespace conclave::daemon {
+
+struct TakenTask {
+  std::uint64_t id = 0;
+  std::uint64_t attempt = 0;  ///< The revision at which it was taken.
+  std::string body;
+};
+
+/// Requires: the outcome of a TakeTask that is done. ErrorCode::conflict if the lease has ended
+/// already.
+Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken);
+/// ErrorCode::not_found.
+std::unexpected<Error> no_task(const std::string& queue);
+
+class WaitQueue;
+struct TaskWaiter;
+
+/// One worker's wait. Destroying it cancels the wait, and gives back a task taken meanwhile.
+class TaskWait {
+ public:
+  /// Requires: the requester may take a task, and `command` is a TakeTask.
+  TaskWait(AccessContext& context, Requester requester, Command command);
+  ~TaskWait();
+  TaskWait(const TaskWait&) = delete;
+  TaskWait& operator=(const TaskWait&) = delete;
+
+  /// Calls `complete` once: with a task, with no_task() after `timeout`, or with another error if
+  /// this server cannot know.
+  void start(Nanos timeout, std::function<void(Result<TakenTask>)> complete);
+
+ private:
+  std::shared_ptr<WaitQueue> queue_;
+  std::shared_ptr<TaskWaiter> waiter_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,41 @@
+#include "daemon/stream/event_batch.h"
+
+#include <utility>
+
+#include "daemon/tables/kv.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon {
+namespace {
+
+/// What an encoded event takes besides its object.
+constexpr std::size_t event_overhead_bytes = 128;
+
+std::size_t estimated_bytes(const WatchEvent& event) {
+  const ObjectChange& change = *event.change;
+  std::size_t bytes = event_overhead_bytes + change.key().size();
+  if (event.detail != Detail::name) bytes += change.now().row.size();
+  if (event.detail == Detail::both) bytes += change.before().row.size();
+  return bytes;
+}
+
+}  // namespace
+
+std::optional<api::KvEntry> WatchEvent::key_entry() const {
+  const std::string& row = sight == Seen::set ? change->now().row : change->before().row;
+  if (change->kind().table != Table::kv || row.empty()) return std::nullopt;
+  return to_entry(decode_row<KvView>(row));
+}
+
+bool EventBatch::add(WatchEvent event) {
+  event.position = {event.change->at().revision};
+  if (!events.empty() && events.back().position.revision == event.position.revision) {
+    events.back().position = events.back().change->at();
+  }
+  if (bytes >= bytes_max) return false;
+  bytes += estimated_bytes(event);
+  events.push_back(std::move(event));
+  return true;
+}
+
+}  // namespace conclave::daemon
