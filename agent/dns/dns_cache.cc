@@ -27,27 +27,32 @@ void DnsCache::set_options(const DnsOptions& options) {
 }
 
 void DnsCache::forget_all() {
-  while (!found_.empty()) drop(found_.begin());
-  while (!fleeting_.empty()) drop(fleeting_.begin());
+  while (!found_.empty()) drop(found_.oldest());
+  while (!fleeting_.empty()) drop(fleeting_.oldest());
   for (auto& [subject, look] : looks_) look->useless = true;
 }
 
-bool DnsCache::is_fleeting(const View& view) {
-  return view.known->is_nothing() || view.subject.kind == Subject::Kind::owner;
+DnsCache::Entries& DnsCache::entries_for(const Subject& subject, const Known& known) {
+  return known->is_nothing() || subject.kind == Subject::Kind::owner ? fleeting_ : found_;
+}
+
+DnsCache::Entry* DnsCache::peek(const Subject& subject) {
+  Entry* const entry = found_.peek(subject);
+  return entry != nullptr ? entry : fleeting_.peek(subject);
 }
 
 Known DnsCache::at_hand(const Subject& subject) {
   if (!freshness_.allow_stale) return nullptr;
-  const auto place = views_.find(subject);
-  if (place == views_.end()) return nullptr;
-  View& view = *place->second;
+  Entry* entry = found_.use(subject);
+  const bool is_fleeting = entry == nullptr;
+  if (is_fleeting) entry = fleeting_.use(subject);
+  if (entry == nullptr) return nullptr;
+  Cached& cached = entry->second;
   const Nanos now = clock_.boot_now();
-  if (view.outdated || now - directory_.last_contact() > freshness_.max_stale) return nullptr;
-  Order& order = order_of(view);
-  if (&order == &fleeting_ && now - view.found_at > limits_.fleeting_age_max) return nullptr;
-  view.used_at = now;
-  if (order.begin() != place->second) order.splice(order.begin(), order, place->second);
-  return view.known;
+  cached.used_at = now;
+  if (cached.outdated || now - directory_.last_contact() > freshness_.max_stale) return nullptr;
+  if (is_fleeting && now - cached.found_at > limits_.fleeting_age_max) return nullptr;
+  return cached.known;
 }
 
 Task<Result<Known>> DnsCache::find(Subject subject) {
@@ -71,7 +76,7 @@ Task<Result<Known>> DnsCache::look(Subject subject, std::shared_ptr<Look> look) 
     const auto known = std::make_shared<const Finding>(std::move(*found));
     // A change reported during the lookup is either in the finding or makes it useless.
     if (!look->useless && look->changed_at <= known->revision) keep(subject, known);
-    if (!views_.contains(subject)) directory_.let_go(subject);
+    if (peek(subject) == nullptr) directory_.let_go(subject);
     look->result = known;
   } else {
     look->result = known_last(subject, std::move(found).error());
@@ -82,59 +87,57 @@ Task<Result<Known>> DnsCache::look(Subject subject, std::shared_ptr<Look> look) 
 }
 
 Result<Known> DnsCache::known_last(const Subject& subject, Error error) {
-  const auto place = views_.find(subject);
+  const Entry* const entry = peek(subject);
   const Nanos age = clock_.boot_now() - directory_.last_contact();
   const bool is_denied = error.code == ErrorCode::denied;
-  if (place == views_.end() || !freshness_.allow_stale || age > freshness_.max_stale || is_denied) {
+  if (entry == nullptr || !freshness_.allow_stale || age > freshness_.max_stale || is_denied) {
     return std::unexpected(std::move(error));
   }
   stale_.add();
-  return place->second->known;
+  return entry->second.known;
 }
 
 void DnsCache::keep(const Subject& subject, const Known& known) {
   // The directory keeps watching it, if it did.
-  if (const auto old = views_.find(subject); old != views_.end()) erase(old->second);
-  const Nanos now = clock_.boot_now();
-  View view{.subject = subject, .known = known, .found_at = now, .used_at = now};
-  const bool is_found = !is_fleeting(view);
-  view.bytes = is_found ? bytes_of(*known) : 0;
-  Order& order = is_found ? found_ : fleeting_;
+  if (const Entry* const old = peek(subject)) erase(*old);
+  Entries& entries = entries_for(subject, known);
+  const bool is_found = &entries == &found_;
+  const std::uint64_t bytes = is_found ? bytes_of(*known) : 0;
   const std::size_t most = is_found ? limits_.found_max : limits_.fleeting_max;
   const std::uint64_t bytes_max = is_found ? limits_.found_bytes_max : UINT64_MAX;
-  while (!order.empty() && (order.size() >= most || found_bytes_ + view.bytes > bytes_max)) {
-    drop(std::prev(order.end()));
+  while (!entries.empty() && (entries.size() >= most || found_bytes_ + bytes > bytes_max)) {
+    drop(entries.oldest());
   }
-  found_bytes_ += view.bytes;
-  order.push_front(std::move(view));
-  views_.emplace(subject, order.begin());
-  kept_.set(static_cast<double>(views_.size()));
+  found_bytes_ += bytes;
+  const Nanos now = clock_.boot_now();
+  entries.insert(subject, {.known = known, .found_at = now, .used_at = now, .bytes = bytes});
+  kept_.set(static_cast<double>(found_.size() + fleeting_.size()));
 }
 
-void DnsCache::erase(Order::iterator view) {
-  found_bytes_ -= view->bytes;
-  views_.erase(view->subject);
-  order_of(*view).erase(view);
+void DnsCache::erase(const Entry& entry) {
+  found_bytes_ -= entry.second.bytes;
+  entries_for(entry.first, entry.second.known).erase(entry);
+  kept_.set(static_cast<double>(found_.size() + fleeting_.size()));
 }
 
-void DnsCache::drop(Order::iterator view) {
-  directory_.let_go(view->subject);
-  erase(view);
-  kept_.set(static_cast<double>(views_.size()));
+void DnsCache::drop(const Entry& entry) {
+  directory_.let_go(entry.first);
+  erase(entry);
 }
 
 void DnsCache::sweep() {
   const Nanos now = clock_.boot_now();
-  const auto drop_older = [&](Order& order, Nanos age_max) {
-    while (!order.empty() && now - order.back().used_at > age_max) drop(std::prev(order.end()));
+  const auto drop_older = [&](Entries& entries, Nanos age_max) {
+    while (!entries.empty() && now - entries.oldest().second.used_at > age_max)
+      drop(entries.oldest());
   };
   drop_older(found_, limits_.idle_max);
   drop_older(fleeting_, limits_.idle_max);
 }
 
 void DnsCache::changed(const Subject& subject, std::uint64_t revision) {
-  if (const auto place = views_.find(subject); place != views_.end()) {
-    if (place->second->known->revision < revision) place->second->outdated = true;
+  if (Entry* const entry = peek(subject)) {
+    if (entry->second.known->revision < revision) entry->second.outdated = true;
   }
   if (const auto place = looks_.find(subject); place != looks_.end()) {
     place->second->changed_at = std::max(place->second->changed_at, revision);
@@ -143,8 +146,10 @@ void DnsCache::changed(const Subject& subject, std::uint64_t revision) {
 
 void DnsCache::queries_changed(std::uint64_t revision) {
   std::vector<Subject> queries;
-  for (const auto& [subject, view] : views_) {
-    if (subject.kind == Subject::Kind::query) queries.push_back(subject);
+  for (Entries* entries : {&found_, &fleeting_}) {
+    for (const auto& [subject, cached] : *entries) {
+      if (subject.kind == Subject::Kind::query) queries.push_back(subject);
+    }
   }
   for (const auto& [subject, look] : looks_) {
     if (subject.kind == Subject::Kind::query) queries.push_back(subject);
@@ -153,7 +158,9 @@ void DnsCache::queries_changed(std::uint64_t revision) {
 }
 
 void DnsCache::everything_changed() {
-  for (auto& [subject, view] : views_) view->outdated = true;
+  for (Entries* entries : {&found_, &fleeting_}) {
+    for (auto& [subject, cached] : *entries) cached.outdated = true;
+  }
   for (auto& [subject, look] : looks_) look->useless = true;
 }
 

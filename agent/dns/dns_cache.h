@@ -5,7 +5,6 @@
 /// known finding remains the answer. DNS loop only.
 
 #include <cstdint>
-#include <list>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -16,6 +15,7 @@
 #include "base/run/clock.h"
 #include "base/run/condition.h"
 #include "base/run/loop.h"
+#include "base/run/lru_cache.h"
 #include "base/run/metrics.h"
 
 namespace conclave::dns {
@@ -60,16 +60,20 @@ class DnsCache final : public ChangeListener {
   void everything_changed() override;
 
  private:
-  struct View {
-    Subject subject;
+  struct SubjectHash {
+    std::size_t operator()(const Subject& subject) const {
+      return std::hash<std::string>()(subject.name) * 4 + static_cast<std::size_t>(subject.kind);
+    }
+  };
+  struct Cached {
     Known known;
     bool outdated = false;
     Nanos found_at{};
     Nanos used_at{};
     std::uint64_t bytes = 0;
   };
-  /// The most recently used view is first.
-  using Order = std::list<View>;
+  using Entries = LruCache<Subject, Cached, SubjectHash>;
+  using Entry = Entries::Entry;
   /// A lookup in progress.
   struct Look {
     explicit Look(Loop& loop) : done(loop) {}
@@ -80,12 +84,13 @@ class DnsCache final : public ChangeListener {
     bool useless = false;          ///< Everything has changed since it began.
   };
 
-  static bool is_fleeting(const View& view);
-  Order& order_of(const View& view) { return is_fleeting(view) ? fleeting_ : found_; }
+  Entries& entries_for(const Subject& subject, const Known& known);
+  /// nullptr: it is not cached.
+  Entry* peek(const Subject& subject);
   Task<Result<Known>> look(Subject subject, std::shared_ptr<Look> look);
   void keep(const Subject& subject, const Known& known);
-  void erase(Order::iterator view);
-  void drop(Order::iterator view);
+  void erase(const Entry& entry);
+  void drop(const Entry& entry);
   void forget_all();
   Result<Known> known_last(const Subject& subject, Error error);
 
@@ -95,15 +100,9 @@ class DnsCache final : public ChangeListener {
   const ViewLimits limits_;
   Freshness freshness_;
   bool only_passing_ = false;
-  Order found_;
-  Order fleeting_;
+  Entries found_;
+  Entries fleeting_;
   std::uint64_t found_bytes_ = 0;
-  struct SubjectHash {
-    std::size_t operator()(const Subject& subject) const {
-      return std::hash<std::string>()(subject.name) * 4 + static_cast<std::size_t>(subject.kind);
-    }
-  };
-  std::unordered_map<Subject, Order::iterator, SubjectHash> views_;
   std::unordered_map<Subject, std::shared_ptr<Look>, SubjectHash> looks_;
   Gauge& kept_;
   Counter& looked_;

@@ -10,30 +10,25 @@ namespace conclave::api {
 
 SharedBody EncodingCache::find(const SharedBody& body, Kind kind) {
   const Key key{body.get(), kind};
-  if (const auto known = places_.find(key); known != places_.end()) {
-    if (!known->second->of.expired()) {
-      recent_.splice(recent_.begin(), recent_, known->second);
-      return known->second->form;
-    }
-    drop(known->second);
+  if (const Cache::Entry* const known = entries_.use(key)) {
+    if (!known->second.of.expired()) return known->second.body;
+    drop(*known);
   }
   auto made = kind == Kind::indented ? std::optional(indent_json(*body)) : gzip(*body);
   if (!made) return nullptr;
   const auto form = std::make_shared<const std::string>(std::move(*made));
-  recent_.push_front({.key = key, .of = body, .form = form});
-  places_.emplace(key, recent_.begin());
+  entries_.insert(key, {.of = body, .body = form});
   bytes_ += form->size();
-  while (!recent_.empty() && (bytes_ > bytes_max || recent_.back().of.expired())) {
-    drop(std::prev(recent_.end()));
+  while (!entries_.empty() && (bytes_ > bytes_max || entries_.oldest().second.of.expired())) {
+    drop(entries_.oldest());
   }
   if (shown_ != nullptr) shown_->set(static_cast<double>(bytes_));
   return form;
 }
 
-void EncodingCache::drop(std::list<Kept>::iterator place) {
-  bytes_ -= place->form->size();
-  places_.erase(place->key);
-  recent_.erase(place);
+void EncodingCache::drop(const Cache::Entry& entry) {
+  bytes_ -= entry.second.body->size();
+  entries_.erase(entry);
 }
 
 }  // namespace conclave::api

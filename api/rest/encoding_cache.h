@@ -3,15 +3,15 @@
 /// Indented and compressed forms of bodies that responses share, so that each is made once and not
 /// for every client. A router has its own; on its loop.
 
+#include <boost/container_hash/hash.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <list>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "api/http/message.h"
+#include "base/run/lru_cache.h"
 #include "base/run/metrics.h"
 
 namespace conclave::api {
@@ -32,18 +32,17 @@ class EncodingCache {
   enum class Kind : std::uint8_t { indented, compressed };
   /// The address counts while `of` lives.
   using Key = std::pair<const std::string*, Kind>;
-  struct Kept {
-    Key key;
+  struct Encoded {
     std::weak_ptr<const std::string> of;
-    SharedBody form;
+    SharedBody body;
   };
+  using Cache = LruCache<Key, Encoded, boost::hash<Key>>;
 
   SharedBody find(const SharedBody& body, Kind kind);
-  void drop(std::list<Kept>::iterator place);
+  void drop(const Cache::Entry& entry);
 
   std::size_t bytes_ = 0;
-  std::list<Kept> recent_;  ///< Most recently asked for first.
-  std::map<Key, std::list<Kept>::iterator> places_;
+  Cache entries_;
   Gauge* shown_ = nullptr;
 };
 

@@ -7,12 +7,12 @@
 /// heard.
 
 #include <cstddef>
-#include <list>
-#include <map>
 #include <optional>
 #include <string>
+#include <variant>
 
 #include "base/core/duration.h"
+#include "base/run/lru_cache.h"
 
 namespace conclave::daemon {
 
@@ -33,8 +33,7 @@ class CachedReads {
   bool note(const std::string& identity);
 
  private:
-  std::list<std::string> recent_;  ///< Most recent first.
-  std::map<std::string, std::list<std::string>::iterator, std::less<>> places_;
+  LruCache<std::string, std::monostate> asked_;
 };
 
 }  // namespace conclave::daemon

@@ -164,16 +164,9 @@ Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester,
 }
 
 bool CachedReads::note(const std::string& identity) {
-  if (const auto found = places_.find(identity); found != places_.end()) {
-    recent_.splice(recent_.begin(), recent_, found->second);
-    return true;
-  }
-  recent_.push_front(identity);
-  places_.emplace(identity, recent_.begin());
-  if (recent_.size() > capacity) {
-    places_.erase(recent_.back());
-    recent_.pop_back();
-  }
+  if (asked_.use(identity) != nullptr) return true;
+  asked_.insert(identity, {});
+  if (asked_.size() > capacity) asked_.erase(asked_.oldest());
   return false;
 }
 

@@ -19,9 +19,9 @@ ResponseKey::ResponseKey(std::string question, RegistryView of_view, bool has_to
       fmt::format("{}{}", fmt::ptr(view.get()), has_token ? "" : " anonymous"));
 }
 
-std::size_t ResponseCache::Kept::bytes() const {
+std::size_t ResponseCache::bytes_of(const Entry& entry) {
   constexpr std::size_t entry_bytes = 1024;  // Nodes of list, map and index; no less than there is.
-  return entry_bytes + key.text.size() + answer->body.text->size();
+  return entry_bytes + entry.first.size() + entry.second.answer->body.text->size();
 }
 
 Gauge& ResponseCache::memory(Metrics& metrics) {
@@ -37,11 +37,10 @@ ResponseCache::ResponseCache(std::uint64_t revision, Metrics& metrics)
 std::shared_ptr<const Evaluation> ResponseCache::find(const ResponseKey& key,
                                                       std::uint64_t revision) {
   if (revision > told_) return nullptr;
-  const auto entry = places_.find(key.text);
-  if (entry == places_.end()) return nullptr;
-  recent_.splice(recent_.begin(), recent_, entry->second);
+  const Entry* const entry = entries_.use(key.text);
+  if (entry == nullptr) return nullptr;
   reused_.add();
-  return entry->second->answer;
+  return entry->second.answer;
 }
 
 void ResponseCache::keep(ResponseKey key, Interest interest,
@@ -50,39 +49,38 @@ void ResponseCache::keep(ResponseKey key, Interest interest,
   if (key.text.empty() || revision > told_ || !is_whole) return;
   // A revision that is yet to come will come without a change that is of interest.
   if (answer->form == Form::gone_text || answer->body.text->size() < body_bytes_min) return;
-  if (const auto old = places_.find(key.text); old != places_.end()) drop(old->second);
-  Kept& kept = recent_.emplace_front(
-      Kept{.key = std::move(key), .interest = std::move(interest), .answer = std::move(answer)});
-  places_.emplace(kept.key.text, recent_.begin());
-  topics_.add(&kept, kept.interest);
-  bytes_ += kept.bytes();
-  while (bytes_ > bytes_max) drop(std::prev(recent_.end()));
+  if (Entry* const old = entries_.peek(key.text)) drop(*old);
+  Entry& entry = entries_.insert(
+      std::move(key.text),
+      {.view = std::move(key.view), .interest = std::move(interest), .answer = std::move(answer)});
+  topics_.add(&entry, entry.second.interest);
+  bytes_ += bytes_of(entry);
+  while (bytes_ > bytes_max) drop(entries_.oldest());
   memory_.set(static_cast<double>(bytes_));
 }
 
 void ResponseCache::changed(const ChangeSet& changes) {
   told_ = std::max(told_, changes.revision);
-  if (recent_.empty()) return;
-  std::vector<Kept*> outdated;
+  if (entries_.empty()) return;
+  std::vector<Entry*> outdated;
   for (const Topic& topic : changes.topics) {
     if (topic.kind == TopicKind::restore) return clear();
-    topics_.visit(topic, [&](Kept* kept) {
-      if (!std::exchange(kept->is_outdated, true)) outdated.push_back(kept);
+    topics_.visit(topic, [&](Entry* entry) {
+      if (!std::exchange(entry->second.is_outdated, true)) outdated.push_back(entry);
     });
   }
-  for (const Kept* kept : outdated) drop(places_.at(kept->key.text));
+  for (Entry* entry : outdated) drop(*entry);
   if (!outdated.empty()) memory_.set(static_cast<double>(bytes_));
 }
 
-void ResponseCache::drop(Place place) {
-  bytes_ -= place->bytes();
-  topics_.remove(&*place, place->interest);
-  places_.erase(place->key.text);
-  recent_.erase(place);
+void ResponseCache::drop(Entry& entry) {
+  bytes_ -= bytes_of(entry);
+  topics_.remove(&entry, entry.second.interest);
+  entries_.erase(entry);
 }
 
 void ResponseCache::clear() {
-  while (!recent_.empty()) drop(recent_.begin());
+  while (!entries_.empty()) drop(entries_.oldest());
   CONCLAVE_ASSERT(bytes_ == 0);
   memory_.set(0);
 }

@@ -9,12 +9,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
+#include "base/run/lru_cache.h"
 #include "base/run/metrics.h"
 #include "daemon/access/evaluation.h"
 #include "daemon/access/interest.h"
@@ -58,25 +57,22 @@ class ResponseCache {
   void changed(const ChangeSet& changes);
 
  private:
-  struct Kept {
-    ResponseKey key;
+  struct Cached {
+    RegistryView view;  ///< As in ResponseKey.
     Interest interest;
     std::shared_ptr<const Evaluation> answer;
     bool is_outdated = false;
-
-    std::size_t bytes() const;
   };
-  using Place = std::list<Kept>::iterator;
+  using Entry = LruCache<std::string, Cached>::Entry;
 
-  void drop(Place place);
+  static std::size_t bytes_of(const Entry& entry);
+  void drop(Entry& entry);
   void clear();
 
   std::uint64_t told_;  ///< All changes up to this revision.
   std::size_t bytes_ = 0;
-  std::list<Kept> recent_;  ///< Most recently asked for first.
-  /// Keys are views of those inside.
-  std::unordered_map<std::string_view, Place> places_;
-  TopicIndex<Kept> topics_;
+  LruCache<std::string, Cached> entries_;
+  TopicIndex<Entry> topics_;
   Gauge& memory_;
   Counter& reused_;
 };
