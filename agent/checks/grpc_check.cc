@@ -9,6 +9,7 @@
 #include "agent/checks/probes.h"
 #include "base/core/bytes.h"
 #include "base/core/host_port.h"
+#include "base/core/percent.h"
 #include "base/net/connection.h"
 #include "base/run/clock.h"
 
@@ -71,19 +72,7 @@ std::string code_name(std::string_view number) {
 
 /// grpc-message is percent-encoded.
 std::string unescape(std::string_view text) {
-  std::string plain;
-  while (!text.empty()) {
-    unsigned value = 0;
-    if (text.size() >= 3 && text[0] == '%' &&
-        std::from_chars(text.data() + 1, text.data() + 3, value, 16).ptr == text.data() + 3) {
-      plain += static_cast<char>(value);
-      text.remove_prefix(3);
-    } else {
-      plain += text.front();
-      text.remove_prefix(1);
-    }
-  }
-  return plain;
+  return percent_decode(text, false).value_or(std::string(text));
 }
 
 std::string header(const Http2Response& response, const std::string& name) {

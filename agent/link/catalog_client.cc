@@ -9,6 +9,7 @@
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/http/target.h"
+#include "base/core/percent.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -33,7 +34,7 @@ api::Request request_of(api::Method method, const std::string& path, std::string
   request.method = method;
   request.method_text = method == api::Method::put ? "PUT" : "GET";
   request.target = path;
-  request.path = api::percent_decode(request.target, false).value_or(request.target);
+  request.path = percent_decode(request.target, false).value_or(request.target);
   request.body = std::move(body);
   return request;
 }

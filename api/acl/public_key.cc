@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/openssl_ptr.h"
 #include "base/core/pem.h"
 #include "base/core/text.h"
 
@@ -21,22 +22,11 @@ namespace conclave::api {
 
 namespace {
 
-template <auto free>
-struct Release {
-  template <class T>
-  void operator()(T* object) const {
-    free(object);
-  }
-};
-using KeyPtr = std::unique_ptr<EVP_PKEY, Release<EVP_PKEY_free>>;
-using KeyContextPtr = std::unique_ptr<EVP_PKEY_CTX, Release<EVP_PKEY_CTX_free>>;
-using BioPtr = std::unique_ptr<BIO, Release<BIO_free>>;
-using CertificatePtr = std::unique_ptr<X509, Release<X509_free>>;
-using DigestPtr = std::unique_ptr<EVP_MD_CTX, Release<EVP_MD_CTX_free>>;
-using NumberPtr = std::unique_ptr<BIGNUM, Release<BN_free>>;
-using EcSignaturePtr = std::unique_ptr<ECDSA_SIG, Release<ECDSA_SIG_free>>;
-using BuilderPtr = std::unique_ptr<OSSL_PARAM_BLD, Release<OSSL_PARAM_BLD_free>>;
-using ParametersPtr = std::unique_ptr<OSSL_PARAM, Release<OSSL_PARAM_free>>;
+using KeyContextPtr = std::unique_ptr<EVP_PKEY_CTX, OpensslRelease<EVP_PKEY_CTX_free>>;
+using NumberPtr = std::unique_ptr<BIGNUM, OpensslRelease<BN_free>>;
+using EcSignaturePtr = std::unique_ptr<ECDSA_SIG, OpensslRelease<ECDSA_SIG_free>>;
+using BuilderPtr = std::unique_ptr<OSSL_PARAM_BLD, OpensslRelease<OSSL_PARAM_BLD_free>>;
+using ParametersPtr = std::unique_ptr<OSSL_PARAM, OpensslRelease<OSSL_PARAM_free>>;
 
 struct Algorithm {
   std::string_view name;

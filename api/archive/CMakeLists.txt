@@ -1,1 +1,1 @@
-conclave_library(DEPS base_core base_run api_model api_codec fmt::fmt ZLIB::ZLIB)
+conclave_library(DEPS base_core base_run api_model api_codec fmt::fmt)

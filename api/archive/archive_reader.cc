@@ -1,7 +1,6 @@
 #include "api/archive/archive_reader.h"
 
 #include <fmt/format.h>
-#include <zlib.h>
 
 #include <algorithm>
 
@@ -12,7 +11,6 @@
 namespace conclave::api {
 namespace {
 
-constexpr int inflate_window_bits = 15 + 16;
 constexpr std::size_t read_piece_bytes = 64 << 10;
 constexpr std::uint64_t meta_bytes_max = 1 << 20;
 constexpr std::uint64_t sums_bytes_max = 64 << 10;
@@ -31,47 +29,21 @@ bool lists(std::string_view sums, std::string_view digest, std::string_view name
 
 }  // namespace
 
-struct ArchiveReader::Inflate {
-  Inflate() {
-    const int code = ::inflateInit2(&stream, inflate_window_bits);
-    CONCLAVE_ASSERT(code == Z_OK);
-  }
-  ~Inflate() { ::inflateEnd(&stream); }
-  Inflate(const Inflate&) = delete;
-  Inflate& operator=(const Inflate&) = delete;
-  z_stream stream{};
-};
-
 ArchiveReader::ArchiveReader(ArchiveLimits limits, Sink state)
-    : limits_(limits), state_(std::move(state)), inflate_(std::make_unique<Inflate>()) {}
-
-ArchiveReader::~ArchiveReader() = default;
+    : limits_(limits), state_(std::move(state)) {}
 
 Result<void> ArchiveReader::feed(std::string_view bytes) {
   if (bytes.empty()) return {};
   bytes_in_ += bytes.size();
-  if (compressed_ended_) return refused("has something behind its end");
-  std::string piece(read_piece_bytes, '\0');
-  z_stream& stream = inflate_->stream;
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  do {
-    stream.next_out = reinterpret_cast<Bytef*>(piece.data());
-    stream.avail_out = static_cast<uInt>(piece.size());
-    const int code = ::inflate(&stream, Z_NO_FLUSH);
-    if (code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR) {
-      return refused("is not gzip-compressed, or damaged");
-    }
-    const std::size_t count = piece.size() - stream.avail_out;
-    bytes_out_ += count;
+  for (bool is_full = false; !gzip_.has_ended() && (!bytes.empty() || is_full);) {
+    const auto piece = gzip_.read(bytes, read_piece_bytes);
+    if (!piece) return refused("is not gzip-compressed, or damaged");
+    is_full = piece->size() == read_piece_bytes;
+    bytes_out_ += piece->size();
     CONCLAVE_TRY(check_ratio());
-    CONCLAVE_TRY(take(std::string_view(piece).substr(0, count)));
-    if (code == Z_STREAM_END) {
-      compressed_ended_ = true;
-      if (stream.avail_in > 0) return refused("has something behind its end");
-    }
-    if (code == Z_BUF_ERROR) break;
-  } while (!compressed_ended_ && (stream.avail_in > 0 || stream.avail_out == 0));
+    CONCLAVE_TRY(take(*piece));
+  }
+  if (!bytes.empty()) return refused("has something behind its end");
   return {};
 }
 
@@ -163,7 +135,7 @@ void ArchiveReader::end_entry() {
 }
 
 Result<ArchiveMeta> ArchiveReader::finish() {
-  const bool whole = compressed_ended_ && part_ == Part::end && entries_ == entries_max;
+  const bool whole = gzip_.has_ended() && part_ == Part::end && entries_ == entries_max;
   if (!whole) return refused("ends too early");
   const bool right = lists(sums_, sha256(meta_json_), "meta.json") &&
                      lists(sums_, state_digest_.finish(), "state.bin");

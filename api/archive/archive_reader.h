@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "api/archive/meta.h"
+#include "api/codec/gzip.h"
 #include "base/core/hash.h"
 #include "base/core/result.h"
 
@@ -30,7 +31,6 @@ class ArchiveReader {
   using Sink = std::function<Result<void>(std::string_view bytes)>;
 
   ArchiveReader(ArchiveLimits limits, Sink state);
-  ~ArchiveReader();
   ArchiveReader(const ArchiveReader&) = delete;
   ArchiveReader& operator=(const ArchiveReader&) = delete;
 
@@ -44,7 +44,6 @@ class ArchiveReader {
 
  private:
   enum class Part : std::uint8_t { header, meta, state, sums, skipped, padding, end };
-  struct Inflate;
   Result<void> take(std::string_view bytes);
   Result<std::size_t> take_some(std::string_view bytes);
   Result<void> begin_entry();
@@ -53,10 +52,9 @@ class ArchiveReader {
 
   const ArchiveLimits limits_;
   const Sink state_;
-  std::unique_ptr<Inflate> inflate_;
+  GzipReader gzip_;
   std::uint64_t bytes_in_ = 0;
   std::uint64_t bytes_out_ = 0;
-  bool compressed_ended_ = false;
 
   Part part_ = Part::header;
   std::uint64_t left_ = 0;     ///< Bytes left in this part.

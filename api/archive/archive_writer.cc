@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -16,8 +15,6 @@ namespace {
 
 /// Small enough to be compressed in well under a millisecond, because the loop also serves others.
 constexpr std::size_t piece_bytes = 32 << 10;
-constexpr int deflate_window_bits = 15 + 16;
-constexpr int memory_level = 8;
 
 std::string padded(std::string bytes) {
   bytes.append(tar_padding(bytes.size()), '\0');
@@ -26,26 +23,11 @@ std::string padded(std::string bytes) {
 
 }  // namespace
 
-struct ArchiveWriter::Deflate {
-  Deflate() {
-    const int code = ::deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, deflate_window_bits,
-                                    memory_level, Z_DEFAULT_STRATEGY);
-    CONCLAVE_ASSERT(code == Z_OK);
-  }
-  ~Deflate() { ::deflateEnd(&stream); }
-  Deflate(const Deflate&) = delete;
-  Deflate& operator=(const Deflate&) = delete;
-  z_stream stream{};
-};
-
 ArchiveWriter::ArchiveWriter(ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds)
     : meta_(std::move(meta)),
       meta_json_(encode_archive_meta(meta_)),
       state_(std::move(state)),
-      unix_seconds_(unix_seconds),
-      deflate_(std::make_unique<Deflate>()) {}
-
-ArchiveWriter::~ArchiveWriter() = default;
+      unix_seconds_(unix_seconds) {}
 
 Result<std::string> ArchiveWriter::next() {
   std::string out;
@@ -100,21 +82,9 @@ std::string ArchiveWriter::end_of_tar() {
 }
 
 std::string ArchiveWriter::compress(std::string_view bytes, bool last) {
-  z_stream& stream = deflate_->stream;
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  std::string out;
-  for (;;) {
-    const std::size_t before = out.size();
-    out.resize(before + piece_bytes);
-    stream.next_out = reinterpret_cast<Bytef*>(out.data() + before);
-    stream.avail_out = static_cast<uInt>(piece_bytes);
-    const int code = ::deflate(&stream, last ? Z_FINISH : Z_NO_FLUSH);
-    CONCLAVE_ASSERT(code == Z_OK || code == Z_STREAM_END || code == Z_BUF_ERROR);
-    out.resize(out.size() - stream.avail_out);
-    const bool done = last ? code == Z_STREAM_END : stream.avail_in == 0 && stream.avail_out != 0;
-    if (done) return out;
-  }
+  std::string out = gzip_.append(bytes);
+  if (last) out += gzip_.end();
+  return out;
 }
 
 }  // namespace conclave::api

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "api/archive/meta.h"
+#include "api/codec/gzip.h"
 #include "base/core/hash.h"
 #include "base/core/result.h"
 #include "base/run/file.h"
@@ -19,7 +20,6 @@ class ArchiveWriter {
  public:
   /// `state`: a file of meta.size bytes.
   ArchiveWriter(ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds);
-  ~ArchiveWriter();
   ArchiveWriter(const ArchiveWriter&) = delete;
   ArchiveWriter& operator=(const ArchiveWriter&) = delete;
 
@@ -28,7 +28,6 @@ class ArchiveWriter {
 
  private:
   enum class Part : std::uint8_t { head, state, tail, done };
-  struct Deflate;
   Result<std::string> read_state();
   std::string end_of_tar();
   std::string compress(std::string_view bytes, bool last);
@@ -37,7 +36,7 @@ class ArchiveWriter {
   const std::string meta_json_;
   const Descriptor state_;
   const std::int64_t unix_seconds_;
-  std::unique_ptr<Deflate> deflate_;
+  GzipWriter gzip_;
   Sha256 state_digest_;
   std::uint64_t state_at_ = 0;
   Part part_ = Part::head;

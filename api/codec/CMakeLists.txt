@@ -1,1 +1,1 @@
-conclave_library(DEPS base_core api_model fmt::fmt Boost::headers)
+conclave_library(DEPS base_core api_model fmt::fmt Boost::headers ZLIB::ZLIB)

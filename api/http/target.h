@@ -11,10 +11,6 @@
 
 namespace conclave::api {
 
-/// Decodes %XX; nullopt when an escape is cut off or not hexadecimal. `plus_is_space` is for query
-/// strings: in a path '+' is literal.
-std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space);
-
 /// Escapes what may not stand in a query value; the inverse of percent_decode(…, true).
 std::string percent_encode(std::string_view text);
 

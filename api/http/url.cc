@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/http/target.h"
+#include "base/core/percent.h"
 #include "base/core/text.h"
 
 namespace conclave::api {

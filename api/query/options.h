@@ -8,12 +8,11 @@
 #include <string_view>
 #include <vector>
 
+#include "api/model/consistency.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
 
 namespace conclave::api {
-
-enum class Consistency : std::uint8_t { standard, consistent, stale };
 
 struct ReadOptions {
   Consistency mode = Consistency::standard;

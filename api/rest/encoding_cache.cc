@@ -3,8 +3,8 @@
 #include <iterator>
 #include <optional>
 
+#include "api/codec/gzip.h"
 #include "api/codec/indent.h"
-#include "api/rest/encodings.h"
 
 namespace conclave::api {
 
@@ -14,9 +14,8 @@ SharedBody EncodingCache::find(const SharedBody& body, Kind kind) {
     if (!known->second.of.expired()) return known->second.body;
     drop(*known);
   }
-  auto made = kind == Kind::indented ? std::optional(indent_json(*body)) : gzip(*body);
-  if (!made) return nullptr;
-  const auto form = std::make_shared<const std::string>(std::move(*made));
+  const auto form = std::make_shared<const std::string>(kind == Kind::indented ? indent_json(*body)
+                                                                               : gzip(*body));
   entries_.insert(key, {.of = body, .body = form});
   bytes_ += form->size();
   while (!entries_.empty() && (bytes_ > bytes_max || entries_.oldest().second.of.expired())) {

@@ -25,7 +25,6 @@ class EncodingCache {
   void show(Gauge& bytes) { shown_ = &bytes; }
 
   SharedBody indented(const SharedBody& body) { return find(body, Kind::indented); }
-  /// nullptr: zlib has no memory.
   SharedBody compressed(const SharedBody& body) { return find(body, Kind::compressed); }
 
  private:

@@ -22,8 +22,6 @@ inline constexpr std::size_t gzip_bytes_max = 256 * 1024;
 /// Accept-Encoding names gzip, without q=0.
 bool accepts_gzip(std::string_view accept_encoding);
 
-/// The gzip form of `bytes`; nullopt when zlib has no memory.
-std::optional<std::string> gzip(std::string_view bytes);
 /// If zlib has no memory, there is no output at all, not even an end.
 std::unique_ptr<BodyStream> gzip_stream(std::unique_ptr<BodyStream> body);
 

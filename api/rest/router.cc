@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/audit/entry.h"
+#include "api/codec/gzip.h"
 #include "api/codec/indent.h"
 #include "api/http/response_head.h"
 #include "api/http/target.h"
@@ -265,21 +266,14 @@ void Router::finish(Response& response, Form form) const {
   const std::string_view body = body_bytes(response);
   if (form.gzip && body.size() >= gzip_bytes_min && body.size() <= gzip_bytes_max &&
       !has_header(response, "Content-Encoding")) {
-    if (compress(response)) response.set_header("Content-Encoding", "gzip");
+    shared = std::get_if<SharedBody>(&response.body);
+    if (shared != nullptr) {
+      response.body = encodings_.compressed(*shared);
+    } else {
+      response.body = gzip(body);
+    }
+    response.set_header("Content-Encoding", "gzip");
   }
-}
-
-bool Router::compress(Response& response) const {
-  if (const auto* shared = std::get_if<SharedBody>(&response.body)) {
-    SharedBody compressed = encodings_.compressed(*shared);
-    if (compressed == nullptr) return false;
-    response.body = std::move(compressed);
-    return true;
-  }
-  auto compressed = gzip(body_bytes(response));
-  if (!compressed) return false;
-  response.body = std::move(*compressed);
-  return true;
 }
 
 std::optional<Response> Router::answer_early(const Request& request, const Match& match) const {

@@ -101,8 +101,6 @@ class Router final : public HttpServer::Handler {
   /// not kept in two frames.
   Task<Response> run(Task<Response> work, Loop* loop, Form form);
   Response answer_unrouted(const Request& request) const;
-  /// False: there is no memory for that.
-  bool compress(Response& response) const;
   std::string allowed_methods(const Route& route) const;
   bool is_blocked(std::string_view path) const;
   bool may_write(const Request& request) const;

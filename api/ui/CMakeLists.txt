@@ -1,4 +1,5 @@
-conclave_library(DEPS base_core api_http api_rest ZLIB::ZLIB)
+conclave_library(
+  DEPS base_core api_codec api_http api_rest)
 
 # The interface itself. Without npm everything else is built, and says that it is missing.
 set(CONCLAVE_WEB AUTO CACHE STRING "The web interface: ON, OFF, or AUTO: if npm is there")

@@ -1,11 +1,10 @@
 #include "api/ui/routes.h"
 
-#include <zlib.h>
-
 #include <algorithm>
 #include <string>
 #include <utility>
 
+#include "api/codec/gzip.h"
 #include "api/http/target.h"
 #include "api/rest/encodings.h"
 #include "api/rest/respond.h"
@@ -22,18 +21,10 @@ constexpr const char* policy =
     "require-trusted-types-for 'script'; trusted-types svelte-trusted-html";
 
 std::string inflate(const UiFile& file) {
-  constexpr int gzip_window_bits = 15 + 16;
-  std::string bytes(file.size, '\0');
-  z_stream stream{};
-  CONCLAVE_ASSERT(::inflateInit2(&stream, gzip_window_bits) == Z_OK);
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(file.gzip.data()));
-  stream.avail_in = static_cast<uInt>(file.gzip.size());
-  stream.next_out = reinterpret_cast<Bytef*>(bytes.data());
-  stream.avail_out = static_cast<uInt>(bytes.size());
-  const int code = ::inflate(&stream, Z_FINISH);
-  ::inflateEnd(&stream);
-  CONCLAVE_ASSERT_WHY(code == Z_STREAM_END && stream.avail_out == 0, "the build compressed it");
-  return bytes;
+  std::string_view input = file.gzip;
+  auto bytes = GzipReader().read(input, file.size);
+  CONCLAVE_ASSERT_WHY(bytes && bytes->size() == file.size, "the build compressed it");
+  return std::move(*bytes);
 }
 
 Response answer_file(const UiFile& file, const Request& request) {

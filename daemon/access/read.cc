@@ -30,7 +30,7 @@ constexpr Nanos after_the_end = std::chrono::milliseconds(5);
 }  // namespace
 
 bool try_barrier(AccessContext& context, const Requester& /*requester*/, ReadBarrier& barrier) {
-  return context.replica.read_permit_now(consistency_of(barrier.options.mode), barrier.permit) &&
+  return context.replica.read_permit_now(barrier.options.mode, barrier.permit) &&
          !is_too_stale(barrier);
 }
 
@@ -38,7 +38,7 @@ Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester*
                                         api::ReadOptions options) {
   ReadBarrier barrier{.options = std::move(options), .permit = {}};
   for (;;) {
-    auto permit = co_await context->replica.read_permit(consistency_of(barrier.options.mode));
+    auto permit = co_await context->replica.read_permit(barrier.options.mode);
     if (!permit.has_value()) co_return std::unexpected(std::move(permit).error());
     barrier.permit = *permit;
     if (!is_too_stale(barrier)) co_return barrier;

@@ -42,11 +42,6 @@ struct ReadBarrier {
   std::optional<Nanos> hit_age = std::nullopt;
 };
 
-/// What the replica calls it.
-constexpr Consistency consistency_of(api::Consistency mode) {
-  return static_cast<Consistency>(mode);
-}
-
 /// The turn if it is at hand, which it nearly always is.
 bool try_barrier(AccessContext& context, const Requester& requester, ReadBarrier& barrier);
 Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* requester,

@@ -123,7 +123,7 @@ class ParkedRead final : public api::Parked, public Subscriber {
     ReadBarrier barrier;
     barrier.options.mode = mode_;
     barrier.options.cached = is_cached_;
-    if (!replica_.read_permit_now(consistency_of(mode_), barrier.permit)) {
+    if (!replica_.read_permit_now(mode_, barrier.permit)) {
       replica_.read_permit_now(Consistency::stale, barrier.permit);
     }
     if (is_hit_) barrier.hit_age = std::chrono::milliseconds(barrier.permit.last_contact_ms);

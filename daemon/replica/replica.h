@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "api/model/consistency.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 #include "daemon/command/command.h"
@@ -18,7 +19,7 @@
 
 namespace conclave::daemon {
 
-enum class Consistency : std::uint8_t { standard, consistent, stale };
+using api::Consistency;
 
 /// What the X-Consul-KnownLeader and X-Consul-LastContact headers say.
 struct ReadPermit {

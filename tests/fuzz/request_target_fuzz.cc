@@ -12,6 +12,7 @@
 #include "api/rest/origins.h"
 #include "api/rest/path_rules.h"
 #include "base/core/assert.h"
+#include "base/core/percent.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz {
@@ -62,7 +63,7 @@ void check_url(std::string_view text) {
 }  // namespace
 
 void check(std::string_view bytes) {
-  const auto decoded = api::percent_decode(api::percent_encode(bytes), true);
+  const auto decoded = percent_decode(api::percent_encode(bytes), true);
   CONCLAVE_ASSERT(decoded == bytes);
   check_target(bytes);
   check_url(bytes);

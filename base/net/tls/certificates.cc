@@ -24,7 +24,6 @@ constexpr int serial_bits = 128;
 /// More than keys on any curve need.
 constexpr std::size_t signature_max = 512;
 
-using DigestPtr = std::unique_ptr<EVP_MD_CTX, OpensslRelease<EVP_MD_CTX_free>>;
 using NamesPtr = std::unique_ptr<GENERAL_NAMES, OpensslRelease<GENERAL_NAMES_free>>;
 using ConstraintsPtr = std::unique_ptr<NAME_CONSTRAINTS, OpensslRelease<NAME_CONSTRAINTS_free>>;
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/core/percent.h"
 #include "base/core/text.h"
 #include "base/net/tls/x509_build.h"
 
@@ -31,18 +32,9 @@ std::string escape(std::string_view text) {
 
 /// nullopt for anything that escape() would not write.
 std::optional<std::string> unescape(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      out += text[at];
-      continue;
-    }
-    const auto byte = decode_hex(text.substr(at + 1, 2));
-    if (!byte || byte->size() != 1) return std::nullopt;
-    out += *byte;
-    at += 2;
-  }
-  return escape(out) == text ? std::optional(std::move(out)) : std::nullopt;
+  auto plain = percent_decode(text, false);
+  if (plain && escape(*plain) != text) plain.reset();
+  return plain;
 }
 
 /// Up to the next '/', which is taken away, too.

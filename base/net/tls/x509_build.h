@@ -9,19 +9,9 @@
 #include <string>
 
 #include "base/core/duration.h"
+#include "base/core/openssl_ptr.h"
 
 namespace conclave {
-
-template <auto free>
-struct OpensslRelease {
-  template <class T>
-  void operator()(T* object) const {
-    free(object);
-  }
-};
-using KeyPtr = std::unique_ptr<EVP_PKEY, OpensslRelease<EVP_PKEY_free>>;
-using CertificatePtr = std::unique_ptr<X509, OpensslRelease<X509_free>>;
-using BioPtr = std::unique_ptr<BIO, OpensslRelease<BIO_free>>;
 
 /// Zero for a time that cannot be read.
 Nanos unix_time(const ASN1_TIME* time);

@@ -1,6 +1,7 @@
 /// Targets as clients really send them.
 
 #include "api/http/target.h"
+#include "base/core/percent.h"
 
 #include <gtest/gtest.h>
 

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "api/codec/gzip.h"
 #include "api/rest/encodings.h"
 #include "api/ui/routes.h"
 
@@ -43,8 +44,8 @@ class Interface : public testing::Test {
   }
 
   Loop loop{"test"};
-  const std::string page = *gzip("<!doctype html>");
-  const std::string script = *gzip("start()");
+  const std::string page = gzip("<!doctype html>");
+  const std::string script = gzip("start()");
   std::vector<UiFile> files = {{"assets/main-1.js", "text/javascript", script, 7},
                                {"index.html", "text/html", page, 15}};
 };

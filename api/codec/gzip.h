@@ -1,0 +1,48 @@
+#pragma once
+
+/// The gzip format, on zlib. Both classes work piece by piece.
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+struct z_stream_s;
+
+namespace conclave::api {
+
+/// Compresses for speed.
+class GzipWriter {
+ public:
+  GzipWriter();
+  ~GzipWriter();
+
+  /// Each returns the output that is ready, which may be none.
+  std::string append(std::string_view bytes);
+  std::string end();
+
+ private:
+  std::string deflate(std::string_view bytes, int flush);
+
+  const std::unique_ptr<z_stream_s> stream_;
+};
+
+class GzipReader {
+ public:
+  GzipReader();
+  ~GzipReader();
+
+  /// Removes from `input` what it has read, and returns up to `bytes_max` of output. Call it again
+  /// while there is input, or the output was full. nullopt: the input is damaged.
+  std::optional<std::string> read(std::string_view& input, std::size_t bytes_max);
+  bool has_ended() const { return has_ended_; }
+
+ private:
+  const std::unique_ptr<z_stream_s> stream_;
+  bool has_ended_ = false;
+};
+
+std::string gzip(std::string_view bytes);
+
+}  // namespace conclave::api
