@@ -69,8 +69,7 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
       self->turn_bytes_ = 0;
       co_await yield_turn(self->server_->loop);
     }
-    auto parser = std::make_unique<RequestParser>(self->server_->limits.header_bytes_max,
-                                                  &self->server_->known_heads);
+    auto parser = std::make_unique<RequestParser>(self->server_->limits.header_bytes_max);
     self->is_new_ = false;
     self->enter(Phase::head, self->server_->clock.boot_now());
     Reading reading = self->advance(*parser, fresh);

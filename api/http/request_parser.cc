@@ -67,8 +67,7 @@ std::string_view as_std(boost::beast::string_view view) { return {view.data(), v
 
 }  // namespace
 
-RequestParser::RequestParser(std::uint32_t header_bytes_max, KnownHeads* known)
-    : known_(known), header_bytes_max_(header_bytes_max) {
+RequestParser::RequestParser(std::uint32_t header_bytes_max) : header_bytes_max_(header_bytes_max) {
   Base::header_limit(header_bytes_max);
   Base::body_limit(boost::none);
   Base::eager(false);
@@ -76,12 +75,6 @@ RequestParser::RequestParser(std::uint32_t header_bytes_max, KnownHeads* known)
 
 RequestParser::State RequestParser::feed(std::string_view bytes, std::size_t& consumed) {
   consumed = 0;
-  const bool may_be_known = known_ != nullptr && !Base::got_some();
-  if (may_be_known && bytes.size() <= header_bytes_max_ && known_->read(bytes, request_)) {
-    is_known_ = true;
-    consumed = bytes.size();
-    return State::complete;
-  }
   while (!Base::is_done()) {
     const bool in_head = !Base::is_header_done();
     if (in_head && consumed == bytes.size()) return State::head;
@@ -106,19 +99,15 @@ RequestParser::State RequestParser::feed(std::string_view bytes, std::size_t& co
       return State::body;
     }
     if (error) return fail_for(error);
-    if (Base::is_header_done() && !head_reported_) return report_head(bytes.substr(0, consumed));
+    if (Base::is_header_done() && !head_reported_) return report_head();
     if (!Base::is_done() && consumed == bytes.size()) return State::body;
   }
-  if (!head_reported_) return report_head(bytes.substr(0, consumed));
+  if (!head_reported_) return report_head();
   return State::complete;
 }
 
-/// `head`: what came of it at last, which is mostly all.
-RequestParser::State RequestParser::report_head(std::string_view head) {
+RequestParser::State RequestParser::report_head() {
   head_reported_ = true;
-  const bool is_plain = request_.method == Method::get && !has_body() && !expects_continue_ &&
-                        http11_ && Base::keep_alive();
-  if (known_ != nullptr && is_plain && head.size() == header_bytes_) known_->learn(head, request_);
   return State::head_done;
 }
 

@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 
-#include "api/http/known_heads.h"
 #include "api/http/message.h"
 
 namespace conclave::api {
@@ -28,8 +27,7 @@ class RequestParser final : private boost::beast::http::basic_parser<true> {
     failed,  ///< status() and reason() say what to answer; the connection cannot go on.
   };
 
-  /// `known` spares it what was parsed before; nullptr: it parses everything.
-  explicit RequestParser(std::uint32_t header_bytes_max, KnownHeads* known = nullptr);
+  explicit RequestParser(std::uint32_t header_bytes_max);
 
   /// Parses what it can of `bytes` and sets `consumed`. The caller keeps the rest and passes it
   /// again, in front of the bytes that follow or as the beginning of the next request.
@@ -48,7 +46,7 @@ class RequestParser final : private boost::beast::http::basic_parser<true> {
   /// Once the head is there.
   bool has_body() const { return Base::chunked() || declared_length().value_or(0) > 0; }
   bool expects_continue() const { return expects_continue_; }
-  bool keep_alive() const { return is_known_ || Base::keep_alive(); }
+  bool keep_alive() const { return Base::keep_alive(); }
   bool http11() const { return http11_; }
 
  private:
@@ -67,7 +65,7 @@ class RequestParser final : private boost::beast::http::basic_parser<true> {
   std::size_t on_chunk_body_impl(std::uint64_t left, View bytes, ErrorCode& error) override;
   void on_finish_impl(ErrorCode&) override {}
 
-  State report_head(std::string_view head);
+  State report_head();
   void take_body(View bytes);
   State fail_with(int status, std::string reason);
   State fail_for(const ErrorCode& error);
@@ -75,11 +73,9 @@ class RequestParser final : private boost::beast::http::basic_parser<true> {
   Request request_;
   std::string reason_;
   int status_ = 0;
-  KnownHeads* const known_;
   const std::uint32_t header_bytes_max_;
   std::uint32_t header_bytes_ = 0;
   std::uint32_t fields_ = 0;
-  bool is_known_ = false;  ///< The head was not parsed.
   bool http11_ = true;
   bool expects_continue_ = false;
   bool head_reported_ = false;

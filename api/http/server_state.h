@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "api/http/connection.h"
-#include "api/http/known_heads.h"
 #include "api/http/readiness.h"
 #include "api/http/server.h"
 #include "api/http/server_metrics.h"
@@ -54,7 +53,6 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   /// a suspension.
   std::vector<char> receive_buffer;
   std::string head_buffer;
-  KnownHeads known_heads;
 
   /// The value of the Date header, rendered once a second.
   const std::string& date();

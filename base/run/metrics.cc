@@ -220,12 +220,6 @@ void Histogram::observe(Nanos duration) {
                 std::memory_order_relaxed);
 }
 
-std::uint64_t Histogram::total_count() const {
-  std::uint64_t total = 0;
-  for (std::size_t i = 0; i <= buckets; ++i) total += count(i);
-  return total;
-}
-
 struct Metrics::Impl final : prometheus::Collectable {
   mutable std::mutex mutex;
   std::map<std::string, Family> families;  ///< Guarded by `mutex`.

@@ -55,7 +55,6 @@ class Histogram {
   std::uint64_t count(std::size_t bucket) const {
     return counts_[bucket].load(std::memory_order_relaxed);
   }
-  std::uint64_t total_count() const;
   Nanos sum() const { return Nanos{sum_ns_.load(std::memory_order_relaxed)}; }
 
  private:

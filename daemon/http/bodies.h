@@ -20,12 +20,9 @@ Result<Register> parse_register(std::string_view body, const ServerSettings& set
 Result<Deregister> parse_deregister(std::string_view body, const ServerSettings& settings);
 
 /// The session that a create request asks for, without its id: defaults, the interplay of Checks
-/// and NodeChecks, the rule of LockDelay, TTL bounds. On this server's node if the request names
-/// none.
-Result<api::Session> parse_session(std::string_view body, const ServerSettings& settings);
-/// The same with another default for the node.
-Result<api::Session> parse_session_at(std::string_view body, const ServerSettings& settings,
-                                      const std::string& node);
+/// and NodeChecks, the rule of LockDelay, TTL bounds. On `node` if the request names none.
+Result<api::Session> parse_session(std::string_view body, const ServerSettings& settings,
+                                   const std::string& node);
 
 /// The query that a create or update request asks for, without id and indexes. What is wrong with
 /// it: a 400 for its JSON, else `Invalid prepared query: ...` and what check_query_template() says.

@@ -83,7 +83,7 @@ struct SessionLocks {
 
 Task<api::Response> session::create(ServerContext* context, Requester requester,
                                     api::Request request, std::string) {
-  auto session = parse_session_at(request.body, *context->settings, requester.node);
+  auto session = parse_session(request.body, *context->settings, requester.node);
   if (!session.has_value()) co_return api::error_response(session.error());
   if (!requester.node_id.empty() && session->node == requester.node) {
     // It would live and end with another host.

@@ -105,12 +105,8 @@ Result<SessionBody> read_body(const api::JsonValue& json, api::Session& session)
 
 }  // namespace
 
-Result<api::Session> parse_session(std::string_view text, const ServerSettings& settings) {
-  return parse_session_at(text, settings, settings.node_name);
-}
-
-Result<api::Session> parse_session_at(std::string_view text, const ServerSettings& settings,
-                                      const std::string& node) {
+Result<api::Session> parse_session(std::string_view text, const ServerSettings& settings,
+                                   const std::string& node) {
   api::JsonValue json{api::JsonValue::Object{}};
   if (!text.empty()) {
     auto parsed = api::parse_json(text);

@@ -35,7 +35,6 @@ class Checkpointer {
 
   /// Step 1, unless a checkpoint is under way: then another one follows it.
   void start();
-  bool in_flight() const { return in_flight_.has_value(); }
   /// Called on main after step 3.
   std::function<void(AppliedPosition)> done;
 

@@ -86,37 +86,12 @@ std::string read_all(std::string_view bytes, Rng* cutter) {
   return story;
 }
 
-/// The request that is all of `bytes`; "" if it is not one.
-std::string read_one(std::string_view bytes, api::KnownHeads* known) {
-  RequestParser parser(header_bytes_max, known);
-  Connection connection{{}, nullptr, std::string(bytes)};
-  if (connection.advance(parser) != State::complete || !connection.held.empty()) return {};
-  std::string story;
-  describe(story, parser);
-  return story;
-}
-
-/// What was learned of one head may not change what is read of others that look like it.
-void check_known(std::string_view bytes, Rng& rng) {
-  constexpr std::string_view tried = "\r\n: \t!~\x7f\x80,a0";
-  api::KnownHeads known(1);
-  const std::string first = read_one(bytes, &known);
-  CONCLAVE_ASSERT(read_one(bytes, &known) == first);
-  for (int i = 0; i < 8 && !first.empty(); ++i) {
-    std::string other(bytes);
-    other[rng.below(other.size())] = tried[rng.below(tried.size())];
-    const std::string parsed = read_one(other, nullptr);
-    CONCLAVE_ASSERT(read_one(other, &known) == parsed);
-  }
-}
-
 }  // namespace
 
 void check(std::string_view bytes) {
   const std::string whole = read_all(bytes, nullptr);
   Rng cutter(hash64(bytes));
   for (int i = 0; i < 2; ++i) CONCLAVE_ASSERT(read_all(bytes, &cutter) == whole);
-  check_known(bytes, cutter);
 }
 
 }  // namespace conclave::fuzz

@@ -1,6 +1,6 @@
 conclave_test(
   NAME unit_api_http
   LABEL unit
-  SOURCES client_test.cc connections_test.cc https_test.cc known_heads_test.cc proxy_test.cc
+  SOURCES client_test.cc connections_test.cc https_test.cc proxy_test.cc
           requests_test.cc target_test.cc test_server.cc
   DEPS api_http tests_tls_server OpenSSL::SSL)

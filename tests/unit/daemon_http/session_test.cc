@@ -14,13 +14,13 @@ using SessionTest = ServerTest;
 api::Session parsed(std::string_view body) {
   ServerSettings settings;
   settings.node_name = "n1";
-  auto session = parse_session(body, settings);
+  auto session = parse_session(body, settings, settings.node_name);
   EXPECT_TRUE(session.has_value()) << (session.has_value() ? "" : session.error().message);
   return session.value_or(api::Session{});
 }
 
 std::string refused(std::string_view body) {
-  auto session = parse_session(body, ServerSettings{});
+  auto session = parse_session(body, ServerSettings{}, "");
   if (session.has_value()) return "accepted";
   return std::to_string(api::http_status(session.error().code)) + " " + session.error().message;
 }
