@@ -6,6 +6,7 @@
 #include "base/core/text.h"
 #include "daemon/state/trimming.h"
 #include "daemon/tables/history/catalog_versions.h"
+#include "daemon/tables/history/legacy_changes.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"
@@ -41,7 +42,7 @@ Step::Step(Rows& rows, const ApplyTime& time)
     : rows_(rows),
       time_(time),
       meta_(read_meta(rows)),
-      catalog_before_(std::max({meta_.nodes_index, meta_.services_index, meta_.checks_index})) {}
+      catalog_before_(legacy_catalog_before(meta_)) {}
 
 void Step::put(std::string_view key, std::string_view row) {
   rows_.put(key, row);

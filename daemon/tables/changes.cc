@@ -6,6 +6,7 @@
 #include "base/core/bytes.h"
 #include "base/core/hash.h"
 #include "daemon/store/rows.h"
+#include "daemon/tables/history/legacy_changes.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/row.h"
@@ -15,15 +16,6 @@ namespace {
 
 // Tag, operation, row key, hash128, end, revision.
 static_assert(2 + key_version_bytes_max + 16 + 2 + 8 <= row_key_bytes_max);
-
-/// For keys without a trail: one revision in eight. Mixed well (the end of splitmix64), so that no
-/// rhythm of writes leaves a key out.
-bool is_drawn(std::uint64_t revision) {
-  std::uint64_t mixed = revision + 0x9e3779b97f4a7c15;
-  mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;
-  mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111eb;
-  return (mixed ^ (mixed >> 31)) % 8 == 0;
-}
 
 }  // namespace
 
@@ -65,8 +57,8 @@ std::optional<KeyVersionRow> index_row(const ChangeRow& change, ChangePlace at) 
   if (!is_of_key(change)) return std::nullopt;
   if (change.op == ChangeOp::erase) return KeyVersionRow{at.sub_index};
   const std::string_view version_chain = decode_row<KvView>(change.row).version_chain;
-  const bool is_indexed =
-      version_chain.empty() ? is_drawn(at.revision) : VersionChain(version_chain).is_full();
+  const bool is_indexed = version_chain.empty() ? is_indexed_without_chain(at.revision)
+                                                : VersionChain(version_chain).is_full();
   return is_indexed ? std::optional(KeyVersionRow{at.sub_index, version_chain}) : std::nullopt;
 }
 

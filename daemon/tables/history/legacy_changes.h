@@ -1,0 +1,27 @@
+#pragma once
+
+/// What the changes table needs only for feature levels 4 to 6. Release 0.2.0 can leave a cluster
+/// at any of them, so this stays. legacy_catalog.h reads the catalog of those levels.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "daemon/tables/meta.h"
+
+namespace conclave::daemon {
+
+/// ChangeRow::catalog_before of the next command: the revision of the last change of the catalog.
+inline std::uint64_t legacy_catalog_before(const Meta& meta) {
+  return std::max({meta.nodes_index, meta.services_index, meta.checks_index});
+}
+
+/// Before version chains, the index had one change of a key in eight. The revision is hashed (the
+/// last step of splitmix64), so that no pattern of writes leaves a key out.
+inline bool is_indexed_without_chain(std::uint64_t revision) {
+  std::uint64_t mixed = revision + 0x9e3779b97f4a7c15;
+  mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;
+  mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111eb;
+  return (mixed ^ (mixed >> 31)) % 8 == 0;
+}
+
+}  // namespace conclave::daemon
