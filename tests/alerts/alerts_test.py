@@ -107,6 +107,22 @@ class Alerts(unittest.TestCase):
             named = {name.removesuffix("_count") for name in metrics_of(path.read_text())}
             self.assertEqual(named - known, set(), path.name)
 
+    def test_doctor_and_the_web_interface_have_the_same_thresholds(self):
+        def number(path, before):
+            return float(re.search(re.escape(before) + r"([\d.e]+)", (ROOT / path).read_text())[1])
+
+        doctor = "cli/commands/diagnose/doctor_rules.cc"
+        web = "web/src/pages/overview/alarms.ts"
+        free = number(RULES, "conclave_disk_free_bytes < ")
+        self.assertEqual(number(doctor, "free_bytes_min = "), free)
+        self.assertEqual(number(web, "freeBytesMin = "), free)
+        slow = number(RULES, 'consul_raft_commitTime{quantile="0.99"} > ')
+        self.assertEqual(number(doctor, "slow_ms = "), slow)
+        self.assertEqual(number(web, "slowMilliseconds = "), slow)
+        hours = number("cli/commands/diagnose/doctor_certificates.cc",
+                       "renewed_certificate_min = std::chrono::hours(")
+        self.assertEqual(hours * 3600, number(RULES, "consul_agent_tls_cert_expiry < "))
+
     def test_dashboards_ask_something_in_every_panel(self):
         self.assertEqual([path.stem for path in DASHBOARDS], ["agents", "cluster", "locks"])
         for path in DASHBOARDS:
