@@ -7,6 +7,7 @@ import unittest
 import joined_names
 import layers
 import references
+import seam
 import stray
 import text_rules
 from tree import Tree
@@ -49,6 +50,15 @@ class Repository(unittest.TestCase):
 
     def test_cmake_agrees_with_the_table(self):
         self.expect_none(layers.cmake_agrees(self.tree, self.layers))
+
+    def test_protocols_do_not_bypass_access_control(self):
+        self.expect_none(seam.unchecked_reads(self.tree))
+
+    def test_a_protocol_needs_no_http(self):
+        self.expect_none(seam.http_below_other_protocols(self.tree))
+
+    def test_folders_hold_one_subject(self):
+        self.expect_none(text_rules.crowded_folders(self.tree))
 
     def test_every_source_is_built(self):
         self.expect_none(stray.unbuilt_sources(self.tree))

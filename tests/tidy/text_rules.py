@@ -2,9 +2,11 @@
 
 import os
 import re
+from collections import Counter
 
 COLUMNS = 100
 LINES = 450
+FILES = 50
 CHECKED = (".cc", ".h", ".py", ".cmake", ".sh", ".ts", ".mjs", ".js")
 # In two parts, so that this file does not break its own rules.
 UNFINISHED = re.compile(r"\b(?:TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
@@ -41,6 +43,12 @@ def line_ends(tree):
                 yield f"{path}:{number}: white space at the end of the line"
             if "\t" in line:
                 yield f"{path}:{number}: a tab; write \\t or spaces"
+
+
+def crowded_folders(tree):
+    for folder, count in Counter(map(os.path.dirname, tree.paths)).items():
+        if count > FILES:
+            yield f"{folder}: {count} files; split it by subject, {FILES} is the limit"
 
 
 def unfinished(tree):
