@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/audit/entry.h"
-#include "daemon/access/command_permissions.h"
+#include "daemon/access/authorization/command_permissions.h"
 
 namespace conclave::daemon {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/snapshot/access_rows.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"

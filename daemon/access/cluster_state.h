@@ -9,9 +9,9 @@
 #include "api/model/autopilot.h"
 #include "api/model/history.h"
 #include "base/core/result.h"
+#include "daemon/access/authorization/restored_access.h"
 #include "daemon/access/context.h"
 #include "daemon/access/requester.h"
-#include "daemon/access/restored_access.h"
 #include "daemon/read/usage_read.h"
 
 namespace conclave::daemon {

@@ -18,7 +18,7 @@
 #include "api/model/key_quota.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
-#include "daemon/access/grants.h"
+#include "daemon/access/authorization/grants.h"
 #include "daemon/command/command.h"
 #include "daemon/store/rows.h"
 #include "daemon/store/store.h"

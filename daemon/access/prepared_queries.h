@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "api/model/prepared_query.h"
+#include "daemon/access/authorization/permitted_rows.h"
 #include "daemon/access/context.h"
-#include "daemon/access/permitted_rows.h"
 #include "daemon/access/requester.h"
 
 namespace conclave::daemon {

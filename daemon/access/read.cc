@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "api/audit/entry.h"
-#include "daemon/access/awaited_evaluation.h"
-#include "daemon/access/command_permissions.h"
+#include "daemon/access/authorization/command_permissions.h"
+#include "daemon/access/watch/awaited_evaluation.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/meta.h"
 

@@ -15,10 +15,10 @@
 
 #include "base/run/lru_cache.h"
 #include "base/run/metrics.h"
+#include "daemon/access/authorization/token_cache.h"
 #include "daemon/access/evaluation.h"
-#include "daemon/access/interest.h"
-#include "daemon/access/token_cache.h"
-#include "daemon/access/topic_index.h"
+#include "daemon/access/watch/interest.h"
+#include "daemon/access/watch/topic_index.h"
 #include "daemon/state/change_set.h"
 
 namespace conclave::daemon {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/access/read.h"
 #include "daemon/read/small_tables.h"
 

@@ -11,7 +11,7 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/random.h"
-#include "daemon/access/grants.h"
+#include "daemon/access/authorization/grants.h"
 #include "daemon/access/read.h"
 #include "daemon/acl/auth_methods.h"
 #include "daemon/acl/validation.h"

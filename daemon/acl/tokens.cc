@@ -10,7 +10,7 @@
 #include "base/core/utc.h"
 #include "base/core/uuid.h"
 #include "base/run/random.h"
-#include "daemon/access/grants.h"
+#include "daemon/access/authorization/grants.h"
 #include "daemon/acl/validation.h"
 #include "daemon/tables/acl.h"
 

@@ -7,7 +7,7 @@
 
 #include "agent/dns/directory.h"
 #include "base/core/rng.h"
-#include "daemon/access/permitted_rows.h"
+#include "daemon/access/authorization/permitted_rows.h"
 
 namespace conclave::daemon {
 

@@ -12,7 +12,7 @@
 #include "base/core/rng.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
-#include "daemon/access/token_cache.h"
+#include "daemon/access/authorization/token_cache.h"
 #include "daemon/http/context.h"
 #include "daemon/replica/replica.h"
 #include "daemon/state/change_set.h"

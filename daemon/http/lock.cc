@@ -11,7 +11,7 @@
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/text.h"
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/access/sessions.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"

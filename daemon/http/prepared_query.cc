@@ -9,8 +9,8 @@
 
 #include "api/codec/writer.h"
 #include "base/run/random.h"
+#include "daemon/access/authorization/value_permissions.h"
 #include "daemon/access/prepared_queries.h"
-#include "daemon/access/value_permissions.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"

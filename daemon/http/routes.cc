@@ -9,11 +9,11 @@
 
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/http/forwarding.h"
+#include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
-#include "daemon/http/snapshot_upload.h"
 
 namespace conclave::daemon {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "daemon/access/awaited_evaluation.h"
 #include "daemon/access/contact.h"
 #include "daemon/access/read.h"
+#include "daemon/access/watch/awaited_evaluation.h"
 #include "daemon/access/write.h"
 #include "daemon/read/lock_read.h"
 #include "daemon/state/locks/lock.h"

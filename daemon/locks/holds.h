@@ -9,11 +9,11 @@
 
 #include "api/locks/calls.h"
 #include "base/core/result.h"
+#include "daemon/access/authorization/permitted_rows.h"
 #include "daemon/access/context.h"
 #include "daemon/access/evaluation.h"
-#include "daemon/access/interest.h"
-#include "daemon/access/permitted_rows.h"
 #include "daemon/access/requester.h"
+#include "daemon/access/watch/interest.h"
 #include "daemon/command/command.h"
 
 namespace conclave::daemon {

@@ -1,6 +1,6 @@
 #include "daemon/locks/legacy_names.h"
 
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"

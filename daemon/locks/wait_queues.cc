@@ -9,8 +9,8 @@
 
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
+#include "daemon/access/authorization/command_permissions.h"
 #include "daemon/access/cluster_state.h"
-#include "daemon/access/command_permissions.h"
 #include "daemon/access/contact.h"
 #include "daemon/access/read.h"
 #include "daemon/access/write.h"

@@ -6,10 +6,10 @@
 
 #include "base/core/assert.h"
 #include "base/run/sleep.h"
-#include "daemon/access/all_changes.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/access/contact.h"
-#include "daemon/access/permissions.h"
-#include "daemon/access/time_slice.h"
+#include "daemon/access/watch/all_changes.h"
+#include "daemon/access/watch/time_slice.h"
 #include "daemon/stream/reading.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"

@@ -18,7 +18,7 @@
 #include "base/core/duration.h"
 #include "base/run/loop.h"
 #include "daemon/access/context.h"
-#include "daemon/access/topic_index.h"
+#include "daemon/access/watch/topic_index.h"
 #include "daemon/stream/change.h"
 #include "daemon/stream/selection.h"
 

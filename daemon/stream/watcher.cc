@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/access/cluster_state.h"
 #include "daemon/access/contact.h"
-#include "daemon/access/permissions.h"
 #include "daemon/access/read.h"
 #include "daemon/tables/meta.h"
 

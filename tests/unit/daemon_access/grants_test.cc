@@ -1,4 +1,4 @@
-#include "daemon/access/grants.h"
+#include "daemon/access/authorization/grants.h"
 
 #include "api/acl/built_in.h"
 #include "daemon/tables/acl.h"

@@ -8,8 +8,8 @@
 #include <map>
 
 #include "base/run/clock.h"
-#include "daemon/access/hub.h"
 #include "daemon/access/metered_rows.h"
+#include "daemon/access/watch/hub.h"
 #include "daemon/store/memory_rows.h"
 
 namespace conclave::daemon {

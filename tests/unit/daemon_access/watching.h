@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/run/clock.h"
-#include "daemon/access/hub.h"
+#include "daemon/access/watch/hub.h"
 #include "daemon/store/memory_rows.h"
 
 namespace conclave::daemon {

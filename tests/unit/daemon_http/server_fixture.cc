@@ -8,8 +8,8 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/access/hub.h"
 #include "daemon/access/large_reads.h"
+#include "daemon/access/watch/hub.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/routes.h"
 

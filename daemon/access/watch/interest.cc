@@ -1,4 +1,4 @@
-#include "daemon/access/interest.h"
+#include "daemon/access/watch/interest.h"
 
 #include "base/core/text.h"
 

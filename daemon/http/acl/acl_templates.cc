@@ -6,7 +6,7 @@
 #include "api/acl/built_in.h"
 #include "api/acl/policy_template.h"
 #include "api/codec/writer.h"
-#include "daemon/http/acl_requests.h"
+#include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 
 namespace conclave::daemon {

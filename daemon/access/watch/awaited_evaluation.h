@@ -8,7 +8,7 @@
 
 #include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "daemon/access/subscriber.h"
+#include "daemon/access/watch/subscriber.h"
 
 namespace conclave::daemon {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/core/assert.h"
-#include "daemon/access/interest.h"
+#include "daemon/access/watch/interest.h"
 #include "daemon/store/rows.h"
 
 namespace conclave::daemon {

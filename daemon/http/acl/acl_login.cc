@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "daemon/acl/login.h"
-#include "daemon/http/acl_requests.h"
+#include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 
 namespace conclave::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/access/restored_access.h"
+#include "daemon/access/authorization/restored_access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -8,9 +8,9 @@
 #include "api/acl/rules.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
+#include "daemon/access/authorization/token_cache.h"
 #include "daemon/access/context.h"
 #include "daemon/access/requester.h"
-#include "daemon/access/token_cache.h"
 #include "daemon/store/store.h"
 
 namespace conclave::daemon {

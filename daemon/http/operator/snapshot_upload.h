@@ -14,7 +14,7 @@
 #include "api/model/restore_plan.h"
 #include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "daemon/access/restored_access.h"
+#include "daemon/access/authorization/restored_access.h"
 #include "daemon/replica/snapshot_service.h"
 
 namespace conclave::daemon {

@@ -7,7 +7,7 @@
 
 #include "api/codec/writer.h"
 #include "daemon/acl/oidc_login.h"
-#include "daemon/http/acl_requests.h"
+#include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 
 namespace conclave::daemon {

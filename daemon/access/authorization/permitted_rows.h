@@ -16,7 +16,7 @@
 #include "api/acl/grant.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "daemon/access/grants.h"
+#include "daemon/access/authorization/grants.h"
 #include "daemon/store/rows.h"
 
 namespace conclave::daemon {

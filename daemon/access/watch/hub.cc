@@ -1,4 +1,4 @@
-#include "daemon/access/hub.h"
+#include "daemon/access/watch/hub.h"
 
 #include <atomic>
 #include <chrono>
@@ -11,8 +11,8 @@
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "daemon/access/metered_rows.h"
-#include "daemon/access/time_slice.h"
-#include "daemon/access/topic_index.h"
+#include "daemon/access/watch/time_slice.h"
+#include "daemon/access/watch/topic_index.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

@@ -1,4 +1,4 @@
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 
 #include <utility>
 

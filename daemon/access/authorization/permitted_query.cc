@@ -1,8 +1,8 @@
-#include "daemon/access/permitted_query.h"
+#include "daemon/access/authorization/permitted_query.h"
 
 #include <algorithm>
 
-#include "daemon/access/permissions.h"
+#include "daemon/access/authorization/permissions.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

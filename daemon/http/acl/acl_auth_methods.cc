@@ -11,7 +11,7 @@
 #include "base/core/text.h"
 #include "daemon/acl/auth_method_admin.h"
 #include "daemon/acl/binding_rules.h"
-#include "daemon/http/acl_requests.h"
+#include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/tables/acl.h"

@@ -18,10 +18,10 @@
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "daemon/access/evaluation.h"
-#include "daemon/access/interest.h"
 #include "daemon/access/large_reads.h"
 #include "daemon/access/response_cache.h"
-#include "daemon/access/subscriber.h"
+#include "daemon/access/watch/interest.h"
+#include "daemon/access/watch/subscriber.h"
 #include "daemon/state/change_set.h"
 #include "daemon/store/store.h"
 

@@ -1,4 +1,4 @@
-#include "daemon/access/permitted_rows.h"
+#include "daemon/access/authorization/permitted_rows.h"
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@
 #include "api/model/kv.h"
 #include "api/model/member.h"
 #include "api/model/security.h"
-#include "daemon/access/value_permissions.h"
+#include "daemon/access/authorization/value_permissions.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/checks.h"

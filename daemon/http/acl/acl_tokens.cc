@@ -8,9 +8,9 @@
 
 #include "api/codec/writer.h"
 #include "base/core/text.h"
-#include "daemon/access/grants.h"
+#include "daemon/access/authorization/grants.h"
 #include "daemon/acl/tokens.h"
-#include "daemon/http/acl_requests.h"
+#include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/tables/acl.h"
@@ -36,7 +36,7 @@ Task<api::Response> write_token(ServerContext* context, Requester requester, api
   if (!body) return answered(api::error_response(body.error()));
   const bool names_other =
       !body->accessor_id.empty() && !equal_ignoring_case(body->accessor_id, id);
-  if (change == update && names_other) {
+  if (change == update_acl_token && names_other) {
     return refused(ErrorCode::bad_request, "Token Accessor ID in URL and payload do not match");
   }
   return serve_acl_change(

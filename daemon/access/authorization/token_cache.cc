@@ -1,4 +1,4 @@
-#include "daemon/access/token_cache.h"
+#include "daemon/access/authorization/token_cache.h"
 
 #include <algorithm>
 #include <utility>

@@ -11,11 +11,11 @@
 #include <utility>
 
 #include "base/run/clock.h"
+#include "daemon/access/authorization/permitted_rows.h"
+#include "daemon/access/authorization/token_cache.h"
 #include "daemon/access/context.h"
 #include "daemon/access/evaluation.h"
-#include "daemon/access/permitted_rows.h"
 #include "daemon/access/requester.h"
-#include "daemon/access/token_cache.h"
 
 namespace conclave::daemon {
 

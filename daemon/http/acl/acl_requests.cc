@@ -1,4 +1,4 @@
-#include "daemon/http/acl_requests.h"
+#include "daemon/http/acl/acl_requests.h"
 
 #include <fmt/format.h>
 

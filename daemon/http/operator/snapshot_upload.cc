@@ -1,4 +1,4 @@
-#include "daemon/http/snapshot_upload.h"
+#include "daemon/http/operator/snapshot_upload.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "daemon/access/command_permissions.h"
+#include "daemon/access/authorization/command_permissions.h"
 
 #include <fmt/format.h>
 
@@ -8,8 +8,8 @@
 
 #include "base/core/assert.h"
 #include "base/core/text.h"
-#include "daemon/access/permissions.h"
-#include "daemon/access/value_permissions.h"
+#include "daemon/access/authorization/permissions.h"
+#include "daemon/access/authorization/value_permissions.h"
 #include "daemon/command/command.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/locks.h"

@@ -1,11 +1,11 @@
-#include "daemon/access/all_changes.h"
+#include "daemon/access/watch/all_changes.h"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
-#include "daemon/access/permissions.h"
-#include "daemon/access/permitted_rows.h"
+#include "daemon/access/authorization/permissions.h"
+#include "daemon/access/authorization/permitted_rows.h"
 
 namespace conclave::daemon {
 
