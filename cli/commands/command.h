@@ -31,6 +31,7 @@ struct Terminal {
       api::http_call;
   /// Why an agent would refuse this configuration file or directory of this host.
   std::function<Result<void>(const std::string& path)> check_configuration = {};
+  bool is_screen = false;  ///< `out` is a terminal, not a pipe or a file.
 };
 
 using Arguments = std::vector<std::string>;

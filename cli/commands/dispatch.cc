@@ -1,24 +1,24 @@
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <ostream>
 
 #include "base/core/similar.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/overview.h"
 
 namespace conclave::cli {
 namespace {
 
 constexpr Command commands_of_this_folder[] = {
-    {"acl auth-method create", "Make an auth method",
+    {"acl auth-method create", "Create an auth method",
      run_acl<AclKind::auth_method, AclAction::create>},
     {"acl auth-method delete", "Delete an auth method",
      run_acl<AclKind::auth_method, AclAction::erase>},
     {"acl auth-method list", "List auth methods", run_acl<AclKind::auth_method, AclAction::list>},
     {"acl auth-method read", "Show an auth method", run_acl<AclKind::auth_method, AclAction::read>},
-    {"acl auth-method update", "Change an auth method",
+    {"acl auth-method update", "Update an auth method",
      run_acl<AclKind::auth_method, AclAction::update>},
-    {"acl binding-rule create", "Make a binding rule",
+    {"acl binding-rule create", "Create a binding rule",
      run_acl<AclKind::binding_rule, AclAction::create>},
     {"acl binding-rule delete", "Delete a binding rule",
      run_acl<AclKind::binding_rule, AclAction::erase>},
@@ -26,78 +26,76 @@ constexpr Command commands_of_this_folder[] = {
      run_acl<AclKind::binding_rule, AclAction::list>},
     {"acl binding-rule read", "Show a binding rule",
      run_acl<AclKind::binding_rule, AclAction::read>},
-    {"acl binding-rule update", "Change a binding rule",
+    {"acl binding-rule update", "Update a binding rule",
      run_acl<AclKind::binding_rule, AclAction::update>},
-    {"acl bootstrap", "Make the first token, which may do everything", run_acl_bootstrap},
-    {"acl policy create", "Make a policy: rules for access",
-     run_acl<AclKind::policy, AclAction::create>},
+    {"acl bootstrap", "Create the first management token", run_acl_bootstrap},
+    {"acl policy create", "Create a policy", run_acl<AclKind::policy, AclAction::create>},
     {"acl policy delete", "Delete a policy", run_acl<AclKind::policy, AclAction::erase>},
     {"acl policy list", "List policies", run_acl<AclKind::policy, AclAction::list>},
     {"acl policy read", "Show a policy", run_acl<AclKind::policy, AclAction::read>},
-    {"acl policy update", "Change a policy", run_acl<AclKind::policy, AclAction::update>},
-    {"acl role create", "Make a role", run_acl<AclKind::role, AclAction::create>},
+    {"acl policy update", "Update a policy", run_acl<AclKind::policy, AclAction::update>},
+    {"acl role create", "Create a role", run_acl<AclKind::role, AclAction::create>},
     {"acl role delete", "Delete a role", run_acl<AclKind::role, AclAction::erase>},
     {"acl role list", "List roles", run_acl<AclKind::role, AclAction::list>},
     {"acl role read", "Show a role", run_acl<AclKind::role, AclAction::read>},
-    {"acl role update", "Change a role", run_acl<AclKind::role, AclAction::update>},
-    {"acl set-agent-token", "Give the agent a token for its own requests", run_acl_set_agent_token},
-    {"acl templated-policy list", "List the templates of policies", run_acl_template_list},
-    {"acl templated-policy preview", "Show the policy that a template makes",
+    {"acl role update", "Update a role", run_acl<AclKind::role, AclAction::update>},
+    {"acl set-agent-token", "Set a token for the agent's own requests", run_acl_set_agent_token},
+    {"acl templated-policy list", "List policy templates", run_acl_template_list},
+    {"acl templated-policy preview", "Show the policy that a template generates",
      run_acl_template_preview},
-    {"acl templated-policy read", "Show a template", run_acl_template_read},
-    {"acl token clone", "Make another token with the same rights",
+    {"acl templated-policy read", "Show a policy template", run_acl_template_read},
+    {"acl token clone", "Create a token with the same permissions as another",
      run_acl<AclKind::token, AclAction::clone>},
-    {"acl token create", "Make a token", run_acl<AclKind::token, AclAction::create>},
+    {"acl token create", "Create a token", run_acl<AclKind::token, AclAction::create>},
     {"acl token delete", "Delete a token", run_acl<AclKind::token, AclAction::erase>},
     {"acl token list", "List tokens", run_acl<AclKind::token, AclAction::list>},
     {"acl token read", "Show a token", run_acl<AclKind::token, AclAction::read>},
-    {"acl token update", "Change a token", run_acl<AclKind::token, AclAction::update>},
+    {"acl token update", "Update a token", run_acl<AclKind::token, AclAction::update>},
     {"acl translate-rules", "Rewrite rules from before Consul 1.4", run_acl_translate_rules},
     {"catalog datacenters", "List the datacenters", run_catalog_datacenters},
     {"catalog nodes", "List the nodes in the catalog", run_catalog_nodes},
     {"catalog services", "List the services in the catalog", run_catalog_services},
-    {"cluster join-token", "Make a token with which new hosts join a closed cluster",
+    {"cluster join-token", "Create a join token for new nodes of a secured cluster",
      run_cluster_join_token},
-    {"cluster open", "Open a closed cluster again", run_cluster_open},
-    {"cluster rotate-ca", "Replace the cluster's CA while it serves", run_cluster_rotate_ca},
-    {"cluster secure", "Close a cluster: TLS, certificates and access control, in one go",
-     run_cluster_secure},
-    {"cluster status", "Show how far the cluster is closed, and each node", run_cluster_status},
-    {"doctor", "Say what is wrong, the most urgent first, and what mends it", run_doctor},
-    {"elect", "Run a command while this host leads, or show who does", run_elect},
+    {"cluster open", "Turn off what `cluster secure` turned on", run_cluster_open},
+    {"cluster rotate-ca", "Rotate the cluster's CA without downtime", run_cluster_rotate_ca},
+    {"cluster secure", "Secure a running cluster: TLS, certificates and ACLs", run_cluster_secure},
+    {"cluster status", "Show the security status of the cluster and each node", run_cluster_status},
+    {"doctor", "Find problems in the cluster and suggest fixes", run_doctor},
+    {"elect", "Run a command on the elected leader, or show the leader", run_elect},
     {"event", "Fire a user event", run_event},
     {"force-leave", "Mark a failed member as left", run_force_leave},
-    {"import", "Copy a running Consul or Conclave cluster and follow its changes", run_import},
+    {"import", "Copy a running Consul or Conclave cluster and keep it in sync", run_import},
     {"info", "Show the agent's statistics", run_info},
     {"join", "Tell the agent to join a cluster", run_join},
     {"keygen", "Generate an encryption key", run_keygen},
     {"keyring", "Show and change the cluster's encryption keys", run_keyring},
     {"kv delete", "Delete a key, or everything below a prefix", run_kv_delete},
-    {"kv diff", "Show what differs below a prefix between two points in time", run_kv_diff},
+    {"kv diff", "Compare a prefix at two points in time", run_kv_diff},
     {"kv export", "Write keys and values as JSON", run_kv_export},
     {"kv get", "Show a key, or everything below a prefix", run_kv_get},
-    {"kv history", "Show the versions of a key: who wrote them, and when", run_kv_history},
+    {"kv history", "Show the versions of a key, with author and time", run_kv_history},
     {"kv import", "Read keys and values from JSON", run_kv_import},
     {"kv purge", "Remove the values of a key or prefix from the history", run_kv_purge},
     {"kv put", "Write a key", run_kv_put},
-    {"kv undo", "Take the keys below a prefix back to what they were", run_kv_undo},
+    {"kv undo", "Revert a prefix to an earlier point in time", run_kv_undo},
     {"leave", "Leave the cluster and stop the agent", run_leave},
-    {"limit", "Run a command so many times in a while, in the whole cluster", run_limit},
+    {"limit", "Run a command under a cluster-wide rate limit", run_limit},
     {"lock", "Run a command while holding a lock", run_lock},
     {"login", "Get a token from an auth method", run_login},
     {"logout", "Delete the token of a login", run_logout},
     {"maint", "Put the node or a service into maintenance mode", run_maint},
     {"members", "List the members of the cluster", run_members},
-    {"monitor", "Show the agent's log as it is written", run_monitor},
+    {"monitor", "Stream the agent's log", run_monitor},
     {"once", "Run a command on one host, once in each period", run_once},
     {"operator autopilot get-config", "Show autopilot's configuration",
      run_operator_autopilot_get_config},
-    {"operator autopilot set-config", "Change autopilot's configuration",
+    {"operator autopilot set-config", "Update autopilot's configuration",
      run_operator_autopilot_set_config},
     {"operator autopilot state", "Show the health of the servers", run_operator_autopilot_state},
     {"operator feature-level", "Show the feature level, or raise it after an upgrade",
      run_operator_feature_level},
-    {"operator history", "Show or change how much of the past is kept", run_operator_history},
+    {"operator history", "Show or change the history retention", run_operator_history},
     {"operator raft list-peers", "List the servers of the quorum", run_operator_raft_list_peers},
     {"operator raft remove-peer", "Remove a server from the quorum", run_operator_raft_remove_peer},
     {"operator raft transfer-leader", "Hand leadership to another server",
@@ -107,34 +105,22 @@ constexpr Command commands_of_this_folder[] = {
     {"queue delete", "Remove tasks from a queue", run_queue_delete},
     {"queue list", "List queues, or the tasks of one", run_queue_list},
     {"queue put", "Put a task into a queue", run_queue_put},
-    {"queue retry", "Try dead letters again", run_queue_retry},
-    {"queue take", "Run a command for a task", run_queue_take},
+    {"queue retry", "Retry dead-lettered tasks", run_queue_retry},
+    {"queue take", "Take a task and run a command for it", run_queue_take},
     {"reload", "Tell the agent to reload its configuration", run_reload},
     {"rtt", "Estimate the round trip time between two nodes", run_rtt},
     {"services deregister", "Remove services from the agent", run_services_deregister},
     {"services register", "Register services with the agent", run_services_register},
     {"snapshot restore", "Replace the cluster's state with a saved one", run_snapshot_restore},
     {"snapshot save", "Save the cluster's state to a file", run_snapshot_save},
-    {"tls ca create", "Make a certificate authority for the cluster", run_tls_ca_create},
-    {"tls cert create", "Make a certificate for a server, an agent or the command line",
+    {"tls ca create", "Create a certificate authority for the cluster", run_tls_ca_create},
+    {"tls cert create", "Create a certificate for a server, an agent or the command line",
      run_tls_cert_create},
-    {"top", "Show leader, rates, latencies and critical checks, again and again", run_top},
+    {"top", "Show a live view of leader, rates, latencies and critical checks", run_top},
     {"version", "Print the version", run_version},
     {"watch", "Watch for changes and run a command on each", run_watch},
-    {"why", "Say why a service, node, key or lock is as it is", run_why},
+    {"why", "Explain the state of a service, node, key or lock", run_why},
 };
-
-void print_overview(std::ostream& out, std::span<const Command> commands, std::string_view program,
-                    std::string_view group) {
-  out << "Usage: " << program << " " << group
-      << "[--version] [--help] <command> [<args>]\n\nAvailable commands are:\n";
-  std::size_t width = 0;
-  for (const Command& command : commands) width = std::max(width, command.name.size());
-  for (const Command& command : commands) {
-    if (!command.name.starts_with(group)) continue;
-    out << fmt::format("    {:<{}}  {}\n", command.name, width, command.summary);
-  }
-}
 
 bool is_help(std::string_view word) {
   return word == "-h" || word == "-help" || word == "--help" || word == "help";
@@ -172,7 +158,7 @@ std::span<const Command> client_commands() { return commands_of_this_folder; }
 int dispatch(std::span<const Command> commands, std::string_view program, Terminal& terminal,
              const Arguments& arguments) {
   if (arguments.empty()) {
-    print_overview(terminal.err, commands, program, "");
+    terminal.err << overview(commands, program, "", terminal.is_screen);
     return exit_usage;
   }
   const std::string& first = arguments.front();
@@ -183,7 +169,7 @@ int dispatch(std::span<const Command> commands, std::string_view program, Termin
     return dispatch(commands, program, terminal, turned);
   }
   if (is_help(first)) {
-    print_overview(terminal.out, commands, program, "");
+    terminal.out << overview(commands, program, "", terminal.is_screen);
     return exit_ok;
   }
   std::string name = is_version(first) ? "version" : first;
@@ -198,12 +184,13 @@ int dispatch(std::span<const Command> commands, std::string_view program, Termin
     if (!is_group) {
       const std::string above = name.substr(0, name.rfind(' ') + 1);
       complain(terminal.err, commands, above, name.substr(above.size()));
-      print_overview(terminal.err, commands, program, above);
+      terminal.err << overview(commands, program, above, terminal.is_screen);
       return above.empty() ? exit_usage : exit_failed;
     }
     const bool asks_help = used < arguments.size() && is_help(arguments[used]);
     if (used == arguments.size() || asks_help) {
-      print_overview(asks_help ? terminal.out : terminal.err, commands, program, group);
+      (asks_help ? terminal.out : terminal.err)
+          << overview(commands, program, group, terminal.is_screen);
       return asks_help ? exit_ok : exit_failed;
     }
     name = group + arguments[used];

@@ -1,5 +1,7 @@
 /// The program: `conclave`, or `consul` through a link of that name, which behaves the same.
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -46,7 +48,8 @@ int run(int argc, char** argv) {
                     },
                     api::http_call_blocking,
                     api::http_call,
-                    check_configuration};
+                    check_configuration,
+                    ::isatty(STDOUT_FILENO) == 1};
   const Arguments arguments(argv + std::min(argc, 1), argv + argc);
   const std::vector<Command> commands = all_commands();
   const int code =

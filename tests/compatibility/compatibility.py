@@ -96,8 +96,8 @@ CLIENT_FLAGS = "Flags for connecting to the agent:"
 
 
 def own_commands(server):
-    return [match.strip() for match in
-            re.findall(r"^    ((?:\S+ )+) ", server.run("-h").stdout, re.MULTILINE)]
+    return sorted(match.strip() for match in
+                  re.findall(r"^    ((?:\S+ )+) ", server.run("-h").stdout, re.MULTILINE))
 
 
 def commands(server):

@@ -3,6 +3,7 @@ docs/commands.md names them."""
 
 import os
 import pathlib
+import pty
 import re
 import shlex
 import shutil
@@ -50,6 +51,25 @@ def flags_of(command):
                            check=True).stdout
     lines = [line.strip() for line in shown.splitlines() if line.startswith("  -")]
     return {line.replace("<value>", "") for line in lines}
+
+
+class Help(unittest.TestCase):
+    def test_it_fits_on_a_screen_and_names_every_family(self):
+        screen, program_side = pty.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, program_side)
+        subprocess.run([BINARY, "--help"], stdout=program_side, check=True)
+        shown = ""
+        while not shown.endswith("flags.\r\n"):
+            shown += os.read(screen, 4096).decode()
+        lines = shown.splitlines()
+        self.assertLess(len(lines), 24)
+        self.assertLessEqual(max(map(len, lines)), 80)
+        named = []
+        for line in lines:
+            if row := re.match(r"    (\S.*?)  +(.*)", line):
+                named += [row[1]] if row[1].islower() else row[2].split(", ")
+        self.assertCountEqual(named, {command.split()[0] for command in overview()})
 
 
 class Completions(unittest.TestCase):
