@@ -1,6 +1,6 @@
 #pragma once
 
-/// Names in binding rules: "role-${value.team}", filled in with what a login said.
+/// Interpolates the names in binding rules, such as "role-${value.team}", with values from a login.
 
 #include <map>
 #include <string>
@@ -10,11 +10,11 @@
 
 namespace conclave::api {
 
-/// By their names in the text: "value.team".
+/// Values by variable name, such as "value.team".
 using BindVariables = std::map<std::string, std::string, std::less<>>;
 
-/// Values are put in in small letters. Errors `failed` say where: `1:3: unknown variable accessed:
-/// value.x`.
+/// Substitutes the variables, converting their values to lower case. Errors (ErrorCode::failed)
+/// give the position: `1:3: unknown variable accessed: value.x`.
 Result<std::string> fill_bind_name(std::string_view text, const BindVariables& variables);
 
 /// Whether `name` may be bound as that type: "role", "policy", "service" or "node".

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Objects of access control that nobody wrote: the policies that allow everything and reading
-/// everything, the anonymous token, and the policies that identities and templated policies stand
-/// for. Consul's texts, because clients see them.
+/// Built-in ACL objects: the management and read-only policies, the anonymous token, and the
+/// synthetic policies of identities and templated policies. Their texts match Consul's, because
+/// clients see them.
 
 #include <string_view>
 
@@ -15,16 +15,16 @@ inline constexpr std::string_view read_only_policy_id = "00000000-0000-0000-0000
 
 AclPolicy management_policy();
 AclPolicy read_only_policy();
-/// `now`: Unix time. Its secret is anonymous_secret.
+/// The anonymous token, whose secret is anonymous_secret. `now` is Unix time.
 AclToken anonymous_token(Nanos now);
 
-/// Never stored, so without indexes.
+/// Synthetic policies are never stored, so they have no indexes.
 AclPolicy policy_of(const AclServiceIdentity& identity);
 AclPolicy policy_of(const AclNodeIdentity& identity);
-/// Without rules if this version does not know the template.
+/// The result has no rules if this version does not know the template.
 AclPolicy policy_of(const AclTemplatedPolicy& policy);
 
-/// Sets `hash`, which changes with whatever may be changed in an object.
+/// Sets `hash` from the object's mutable fields.
 void set_hash(AclToken& token);
 void set_hash(AclPolicy& policy);
 void set_hash(AclRole& role);

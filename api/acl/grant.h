@@ -1,7 +1,7 @@
 #pragma once
 
-/// What a token grants: whom it makes its holder, and what he may do. Made by a server from its
-/// state, sent to agents, and asked by both.
+/// A resolved token: the holder's identity and permissions. A server builds it from its state and
+/// sends it to agents; both use it to authorize requests.
 
 #include <memory>
 #include <string>
@@ -15,24 +15,24 @@
 namespace conclave::api {
 
 struct Grant {
-  std::string accessor_id;  ///< Of the token: it may be logged and shown, unlike the secret.
+  std::string accessor_id;  ///< The token's accessor ID; safe to log and show, unlike the secret.
   Permissions permissions;
   Nanos expires_at = Nanos::max();  ///< Unix time.
 
   bool allows(Resource resource, Level level, std::string_view name = {}) const {
     return permissions.allow(resource, level, name);
   }
-  /// ErrorCode::denied in Consul's words, which clients match on: `Permission denied: token with
-  /// AccessorID '...' lacks permission 'key:read' on "a"`.
+  /// Fails with ErrorCode::denied and Consul's message, which clients match on: `Permission denied:
+  /// token with AccessorID '...' lacks permission 'key:read' on "a"`.
   Result<void> check(Resource resource, Level level, std::string_view name = {}) const;
-  /// The same for writing all keys below a prefix.
+  /// Like check(), for writing all keys below a prefix.
   Result<void> check_writing_below(std::string_view prefix) const;
 };
 
-/// Grants outlive the request that they were made for: a blocking query keeps its own.
+/// Shared because a grant can outlive the request that resolved it, as in a blocking query.
 using SharedGrant = std::shared_ptr<const Grant>;
 
-/// Everything, to everybody: without access control.
+/// A grant that allows everything; used when access control is off.
 SharedGrant unlimited_grant();
 
 }  // namespace conclave::api

@@ -21,7 +21,7 @@ std::unexpected<Error> failed(std::string message) {
 }
 
 struct Parts {
-  std::string_view signed_text;  ///< Header and claims as they were sent.
+  std::string_view signed_text;  ///< The encoded header and claims, exactly as received.
   std::string algorithm;
   JsonValue claims;
   std::string signature;
@@ -46,9 +46,9 @@ Result<Parts> take_apart(std::string_view jwt) {
   const JsonValue* algorithm = head ? head->find_exact("alg") : nullptr;
   if (algorithm == nullptr || algorithm->if_string() == nullptr || !body ||
       body->if_object() == nullptr) {
-    return no_token("header or claims are no JSON objects");
+    return no_token("the header and the claims must be JSON objects");
   }
-  // It lists extensions that a verifier must understand (RFC 7515, 4.1.11). None is known here.
+  // `crit` lists extensions that a verifier must understand (RFC 7515, 4.1.11). We support none.
   if (head->find_exact("crit") != nullptr) return no_token("unsupported crit header");
   return Parts{.signed_text = jwt.substr(0, second),
                .algorithm = *algorithm->if_string(),
@@ -64,7 +64,7 @@ std::unexpected<Error> invalid_standard(std::string_view why) {
   return invalid(fmt::format("square/go-jose/jwt: validation failed, {}", why));
 }
 
-/// Unix time in seconds; 0 = it does not say.
+/// A time claim as Unix time in seconds; 0 if it is absent.
 double time_claim(const JsonValue& claims, std::string_view name) {
   const JsonValue* claim = claims.find_exact(name);
   double seconds = 0;
@@ -107,7 +107,7 @@ Result<void> check_issuer(const JwtConfig& config, const JsonValue& claims) {
   return {};
 }
 
-/// nullopt for lists and objects.
+/// A scalar claim as a string; nullopt for null, arrays and objects.
 std::optional<std::string> text_of(const JsonValue& claim) {
   if (const std::string* text = claim.if_string()) return *text;
   if (claim.is_null() || claim.if_array() != nullptr || claim.if_object() != nullptr) {
@@ -137,7 +137,7 @@ Result<void> check_audience(const JwtConfig& config, const JsonValue& claims) {
     }
     if (bound.empty()) return {};
   }
-  // As in Consul: an ID token always has an audience, so with discovery none has to be bound.
+  // As in Consul, discovery needs no bound audience, because an ID token always has an audience.
   if (bound.empty() && !audiences.empty() && config.discovery_url.empty()) {
     return invalid("audience claim found in JWT but no audiences are bound");
   }
@@ -151,7 +151,7 @@ Result<void> check_nonce(const JwtConfig& config, const JsonValue& claims) {
   const JsonValue* nonce = claims.find_exact("nonce");
   const std::string* text = nonce == nullptr ? nullptr : nonce->if_string();
   if (config.nonce.empty() || (text != nullptr && *text == config.nonce)) return {};
-  return invalid("the token is of another login (nonce)");
+  return invalid("the token belongs to another login (nonce)");
 }
 
 bool is_signed_by_one(const JwtConfig& config, const Parts& parts,
@@ -164,7 +164,7 @@ bool is_signed_by_one(const JwtConfig& config, const Parts& parts,
          });
 }
 
-/// A member of an object by its name, or an element of an array by its index.
+/// Looks up an object's field by name, or an array's element by index.
 const JsonValue* child_of(const JsonValue& parent, std::string_view name) {
   const JsonValue::Array* array = parent.if_array();
   if (array == nullptr) return parent.find_exact(name);
@@ -172,7 +172,7 @@ const JsonValue* child_of(const JsonValue& parent, std::string_view name) {
   return index && *index < array->size() ? &(*array)[*index] : nullptr;
 }
 
-/// By name, or by the way to it: "/place/room" (RFC 6901).
+/// Finds a claim by name or by JSON Pointer, such as "/place/room" (RFC 6901).
 const JsonValue* find_claim(const JsonValue& claims, std::string_view path) {
   if (!path.starts_with('/')) return claims.find_exact(path);
   const JsonValue* at = &claims;
@@ -234,7 +234,7 @@ Result<LoginClaims> verify_jwt(const JwtConfig& config, std::string_view jwt, Na
   for (const std::string_view name : {"iat", "exp", "nbf"}) {
     const JsonValue* time = parts.claims.find_exact(name);
     if (time == nullptr || time->is_null() || time->is_number()) continue;
-    return invalid(fmt::format("the claim {} is no number", name));
+    return invalid(fmt::format("the claim {} is not a number", name));
   }
   const auto says = [&](std::string_view name) { return time_claim(parts.claims, name) != 0; };
   if (!says("iat") && !says("exp") && !says("nbf")) {

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Logins by JSON Web Token (RFC 7519), signed by an issuer whose public keys are known: the auth
+/// Login with a JSON Web Token (RFC 7519) from an issuer whose public keys are known: the auth
 /// methods `jwt` and `oidc`.
 
 #include <map>
@@ -21,7 +21,7 @@ namespace conclave::api {
 struct LoginClaims {
   std::map<std::string, std::string> value;
   std::map<std::string, std::vector<std::string>> list;
-  std::vector<std::string> absent_values;  ///< A bind name may still use these: they are "".
+  std::vector<std::string> absent_values;  ///< Missing claims; they expand to "" in a bind name.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "value", &LoginClaims::value), field(0, "list", &LoginClaims::list)};
@@ -29,16 +29,16 @@ struct LoginClaims {
   BindVariables variables() const;
 };
 
-/// Checks signature, times, issuer, audience and nonce. `now`: Unix time. Errors `failed` with
-/// Consul's texts; they never contain the token.
+/// Checks signature, times, issuer, audience and nonce. `now` is Unix time. Errors are
+/// ErrorCode::failed with Consul's messages, and never contain the token.
 Result<LoginClaims> verify_jwt(const JwtConfig& config, std::string_view jwt, Nanos now);
 
-/// Whether it has the form of a token, whoever signed it.
+/// True if `text` is a well-formed JWT. The signature is not checked.
 bool is_jwt(std::string_view text);
-/// Whether one of the keys that `config` has now signed it: others may be fetched.
+/// True if one of the keys now in `config` signed the JWT. If not, the caller may fetch newer keys.
 bool is_signed(const JwtConfig& config, std::string_view jwt);
 
-/// Names that binding rules may use, with any values.
+/// The variables that binding rules may use, with placeholder values.
 BindVariables variables_of(const JwtConfig& config);
 
 }  // namespace conclave::api

@@ -31,7 +31,7 @@ Result<void> take(const JsonValue& json, std::string_view name, std::string& out
   return {};
 }
 
-/// One text stands for a list of it.
+/// A single string is accepted as a list with one element.
 Result<void> take(const JsonValue& json, std::string_view name, std::vector<std::string>& out) {
   const JsonValue::Array alone = {json};
   const JsonValue::Array& list = json.if_array() == nullptr ? alone : *json.if_array();
@@ -50,7 +50,7 @@ Result<void> take(const JsonValue& json, std::string_view name,
   return {};
 }
 
-/// Nanoseconds only, unlike elsewhere.
+/// Unlike other durations in the API, these accept only nanoseconds.
 Result<void> take(const JsonValue& json, std::string_view name, Nanos& out) {
   std::int64_t count = 0;
   const std::string* text = json.if_string();
@@ -98,7 +98,7 @@ Result<void> take_member(const JsonValue::Member& member, JwtConfig& config) {
   return bad_config(fmt::format("{}'' has invalid keys: {}", undecodable, name));
 }
 
-/// What only `oidc` has; false: it is none of that.
+/// Reads a field that only `oidc` has; returns false for any other field.
 Result<bool> take_oidc_member(const JsonValue::Member& member, JwtConfig& config) {
   const auto& [name, value] = member;
   const auto is = [&](std::string_view known) { return equal_ignoring_case(name, known); };
@@ -139,10 +139,11 @@ Result<void> check_oidc(const JwtConfig& config) {
   const bool has_other_keys =
       !config.public_keys.empty() || !config.jwks_url.empty() || !config.jwks.empty();
   if (!has_other_keys) return {};
-  return bad_config("the keys for type \"oidc\" are those that 'OIDCDiscoveryURL' names");
+  return bad_config("type \"oidc\" gets its keys from 'OIDCDiscoveryURL'; do not set other keys");
 }
 
-/// Keys come over HTTP. Otherwise every login would fail, and only that would show the mistake.
+/// Keys are fetched over HTTP(S). Other schemes are rejected now, or the mistake would show only
+/// when every login fails.
 Result<void> check_address(std::string_view address, std::string_view member) {
   const std::string plain = to_lower_ascii(address);
   if (plain.empty() || plain.starts_with("https://") || plain.starts_with("http://")) return {};
@@ -150,7 +151,7 @@ Result<void> check_address(std::string_view address, std::string_view member) {
                                 in_quotes(address.substr(0, address.find("://")))));
 }
 
-/// `what`: the member, for the error.
+/// `what` is the field name for the error message.
 Result<void> check_mappings(const std::map<std::string, std::string>& mappings,
                             std::string_view what) {
   std::set<std::string> names;
@@ -162,7 +163,7 @@ Result<void> check_mappings(const std::map<std::string, std::string>& mappings,
   return {};
 }
 
-/// A file name is the usual mistake here.
+/// Catches the common mistake of giving a file name instead of PEM text.
 Result<void> check_ca(const JwtConfig& config) {
   const std::string& pem = config.server_ca;
   if (pem.empty() || !config.fetches_keys() || pem.contains("-----BEGIN CERTIFICATE-----"))

@@ -14,36 +14,38 @@
 
 namespace conclave::api {
 
-/// Keys come from one of the first four.
+/// Exactly one of the first four members provides the keys.
 struct JwtConfig {
   std::vector<std::string> public_keys;  ///< PEM: keys or certificates.
-  std::string jwks;                      ///< A JSON Web Key Set instead (RFC 7517). Ours alone.
-  std::string jwks_url;                  ///< Where there is one.
-  std::string discovery_url;  ///< The issuer, which says where (OpenID Connect Discovery).
-  std::string server_ca;      ///< PEM, for these addresses; "" = the system's.
+  std::string jwks;           ///< An inline JSON Web Key Set (RFC 7517). Consul lacks this option.
+  std::string jwks_url;       ///< URL of a JSON Web Key Set.
+  std::string discovery_url;  ///< The issuer's URL, for OpenID Connect Discovery.
+  std::string server_ca;      ///< PEM CA for these URLs; "" = the system's CAs.
   std::string bound_issuer;
   std::vector<std::string> bound_audiences;
-  std::vector<std::string> algorithms;             ///< Empty: whatever a key is good for.
-  std::map<std::string, std::string> claims;       ///< Claim, or "/path/to/it": name in selectors.
-  std::map<std::string, std::string> list_claims;  ///< The same for lists.
-  /// For tokens that do not say when they begin or end, and for clocks that differ. 0 = 150 s, 150
-  /// s and 60 s; negative: none.
+  std::vector<std::string> algorithms;  ///< Empty = any algorithm that the key supports.
+  /// Maps a claim name or "/path/to/it" to its name in selectors.
+  std::map<std::string, std::string> claims;
+  std::map<std::string, std::string> list_claims;  ///< Like `claims`, for list claims.
+  /// Leeway for tokens without `exp`, for tokens without `nbf`, and for clock skew. 0 = the
+  /// defaults (150 s, 150 s and 60 s); negative = no leeway.
   Nanos expiration_leeway{};
   Nanos not_before_leeway{};
   Nanos clock_skew_leeway{};
 
-  // Only for `oidc`, where the issuer sends people back with a code.
+  // Only for `oidc`, where the issuer redirects the user back with an authorization code.
   std::string client_id;
   std::string client_secret;
-  std::vector<std::string> redirect_urls;  ///< Where to; those of this machine with any port.
-  std::vector<std::string> scopes;         ///< Besides `openid`.
+  std::vector<std::string> redirect_urls;  ///< Allowed redirects; local ones match any port.
+  std::vector<std::string> scopes;         ///< Scopes requested besides `openid`.
   std::vector<std::string> acr_values;
-  std::string nonce;  ///< Of one login: its token must repeat it. Not configured.
+  std::string nonce;  ///< Set per login, not configured; the ID token must contain it.
 
   bool fetches_keys() const { return !jwks_url.empty() || !discovery_url.empty(); }
 };
 
-/// `type`: "jwt" or "oidc". Errors `failed` with Consul's texts, without `Invalid Auth Method: `.
+/// `type` is "jwt" or "oidc". Errors are ErrorCode::failed with Consul's messages, without the
+/// prefix `Invalid Auth Method: `.
 Result<JwtConfig> read_jwt_config(const JsonValue& config, std::string_view type = "jwt");
 
 /// The keys of `public_keys` or `jwks`.

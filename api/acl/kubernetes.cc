@@ -17,14 +17,14 @@ std::unexpected<Error> no_lookup(std::string_view why) {
   return fail(ErrorCode::failed, fmt::format("lookup failed: {}", why));
 }
 
-/// What a name may consist of (RFC 1123): it becomes part of a path.
+/// Allows only the characters of RFC 1123 names, because the name becomes part of a URL path.
 bool is_resource_name(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, [](char c) {
     return (c >= 'a' && c <= 'z') || is_digit(c) || c == '-' || c == '.';
   });
 }
 
-/// "" if there is none, or no text.
+/// The value of a string field; "" if it is absent or not a string.
 std::string text_at(const JsonValue* value, std::string_view member) {
   const JsonValue* found = value == nullptr ? nullptr : value->find_exact(member);
   const std::string* text = found == nullptr ? nullptr : found->if_string();
@@ -68,9 +68,9 @@ Result<KubernetesConfig> read_kubernetes_config(const JsonValue& json) {
   if (!is_jwt(config.token)) return wrong("Config.ServiceAccountJWT is not a valid JWT");
   if (!config.url.contains("://")) config.url.insert(0, "https://");
   while (config.url.ends_with('/')) config.url.pop_back();
-  // Whoever reads these requests has the tokens of all who log in.
+  // These requests carry the token of every client that logs in, so they must be encrypted.
   if (!config.url.starts_with("https://")) {
-    return wrong("Config.Host must be an address with https");
+    return wrong("Config.Host must be an https URL");
   }
   return config;
 }

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Logins by the token of a service account in Kubernetes: the auth method `kubernetes`, configured
-/// as in Consul. The API server says whose token it is (TokenReview); here is what to ask it and
-/// what its answers mean.
+/// Login with a Kubernetes service account token: the auth method `kubernetes`, configured as in
+/// Consul. The API server identifies the token's owner (TokenReview); this file builds the requests
+/// and parses the responses.
 
 #include <string>
 #include <string_view>
@@ -13,24 +13,24 @@
 
 namespace conclave::api {
 
-/// The Config of such an auth method.
+/// The Config of a `kubernetes` auth method.
 struct KubernetesConfig {
-  std::string url;    ///< Of the API server, without a slash at the end.
-  std::string ca;     ///< PEM: who signed its certificate.
-  std::string token;  ///< Of a service account that may review tokens and read accounts.
+  std::string url;    ///< The API server's URL, without a trailing slash.
+  std::string ca;     ///< PEM of the CA that signed the API server's certificate.
+  std::string token;  ///< Token of a service account that may review tokens and read accounts.
 };
 
-/// Errors `failed` with Consul's texts, without `Invalid Auth Method: `.
+/// Errors are ErrorCode::failed with Consul's messages, without the prefix `Invalid Auth Method: `.
 Result<KubernetesConfig> read_kubernetes_config(const JsonValue& config);
 
 /// The body for /apis/authentication.k8s.io/v1/tokenreviews.
 std::string token_review(std::string_view token);
-/// Whose token it is, by the answer.
+/// Extracts the token's service account from a TokenReview response.
 Result<ServiceAccount> read_token_review(const JsonValue& answer);
 
-/// Where the account itself is.
+/// The API path of the ServiceAccount object.
 std::string account_path(const ServiceAccount& account);
-/// It may be for a service of another name.
+/// Applies the account's consul.hashicorp.com/service-name annotation, if it has one.
 void rename_account(ServiceAccount& account, const JsonValue& answer);
 
 }  // namespace conclave::api

@@ -18,7 +18,7 @@ BindVariables bind(const KubernetesIdentity& identity) {
           {"serviceaccount.uid", account.uid}};
 }
 
-/// Lists are for selectors only.
+/// List attributes are available only to selectors, not to bind names.
 BindVariables bind(const CertificateIdentity& identity) {
   return {{"subject.common_name", identity.subject.common_name}};
 }

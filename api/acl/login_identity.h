@@ -1,7 +1,7 @@
 #pragma once
 
-/// Who somebody is, as an auth method has found out. The selectors of binding rules look at it, and
-/// names in them may use parts of it.
+/// The identity that an auth method has verified. Binding rules match it with selectors, and may
+/// use parts of it in bind names.
 
 #include <string>
 #include <string_view>
@@ -16,7 +16,7 @@ namespace conclave::api {
 
 struct ServiceAccount {
   std::string name_space;
-  std::string name;  ///< Or that of the service which it says it is for.
+  std::string name;  ///< The account's name, or the service name from its annotation.
   std::string uid;
 
   static constexpr auto fields() {
@@ -26,7 +26,7 @@ struct ServiceAccount {
   }
 };
 
-/// By the token of a service account in Kubernetes.
+/// Identity from a Kubernetes service account token.
 struct KubernetesIdentity {
   ServiceAccount account;
 
@@ -48,7 +48,7 @@ struct CertificateSubject {
   }
 };
 
-/// By a client certificate.
+/// Identity from a client certificate.
 struct CertificateIdentity {
   CertificateSubject subject;
 
@@ -59,11 +59,11 @@ struct CertificateIdentity {
 
 using LoginIdentity = std::variant<LoginClaims, KubernetesIdentity, CertificateIdentity>;
 
-/// For names in binding rules: "value.team", "serviceaccount.name", "subject.common_name".
+/// The variables for bind names: "value.team", "serviceaccount.name", "subject.common_name".
 BindVariables variables_of(const LoginIdentity& identity);
 
-/// A subject as RFC 2253 writes it: "CN=web,O=shop\, inc". Of several common names the most
-/// particular counts, which comes first.
+/// Parses an RFC 2253 subject: "CN=web,O=shop\, inc". If there are several common names, the first
+/// (most specific) one is used.
 CertificateSubject read_subject(std::string_view text);
 
 }  // namespace conclave::api

@@ -7,7 +7,7 @@ namespace conclave::api {
 
 namespace {
 
-/// Of two rules for the same name.
+/// Merges two rules for the same name: deny wins, otherwise the higher level.
 void combine(std::optional<Level>& level, Level other) {
   const bool denied = level == Level::deny || other == Level::deny;
   level = denied ? Level::deny : std::max(level.value_or(other), other);
@@ -48,7 +48,7 @@ std::optional<Level> Permissions::level_for(Resource resource, std::string_view 
 
 bool Permissions::allow(Resource resource, Level level, std::string_view name) const {
   const auto granted = level_for(resource, name);
-  // Consul gave this right to operators before it had a name of its own.
+  // `mesh` falls back to `operator`, which covered it in older versions of Consul.
   if (!granted && resource == Resource::mesh) return allow(Resource::operator_, level);
   return granted.value_or(otherwise(resource)) >= level;
 }

@@ -1,11 +1,11 @@
 #pragma once
 
-/// What somebody may do: the rules of all his policies together, and what holds where none of them
-/// says anything.
+/// A token's effective permissions: the merged rules of all its policies, plus the default for
+/// names that no rule matches.
 ///
-/// A rule for exactly a name goes before every prefix, and a longer prefix before a shorter one,
-/// even if it allows less. Where several policies have a rule for the same name, `deny` wins, then
-/// the one that allows most.
+/// An exact rule takes precedence over every prefix rule, and a longer prefix over a shorter one,
+/// even if it allows less. If several policies have a rule for the same name, `deny` wins, and
+/// otherwise the most permissive rule.
 
 #include <array>
 #include <cstddef>
@@ -21,17 +21,17 @@ namespace conclave::api {
 
 class Permissions {
  public:
-  /// `otherwise`: deny or write, for names without a rule.
+  /// `otherwise` is the level for names without a rule: deny or write.
   Permissions(const std::vector<Rule>& rules, Level otherwise);
 
   /// `name` is "" for resources without names.
   bool allow(Resource resource, Level level, std::string_view name = {}) const;
-  /// True if allow() is for every name, so that nobody has to ask for each.
+  /// True if allow() holds for every name, so the caller can skip per-name checks.
   bool allow_all(Resource resource, Level level) const;
-  /// Names that allow() is true for begin with one of these, and none of them with another.
+  /// Non-overlapping prefixes that together cover every name for which allow() is true.
   std::vector<std::string> prefixes_with(Resource resource, Level level) const;
-  /// Whether all keys that begin with `prefix` may be written, those that do not exist yet too: no
-  /// rule for any of them may allow less.
+  /// True if all keys under `prefix` may be written, including keys that do not exist yet: no rule
+  /// below the prefix may allow less.
   bool allow_writing_below(std::string_view prefix) const;
 
   friend bool operator==(const Permissions&, const Permissions&) = default;
@@ -44,11 +44,11 @@ class Permissions {
   };
   struct Rules {
     std::map<std::string, Levels, std::less<>> by_name;
-    std::vector<std::size_t> prefix_lengths;  ///< Each once, the longest first.
+    std::vector<std::size_t> prefix_lengths;  ///< Distinct, longest first.
     friend bool operator==(const Rules&, const Rules&) = default;
   };
   const Rules& of(Resource resource) const { return rules_[static_cast<std::size_t>(resource)]; }
-  /// Where no rule says anything. Access control itself is never open by default.
+  /// The level when no rule matches. The `acl` resource is always denied by default.
   Level otherwise(Resource resource) const {
     return resource == Resource::acl ? Level::deny : otherwise_;
   }

@@ -35,7 +35,7 @@ constexpr TemplateRule service_rules[] = {{"service", "{{.Name}}", "write"},
                                           {"service", "{{.Name}}-sidecar-proxy", "write"},
                                           {"service_prefix", "", "read"},
                                           {"node_prefix", "", "read"}};
-/// Consul has them for an experimental catalog. Here such rules have no meaning (rules.h).
+/// Consul uses `identity` rules for an experimental catalog. Conclave ignores them (rules.h).
 constexpr TemplateRule workload_identity_rules[] = {{"identity", "{{.Name}}", "write"}};
 
 constexpr PolicyTemplate templates[] = {
@@ -43,13 +43,12 @@ constexpr PolicyTemplate templates[] = {
      api_gateway_rules},
     {"builtin/dns", "Lets DNS find services, nodes and prepared queries", dns_rules},
     {"builtin/node", "Lets an agent register its node and find services", node_rules},
-    {"builtin/nomad-client", "What a client of Nomad needs to register services",
-     nomad_client_rules},
-    {"builtin/nomad-server", "What a server of Nomad needs, also to make tokens",
+    {"builtin/nomad-client", "Lets a Nomad client register services", nomad_client_rules},
+    {"builtin/nomad-server", "Lets a Nomad server register services and create tokens",
      nomad_server_rules},
     {"builtin/service", "Lets a service and its sidecar register themselves and find others",
      service_rules},
-    {"builtin/workload-identity", "Rights on a workload identity, which there are none of here",
+    {"builtin/workload-identity", "Has no effect: Conclave does not support workload identities",
      workload_identity_rules},
 };
 
@@ -115,7 +114,7 @@ Result<void> check_templated_policy(const AclTemplatedPolicy& policy) {
   if (!found->needs_name()) return {};
   const std::string name = policy.variables ? policy.variables->name : "";
   if (name.empty()) return invalid(policy, "name is required");
-  // It becomes a part of rules.
+  // The name is substituted into rule text, so its characters are restricted.
   if (is_bindable("service", name)) return {};
   return invalid(policy, in_quotes(name) +
                              " has an invalid name. Only lowercase alphanumeric characters, '-' "

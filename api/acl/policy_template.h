@@ -1,7 +1,7 @@
 #pragma once
 
-/// The built-in templates of policies, which tokens, roles and binding rules name instead of a
-/// policy: those of Consul, with the same rights.
+/// The built-in policy templates, which tokens, roles and binding rules can reference instead of a
+/// policy. They match Consul's and grant the same permissions.
 
 #include <span>
 #include <string>
@@ -15,7 +15,7 @@ namespace conclave::api {
 
 struct TemplateRule {
   std::string_view resource;  ///< "service_prefix"
-  /// nullptr: the resource has no names. {{.Name}} in it stands for the variable `name`.
+  /// nullptr for a resource without names. {{.Name}} is replaced by the variable `name`.
   const char* name;
   std::string_view level;
 };
@@ -28,20 +28,20 @@ struct PolicyTemplate {
   bool needs_name() const;
   /// A JSON schema of the variables; "" = there are none.
   std::string_view schema() const;
-  /// Its rules in HCL, with {{.Name}}.
+  /// The template's rules in HCL, with {{.Name}} not yet substituted.
   std::string text() const;
   std::string text_for(std::string_view value) const;
 };
 
-/// Ascending by name.
+/// All templates, sorted by name.
 std::span<const PolicyTemplate> policy_templates();
-/// nullptr: there is none of that name.
+/// Returns nullptr for an unknown name.
 const PolicyTemplate* find_policy_template(std::string_view name);
 
-/// That there is such a template and that it has what it needs. ErrorCode::failed in Consul's
-/// words.
+/// Checks that the template exists and that its variables are valid. Errors are ErrorCode::failed
+/// with Consul's messages.
 Result<void> check_templated_policy(const AclTemplatedPolicy& policy);
-/// What a binding rule of the type "templated-policy" gives.
+/// The templated policy that a binding rule of type "templated-policy" produces.
 Result<AclTemplatedPolicy> bind_template(const AclBindingRule& rule,
                                          const BindVariables& variables);
 

@@ -33,7 +33,7 @@ struct Algorithm {
   int key_type;
   const EVP_MD* (*digest)();
   bool is_pss;
-  int number_bytes;  ///< Of each of the two in an ECDSA signature.
+  int number_bytes;  ///< Size of r and of s in an ECDSA signature.
 };
 constexpr Algorithm algorithms[] = {
     {"RS256", EVP_PKEY_RSA, EVP_sha256, false, 0}, {"RS384", EVP_PKEY_RSA, EVP_sha384, false, 0},
@@ -60,7 +60,7 @@ NumberPtr number(std::string_view bytes) {
   return NumberPtr(BN_bin2bn(bytes_of(bytes), static_cast<int>(bytes.size()), nullptr));
 }
 
-/// RFC 7518 3.4: the two numbers of a signature one after the other. OpenSSL wants them in DER.
+/// Converts an ECDSA signature from r followed by s (RFC 7518 3.4) to DER, which OpenSSL expects.
 std::string to_der(std::string_view signature, int number_bytes) {
   const auto half = static_cast<std::size_t>(number_bytes);
   if (signature.size() != 2 * half) return {};
@@ -165,7 +165,7 @@ Result<PublicKey> PublicKey::from_jwk(const JsonValue& jwk) {
   if (type == "RSA") key = rsa_key(jwk);
   if (type == "EC") key = ec_key(jwk);
   if (type == "OKP") key = ed25519_key(jwk);
-  if (!key) return fail(ErrorCode::failed, "it is no RSA, EC or Ed25519 public key");
+  if (!key) return fail(ErrorCode::failed, "not an RSA, EC or Ed25519 public key");
   return PublicKey(std::make_shared<Key>(std::move(key)));
 }
 
@@ -194,12 +194,13 @@ bool is_signing_algorithm(std::string_view name) { return find_algorithm(name) !
 Result<std::vector<PublicKey>> read_key_set(const JsonValue& jwks) {
   const JsonValue* member = jwks.find_exact("keys");
   const auto* list = member == nullptr ? nullptr : member->if_array();
-  if (list == nullptr) return fail(ErrorCode::failed, "it is no JSON Web Key Set");
+  if (list == nullptr) return fail(ErrorCode::failed, "not a JSON Web Key Set");
   std::vector<PublicKey> keys;
   for (const JsonValue& jwk : *list) {
     if (auto key = PublicKey::from_jwk(jwk)) keys.push_back(std::move(*key));
   }
-  if (keys.empty()) return fail(ErrorCode::failed, "it has no RSA, EC or Ed25519 public key");
+  if (keys.empty())
+    return fail(ErrorCode::failed, "the key set has no RSA, EC or Ed25519 public key");
   return keys;
 }
 

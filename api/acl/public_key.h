@@ -1,7 +1,6 @@
 #pragma once
 
-/// Public keys that JSON Web Tokens are signed for, and the algorithms of RFC 7518 that are not
-/// based on a shared secret.
+/// Public keys for verifying JSON Web Tokens, with the asymmetric algorithms of RFC 7518.
 
 #include <memory>
 #include <optional>
@@ -20,10 +19,10 @@ class PublicKey {
  public:
   /// A PEM key or certificate: RSA, ECDSA or ED25519.
   static Result<PublicKey> from_pem(std::string_view pem);
-  /// One of a JSON Web Key Set.
+  /// Parses one key of a JSON Web Key Set.
   static Result<PublicKey> from_jwk(const JsonValue& jwk);
 
-  /// False also if `algorithm` is none for this kind of key.
+  /// Verifies a signature. Also false if `algorithm` does not match the key type.
   bool verifies(std::string_view algorithm, std::string_view text,
                 std::string_view signature) const;
 
@@ -33,12 +32,12 @@ class PublicKey {
   std::shared_ptr<Key> key_;
 };
 
-/// Whether it is one of them: "RS256", "PS256", "ES256", "EdDSA", ...
+/// True for a supported algorithm: "RS256", "PS256", "ES256", "EdDSA", ...
 bool is_signing_algorithm(std::string_view name);
-/// The keys of a set, which may have others besides, of kinds that nobody signs with here. An error
-/// `failed` if there is none.
+/// Parses a JSON Web Key Set, skipping keys of unsupported types. Fails with ErrorCode::failed if
+/// no key is usable.
 Result<std::vector<PublicKey>> read_key_set(const JsonValue& jwks);
-/// The base64 of RFC 7515: another alphabet, without padding.
+/// Decodes base64url (RFC 7515): URL-safe alphabet, no padding.
 std::optional<std::string> decode_base64url(std::string_view text);
 
 }  // namespace conclave::api

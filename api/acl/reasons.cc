@@ -9,7 +9,7 @@ namespace conclave::api {
 
 namespace {
 
-/// Of several rules for the same name only the one that wins.
+/// Keeps only the winning rule for each name.
 std::vector<PolicyRule> without_overruled(std::vector<PolicyRule> rules) {
   const auto subject = [](const PolicyRule& one) {
     return std::tuple(one.rule.resource, std::string_view(one.rule.name), one.rule.is_prefix);
@@ -30,7 +30,8 @@ std::vector<PolicyRule> without_overruled(std::vector<PolicyRule> rules) {
 
 std::vector<PolicyRule> rules_about(const std::vector<PolicyRule>& rules, Resource resource,
                                     std::string_view name, Extent extent) {
-  // One for exactly this name; or one that forbids some of many names.
+  // True for an exact rule for this name or, with Extent::below, a rule that restricts part of the
+  // subtree.
   const auto is_particular = [&](const Rule& rule) {
     if (extent == Extent::below) return rule.name.starts_with(name) && rule.level != Level::write;
     return !rule.is_prefix && rule.name == name;
@@ -46,7 +47,7 @@ std::vector<PolicyRule> rules_about(const std::vector<PolicyRule>& rules, Resour
   std::vector<PolicyRule> found;
   std::ranges::copy_if(without_overruled(rules), std::back_inserter(found), is_about);
   std::ranges::sort(found, std::ranges::greater(), rank);
-  // Permissions::allow() has the reason.
+  // `mesh` falls back to `operator`; see Permissions::allow().
   if (found.empty() && resource == Resource::mesh) {
     return rules_about(rules, Resource::operator_, "");
   }

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Why somebody may do something, or not: which rule of which policy says so.
+/// Explains an authorization decision: which rule of which policy allows or denies the access.
 
 #include <string>
 #include <string_view>
@@ -11,15 +11,15 @@
 namespace conclave::api {
 
 struct PolicyRule {
-  std::string policy;  ///< The name of the policy that has it.
+  std::string policy;  ///< Name of the policy that contains the rule.
   Rule rule;
 };
 
-/// What is asked for: one name, or all keys that begin with it.
+/// The scope of an access: one name, or all keys with that prefix.
 enum class Extent : std::uint8_t { name, below };
 
-/// The rules that say something about it. The first one decides, as Permissions does; none: what
-/// holds without a rule.
+/// The rules that match the access, in the precedence order of Permissions, so the first one
+/// decides. Empty if the default policy applies.
 std::vector<PolicyRule> rules_about(const std::vector<PolicyRule>& rules, Resource resource,
                                     std::string_view name, Extent extent = Extent::name);
 

@@ -20,12 +20,13 @@ constexpr std::array<std::string_view, resource_count> resource_names = {
     "acl",  "agent", "event",    "intention", "key",     "keyring",
     "mesh", "node",  "operator", "query",     "service", "session"};
 
-/// A resource whose rules name things. The last column is how Go prints such a rule in errors.
+/// A resource whose rules have names, with the Go identifiers that Consul prints in errors about
+/// such a rule.
 struct NamedKind {
   Resource resource;
   const char* go_type;
   const char* go_name;
-  bool is_enterprise;  ///< Go prints one more, always empty, member.
+  bool is_enterprise;  ///< Consul prints an extra, always empty, EnterpriseRule field.
 };
 constexpr NamedKind named_kinds[] = {
     {Resource::agent, "AgentRule", "Node", false},
@@ -54,7 +55,7 @@ std::unexpected<Error> unparsable(std::string why) {
   return fail(ErrorCode::failed, "Failed to parse ACL rules: " + std::move(why));
 }
 
-/// Collects the rules of one text.
+/// Collects the rules of one policy document.
 class Reader {
  public:
   Result<void> read(const JsonValue& document) {
@@ -68,7 +69,7 @@ class Reader {
     for (const Resource resource : plain_kinds) CONCLAVE_TRY(read_plain(document, resource));
     return {};
   }
-  /// The word of a prefix rule without a label; "" = there is none.
+  /// The keyword of a prefix rule that has no label; "" = there is no such rule.
   const std::string& nameless() const { return nameless_; }
   std::vector<Rule> take() { return std::move(rules_); }
 
@@ -98,7 +99,7 @@ class Reader {
     return {};
   }
 
-  /// `{"a": {"policy": "read"}}`, or a list of such.
+  /// Reads `{"a": {"policy": "read"}}`, or a list of such objects.
   Result<void> read_blocks(const JsonValue& value, const std::string& word, const NamedKind& kind,
                            bool is_prefix) {
     if (const auto* list = value.if_array()) {
@@ -109,8 +110,8 @@ class Reader {
     }
     const auto* labels = value.if_object();
     if (labels == nullptr) return unparsable("At -: unknown slice type: *ast.LiteralType");
-    // A block without a label is about the name "". As a prefix that would be every name, but in
-    // Consul it allows none. What it denies stays denied.
+    // A block without a label applies to the name "". As a prefix that would match every name, but
+    // in Consul it allows nothing, so only `deny` is kept as a prefix rule.
     const JsonValue* policy = value.find("policy");
     if (policy != nullptr && policy->if_string() != nullptr) {
       if (is_prefix) nameless_ = word;
@@ -136,7 +137,7 @@ class Reader {
     if (!level) return invalid(word + " policy", name, policy, intentions, kind);
     rules_.push_back({kind.resource, is_prefix, name, *level});
     if (kind.resource != Resource::service) return {};
-    // Who may see or change a service may see who is let in to it.
+    // Read or write access to a service implies read access to its intentions.
     auto inside = *level == Level::deny ? Level::deny : Level::read;
     if (!intentions.empty()) {
       const auto said = parse_level(intentions, Resource::intention);
@@ -167,7 +168,7 @@ class Reader {
   std::string nameless_;
 };
 
-/// HCL's reader of JSON, which Consul uses, takes a comma before `}` and `]`.
+/// Consul's JSON parser (from HCL) accepts a trailing comma before `}` and `]`.
 std::string without_trailing_commas(std::string_view json) {
   std::string text(json);
   bool in_string = false;
@@ -192,7 +193,7 @@ Result<JsonValue> parse_rule_text(std::string_view text) {
   return document;
 }
 
-/// Those of a service mesh included.
+/// True for a known rule keyword, including those for the service mesh.
 bool is_rule_word(std::string_view word) {
   const std::string lower = to_lower_ascii(word);
   std::string_view name = lower;
@@ -235,11 +236,11 @@ std::vector<std::string> doubts_about_rules(std::string_view text) {
   if (!rules || document->if_object() == nullptr) return doubts;
   for (const auto& [word, body] : *document->if_object()) {
     if (!is_rule_word(word))
-      doubts.push_back(in_quotes(word) + " is no kind of rule, and has no effect");
+      doubts.push_back(in_quotes(word) + " is not a known rule type and has no effect");
   }
   for (const Rule& rule : *rules) {
     if (rule.resource == Resource::intention || !rule.name.ends_with('*')) continue;
-    doubts.push_back(fmt::format("the * in {} is no wildcard: use {}_prefix without it",
+    doubts.push_back(fmt::format("the * in {} is not a wildcard: use {}_prefix without it",
                                  in_quotes(rule.name), resource_name(rule.resource)));
   }
   return doubts;

@@ -6,8 +6,7 @@
 ///   service "web" { policy = "read" }
 ///   operator = "read"
 ///
-/// Names without a meaning here are ignored, as in Consul: a policy may have rules for a later
-/// version.
+/// Unknown rule types are ignored, as in Consul, so a policy may have rules for a later version.
 
 #include <cstdint>
 #include <string>
@@ -18,7 +17,7 @@
 
 namespace conclave::api {
 
-/// What rights are given on. Those without names, such as `acl`, are one thing each.
+/// The resources that permissions apply to. Some, such as `acl`, have no names.
 enum class Resource : std::uint8_t {
   acl,
   agent,      ///< By node name.
@@ -35,10 +34,10 @@ enum class Resource : std::uint8_t {
 };
 inline constexpr std::size_t resource_count = 12;
 
-/// As rules spell it.
+/// The resource's keyword in rules.
 std::string_view resource_name(Resource resource);
 
-/// Each includes those before it. Only keys have `list`.
+/// Access levels; each includes the ones before it. Only keys have `list`.
 enum class Level : std::uint8_t { deny, read, list, write };
 
 std::string_view level_name(Level level);
@@ -52,12 +51,14 @@ struct Rule {
   friend bool operator==(const Rule&, const Rule&) = default;
 };
 
-/// ErrorCode::failed with Consul's texts: `Failed to parse ACL rules: ...`, `Invalid key policy:
-/// ...`.
+/// Errors are ErrorCode::failed with Consul's messages: `Failed to parse ACL rules: ...`, `Invalid
+/// key policy: ...`.
 Result<std::vector<Rule>> parse_rules(std::string_view text);
-/// For a policy that is being written: also refuses a prefix rule without a name.
+/// Validates the rules of a policy that is being written. Unlike parse_rules(), it also rejects a
+/// prefix rule without a name.
 Result<void> check_new_rules(std::string_view text);
-/// What is accepted, as in Consul, but is probably a mistake. One sentence each.
+/// Warnings about rules that are accepted, as in Consul, but are probably mistakes. One sentence
+/// each.
 std::vector<std::string> doubts_about_rules(std::string_view text);
 
 }  // namespace conclave::api

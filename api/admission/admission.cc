@@ -53,11 +53,10 @@ Admitted Admission::admit(const Call& call) const {
 std::optional<Refusal> Admission::refuse(const Call& call) const {
   if (!delay_.takes(call.urgency)) {
     if (limits_ != nullptr) limits_->count_late();
-    return Refusal{
-        .error = {ErrorCode::too_many,
-                  "this server has more to do than it can: try again later or another one",
-                  Reason::overloaded},
-        .retry_after = retry_after_overload};
+    return Refusal{.error = {ErrorCode::too_many,
+                             "this server is overloaded: try again later or use another server",
+                             Reason::overloaded},
+                   .retry_after = retry_after_overload};
   }
   if (limits_ == nullptr || !limits_->is_on()) return std::nullopt;
   return limits_->refuse(call, system_clock().boot_now());

@@ -24,11 +24,11 @@ class AuditScope {
   AuditScope(AuditLog& log, AuditEntry entry)
       : log_(&log), entry_(std::make_unique<AuditEntry>(std::move(entry))) {}
 
-  /// nullptr: nothing is audited. The address is stable when the scope moves.
+  /// nullptr if auditing is off. The address stays valid when the scope is moved.
   AuditEntry* entry() const { return entry_.get(); }
   /// Writes the line if the request needs one, and waits for enforced sinks.
   Task<void> finish(AuditResult result) const;
-  /// The same without waiting.
+  /// Like finish(), but does not wait.
   void finish_now(const AuditResult& result) const;
 
  private:
@@ -39,15 +39,15 @@ class AuditScope {
 };
 
 struct Admitted {
-  std::optional<Refusal> refusal;  ///< Set: answer with this, and do nothing else.
-  AuditScope audit;                ///< To be finished after a refusal, too.
+  std::optional<Refusal> refusal;  ///< If set, respond with this and do not run the request.
+  AuditScope audit;                ///< Must be finished even after a refusal.
 };
 
 /// Uses the audit log and the limits that the process had when it was constructed.
 class Admission {
  public:
   Admitted admit(const Call& call) const;
-  /// True: admit() would neither refuse nor audit anything, so the caller may skip it.
+  /// True if admit() would neither refuse nor audit anything, so the caller may skip it.
   bool admits_all() const {
     return audit_ == nullptr && delay_.takes_all() && (limits_ == nullptr || !limits_->is_on());
   }

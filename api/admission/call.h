@@ -1,25 +1,24 @@
 #pragma once
 
-/// A client's request, as far as admission needs to know it. Every protocol describes its requests
-/// so.
+/// The protocol-independent description of a client request that admission control works on.
 
 #include <cstdint>
 #include <string_view>
 
 namespace conclave::api {
 
-/// The most urgent first.
+/// Request priority, highest first.
 enum class Urgency : std::uint8_t {
-  vital,  ///< Signs of life, what agents need themselves, what operators need to help. Always done.
+  vital,  ///< Heartbeats, agents' own requests and operator endpoints. Never shed.
   write,
   read,
-  bulk,  ///< Whole lists, snapshots, removals of whole trees.
+  bulk,  ///< Full listings, snapshots and recursive deletes.
 };
 
 struct Call {
   Urgency urgency = Urgency::read;
   bool writes = false;  ///< Counts against the write rate, not the read rate.
-  /// Gets an audit line whatever its result. Other calls get one if they are denied.
+  /// If true, the call is audited whatever its result. Other calls are audited only if denied.
   bool is_always_audited = false;
   std::string_view event_type;  ///< The audit line's `type`: "HTTPEvent".
   std::string_view operation;   ///< "PUT"

@@ -48,7 +48,7 @@ Task<void> LoopDelay::keep_measuring(std::shared_ptr<State> state) {
   const Executor here = co_await boost::asio::this_coro::executor;
   Timer timer(here);
   const int descriptor = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  // Without one more descriptor nothing is refused.
+  // Without an eventfd the delay cannot be measured, so nothing is shed.
   if (descriptor < 0) co_return;
   Bell bell(here, descriptor);
   while (std::exchange(state->has_requests, false) || state->taken != Urgency::bulk) {

@@ -1,9 +1,9 @@
 #pragma once
 
-/// How long clients of a loop wait until it looks at what they have sent. When that becomes too
-/// long, the least urgent requests are refused first, so that the others are answered in time. It
-/// is measured while requests come in: a bell is rung, and heard behind all sockets that were ready
-/// before it.
+/// Measures event loop lag: how long a request waits before the loop reads it. When the lag is too
+/// high, the least urgent requests are shed first, so that the rest are served in time. While
+/// requests arrive, the loop signals an eventfd and times its wake-up, which queues behind all
+/// sockets that were already ready.
 
 #include <cstddef>
 #include <memory>
@@ -14,22 +14,22 @@
 
 namespace conclave::api {
 
-/// From which delay on requests are refused. So late is only a loop with tens of thousands of
-/// clients that all ask at once.
+/// Loop delays at which each class of request is shed. Only tens of thousands of simultaneous
+/// requests cause this much delay.
 struct DelayLimits {
   Nanos bulk = std::chrono::seconds(3);
   Nanos reads = std::chrono::seconds(6);
   Nanos writes = std::chrono::seconds(12);
 };
 
-/// Judges a series of delays. Pure.
+/// Decides from a series of delay samples which requests to shed. Pure.
 class DelayJudge {
  public:
   explicit DelayJudge(DelayLimits limits) : limits_(limits) {}
 
   void add(Nanos delay);
-  /// The least urgent requests that are taken: a limit counts when the last few delays all were
-  /// above it, because one that is long is over when it is known.
+  /// The lowest urgency that is still accepted. A limit applies only if the last few samples all
+  /// exceed it, because a single long stall is already over when it is measured.
   Urgency taken() const;
 
  private:
@@ -40,14 +40,14 @@ class DelayJudge {
   std::size_t next_ = 0;
 };
 
-/// Of one loop; loop thread only.
+/// Tracks the delay of one loop; loop thread only.
 class LoopDelay {
  public:
   explicit LoopDelay(DelayLimits limits = {});
 
   bool takes_all() const { return state_->taken == Urgency::bulk; }
   bool takes(Urgency urgency) const { return urgency <= state_->taken; }
-  /// A request has come, on that loop: goes on measuring for a while.
+  /// Call on the loop for each request; keeps the measurement running for a while.
   void note_request(const Executor& here) {
     state_->has_requests = true;
     if (!state_->is_measuring) measure(here);
@@ -64,7 +64,7 @@ class LoopDelay {
   void measure(const Executor& here);
   static Task<void> keep_measuring(std::shared_ptr<State> state);
 
-  /// Frames that remain when a loop is destroyed may outlive this object.
+  /// Shared because coroutine frames left in a loop at its destruction may outlive this object.
   const std::shared_ptr<State> state_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Limits of requests as the configuration describes them: the key `limits.request_limits`.
+/// Rate limit settings: the configuration key `limits.request_limits`.
 
 #include <cstdint>
 
@@ -8,11 +8,11 @@ namespace conclave::api {
 
 enum class LimitMode : std::uint8_t {
   disabled,
-  permissive,  ///< What is over a limit is counted and answered.
+  permissive,  ///< Requests over a limit are counted, but still served.
   enforcing
 };
 
-/// Requests a second; 0 = no limit.
+/// Requests per second; 0 = no limit.
 struct RequestRates {
   double reads = 0;
   double writes = 0;
@@ -21,8 +21,8 @@ struct RequestRates {
 struct RequestLimitOptions {
   LimitMode mode = LimitMode::disabled;
   RequestRates all;
-  RequestRates address;  ///< Of each client: an IPv4 address or an IPv6 /64.
-  RequestRates token;    ///< Of each token.
+  RequestRates address;  ///< Per client: an IPv4 address or an IPv6 /64.
+  RequestRates token;    ///< Per token.
 };
 
 }  // namespace conclave::api

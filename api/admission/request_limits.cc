@@ -15,11 +15,11 @@
 namespace conclave::api {
 namespace {
 
-/// What a source may ask for at once after a rest: so many seconds' worth, as in Consul.
+/// Burst size: an idle source may use this much time's worth of its rate at once, as in Consul.
 constexpr Nanos burst = std::chrono::seconds(10);
 
 struct ScopeWords {
-  const char* label;  ///< As in Consul's metrics.
+  const char* label;  ///< The label value in Consul's metrics.
   const char* refusal;
 };
 constexpr std::array<ScopeWords, 3> scope_words = {{
@@ -29,7 +29,7 @@ constexpr std::array<ScopeWords, 3> scope_words = {{
 }};
 constexpr std::array<const char*, 2> operations = {"read", "write"};
 
-/// A host has as many IPv6 addresses as it likes below its /64.
+/// Groups IPv6 addresses by /64, because one host can use any address in its /64.
 std::string host_of(const std::string& address) {
   in6_addr v6{};
   constexpr std::size_t host_bytes = 8;
@@ -44,7 +44,7 @@ std::atomic<RequestLimits*> limits_of_process{nullptr};
 RequestLimits::RequestLimits(Metrics& metrics)
     : seed_(random_u64()),
       late_(metrics.counter("conclave.http.late",
-                            "Requests refused because others had waited too long")) {
+                            "Requests refused because the server was overloaded")) {
   for (std::size_t scope = 0; scope < scopes; ++scope) {
     for (std::size_t n = 0; n < operations.size(); ++n) {
       exceeded_[scope][n] = &metrics.counter(
@@ -120,7 +120,7 @@ std::optional<Refusal> RequestLimits::refuse(const Call& call, Nanos now) {
     return Refusal{.error = {ErrorCode::too_many, scope_words[scope].refusal, Reason::rate_limited},
                    .retry_after = next - burst - now};
   }
-  // Only what is answered has to be paid for.
+  // Only admitted requests consume quota.
   for (const auto& [paid_at, next] : owed) {
     if (paid_at != nullptr) *paid_at = next;
   }

@@ -1,8 +1,8 @@
 #pragma once
 
-/// How many requests a second are answered: of all clients together, of each address and of each
-/// token. One object for the process, because clients may come by any loop. Signs of life and what
-/// agents ask for themselves are never limited.
+/// Request rate limits: global, per address and per token. There is one object per process, because
+/// a client's requests may arrive on any loop. Heartbeats and agents' own requests are never
+/// limited.
 
 #include <array>
 #include <atomic>
@@ -34,26 +34,27 @@ class RequestLimits {
   RequestLimits(const RequestLimits&) = delete;
   RequestLimits& operator=(const RequestLimits&) = delete;
 
-  /// nullptr: there is none, in tests. Every router of the process asks it, and is made after it.
+  /// The process-wide instance; nullptr in tests that have none. Every router uses it, so create it
+  /// before the routers.
   static RequestLimits* of_process();
 
   // Any thread.
   void configure(const RequestLimitOptions& options);
-  /// False: everything is admitted.
+  /// False if rate limiting is disabled.
   bool is_on() const { return is_on_.load(std::memory_order_relaxed); }
   /// ErrorCode::too_many for a call over a limit. `now` is from Clock::boot_now().
   std::optional<Refusal> refuse(const Call& call, Nanos now);
-  /// One more was refused because its loop is late (loop_delay.h).
+  /// Counts a request that was shed because its loop is overloaded (loop_delay.h).
   void count_late();
 
  private:
-  /// Whose requests are counted together: all, those of an address, those of a token.
+  /// Number of limit scopes: global, per address and per token.
   static constexpr std::size_t scopes = 3;
-  /// Addresses and tokens that are remembered. If there are more, those who have sent nothing for
-  /// long are forgotten, and if that is not enough, all.
+  /// Maximum addresses and tokens tracked. At the limit, idle ones are evicted; if that is not
+  /// enough, the table is cleared.
   static constexpr std::size_t sources_max = 1 << 16;
 
-  /// When what was asked for is paid off: reads, writes.
+  /// The times at which a source's read and write quotas are fully refilled.
   using Debts = std::array<Nanos, 2>;
 
   double rate(std::size_t scope, bool writes) const;
@@ -65,7 +66,7 @@ class RequestLimits {
   std::mutex mutex_;
   // Guarded by mutex_:
   RequestLimitOptions options_;
-  std::unordered_map<std::uint64_t, Debts> sources_;  ///< By a hash, so that no secret is kept.
+  std::unordered_map<std::uint64_t, Debts> sources_;  ///< Keyed by hash, so no secret is stored.
   std::array<std::array<Counter*, 2>, scopes> exceeded_{};
   Counter& late_;
 };

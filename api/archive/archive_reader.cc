@@ -43,7 +43,7 @@ Result<void> ArchiveReader::feed(std::string_view bytes) {
     CONCLAVE_TRY(check_ratio());
     CONCLAVE_TRY(take(*piece));
   }
-  if (!bytes.empty()) return refused("has something behind its end");
+  if (!bytes.empty()) return refused("has trailing data");
   return {};
 }
 
@@ -67,7 +67,7 @@ Result<void> ArchiveReader::take(std::string_view bytes) {
 Result<std::size_t> ArchiveReader::take_some(std::string_view bytes) {
   if (part_ == Part::end) {  // Tar files may end in any number of zeros.
     if (bytes.find_first_not_of('\0') != std::string_view::npos) {
-      return refused("has something behind its end");
+      return refused("has trailing data");
     }
     return bytes.size();
   }
@@ -94,7 +94,7 @@ Result<std::size_t> ArchiveReader::take_some(std::string_view bytes) {
 Result<void> ArchiveReader::begin_entry() {
   const std::optional<TarEntry> entry = decode_tar_header(header_);
   header_.clear();
-  if (!entry) return refused("is damaged: a header's checksum does not agree");
+  if (!entry) return refused("is damaged: a header's checksum does not match");
   if (entry->is_end) {
     part_ = Part::end;
     return {};
@@ -139,10 +139,10 @@ Result<ArchiveMeta> ArchiveReader::finish() {
   if (!whole) return refused("ends too early");
   const bool right = lists(sums_, sha256(meta_json_), "meta.json") &&
                      lists(sums_, state_digest_.finish(), "state.bin");
-  if (!right) return refused("is damaged: its sums do not agree");
+  if (!right) return refused("is damaged: its checksums do not match");
   Result<ArchiveMeta> meta = decode_archive_meta(meta_json_);
   if (!meta) return refused("has a meta.json that cannot be read");
-  if (meta->size != state_bytes_) return refused("has a meta.json of another state");
+  if (meta->size != state_bytes_) return refused("has a meta.json that does not match state.bin");
   return meta;
 }
 

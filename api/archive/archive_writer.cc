@@ -64,7 +64,7 @@ Result<std::string> ArchiveWriter::read_state() {
       ::pread(state_.get(), bytes.data(), bytes.size(), static_cast<off_t>(state_at_));
   if (got < 0 && errno == EINTR) return std::string();
   if (got < 0) return fail_errno("read", "the snapshot", errno);
-  if (got == 0) return fail(ErrorCode::corrupt, "the snapshot ends before its size");
+  if (got == 0) return fail(ErrorCode::corrupt, "the snapshot is shorter than its declared size");
   bytes.resize(static_cast<std::size_t>(got));
   state_at_ += bytes.size();
   state_digest_.add(bytes);

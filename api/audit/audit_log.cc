@@ -15,8 +15,8 @@
 namespace conclave::api {
 namespace {
 
-/// How soon it is noticed that a line has been written.
-constexpr auto look_again_after = std::chrono::milliseconds(1);
+/// Poll interval while waiting for a line to be written.
+constexpr auto written_poll_interval = std::chrono::milliseconds(1);
 
 std::atomic<AuditLog*> open_log{nullptr};
 
@@ -31,19 +31,19 @@ Result<std::unique_ptr<AuditSink>> open_audit_sink(const AuditSinkOptions& optio
     case AuditSinkType::http:
       return make_http_sink(options);
   }
-  return refuse("no such type of sink");
+  return refuse("unknown sink type");
 }
 
 Result<std::unique_ptr<AuditLog>> AuditLog::open(const AuditOptions& options, Metrics& metrics) {
   std::vector<std::unique_ptr<AuditWriter>> writers;
-  // Without a sink too, so that the metrics are there.
+  // Runs once even without a sink, so that the metrics are registered.
   for (std::size_t n = 0; n == 0 || n < options.sinks.size(); ++n) {
     const AuditCounters counters{
         .written = metrics.counter("conclave.audit.lines", "Lines written to the audit log"),
         .lost = metrics.counter("conclave.audit.lost",
-                                "Lines that the audit log lost, because it could not be written"),
-        .is_failing = metrics.gauge("conclave.audit.failing",
-                                    "How many places the audit log cannot be written to now")};
+                                "Audit log lines dropped because they could not be written"),
+        .is_failing =
+            metrics.gauge("conclave.audit.failing", "Audit sinks that are currently failing")};
     if (options.sinks.empty()) return nullptr;
     const AuditSinkOptions& sink = options.sinks[n];
     auto opened = open_audit_sink(sink);
@@ -81,7 +81,7 @@ Task<void> AuditLog::add_and_wait(std::string line) {
   Timer timer(co_await boost::asio::this_coro::executor);
   for (std::size_t n = 0; n < writers_.size(); ++n) {
     while (!writers_[n]->is_settled(added[n])) {
-      timer.expires_after(look_again_after);
+      timer.expires_after(written_poll_interval);
       co_await timer.async_wait(as_result);
     }
   }

@@ -1,9 +1,9 @@
 #pragma once
 
-/// The audit log: lines of JSON, written to every sink by a thread of its own. Nobody who adds a
-/// line waits for a disk or a network, unless a sink is enforced: then an answer is given only
-/// after its line has been written. While an enforced sink cannot be written, obstacle() says why,
-/// and nothing may be done that would have to be recorded.
+/// The audit log: JSON lines, written to each sink by a dedicated thread. Adding a line never waits
+/// for a disk or the network, unless a sink is enforced: then the response is sent only after its
+/// line has been written. While an enforced sink is failing, obstacle() gives the reason, and
+/// requests that must be audited are refused.
 
 #include <memory>
 #include <optional>
@@ -22,23 +22,24 @@ class AuditWriter;
 
 class AuditLog {
  public:
-  /// nullptr: the options name no sink. Errors name the sink, and what to do. `metrics` outlives
-  /// the log.
+  /// Returns nullptr if no sink is configured. Errors name the sink and suggest a fix. `metrics`
+  /// must outlive the log.
   static Result<std::unique_ptr<AuditLog>> open(const AuditOptions& options, Metrics& metrics);
-  /// Writes out what is waiting, if it can be written now.
+  /// Flushes the queued lines, if the sinks accept them now.
   ~AuditLog();
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
 
-  /// The log that is open in this process; nullptr: there is none. Every router of the process
-  /// writes to it, and is made after it.
+  /// The process-wide audit log; nullptr if there is none. Every router writes to it, so open it
+  /// before the routers are created.
   static AuditLog* of_process();
 
-  /// A sentence for the client whose request is refused; nullopt: go on. Any thread.
+  /// The error message for refused clients while an enforced sink is failing; otherwise nullopt.
+  /// Any thread.
   std::optional<std::string> obstacle() const;
-  /// `line` has its end. Any thread; never waits.
+  /// Queues `line`, which must end with a newline. Any thread; never waits.
   void add(const std::string& line);
-  /// The same; returns when no enforced sink has it still to write, or one cannot. Any loop.
+  /// Like add(), but waits until each enforced sink has written the line or is failing. Any loop.
   Task<void> add_and_wait(std::string line);
 
  private:

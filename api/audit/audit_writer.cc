@@ -11,7 +11,7 @@ namespace {
 
 constexpr auto try_again_after = std::chrono::seconds(1);
 
-/// The whole lines at the beginning that fit into `bytes_max`; at least one.
+/// The leading complete lines that fit into `bytes_max`; always at least one line.
 std::string_view first_lines(std::string_view lines, std::size_t bytes_max) {
   const std::size_t end = lines.rfind('\n', bytes_max - 1);
   return lines.substr(0, (end != lines.npos ? end : lines.find('\n')) + 1);
@@ -89,14 +89,15 @@ Result<std::size_t> AuditWriter::deliver(std::string_view lines) {
     batch_bytes_ = lines.size() / 2;
     return 0;
   }
-  // It can never be delivered, and must not hold up the lines behind it.
+  // This line can never be delivered, and must not block the lines after it.
   counters_.lost.add();
-  log_error("audit", "the audit log \"{}\" takes no line of {} bytes ({}), so it stands here: {}",
+  log_error("audit",
+            "the audit log \"{}\" rejected a line of {} bytes ({}); logging it here instead: {}",
             name_, lines.size(), written.error().message, lines.substr(0, lines.size() - 1));
   return lines.size();
 }
 
-/// The log has the beginning and the end of a failure.
+/// Records the result of a write. Logs only when the sink starts failing and when it recovers.
 void AuditWriter::note(const Result<void>& written, std::uint64_t lines) {
   if (written) {
     counters_.written.add(lines);

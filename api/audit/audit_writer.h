@@ -1,6 +1,6 @@
 #pragma once
 
-/// One sink with its thread, and the lines that wait for it. Internal to api/audit.
+/// One audit sink with its writer thread and its queue of lines. Internal to api/audit.
 
 #include <atomic>
 #include <condition_variable>
@@ -19,15 +19,15 @@
 namespace conclave::api {
 
 struct AuditCounters {
-  Counter& written;  ///< Lines.
-  Counter& lost;     ///< Lines that found the queue full, or that the sink can never take.
+  Counter& written;  ///< Lines written.
+  Counter& lost;  ///< Lines dropped because the queue was full or they are too large for the sink.
   Gauge& is_failing;
 };
 
 class AuditWriter {
  public:
-  /// Lines that wait; further ones are lost. An enforced sink takes them, because nothing new is
-  /// begun while it fails.
+  /// Queue limit; further lines are dropped. An enforced sink has no limit, because new requests
+  /// are refused while it fails.
   static constexpr std::size_t waiting_bytes_max = 16 << 20;
 
   AuditWriter(std::string name, bool enforced, std::unique_ptr<AuditSink> sink,
@@ -37,16 +37,16 @@ class AuditWriter {
   AuditWriter& operator=(const AuditWriter&) = delete;
 
   // Any thread.
-  /// How much has been added with this line.
+  /// Queues a line. Returns the total bytes queued so far, for is_settled().
   std::uint64_t add(const std::string& line);
-  /// True if nobody has to wait for the line that add() returned this for.
+  /// True once the caller need not wait any longer for its line; `added` is the result of add().
   bool is_settled(std::uint64_t added) const;
-  /// Why an enforced sink cannot be written; nullopt: it can, or it does not matter.
+  /// The reason why an enforced sink is failing; nullopt if it works or is not enforced.
   std::optional<std::string> obstacle() const;
 
  private:
   void run();
-  /// How many of the bytes need no further attempt.
+  /// Writes the lines; returns how many bytes need no retry.
   Result<std::size_t> deliver(std::string_view lines);
   void note(const Result<void>& written, std::uint64_t lines);
 
@@ -54,15 +54,16 @@ class AuditWriter {
   const bool enforced_;
   const std::unique_ptr<AuditSink> sink_;
   const AuditCounters counters_;
-  /// Of one write; halved when the sink says that it is too large. The thread's own.
+  /// Maximum size of one write; halved when the sink rejects a batch as too large. Writer thread
+  /// only.
   std::size_t batch_bytes_ = 256 << 10;
   std::atomic<bool> is_failing_{false};
-  std::atomic<std::uint64_t> written_{0};  ///< Bytes.
+  std::atomic<std::uint64_t> written_{0};  ///< Total bytes written.
   mutable std::mutex mutex_;
   std::condition_variable more_;
   // Guarded by mutex_:
   std::string waiting_;
-  std::uint64_t added_ = 0;  ///< Bytes.
+  std::uint64_t added_ = 0;  ///< Total bytes queued.
   std::string failure_;
   bool is_ending_ = false;
   std::thread thread_;

@@ -11,18 +11,18 @@
 namespace conclave::api {
 namespace {
 
-// A client chooses these texts, with or without a token. The limits keep a line below 64 KiB, which
-// journald and every collector take, even if each byte has to be escaped as six.
+// Any client controls these strings, even without a token. The limits keep a line below 64 KiB,
+// which journald and every collector accept, even if each byte is escaped to six.
 constexpr std::size_t reason_bytes_max = 512;
 constexpr std::size_t text_bytes_max = 1024;
-constexpr std::size_t changes_bytes_max = 32 << 10;  ///< As JSON.
+constexpr std::size_t changes_bytes_max = 32 << 10;  ///< Measured as JSON.
 
 std::string shortened(std::string_view text) {
   if (text.size() <= text_bytes_max) return std::string(text);
   return std::string(text.substr(0, text_bytes_max)) + "...";
 }
 
-/// The first changes, and how many are left out.
+/// Adds the changes that fit within the size limit, and the number omitted.
 void add_changes(JsonObject& payload, const std::vector<AuditChange>& changes) {
   std::string list;
   std::size_t listed = 0;

@@ -1,9 +1,9 @@
 #pragma once
 
-/// What the audit log says of one request: who asked, for what, whether he was allowed to, and what
-/// it changed. The router begins an entry and writes it when the response is known
-/// (api/admission/admission.h); whoever decides adds what only he knows. Belongs to one request,
-/// and is touched by whoever answers that at the moment.
+/// The audit record of one request: the caller, the operation, whether it was allowed, and what it
+/// changed. The router creates the entry and writes it once the response is known
+/// (api/admission/admission.h); handlers add the details that only they know. Only the code that is
+/// currently handling the request may access it.
 
 #include <cstdint>
 #include <string>
@@ -15,7 +15,7 @@
 
 namespace conclave::api {
 
-/// One object that a request changes, or was to change.
+/// One object that a request changed or tried to change.
 struct AuditChange {
   std::string action;  ///< "kv.set"
   std::string name;    ///< Never a secret.
@@ -34,14 +34,14 @@ struct AuditEntry {
   std::string address;
   std::string certificate;
 
-  std::string accessor_id;  ///< "" = not known: there is no access control, or no such token.
+  std::string accessor_id;  ///< "" = unknown: access control is off, or there is no such token.
   std::vector<AuditChange> changes;
-  std::uint64_t revision = 0;  ///< Of the state after the changes; 0 = none was made.
-  /// It gets a line whatever the answer is. Others get one if they are refused.
+  std::uint64_t revision = 0;  ///< State revision after the changes; 0 = nothing changed.
+  /// If true, the request is logged whatever its result. Other requests are logged only if denied.
   bool is_decision = false;
-  /// Refused, although the status of the answer is that of something else.
+  /// The request was denied, although the response status does not show it.
   bool is_refused = false;
-  /// Another node decides, and has the line.
+  /// The request was forwarded; the node that authorizes it writes the audit line.
   bool is_passed_on = false;
 };
 
@@ -54,9 +54,8 @@ struct AuditResult {
 
 bool needs_audit_line(const AuditEntry& entry, const AuditResult& result);
 
-/// One line of JSON with its end, in the form of Consul Enterprise and with members of our own
-/// behind that: docs/security.md. `id`: a new UUID. `now`: Unix time. Control characters are
-/// escaped.
+/// Formats one newline-terminated JSON line: Consul Enterprise's format followed by our own fields
+/// (docs/security.md). `id` is a new UUID, `now` is Unix time. Control characters are escaped.
 std::string audit_line(const AuditEntry& entry, const AuditResult& result, std::string_view id,
                        Nanos now);
 

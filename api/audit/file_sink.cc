@@ -15,7 +15,7 @@
 namespace conclave::api {
 namespace {
 
-/// Where the time goes: before the last dot.
+/// Length of the name before its last dot, where the timestamp is inserted.
 std::size_t stem_size(std::string_view name) {
   const std::size_t dot = name.rfind('.');
   return dot == std::string_view::npos || dot == 0 ? name.size() : dot;
@@ -34,7 +34,7 @@ class FileSink final : public AuditSink {
     std::string path = directory_ + "/" + audit_file_name(name_, now);
     constexpr int flags = O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_NOFOLLOW;
     CONCLAVE_TRY_ASSIGN(Descriptor file, open_file(path, flags, options_.mode));
-    // Whatever the umask says.
+    // Set the mode explicitly, so that the umask does not affect it.
     if (::fchmod(file.get(), options_.mode) != 0) {
       return fail_errno("set the mode of", path, errno);
     }
@@ -48,7 +48,7 @@ class FileSink final : public AuditSink {
   Result<void> write(std::string_view lines) override {
     if (is_over(lines.size())) CONCLAVE_TRY(begin_file());
     if (auto written = write_all(file_.get(), lines, path_); !written) {
-      // They are written again as a whole.
+      // Undo the partial write, because the caller retries the whole batch.
       if (::ftruncate(file_.get(), static_cast<off_t>(size_)) != 0) file_.close();
       return written;
     }

@@ -11,7 +11,7 @@
 namespace conclave::api {
 namespace {
 
-constexpr Nanos patience = std::chrono::seconds(5);
+constexpr Nanos http_sink_timeout = std::chrono::seconds(5);
 constexpr std::uint64_t answer_bytes_max = 4096;
 
 class HttpSink final : public AuditSink {
@@ -25,7 +25,7 @@ class HttpSink final : public AuditSink {
     if (!options.authorization.empty()) {
       request_.headers.push_back({"Authorization", options.authorization});
     }
-    request_.timeout = patience;
+    request_.timeout = http_sink_timeout;
     request_.body_bytes_max = answer_bytes_max;
     request_.status_decides = true;
   }

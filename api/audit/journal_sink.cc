@@ -13,7 +13,8 @@
 namespace conclave::api {
 namespace {
 
-/// One datagram is one entry: a field a line. The text is JSON, which has no line end in it.
+/// Formats a journald entry: one datagram, with one field per line. The message is JSON, so it
+/// contains no newline.
 std::string journal_entry(std::string_view line) {
   std::string entry = "PRIORITY=5\nSYSLOG_IDENTIFIER=conclave-audit\nMESSAGE=";
   entry.append(line).push_back('\n');
@@ -26,7 +27,7 @@ class JournalSink final : public AuditSink {
 
   Result<void> write(std::string_view lines) override {
     if (!socket_) CONCLAVE_TRY(connect());
-    // What an earlier attempt has sent is not sent again.
+    // Skip the lines that an earlier attempt has already sent.
     for (std::string_view rest = lines.substr(std::min(sent_, lines.size())); !rest.empty();) {
       const std::size_t end = rest.find('\n');
       const std::string entry = journal_entry(rest.substr(0, end));
@@ -60,7 +61,7 @@ class JournalSink final : public AuditSink {
 
   const std::string path_;
   Descriptor socket_;
-  std::size_t sent_ = 0;  ///< Bytes of lines that are going to be given again.
+  std::size_t sent_ = 0;  ///< Bytes already sent of the batch that the caller will retry.
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The audit log as the configuration describes it: the key `audit`.
+/// Audit log settings: the configuration key `audit`.
 
 #include <cstdint>
 #include <string>
@@ -12,28 +12,27 @@ namespace conclave::api {
 
 enum class AuditSinkType : std::uint8_t { file, journald, http };
 
-/// One place that every line is written to.
+/// One destination of the audit log; every sink receives every line.
 struct AuditSinkOptions {
-  std::string name;  ///< For errors and the log.
+  std::string name;  ///< Used in error and log messages.
   AuditSinkType type = AuditSinkType::file;
-  /// While it cannot be written, nothing is done that would have to be in it.
+  /// If true, requests that must be audited are refused while this sink cannot be written.
   bool enforced = false;
 
-  /// Of the files, which have the time of their beginning before the extension: audit.json is
-  /// audit-1767225600000000000.json.
+  /// Path of the log files. Each file's creation time is inserted before the extension: audit.json
+  /// becomes audit-1767225600000000000.json.
   std::string path;
   std::uint32_t mode = 0600;
-  std::uint64_t rotate_bytes = 24ull << 20;  ///< 0 = files may be of any size.
-  Nanos rotate_duration{};                   ///< 0 = and of any age.
-  std::int64_t rotate_max_files =
-      0;  ///< Older ones than the current that stay; 0 = all, -1 = none.
+  std::uint64_t rotate_bytes = 24ull << 20;  ///< 0 = no rotation by size.
+  Nanos rotate_duration{};                   ///< 0 = no rotation by age.
+  std::int64_t rotate_max_files = 0;         ///< Rotated files to keep; 0 = all, -1 = none.
 
-  std::string url;            ///< Where lines are posted to.
-  std::string authorization;  ///< Value of that header, a secret; "" = none.
+  std::string url;            ///< The URL that an HTTP sink posts to.
+  std::string authorization;  ///< Value of the Authorization header, a secret; "" = none.
 };
 
 struct AuditOptions {
-  std::vector<AuditSinkOptions> sinks;  ///< None: there is no audit log.
+  std::vector<AuditSinkOptions> sinks;  ///< Empty = no audit log.
 };
 
 }  // namespace conclave::api

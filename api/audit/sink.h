@@ -1,6 +1,6 @@
 #pragma once
 
-/// Where lines of the audit log go. Each sink belongs to one thread, which it may block.
+/// Destinations for audit log lines. Each sink belongs to one thread, which it may block.
 
 #include <memory>
 #include <string>
@@ -15,25 +15,26 @@ namespace conclave::api {
 class AuditSink {
  public:
   virtual ~AuditSink() = default;
-  /// Whole lines: all of them are written, or none and the caller tries again. With
-  /// ErrorCode::too_large it tries fewer.
+  /// Writes complete lines, all or nothing; after an error the caller retries. After
+  /// ErrorCode::too_large it retries with fewer lines.
   virtual Result<void> write(std::string_view lines) = 0;
 };
 
-/// What the options describe. Errors name the path and what to do; nothing is sent yet.
+/// Opens the configured sink without sending anything. Errors name the path and suggest a fix.
 Result<std::unique_ptr<AuditSink>> open_audit_sink(const AuditSinkOptions& options);
 
-/// Begins a file at once, and makes its directory.
+/// Creates the directory and the first file immediately.
 Result<std::unique_ptr<AuditSink>> open_file_sink(const AuditSinkOptions& options);
-/// "audit-1767225600000000000.json" of "audit.json": Unix time in nanoseconds.
+/// Turns "audit.json" into "audit-1767225600000000000.json"; the number is Unix time in
+/// nanoseconds.
 std::string audit_file_name(std::string_view name, Nanos begun);
-/// When `file` was begun; 0: it is none of the files that `name` stands for.
+/// The creation time in the name of `file`; 0 if it is not one of the files for `name`.
 Nanos audit_file_begun(std::string_view name, std::string_view file);
 
-/// Speaks journald's own protocol to the datagram socket at that path.
+/// Sends lines in journald's native protocol to the datagram socket at this path.
 std::unique_ptr<AuditSink> make_journal_sink(std::string socket);
 
-/// Posts lines, many at a time, as application/x-ndjson. What is answered with a 2xx is written.
+/// Posts batches of lines as application/x-ndjson. A 2xx response counts as written.
 std::unique_ptr<AuditSink> make_http_sink(const AuditSinkOptions& options);
 
 }  // namespace conclave::api

@@ -32,7 +32,7 @@ constexpr std::array<Lookalike, 10> lookalikes = {{
     {"\xc2\xa0", "U+00A0 (a no-break space: type a plain one)"},
     {"\xe2\x80\xaf", "U+202F (a narrow no-break space: type a plain one)"},
     {"\xe3\x80\x80", "U+3000 (a wide space: type a plain one)"},
-    {"\xe2\x80\x8b", "U+200B (a space without width: delete it)"},
+    {"\xe2\x80\x8b", "U+200B (a zero-width space: delete it)"},
     {"\xef\xbb\xbf", "U+FEFF (a byte order mark within the text: delete it)"},
     {"\xe2\x80\x9c", "\xe2\x80\x9c (a curly quote: type a plain \")"},
     {"\xe2\x80\x9d", "\xe2\x80\x9d (a curly quote: type a plain \")"},

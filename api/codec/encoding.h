@@ -1,7 +1,7 @@
 #pragma once
 
-/// Finds faults of encoding in text files, such as Latin-1 or quotation marks from a word
-/// processor, so that errors can name them.
+/// Detects encoding problems in text files, such as Latin-1 or curly quotes from a word processor,
+/// so that error messages can name them.
 
 #include <cstddef>
 #include <optional>
@@ -18,7 +18,7 @@ std::size_t utf8_length(std::string_view text);
 std::string_view without_byte_order_mark(std::string_view text);
 
 struct EncodingFault {
-  std::size_t offset;   ///< Of the first byte that is wrong.
+  std::size_t offset;   ///< Offset of the first invalid byte.
   std::string message;  ///< Names the likely encoding, and what to do.
 };
 

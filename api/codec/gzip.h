@@ -1,6 +1,6 @@
 #pragma once
 
-/// The gzip format, on zlib. Both classes work piece by piece.
+/// Streaming gzip compression and decompression, using zlib.
 
 #include <cstddef>
 #include <memory>
@@ -18,7 +18,7 @@ class GzipWriter {
   GzipWriter();
   ~GzipWriter();
 
-  /// Each returns the output that is ready, which may be none.
+  /// Both methods return the output that is ready, which may be empty.
   std::string append(std::string_view bytes);
   std::string end();
 

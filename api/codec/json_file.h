@@ -1,6 +1,6 @@
 #pragma once
 
-/// JSON in a file.
+/// Parses the contents of a JSON file.
 
 #include <string_view>
 
@@ -9,8 +9,8 @@
 
 namespace conclave::api {
 
-/// Like parse_json(), but refuses anything after the document. The size is for the caller to limit,
-/// when it reads the file.
+/// Like parse_json(), but rejects anything after the document. The caller must limit the size when
+/// it reads the file.
 Result<JsonValue> parse_json_file(std::string_view text);
 
 }  // namespace conclave::api

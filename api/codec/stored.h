@@ -1,6 +1,6 @@
 #pragma once
 
-/// JSON of stored records without making structs of them: nothing is allocated but the text.
+/// Writes stored records as JSON without decoding them into structs; only the output is allocated.
 
 #include <cstdint>
 #include <string>
@@ -17,8 +17,8 @@
 
 namespace conclave::api {
 
-/// Appends what write_json(out, *decode_record<T>(bytes)) would. Requires: that can be decoded, and
-/// JSON shows every member of T.
+/// Equivalent to write_json(out, *decode_record<T>(bytes)). Requires: `bytes` can be decoded, and
+/// no field of T is hidden from JSON.
 template <Described T>
 void write_stored_json(std::string& out, std::string_view bytes);
 
@@ -38,7 +38,7 @@ void write_stored_element(std::string& out, StoredFields& fields) {
   fields.next();
 }
 
-/// Also if the field at hand is another one: then this one is absent.
+/// Writes field `number`, or its default value if the record lacks it.
 template <class M>
 void write_stored_value(std::string& out, StoredFields& fields, std::uint64_t number) {
   const auto write_all = [&](auto write_one) {

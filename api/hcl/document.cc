@@ -23,7 +23,7 @@ Error with_position(const Error& error, std::string_view text) {
     std::from_chars(digits, message.data() + message.size(), offset);
     message.resize(at);
   } else if (message == "EOF") {
-    message = "nothing is in it";
+    message = "the document is empty";
   }
   const Position at = position_of(text, offset);
   return {error.code, fmt::format("{}:{}: not valid JSON: {}", at.line, at.column, message)};

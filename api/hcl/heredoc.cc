@@ -37,10 +37,10 @@ Heredoc read_heredoc(std::string_view text) {
   std::size_t at = begin;
   while (at < text.size() && is_anchor_character(text[at])) ++at;
   const std::string_view anchor = text.substr(begin, at - begin);
-  if (anchor.empty()) return broken("a heredoc needs a word after <<", begin);
+  if (anchor.empty()) return broken("a heredoc needs a delimiter after <<", begin);
   const std::size_t line_end = std::min(text.find('\n', at), text.size());
   if (!trim_spaces(text.substr(at, line_end - at)).empty()) {
-    return broken("a heredoc begins on the line after its word", at);
+    return broken("a heredoc begins on the line after its delimiter", at);
   }
   at = line_end;
 

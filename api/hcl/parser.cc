@@ -187,12 +187,13 @@ class Parser {
       if (!number) {
         return fail_at(
             token_.at,
-            fmt::format("{} is no number of 64 bits{}", token_.text,
+            fmt::format("{} is not a valid 64-bit number{}", token_.text,
                         token_.text.starts_with('0') ? " (a leading 0 means base 8)" : ""));
       }
       scalar = std::move(*number);
     } else if (is(TokenKind::identifier)) {
-      return fail_at(token_.at, fmt::format("{} is no value: texts stand in quotes", token_.text));
+      return fail_at(token_.at,
+                     fmt::format("{} is not a value: strings must be quoted", token_.text));
     } else {
       return expected("a value");
     }

@@ -152,7 +152,7 @@ Result<Token> Scanner::quoted() {
   for (;;) {
     const std::string_view left = rest();
     if (left.empty() || (left.front() == '\n' && braces == 0)) {
-      return fail_at(token.at, "text is not terminated");
+      return fail_at(token.at, "string is not terminated");
     }
     if (left.front() == '"' && braces == 0) break;
     if (left.front() == '\\' && braces == 0) {

@@ -8,7 +8,7 @@
 namespace conclave::api {
 namespace {
 
-/// Shared with what is under way at home.
+/// Reads a body that lives on another loop, sharing ownership with the calls in flight there.
 class DistantBody final : public BodyStream {
  public:
   DistantBody(Loop& home, std::unique_ptr<BodyStream> body)
@@ -59,7 +59,8 @@ Task<Response> whole_response(Response response) {
     if (!piece) co_return failed(piece.error().message);
     if (piece->empty()) break;
     if (whole.size() + piece->size() > whole_body_bytes_max) {
-      co_return failed("the answer is too long to pass through an agent: ask a server for it");
+      co_return failed(
+          "the response is too large to forward through an agent: send the request to a server");
     }
     whole += *piece;
   }

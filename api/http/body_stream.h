@@ -1,7 +1,6 @@
 #pragma once
 
-/// Streamed bodies that are not read by the connection whose handler made them, or seldom have
-/// something to say.
+/// Helpers for streamed bodies that are read on another loop, or that are idle most of the time.
 
 #include <cstddef>
 #include <cstdint>
@@ -12,25 +11,26 @@
 
 namespace conclave::api {
 
-/// A body without an end, which tells of what happens. Its next() waits for that, and when there is
-/// much to tell, it lets others have their turn: so its connection may send a piece at once.
+/// An endless body of events. Its next() waits for events and yields to the loop when there are
+/// many, so the connection may send each chunk immediately.
 class LiveStream : public BodyStream {
  public:
   std::optional<std::uint64_t> length() const final { return std::nullopt; }
 };
 
-/// The response of a handler on `home`, for another loop: its body is made there and read here,
-/// piece by piece. `home` is there until the body has been destroyed or told client_gone(), which
-/// is the last that it hears.
+/// Wraps a response from a handler on `home` for use on another loop: the body is produced on
+/// `home` and read chunk by chunk. `home` must exist until the body is destroyed or client_gone()
+/// is called; it is not used after that.
 Response from_loop(Loop& home, Response response);
 
-/// What whole_response() keeps in memory.
+/// Maximum body size that whole_response() buffers.
 inline constexpr std::size_t whole_body_bytes_max = std::size_t{48} << 20;
 
-/// The response with its body in one piece, for somebody who can do nothing with part of it. A 500
-/// says when it breaks off, or is too long: an endless one always is.
+/// Buffers the whole body, for callers that cannot stream. Returns a 500 if the body fails midway
+/// or is too long, as an endless one always is.
 Task<Response> whole_response(Response response);
-/// The same if its length is known and no more than `bytes_max`; else it stays as it is.
+/// Like whole_response() if the length is known and at most `bytes_max`; otherwise returns the
+/// response unchanged.
 Task<Response> whole_if_short(Response response, std::uint64_t bytes_max);
 
 }  // namespace conclave::api

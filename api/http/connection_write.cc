@@ -87,10 +87,10 @@ Connection::Next Connection::write(Response& response) {
   // Whoever else has asked is heard first. To send all answers in one go keeps the way through the
   // kernel, and through OpenSSL, in the processor's caches. What is kept already may be a rest that
   // nobody else is going to send.
-  const bool can_wait = !input_.empty() || (!kept_ && server_->readiness->is_telling());
+  const bool can_wait = !input_.empty() || (!kept_ && server_->readiness->is_dispatching());
   if (next == Next::read && can_wait && body.empty() && has_room) {
     if (!kept_) {
-      server_->readiness->after_telling([weak = weak_from_this()] {
+      server_->readiness->after_dispatch([weak = weak_from_this()] {
         const auto self = weak.lock();
         if (!self) return;
         self->send_kept();
@@ -202,7 +202,7 @@ Task<Connection::Next> Connection::write_stream() {
       Result<std::string> next = co_await stream->next();
       if (closed_) break;
       if (!next) {
-        log_warn("http", "an answer broke off: {}", next.error().message);
+        log_warn("http", "a response was aborted: {}", next.error().message);
         break;
       }
       piece = std::move(*next);

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Sets of hosts: ranges of addresses, and domains.
+/// Matches hosts against address ranges and domains.
 
 #include <array>
 #include <cstdint>

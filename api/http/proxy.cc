@@ -63,7 +63,7 @@ Result<std::optional<Url>> proxy_for(const ProxySettings& settings, const Url& t
   if (named.empty() || target.scheme == "unix" || is_exempt(settings, target)) return std::nullopt;
   auto proxy = parse_url(named.contains("://") ? named : "http://" + named);
   if (proxy && proxy->scheme == "http") return std::move(*proxy);
-  // Without the value, which may contain a password.
+  // The error omits the value, which may contain a password.
   return refuse(std::string(is_https ? "HTTPS_PROXY" : "HTTP_PROXY") +
                 " must be http://host:port; other kinds of proxy are not supported");
 }

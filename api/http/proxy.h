@@ -1,6 +1,6 @@
 #pragma once
 
-/// Which proxy a request goes through, by the variables and rules of Go's HTTP client.
+/// Selects the proxy for a request, using the environment variables and rules of Go's HTTP client.
 
 #include <optional>
 #include <string>
@@ -12,9 +12,9 @@ namespace conclave::api {
 
 struct ProxySettings {
   std::string http;   ///< The proxy for http URLs: `[http://][user:password@]host[:port]`.
-  std::string https;  ///< The same for https URLs.
-  /// What is reached directly, separated by commas: `*`, addresses, CIDR ranges, `example.com`
-  /// (with its subdomains) or `.example.com` (only those). Addresses and names may have a port.
+  std::string https;  ///< The proxy for https URLs, in the same format.
+  /// Comma-separated hosts that bypass the proxy: `*`, addresses, CIDR ranges, `example.com` (with
+  /// its subdomains) or `.example.com` (subdomains only). Addresses and names may have a port.
   std::string except;
 };
 

@@ -14,7 +14,7 @@ namespace conclave::api {
 
 namespace {
 
-/// Told of in one go before everything else on the loop gets its turn.
+/// Maximum events handled per loop iteration.
 constexpr int changes_max = 32;
 constexpr std::uint32_t input = EPOLLIN | EPOLLRDHUP | EPOLLET;
 
@@ -87,9 +87,9 @@ void Readiness::watch() {
                   });
 }
 
-void Readiness::after_telling(std::move_only_function<void()> work) {
-  if (!is_telling()) return boost::asio::post(executor_, std::move(work));
-  after_telling_.push_back(std::move(work));
+void Readiness::after_dispatch(std::move_only_function<void()> work) {
+  if (!is_dispatching()) return boost::asio::post(executor_, std::move(work));
+  after_dispatch_.push_back(std::move(work));
 }
 
 bool Readiness::add(ReadySocket& socket) {
@@ -98,14 +98,14 @@ bool Readiness::add(ReadySocket& socket) {
 }
 
 bool Readiness::also_report_room(ReadySocket& socket) {
-  // Room that is there already is reported too.
+  // This also triggers an event if the socket is already writable.
   epoll_event event{.events = input | EPOLLOUT, .data = {.ptr = &socket}};
   return ::epoll_ctl(set_.native_handle(), EPOLL_CTL_MOD, socket.descriptor_, &event) == 0;
 }
 
 void Readiness::remove(ReadySocket& socket) {
   ::epoll_ctl(set_.native_handle(), EPOLL_CTL_DEL, socket.descriptor_, nullptr);
-  for (epoll_event& event : untold_) {
+  for (epoll_event& event : undispatched_) {
     if (event.data.ptr == &socket) event.data.ptr = nullptr;
   }
 }
@@ -113,16 +113,16 @@ void Readiness::remove(ReadySocket& socket) {
 void Readiness::report_changes() {
   std::array<epoll_event, changes_max> changes;
   const int count = ::epoll_wait(set_.native_handle(), changes.data(), changes_max, 0);
-  untold_ = std::span(changes).first(static_cast<std::size_t>(std::max(count, 0)));
-  for (; !untold_.empty(); untold_ = untold_.subspan(1)) {
-    // Whoever is called may close any socket, this one too: remove() clears its pointer.
-    const epoll_event& change = untold_.front();
+  undispatched_ = std::span(changes).first(static_cast<std::size_t>(std::max(count, 0)));
+  for (; !undispatched_.empty(); undispatched_ = undispatched_.subspan(1)) {
+    // A callback may close any socket, including this one: remove() then clears its pointer.
+    const epoll_event& change = undispatched_.front();
     const auto socket = [&] { return static_cast<ReadySocket*>(change.data.ptr); };
     if (socket() != nullptr) socket()->report_input(change.events);
     if (socket() != nullptr) socket()->report_room(change.events);
   }
-  for (auto& work : after_telling_) work();
-  after_telling_.clear();
+  for (auto& work : after_dispatch_) work();
+  after_dispatch_.clear();
 }
 
 }  // namespace conclave::api

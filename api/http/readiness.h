@@ -1,8 +1,8 @@
 #pragma once
 
-/// Tells the connections of a server when their sockets are ready. One epoll set for all of them,
-/// which reports a change once: a connection that waits again costs no system call, as it would
-/// with the loop's own sockets. Internal to api/http.
+/// Notifies a server's connections when their sockets are ready. All share one edge-triggered epoll
+/// set, so waiting again costs no system call, unlike with the loop's own sockets. Internal to
+/// api/http.
 
 #include <sys/epoll.h>
 
@@ -19,26 +19,27 @@ namespace conclave::api {
 
 class Readiness;
 
-/// One socket of the set, which it closes in the end, and who waits for it: one reader and one
-/// writer at most. They are called by the loop, never from within a call to this object. Loop
-/// thread only.
+/// Owns one socket in the epoll set, with at most one read callback and one write callback. The
+/// loop invokes the callbacks, never a method of this object. Loop thread only.
 class ReadySocket {
  public:
   using Callback = std::move_only_function<void(boost::system::error_code)>;
 
-  /// Closed at once if the kernel has no room for it in the set, which outlives it.
+  /// Closes the socket at once if the kernel cannot add it to the set. `set` must outlive this
+  /// object.
   ReadySocket(Readiness& set, int descriptor);
-  /// Whoever still waits is not called.
+  /// Pending callbacks are not invoked.
   ~ReadySocket() { leave(); }
   ReadySocket(const ReadySocket&) = delete;
   ReadySocket& operator=(const ReadySocket&) = delete;
 
   bool is_open() const { return descriptor_ >= 0; }
   int descriptor() const { return descriptor_; }
-  /// Calls back when another try is worthwhile, with an error after stop_waiting() or close().
+  /// Invokes the callback when the socket may be ready, or with an error after stop_waiting() or
+  /// close().
   void wait_to_read(Callback callback);
   void wait_to_write(Callback callback);
-  /// What reading has shown. As long as there may be more, waiting to read ends at once.
+  /// Records whether the last read may have left data. If so, wait_to_read() completes at once.
   void note_rest(bool may_have_more) { readable_ = may_have_more || ended_; }
   void stop_waiting();
   void close();
@@ -53,23 +54,23 @@ class ReadySocket {
   Readiness& set_;
   int descriptor_;
   bool readable_ = false;
-  bool ended_ = false;  ///< The end of the input has come, and is reported only once.
+  bool ended_ = false;  ///< The peer has closed; epoll reports this only once.
   Callback reader_;
-  std::unique_ptr<Callback> writer_;  ///< Seldom: what is written mostly fits.
+  std::unique_ptr<Callback> writer_;  ///< Rarely set: most writes fit in the socket buffer.
 };
 
-/// The set.
+/// The epoll set that a server's connections share.
 class Readiness : public std::enable_shared_from_this<Readiness> {
  public:
   explicit Readiness(Executor executor);
 
-  /// Once after construction: begins to look.
+  /// Starts polling. Call once after construction.
   void watch();
 
-  /// Whether those whose sockets were found ready together are being told of it.
-  bool is_telling() const { return !untold_.empty(); }
-  /// Runs `work` when all of them have been told; if nobody is being told, soon.
-  void after_telling(std::move_only_function<void()> work);
+  /// True while a batch of epoll events is being dispatched.
+  bool is_dispatching() const { return !undispatched_.empty(); }
+  /// Runs `work` after the current batch of events, or posts it to the loop if there is none.
+  void after_dispatch(std::move_only_function<void()> work);
 
  private:
   friend class ReadySocket;
@@ -80,9 +81,9 @@ class Readiness : public std::enable_shared_from_this<Readiness> {
 
   const Executor executor_;
   boost::asio::posix::basic_stream_descriptor<Executor> set_;
-  /// Those that report_changes() has still to tell of.
-  std::span<epoll_event> untold_;
-  std::vector<std::move_only_function<void()>> after_telling_;
+  /// Events that report_changes() has not dispatched yet.
+  std::span<epoll_event> undispatched_;
+  std::vector<std::move_only_function<void()>> after_dispatch_;
 };
 
 }  // namespace conclave::api

@@ -53,20 +53,22 @@ ServerMetrics::ServerMetrics(Metrics& metrics)
                                           "HTTP connections over the limit per client address.")),
       handshakes_failed(metrics.counter("consul.http.handshakes.failed",
                                         "HTTPS connections that ended before a request.")),
-      accept_errors(metrics.counter("consul.http.accept.errors",
-                                    "Failures to accept, for want of descriptors or memory.")),
+      accept_errors(
+          metrics.counter("consul.http.accept.errors",
+                          "Accept failures due to a lack of file descriptors or memory.")),
       requests_malformed(metrics.counter("consul.http.requests.refused",
                                          "Requests refused before they reached a handler.")),
       timeouts(metrics.counter("consul.http.timeouts",
                                "Connections closed for slow headers, bodies or readers.")),
       connections(metrics.gauge("consul.http.connections.open", "Open HTTP connections.")),
-      parked(metrics.gauge("consul.http.queries.blocking", "Blocking queries that wait.")) {
+      parked(metrics.gauge("consul.http.queries.blocking", "Blocking queries currently waiting.")) {
   static_assert(std::size(path_classes) <= path_classes_max);
   static_assert(std::size(method_names) == method_classes);
   for (std::size_t path = 0; path < std::size(path_classes); ++path) {
     for (std::size_t method = 0; method < method_classes; ++method) {
       latencies_[path][method] = &metrics.histogram(
-          "consul.api.http", "Time from a request's last byte to its response, without waits.",
+          "consul.api.http",
+          "Time from a request's last byte to its response, excluding blocking waits.",
           {{"method", std::string(method_names[method])},
            {"path", path_label(path_classes[path])}});
     }

@@ -14,11 +14,11 @@ namespace conclave::api {
 
 namespace {
 
-/// As Go answers; HTTP/1.0 has no more to say.
+/// Go's response to plain HTTP on an HTTPS port. As HTTP/1.0, it needs no headers.
 constexpr std::string_view asked_in_the_clear =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 
-/// What a call of the kernel has moved; 0: it is to be tried again.
+/// Converts the result of send() or recv(): bytes transferred, 0 = retry, nullopt = error.
 std::optional<std::size_t> moved(ssize_t size) {
   if (size >= 0) return static_cast<std::size_t>(size);
   const bool later = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
@@ -40,7 +40,7 @@ TlsSocket::Handshake Transport::shake_hands(const std::string& client) {
   if (step != TlsSocket::Handshake::failed) return step;
   log_debug("http", "TLS handshake error from {}: {}", client, tls_->socket.failure());
   const bool in_the_clear = tls_->socket.was_asked_in_the_clear();
-  // What still comes is read as it is.
+  // Any further input is read without TLS.
   tls_.reset();
   if (in_the_clear) write(asked_in_the_clear, {});
   return step;

@@ -1,8 +1,8 @@
 #pragma once
 
-/// What carries one connection of the HTTP server. Whether that is TCP, a UNIX socket or TLS on
-/// either is known here and nowhere else in api/http. Nothing blocks: what cannot be done now is
-/// tried again after a wait. Loop thread only. Internal to api/http.
+/// The transport of one HTTP server connection. It hides from the rest of api/http whether that is
+/// TCP, a UNIX socket or TLS over either. No call blocks: the caller waits for readiness and
+/// retries. Loop thread only. Internal to api/http.
 
 #include <boost/asio/async_result.hpp>
 #include <boost/system/error_code.hpp>
@@ -22,26 +22,28 @@ namespace conclave::api {
 
 class Transport {
  public:
-  /// An accepted non-blocking socket, from now on the transport's. `tls`: nullptr = in the clear.
+  /// Takes ownership of an accepted non-blocking socket. `tls`: nullptr = plaintext.
   Transport(Readiness& readiness, int descriptor, const ListenerTls* tls = nullptr);
 
   int descriptor() const { return socket_.descriptor(); }
   bool is_encrypted() const { return tls_ != nullptr; }
-  /// Subject of the client's certificate, once shake_hands() is done; "" = it has shown none.
+  /// Subject of the client's certificate, once shake_hands() is done; "" = no certificate.
   std::string_view client_certificate() const {
     return tls_ == nullptr ? std::string_view() : tls_->client_certificate;
   }
-  /// One step of TLS's handshake, which comes before all else. After `failed` the client has been
-  /// told why, and should be given time to read it. `client`: who that is, for the log.
+  /// Performs one step of the TLS handshake, which must finish before any I/O. After `failed`, the
+  /// client has been sent the reason and should get time to read it. `client` identifies the peer
+  /// in the log.
   TlsSocket::Handshake shake_hands(const std::string& client);
 
-  /// How many bytes were there; 0: none yet. nullopt: the connection has ended.
+  /// Returns the bytes read; 0 = would block; nullopt = the connection has ended.
   std::optional<std::size_t> read(std::span<char> into);
-  /// How many bytes of the two were taken; 0: none yet. nullopt: the connection has ended.
+  /// Writes both buffers. Returns the bytes written; 0 = would block; nullopt = the connection has
+  /// ended.
   std::optional<std::size_t> write(std::string_view first, std::string_view second);
 
-  /// Awaited, or with a callback: until read() or write() is worth another try. An error_code: the
-  /// connection has been closed, or stop_waiting() was called.
+  /// Waits, by co_await or callback, until read() or write() is worth retrying. Completes with an
+  /// error if the connection was closed or stop_waiting() was called.
   template <class Token>
   auto wait_to_read(Token&& token) {
     return boost::asio::async_initiate<Token, void(boost::system::error_code)>(
@@ -55,14 +57,14 @@ class Transport {
         &socket_);
   }
   void stop_waiting();
-  /// It is not in use for now: gives back what only saves time.
+  /// Releases the TLS buffers of an idle connection.
   void rest() {
     if (tls_ != nullptr) tls_->socket.rest();
   }
 
-  /// Something has come that read() has not given yet.
+  /// True if data has arrived that read() has not returned yet.
   bool has_input();
-  /// Tells the client that nothing more will come; what it sends is still read.
+  /// Shuts down the sending side; reading still works.
   void end_output();
   void close();
 

@@ -31,7 +31,7 @@ struct Http2Request {
 
 struct Http2Response {
   int status = 0;
-  /// Headers and trailers, names in lower case. Of repeated ones the last is kept.
+  /// Headers and trailers, with names in lower case. For a repeated name, the last value wins.
   std::map<std::string, std::string> headers;
   std::string body;
   /// The error code with which the server reset the stream; 0 if it ended normally.
@@ -47,8 +47,8 @@ class Http2Client {
   Http2Client(const Http2Client&) = delete;
   Http2Client& operator=(const Http2Client&) = delete;
 
-  /// Sends a PING and returns when the server has acknowledged it. A client is good for one call of
-  /// ping() or post(), and must outlive it. Errors are worded as in Go.
+  /// Sends a PING and returns when the server has acknowledged it. A client supports a single call
+  /// of ping() or post(), and must outlive that call. Errors are worded as in Go.
   Task<Result<void>> ping();
   /// Fails if the response has more than 16 KiB of headers or 64 KiB of body.
   Task<Result<Http2Response>> post(Http2Request request);

@@ -1,11 +1,11 @@
 #pragma once
 
-/// What a carrier (connection_locks.h) asks of the cluster. A server answers by itself
-/// (daemon/http/lock_calls.h) and an agent asks any server (agent/http/lock_calls.h), so every call
-/// can be repeated.
+/// The cluster calls that ConnectionLocks (connection_locks.h) makes. A server handles them locally
+/// (daemon/http/lock_calls.h) and an agent sends them to any server (agent/http/lock_calls.h), so
+/// every call is safe to retry.
 ///
-/// Two errors mean "ask again": ErrorCode::unknown_outcome and ErrorCode::unavailable. Any other
-/// one is for the client.
+/// ErrorCode::unknown_outcome and ErrorCode::unavailable mean "retry". Any other error is returned
+/// to the client.
 
 #include <chrono>
 #include <cstdint>
@@ -20,19 +20,19 @@
 
 namespace conclave::api {
 
-/// The leader ends a lease after twice this time without a renewal.
+/// The leader expires a lease after twice this time without a renewal.
 inline constexpr Nanos connection_lease_ttl = std::chrono::seconds(5);
 
-/// One request's share in a claim to locks (daemon/state/locks/lock.h).
+/// One client request's hold on a lock request (daemon/state/locks/lock.h).
 struct LockHold {
-  std::string lock;  ///< One of the claim's.
+  std::string lock;  ///< Name of one of the requested locks.
   std::uint64_t fence = 0;
   std::uint64_t number = 0;
   std::string lease;
-  bool is_holder = false;           ///< Already when it was made.
-  bool is_lasting = false;          ///< Once granted, it does not need the connection.
-  bool needs_confirmation = false;  ///< Otherwise the grant ends with the lease.
-  bool has_owner = false;           ///< Its client can ask again elsewhere, and keep the place.
+  bool is_holder = false;           ///< The lock was granted immediately.
+  bool is_lasting = false;          ///< Once granted, the lock outlives the connection.
+  bool needs_confirmation = false;  ///< The grant expires with the lease unless confirmed.
+  bool has_owner = false;  ///< The client can retry on another node and keep its queue position.
 
   static constexpr auto fields() {
     using S = LockHold;
@@ -47,47 +47,48 @@ struct LockHold {
   }
 };
 
-/// The numbers are the index of the blocking query that agents use.
+/// The numeric values serve as the index of the blocking query that agents use.
 enum class HoldState : std::uint8_t {
   waiting = 2,
   held,
-  gone,      ///< Another client has released it, its time is over, or a restore has revoked it.
-  orphaned,  ///< It has ended with its lease, through no act of any client.
+  gone,      ///< Released by another client, expired, or revoked by a restore.
+  orphaned,  ///< Expired with its lease; no client released it.
 };
 
 class LeaseCalls {
  public:
   virtual ~LeaseCalls() = default;
-  /// The id of a new lease. ErrorCode::not_allowed: the cluster has none for agents yet.
+  /// Opens a lease and returns its ID. ErrorCode::not_allowed: the cluster does not support leases
+  /// for agents yet.
   virtual Task<Result<std::string>> open() = 0;
-  /// False: it has ended.
+  /// Returns false if the lease has expired.
   virtual Task<Result<bool>> renew(std::string lease) = 0;
 };
 
-/// In the name of one client's request.
+/// Calls made on behalf of one client request.
 class LockCalls {
  public:
   virtual ~LockCalls() = default;
-  /// Carried out once for each `id`. ErrorCode::conflict: the lock is taken, and the request does
-  /// not wait. ErrorCode::not_found: the lease has ended.
+  /// Requests the lock; idempotent per `id`. ErrorCode::conflict: the lock is taken, and the
+  /// request does not wait. ErrorCode::not_found: the lease has expired.
   virtual Task<Result<LockHold>> take(std::string lease, std::string id) = 0;
-  /// Returns when the standing is another than `known`, when `cancel` says so, or for no reason.
-  /// ErrorCode::denied: the client has lost its right to the lock.
+  /// Returns when the state differs from `known`, on cancellation, or spuriously.
+  /// ErrorCode::denied: the client has lost its permission for the lock.
   virtual Task<Result<HoldState>> watch(LockHold hold, HoldState known,
                                         std::shared_ptr<CallCancel> cancel) = 0;
-  /// Makes a grant independent of the lease. False: it has ended.
+  /// Makes a grant independent of the lease. Returns false if the hold has already ended.
   virtual Task<Result<bool>> confirm(LockHold hold) = 0;
-  /// Ends the stake. Returns the sentence that says what was in its way.
+  /// Releases the hold. Returns a message that says what blocked the request.
   virtual Task<Result<std::string>> release(LockHold hold) = 0;
 };
 
-/// Agents make the calls other than take() at these paths, with the lease or the stake as the body.
+/// The paths at which agents make every call except take(). The body is the lease ID or the hold.
 inline constexpr const char* open_lease_path = "/v1/internal/claim/open";
 inline constexpr const char* renew_lease_path = "/v1/internal/claim/renew";
 inline constexpr const char* watch_hold_path = "/v1/internal/claim/watch";
 inline constexpr const char* confirm_hold_path = "/v1/internal/claim/confirm";
 inline constexpr const char* release_hold_path = "/v1/internal/claim/release";
-/// Marks a 500 to take() that would be the same if the call were repeated.
+/// Marks a 500 response to take() as permanent: a retry would fail in the same way.
 inline constexpr std::string_view final_header = "X-Conclave-Final";
 
 }  // namespace conclave::api

@@ -14,18 +14,20 @@ namespace conclave::api {
 namespace {
 
 constexpr Nanos retry_after = std::chrono::milliseconds(250);
-/// After the time to wait, for the cluster to say who has the lock. Then the answer is a 500.
-constexpr Nanos last_word_time = std::chrono::seconds(3);
-/// After this, what could not be given back is left to end with its lease.
-constexpr Nanos give_back_time = std::chrono::minutes(1);
-/// The holder's process may have died behind a program that notices only when it writes.
-constexpr Nanos sign_of_life_period = std::chrono::seconds(1);
+/// Extra time after the wait times out, for the cluster to report the lock's holder. After that,
+/// the response is a 500.
+constexpr Nanos holder_report_timeout = std::chrono::seconds(3);
+/// Timeout for retrying a release. After it, the hold is left to expire with its lease.
+constexpr Nanos release_timeout = std::chrono::minutes(1);
+/// Interval of heartbeats to a holder. A proxy in between may notice that the holder has died only
+/// when it writes.
+constexpr Nanos holder_heartbeat_interval = std::chrono::seconds(1);
 
 bool is_worth_repeating(const Error& error) {
   return error.code == ErrorCode::unknown_outcome || error.code == ErrorCode::unavailable;
 }
 
-/// For calls that no client waits for.
+/// Retry condition for background calls, which no client waits for.
 bool may_work_later(const Error& error) {
   return is_worth_repeating(error) || error.code == ErrorCode::no_leader ||
          error.code == ErrorCode::too_many;
@@ -33,7 +35,7 @@ bool may_work_later(const Error& error) {
 
 }  // namespace
 
-/// The parked response. It answers in time, whatever the coroutine waits for.
+/// The parked response of a waiter. It responds on time even if the coroutine is blocked.
 class ConnectionLock::WaitingClient final : public Parked {
  public:
   explicit WaitingClient(std::shared_ptr<ConnectionLock> lock)
@@ -57,12 +59,12 @@ class ConnectionLock::WaitingClient final : public Parked {
     timer_.expires_after(time);
     timer_.async_wait([this, weak = std::weak_ptr(lock_)](boost::system::error_code error) {
       const auto lock = weak.lock();
-      // Until it is answered, this object exists.
+      // `this` is valid as long as the request is unanswered.
       if (error || lock == nullptr || lock->is_answered_) return;
       if (std::exchange(lock->is_over_, true)) {
         return lock->answer(text_response(500, std::string(no_cluster_leader)));
       }
-      after(last_word_time);
+      after(holder_report_timeout);
       lock->interrupt();
     });
   }
@@ -71,7 +73,7 @@ class ConnectionLock::WaitingClient final : public Parked {
   Timer timer_;
 };
 
-/// The body of the answer to a holder: the token, then a line every second.
+/// The response body for a holder: the fencing token, then a newline every second.
 class ConnectionLock::HoldingClient final : public BodyStream {
  public:
   explicit HoldingClient(std::shared_ptr<ConnectionLock> lock) : lock_(std::move(lock)) {}
@@ -82,11 +84,11 @@ class ConnectionLock::HoldingClient final : public BodyStream {
     if (!token_.empty()) co_return std::exchange(token_, {});
     if (!lock.is_over_ && lock.lost_.empty()) {
       const Nanos left = lock.lease_->certain_until - lock.locks_.clock_.boot_now();
-      co_await lock.changed_.wait_for(std::min(left, sign_of_life_period));
+      co_await lock.changed_.wait_for(std::min(left, holder_heartbeat_interval));
     }
     if (lock.is_over_) co_return std::string();
     if (lock.lost_.empty() && lock.is_certain()) co_return "\n";
-    if (lock.lost_.empty()) lock.lost_ = "no leader has confirmed it for too long";
+    if (lock.lost_.empty()) lock.lost_ = "its lease could not be renewed in time";
     co_return fail(ErrorCode::conflict, "lock " + in_quotes(name_) + " is lost: " + lock.lost_);
   }
   std::optional<std::uint64_t> length() const override { return std::nullopt; }
@@ -121,7 +123,7 @@ Task<Result<Response>> ConnectionLock::begin(std::shared_ptr<ConnectionLock> loc
     response->watches_client = true;
   }
   Loop& loop = lock->locks_.loop_;
-  loop.spawn("claim", run(std::move(lock)));
+  loop.spawn("lock request", run(std::move(lock)));
   co_return response;
 }
 
@@ -163,7 +165,7 @@ Task<void> ConnectionLock::wait_and_answer() {
   if (is_answered_) co_return;
   if (!state) co_return answer(error_response(state.error()));
   if (*state == HoldState::held) co_return answer(granted());
-  // Only the leader's word shows that another client has the lock.
+  // A 409 requires the leader's confirmation that another client holds the lock.
   Result<std::string> refusal = fail(ErrorCode::no_leader, std::string(no_cluster_leader));
   if (hold_) refusal = co_await calls_->release(*hold_);
   if (!refusal) co_return answer(text_response(500, refusal.error().message));
@@ -182,7 +184,7 @@ Task<Result<HoldState>> ConnectionLock::await_grant() {
   co_return HoldState::waiting;
 }
 
-/// `holds`: the client may be told so.
+/// Returns `held` only when it is safe to report the grant to the client.
 Task<Result<HoldState>> ConnectionLock::take_next_step() {
   if (!hold_) {
     const Result<void> arrived = co_await arrive();
@@ -193,7 +195,7 @@ Task<Result<HoldState>> ConnectionLock::take_next_step() {
   const Result<HoldState> state = co_await calls_->watch(*hold_, HoldState::waiting, watching_);
   if (state != HoldState::held) co_return state;
   if (!hold_->is_lasting && !is_certain()) {
-    co_return fail(ErrorCode::unavailable, "the lease may have ended");
+    co_return fail(ErrorCode::unavailable, "the lease may have expired");
   }
   if (!hold_->needs_confirmation || is_answered_) co_return state;
   const Result<bool> confirmed = co_await calls_->confirm(*hold_);
@@ -201,7 +203,8 @@ Task<Result<HoldState>> ConnectionLock::take_next_step() {
   co_return *confirmed ? HoldState::held : HoldState::orphaned;
 }
 
-/// Until the client leaves or has lost the lock. Failures to watch are the lease's business.
+/// Runs until the client disconnects or loses the lock. A failed watch is only retried, because the
+/// lease detects a lost cluster.
 Task<void> ConnectionLock::keep_holding() {
   while (!is_over_ && lost_.empty()) {
     watching_ = std::make_shared<CallCancel>();
@@ -219,7 +222,7 @@ Task<void> ConnectionLock::keep_holding() {
 }
 
 Task<void> ConnectionLock::give_back() {
-  const Nanos give_up = locks_.clock_.boot_now() + give_back_time;
+  const Nanos give_up = locks_.clock_.boot_now() + release_timeout;
   Result<void> done;
   while (hold_ || !pending_id_.empty()) {
     if (!done) co_await sleep_for(locks_.loop_, retry_after);
@@ -245,7 +248,7 @@ Response ConnectionLock::granted() {
   is_over_ = false;
   Response response = token_response(hold_->fence);
   if (hold_->is_lasting) return response;
-  response.set_header("X-Accel-Buffering", "no");  // For nginx.
+  response.set_header("X-Accel-Buffering", "no");  // Disables buffering in nginx.
   response.body = std::make_unique<HoldingClient>(shared_from_this());
   response.watches_client = true;
   return response;

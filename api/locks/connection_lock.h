@@ -1,13 +1,14 @@
 #pragma once
 
-/// The life of one request for locks at its carrier. Internal to api/locks.
+/// The lifecycle of one lock request on the node that has the client's connection. Internal to
+/// api/locks.
 ///
 ///   arrive ─► wait ─► confirm ─► answer ─► hold ─► give back
 ///      ▲        │
 ///      └────────┘ if its lease has ended meanwhile
 ///
-/// One coroutine goes through these steps and always reaches the last. The response and its body
-/// only tell it that the client has left.
+/// One coroutine runs these steps and always reaches the last. The response and its body only
+/// notify it that the client has disconnected.
 
 #include <functional>
 #include <memory>
@@ -23,7 +24,7 @@ class ConnectionLock : public std::enable_shared_from_this<ConnectionLock> {
  public:
   ConnectionLock(ConnectionLocks& locks, std::shared_ptr<LockCalls> calls, Nanos wait);
 
-  /// ConnectionLocks::take().
+  /// Implements ConnectionLocks::take().
   static Task<Result<Response>> begin(std::shared_ptr<ConnectionLock> lock);
 
  private:
@@ -33,7 +34,7 @@ class ConnectionLock : public std::enable_shared_from_this<ConnectionLock> {
   static Task<void> run(std::shared_ptr<ConnectionLock> lock);
   Task<Result<void>> arrive();
   Task<void> wait_and_answer();
-  /// `holds`, `gone`, or `waits` if the time to wait is over or the client has left.
+  /// Returns `held`, `gone`, or `waiting` if the wait has timed out or the client has disconnected.
   Task<Result<HoldState>> await_grant();
   Task<Result<HoldState>> take_next_step();
   Task<void> keep_holding();
@@ -41,24 +42,25 @@ class ConnectionLock : public std::enable_shared_from_this<ConnectionLock> {
 
   Response granted();
   void answer(Response response);
-  /// Makes the coroutine look at the flags below.
+  /// Wakes the coroutine so that it rechecks the flags below.
   void interrupt();
   bool is_certain() const { return locks_.clock_.boot_now() < lease_->certain_until; }
 
   ConnectionLocks& locks_;
   const std::shared_ptr<LockCalls> calls_;
-  const Nanos deadline_;  ///< Of waiting; boot clock.
+  const Nanos deadline_;  ///< When the wait times out; boot clock.
   std::shared_ptr<ConnectionLease> lease_;
-  std::string pending_id_;  ///< Of a take() whose outcome is not known.
+  std::string pending_id_;  ///< ID of a take() whose outcome is unknown.
   std::optional<LockHold> hold_;
   std::shared_ptr<CallCancel> watching_;
   Condition changed_;
 
   std::function<void(Response)> complete_;
-  std::optional<Response> early_answer_;  ///< It came before the connection could take it.
+  /// A response that was ready before the connection asked for it.
+  std::optional<Response> early_answer_;
   bool is_answered_ = false;
-  bool is_granted_ = false;  ///< The client was given the token.
-  bool is_over_ = false;     ///< The time to wait is over, or the client has left.
+  bool is_granted_ = false;  ///< The client has been sent the fencing token.
+  bool is_over_ = false;     ///< The wait has timed out, or the client has disconnected.
   std::string lost_;         ///< Why the holder has lost the lock; "" = it has not.
 };
 

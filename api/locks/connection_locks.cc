@@ -11,7 +11,7 @@ namespace {
 
 constexpr Nanos renewal_period = std::chrono::seconds(1);
 constexpr Nanos certain_for = 2 * connection_lease_ttl - holder_grace;
-/// A lease without claims is kept so long for the next one, because opening one is a write.
+/// How long an unused lease is kept for reuse, because opening one costs a Raft write.
 constexpr Nanos idle_max = std::chrono::minutes(1);
 
 }  // namespace
@@ -35,7 +35,7 @@ Task<Result<std::shared_ptr<ConnectionLease>>> ConnectionLocks::lease() {
   if (!id) co_return current_ = std::unexpected(std::move(id).error());
   current_ =
       std::make_shared<ConnectionLease>(ConnectionLease{std::move(*id), asked_at + certain_for});
-  loop_.spawn("lease of claims", keep(*current_));
+  loop_.spawn("connection lease", keep(*current_));
   co_return current_;
 }
 

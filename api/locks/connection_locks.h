@@ -1,14 +1,14 @@
 #pragma once
 
-/// Carries the claims that depend on a connection: locks that last as long as it, and places in
-/// queues. The node that has the connection carries them, server or agent, under one lease that it
-/// renews at whichever server answers. So a change of server costs its clients nothing, and if the
-/// node dies or stands still, their claims end with the lease.
+/// Manages lock requests that depend on a connection: locks held while it is open, and positions in
+/// wait queues. The node that has the connection, server or agent, holds them for its clients under
+/// one lease, which it renews at any server. Clients therefore survive a change of server, and if
+/// the node dies or stalls, their requests expire with the lease.
 ///
-/// A holder is told of a loss before the lock can go to another client: its answer breaks off when
-/// the lease has not been renewed for 8 s, and the leader ends the lease after 10 s.
+/// A holder learns of a loss before another client can get the lock: its response is aborted when
+/// the lease has not been renewed for 8 s, and the leader expires the lease after 10 s.
 ///
-/// One for each loop, to which everything here belongs. Outlives the loop's run.
+/// One object per loop, used only on that loop. It must outlive the loop's run().
 
 #include <chrono>
 #include <cstdint>
@@ -24,13 +24,13 @@
 
 namespace conclave::api {
 
-/// The time that a holder has to end its work after it was told of a loss.
+/// The time that a holder has to stop working after it is notified that its lock is lost.
 inline constexpr Nanos holder_grace = std::chrono::seconds(2);
 
-/// Renewed for as long as a claim has a pointer to it.
+/// A lease is renewed for as long as a lock request points to it.
 struct ConnectionLease {
   std::string id;
-  Nanos certain_until{};  ///< Boot clock; holder_grace before the leader may end it.
+  Nanos certain_until{};  ///< Boot clock; holder_grace before the leader may expire it.
 };
 
 class ConnectionLocks {
@@ -38,22 +38,23 @@ class ConnectionLocks {
   ConnectionLocks(Loop& loop, const Clock& clock, std::unique_ptr<LeaseCalls> calls)
       : loop_(loop), clock_(clock), calls_(std::move(calls)), changed_(loop) {}
 
-  /// Answers a request for locks: with the token, parked for up to `wait`, or with a body that
-  /// lasts as long as the lock. Errors are those of the first call (calls.h).
+  /// Handles a lock request. The response is the fencing token, a response parked for up to `wait`,
+  /// or a body that lasts as long as the lock. Errors are those of the first call (calls.h).
   Task<Result<Response>> take(std::shared_ptr<LockCalls> calls, Nanos wait);
 
-  /// The node is about to close its connections. Their holders may still be at work, so their locks
-  /// are left to end with the lease.
+  /// Call before the node closes its connections. Holders may still be working, so their locks are
+  /// not released but left to expire with the lease.
   void stop() { is_stopping_ = true; }
-  /// Waits until the places of closed connections have been given up, for `patience` at most.
+  /// Waits up to `timeout` for the waiters of closed connections to leave their queues.
   Task<void> settle(Nanos timeout);
 
  private:
   friend class ConnectionLock;
 
-  /// For a new claim.
+  /// Returns the lease for a new lock request, opening one if needed.
   Task<Result<std::shared_ptr<ConnectionLease>>> lease();
-  /// No new claim gets it, so it ends after its present ones, with whatever was left behind.
+  /// Stops using the lease for new requests. It expires after its current requests end, together
+  /// with any holds that could not be released.
   void retire(const std::shared_ptr<ConnectionLease>& lease);
   Task<void> keep(std::shared_ptr<ConnectionLease> lease);
 
@@ -61,14 +62,15 @@ class ConnectionLocks {
   const Clock& clock_;
   const std::unique_ptr<LeaseCalls> calls_;
   Condition changed_;
-  Result<std::shared_ptr<ConnectionLease>> current_;  ///< Or why none could be opened.
+  /// The current lease, or the error from opening one.
+  Result<std::shared_ptr<ConnectionLease>> current_;
   Nanos used_at_{};
-  std::uint64_t active_ = 0;  ///< That have not been cleaned up yet.
+  std::uint64_t active_ = 0;  ///< Lock requests that have not been cleaned up yet.
   bool is_opening_ = false;
   bool is_stopping_ = false;
 };
 
-/// The fencing token as JSON, and in its header.
+/// A response with the fencing token as its JSON body and in X-Conclave-Fence.
 Response token_response(std::uint64_t fence);
 
 }  // namespace conclave::api

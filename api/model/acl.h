@@ -1,8 +1,8 @@
 #pragma once
 
-/// What access control consists of: tokens, the policies and roles that they link to, and the auth
-/// methods and binding rules by which logins get them. For /v1/acl, stored rows and log entries.
-/// What rules mean is in api/acl.
+/// The ACL objects: tokens, the policies and roles that they link to, and the auth methods and
+/// binding rules that issue tokens at login. Used for /v1/acl, stored rows and log entries. Rules
+/// are interpreted in api/acl.
 
 #include <array>
 #include <cstdint>
@@ -17,13 +17,13 @@
 
 namespace conclave::api {
 
-/// The policy that allows everything, and the token of those who send none: always there.
+/// IDs of the built-in management policy and anonymous token, which always exist.
 inline constexpr std::string_view management_policy_id = "00000000-0000-0000-0000-000000000001";
 inline constexpr std::string_view anonymous_token_id = "00000000-0000-0000-0000-000000000002";
-/// A secret that anybody may send.
+/// The anonymous token's secret, which is public.
 inline constexpr std::string_view anonymous_secret = "anonymous";
 
-/// To a policy or role. Only the id is stored, because names change.
+/// A link to a policy or role. Only the ID is stored, because names can change.
 struct AclLink {
   std::string id;
   std::string name;
@@ -34,7 +34,7 @@ struct AclLink {
   }
 };
 
-/// What a service needs to register itself and to find others.
+/// Grants the permissions that a service needs to register itself and discover others.
 struct AclServiceIdentity {
   std::string service_name;
   std::vector<std::string> datacenters;  ///< Empty: all.
@@ -47,7 +47,7 @@ struct AclServiceIdentity {
   }
 };
 
-/// What an agent needs to register its node and to find services.
+/// Grants the permissions that an agent needs to register its node and discover services.
 struct AclNodeIdentity {
   std::string node_name;
   std::string datacenter;
@@ -68,7 +68,7 @@ struct AclTemplateVariables {
   }
 };
 
-/// One of the built-in templates of policies, with what is filled in.
+/// A reference to a built-in policy template, with its variables.
 struct AclTemplatedPolicy {
   static constexpr std::array<std::string_view, 1> ignored = {"TemplateID"};
 
@@ -85,23 +85,23 @@ struct AclTemplatedPolicy {
   }
 };
 
-/// A secret and what it grants. Links are followed anew for each request.
+/// An ACL token. Its links to policies and roles are resolved for each request.
 struct AclToken {
   static constexpr std::uint32_t record_tag = 1;
 
-  std::string accessor_id;  ///< It may be logged and shown, unlike the secret.
+  std::string accessor_id;  ///< Safe to log and show, unlike the secret.
   Bytes secret_hash;        ///< SHA-256 of the secret.
-  Bytes sealed_secret;      ///< For those who may see it (base/run/seal.h).
+  Bytes sealed_secret;  ///< The encrypted secret, for callers that may read it (base/run/seal.h).
   std::string description;
   std::vector<AclLink> policies;
   std::vector<AclLink> roles;
   std::vector<AclServiceIdentity> service_identities;
   std::vector<AclNodeIdentity> node_identities;
   bool local = false;
-  std::string auth_method;  ///< By which its holder logged in; "" = it was made by hand.
+  std::string auth_method;  ///< The method used to log in; "" = not created by a login.
   Nanos expires_at{};       ///< Unix time; 0 = never.
   Nanos created_at{};       ///< Unix time.
-  Bytes hash;               ///< Of what may change in it.
+  Bytes hash;               ///< Hash of the mutable fields.
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
   std::vector<AclTemplatedPolicy> templated_policies;
@@ -158,7 +158,7 @@ struct AclPolicy {
   }
 };
 
-/// What several tokens have in common.
+/// A named set of policies and identities that tokens can share.
 struct AclRole {
   static constexpr std::uint32_t record_tag = 3;
 
@@ -191,19 +191,19 @@ struct AclRole {
   }
 };
 
-/// Whoever logs in by `auth_method` and is accepted by `selector` gets what is named here.
+/// Grants the named role, policy or identity to logins through `auth_method` that match `selector`.
 struct AclBindingRule {
   static constexpr std::uint32_t record_tag = 4;
 
   std::string id;
   std::string description;
   std::string auth_method;
-  std::string selector;   ///< A filter expression over what the login said; "" = everybody.
+  std::string selector;   ///< A filter expression over the login's identity; "" = match all.
   std::string bind_type;  ///< "service", "node", "role", "policy" or "templated-policy".
   std::string bind_name;  ///< May contain ${value.x}, unless it is a template.
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
-  std::optional<AclTemplateVariables> bind_vars;  ///< Of a template; may contain ${value.x}.
+  std::optional<AclTemplateVariables> bind_vars;  ///< Template variables; may use ${value.x}.
 
   friend bool operator==(const AclBindingRule&, const AclBindingRule&) = default;
   static constexpr auto fields() {
@@ -222,17 +222,17 @@ struct AclBindingRule {
   }
 };
 
-/// A way to prove who one is other than by a token.
+/// An auth method, which exchanges external credentials for an ACL token.
 struct AclAuthMethod {
   static constexpr std::uint32_t record_tag = 5;
 
-  std::string name;  ///< Unique, ignoring case; what it is known by.
+  std::string name;  ///< The primary key; unique, ignoring case.
   std::string type;
   std::string display_name;
   std::string description;
-  std::string max_token_ttl;   ///< Go duration text; "" = its tokens do not end.
+  std::string max_token_ttl;   ///< A Go duration; "" = its tokens never expire.
   std::string token_locality;  ///< "", "local" or "global".
-  std::string config;          ///< A JSON object; what is in it depends on the type.
+  std::string config;          ///< A JSON object whose fields depend on `type`.
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
 

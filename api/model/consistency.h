@@ -1,6 +1,6 @@
 #pragma once
 
-/// How current the answer to a read must be.
+/// The consistency mode of a read.
 
 #include <cstdint>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The entries of a field table, in order and of different types. Like std::tuple, whose
-/// constructors took a third of the time in which this program compiles.
+/// An ordered list of field table entries of different types. It replaces std::tuple, whose
+/// constructors would take a third of this program's compile time.
 
 #include <cstddef>
 #include <utility>

@@ -1,7 +1,7 @@
 #pragma once
 
-/// How much of the past is kept, one replicated value for the whole cluster. In JSON, the age is Go
-/// text.
+/// History retention settings: one replicated value for the whole cluster. In JSON, the age is a Go
+/// duration string.
 
 #include <cstdint>
 #include <string>
@@ -12,10 +12,11 @@
 
 namespace conclave::api {
 
-/// Changes of the keys below a prefix stay when the others go, within limits of their own.
+/// Prefix retention: the history of keys below a prefix has its own limits, and survives compaction
+/// of the rest.
 struct PrefixHistory {
   std::string prefix;
-  std::uint64_t bytes = 32 << 20;  ///< Like the next as in HistoryConfig.
+  std::uint64_t bytes = 32 << 20;  ///< `bytes` and `age` work as in HistoryConfig.
   Nanos age{};
 
   friend bool operator==(const PrefixHistory&, const PrefixHistory&) = default;
@@ -32,15 +33,15 @@ struct HistoryConfig {
   static constexpr std::uint64_t bytes_min = 1 << 20;
   static constexpr std::uint64_t bytes_max = std::uint64_t{16} << 30;
 
-  /// The oldest changes go once all of them together have more.
+  /// The oldest changes are compacted once the history exceeds this size.
   std::uint64_t bytes = 32 << 20;
-  /// Changes go at this age; zero = at any.
+  /// Changes older than this are compacted; zero = no age limit.
   Nanos age{};
-  /// Of keys that begin with one of these it is kept who changed them and when, but no value.
+  /// Key prefixes whose history records the author and time of each change, but no values.
   std::vector<std::string> without_values;
-  std::uint64_t create_index = 0;  ///< Set by apply, like the next.
+  std::uint64_t create_index = 0;  ///< Both indexes are set when the command is applied.
   std::uint64_t modify_index = 0;
-  std::vector<PrefixHistory> prefixes;  ///< None begins with another.
+  std::vector<PrefixHistory> prefixes;  ///< The prefixes must not overlap.
 
   friend bool operator==(const HistoryConfig&, const HistoryConfig&) = default;
   static constexpr auto fields() {

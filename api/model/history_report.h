@@ -1,6 +1,6 @@
 #pragma once
 
-/// The past of keys, and how much of it is kept, as /v1/history and /v1/operator/history show it.
+/// Key history and retention settings, as returned by /v1/history and /v1/operator/history.
 
 #include <cstdint>
 #include <optional>
@@ -15,16 +15,16 @@
 
 namespace conclave::api {
 
-/// What one change made of a key.
+/// One version of a key: the result of one change.
 struct KeyVersion {
   std::uint64_t revision = 0;
   std::string operation;  ///< "put" or "delete".
-  std::string time;       ///< RFC 3339; "" for a version whose change is not kept any more.
-  std::string by;  ///< AccessorID of a token, or an address; "" = a server, or it is not known.
+  std::string time;  ///< RFC 3339; "" if the change that created this version has been compacted.
+  std::string by;    ///< A token's AccessorID, or an address; "" = a server, or unknown.
   std::uint64_t flags = 0;
   Bytes value;
   std::string session;
-  bool without_value = false;  ///< It had one, which is not kept.
+  bool without_value = false;  ///< The version had a value, but history does not retain it.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Revision", &KeyVersion::revision),
@@ -38,14 +38,14 @@ struct KeyVersion {
   }
 };
 
-/// A key that is not the same at two revisions.
+/// A key that differs between two revisions.
 struct KeyDifference {
   std::string key;
   std::optional<KvEntry> from;  ///< nullopt: it did not exist.
   std::optional<KvEntry> to;
 
-  /// A session holds the key at one of the two times. An undo leaves it: it must not change who
-  /// holds a lock or what a holder has published, nor bring back what ended with a session.
+  /// True if a session holds the key at either revision. Undo skips such keys: it must not change a
+  /// lock's holder or the holder's data, nor restore a key that was deleted with its session.
   bool is_of_session() const {
     return (from && !from->session.empty()) || (to && !to->session.empty());
   }
@@ -56,7 +56,7 @@ struct KeyDifference {
   }
 };
 
-/// PrefixHistory with its duration as Go text.
+/// PrefixHistory with its age as a Go duration string.
 struct PrefixSettings {
   std::string prefix;
   std::uint64_t bytes = 0;
@@ -69,7 +69,7 @@ struct PrefixSettings {
   }
 };
 
-/// The same for HistoryConfig.
+/// HistoryConfig with its ages as Go duration strings.
 struct HistorySettings {
   std::uint64_t bytes = 0;
   std::string age;

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What all keys that begin with a prefix may be together, or all that a token may write, as the
-/// configuration says it.
+/// A configured quota on the number and total size of the keys below a prefix, or of the keys that
+/// a token may write.
 
 #include <cstdint>
 #include <string>
@@ -12,9 +12,9 @@ namespace conclave::api {
 
 struct KeyQuota {
   std::string prefix;
-  std::string token{};      ///< AccessorID. Set: the quota is this token's, and `prefix` is "".
-  std::uint64_t keys = 0;   ///< 0 = any number.
-  std::uint64_t bytes = 0;  ///< Of keys and values; 0 = any number.
+  std::string token{};  ///< AccessorID. If set, the quota applies to this token and `prefix` is "".
+  std::uint64_t keys = 0;   ///< Maximum number of keys; 0 = no limit.
+  std::uint64_t bytes = 0;  ///< Maximum total size of keys and values; 0 = no limit.
 
   friend bool operator==(const KeyQuota&, const KeyQuota&) = default;
   static constexpr auto fields() {

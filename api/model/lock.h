@@ -11,20 +11,20 @@
 
 namespace conclave::api {
 
-/// Somebody who holds a lock or waits for it.
+/// A holder of a lock, or a waiter.
 struct LockParticipant {
-  std::uint64_t fence = 0;  ///< While he waits: the token that he is going to have.
+  std::uint64_t fence = 0;  ///< The fencing token; for a waiter, the one it will get.
   std::string owner;
   std::string label;
   std::string text;
-  std::string since;  ///< Since when he holds it, or waits.
+  std::string since;  ///< When it acquired the lock or began to wait.
   std::uint64_t limit = 0;
-  std::vector<std::string> locks;  ///< All that he wants at a time.
+  std::vector<std::string> locks;  ///< All the locks that it requested together.
   std::string session;
   std::string ttl;
-  std::string refill;       ///< Of a place in a token bucket.
-  std::uint64_t times = 0;  ///< How often he has taken it without releasing it.
-  bool revoked = false;     ///< By a restore: it only keeps others out until its time is over.
+  std::string refill;       ///< For a token bucket: the interval at which one slot is refilled.
+  std::uint64_t times = 0;  ///< Reentrancy count: acquisitions not yet released.
+  bool revoked = false;     ///< Revoked by a restore; it only blocks others until it expires.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Fence", &LockParticipant::fence),
@@ -44,10 +44,11 @@ struct LockParticipant {
 
 struct LockInfo {
   std::string lock;
-  std::vector<LockParticipant> holders;  ///< In the order in which they got it.
+  std::vector<LockParticipant> holders;  ///< In order of acquisition.
   std::uint64_t waiting = 0;
-  std::vector<LockParticipant> queue;  ///< The first of those who wait, in order.
-  /// Of the owner who was asked for: 0 = he holds it, 1 = he is next; nullopt = neither.
+  std::vector<LockParticipant> queue;  ///< The first waiters, in order.
+  /// Queue position of the owner named in the request: 0 = holder, 1 = next; nullopt = neither
+  /// holding nor waiting.
   std::optional<std::uint64_t> place;
 
   static constexpr auto fields() {
@@ -60,8 +61,8 @@ struct LockInfo {
 /// An element of /v1/locks.
 struct LockSummary {
   std::string lock;
-  std::uint64_t holding = 0;             ///< How many hold it.
-  std::vector<LockParticipant> holders;  ///< The first of them.
+  std::uint64_t holding = 0;             ///< Number of holders.
+  std::vector<LockParticipant> holders;  ///< Only the first holders are listed.
   std::uint64_t waiting = 0;
 
   static constexpr auto fields() {

@@ -16,13 +16,13 @@ namespace run_states {
 inline constexpr std::string_view running = "running";
 inline constexpr std::string_view succeeded = "succeeded";
 inline constexpr std::string_view failed = "failed";
-/// Its lock ended before its end was reported.
+/// The run's lock was lost before the run reported its result.
 inline constexpr std::string_view lost = "lost";
-/// Only as the reason of a refusal: the period has no run yet, but the job's lock is taken.
+/// Used only as the reason for a refusal: the period has no run yet, but the job's lock is taken.
 inline constexpr std::string_view busy = "busy";
 }  // namespace run_states
 
-/// The header of a refusal, with one of these.
+/// The response header of a refusal; its value is one of the run states.
 inline constexpr const char* run_state_header = "X-Conclave-Run";
 
 /// The start of the period that contains `now_ms`. Periods begin `offset_ms` after the multiples of
@@ -38,7 +38,7 @@ struct OnceRun {
   std::string host;
   std::string state;
   std::string began;
-  std::string duration;  ///< "" until its end is reported, like the exit code.
+  std::string duration;  ///< "" until the run reports its result, which also sets `exit_code`.
   std::optional<std::uint64_t> exit_code;
 
   static constexpr auto fields() {

@@ -149,7 +149,7 @@ struct AutopilotStateServer {
   std::string status;  ///< leader, voter, staging or non-voter.
   std::map<std::string, std::string> meta;
   std::string node_type;
-  std::optional<std::uint64_t> percent_received;  ///< Only of a server without a vote.
+  std::optional<std::uint64_t> percent_received;  ///< Only for a non-voter.
 
   static constexpr auto fields() {
     using S = AutopilotStateServer;
@@ -176,9 +176,9 @@ struct AutopilotState {
   std::int64_t failure_tolerance = 0;
   std::int64_t optimistic_failure_tolerance = 0;
   std::map<std::string, AutopilotStateServer> servers;  ///< By ID.
-  std::string leader;                                   ///< Its ID.
-  std::vector<std::string> voters;                      ///< Their IDs.
-  std::vector<std::string> read_replicas;               ///< None.
+  std::string leader;                                   ///< The leader's ID.
+  std::vector<std::string> voters;                      ///< The voters' IDs.
+  std::vector<std::string> read_replicas;               ///< Always empty.
   std::uint64_t feature_level = 0;
 
   static constexpr auto fields() {
@@ -196,8 +196,8 @@ struct AutopilotState {
 
 /// /v1/operator/feature-level.
 struct FeatureLevelReport {
-  std::uint64_t level = 0;      ///< Of the cluster.
-  std::uint64_t supported = 0;  ///< The highest that the answering server knows.
+  std::uint64_t level = 0;      ///< The cluster's feature level.
+  std::uint64_t supported = 0;  ///< The highest level that the responding server supports.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Level", &FeatureLevelReport::level),
@@ -210,7 +210,7 @@ struct ConfiguredServer {
   std::string id;
   std::string node;
   std::string address;
-  std::string error;  ///< Why it did not tell its settings; "" = it did.
+  std::string error;  ///< Why the server did not report its settings; "" = it did.
 
   static constexpr auto fields() {
     using S = ConfiguredServer;
@@ -219,9 +219,9 @@ struct ConfiguredServer {
   }
 };
 
-/// A setting that the servers do not have alike.
+/// A setting whose value differs between servers.
 struct SettingDifference {
-  std::string setting;                        ///< Its key in a file: "limits.txn_max_req_len".
+  std::string setting;                        ///< The configuration key: "limits.txn_max_req_len".
   std::map<std::string, std::string> values;  ///< By node; "" = none.
 
   static constexpr auto fields() {

@@ -14,10 +14,10 @@ struct QueueTask {
   std::uint64_t task = 0;
   std::string state;  ///< "ready", "taken", "delayed", "behind", "dead".
   std::string order;
-  std::string since;  ///< When it was put.
+  std::string since;  ///< When the task was enqueued.
   std::uint64_t failures = 0;
-  std::uint64_t attempts = 0;  ///< After so many failures it is dead; 0 = never.
-  std::string worker;          ///< Who took it last, as far as he said.
+  std::uint64_t attempts = 0;  ///< Failures after which the task is dead; 0 = no limit.
+  std::string worker;          ///< The name given by the worker that last took the task.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Task", &QueueTask::task),
@@ -30,7 +30,7 @@ struct QueueTask {
   }
 };
 
-/// How many tasks are in which state.
+/// A queue's task counts by state.
 struct QueueSummary {
   std::string queue;
   std::uint64_t ready = 0;
@@ -38,7 +38,7 @@ struct QueueSummary {
   std::uint64_t delayed = 0;
   std::uint64_t behind = 0;
   std::uint64_t dead = 0;
-  std::string oldest;  ///< When the oldest task that is ready was put; "" = none is.
+  std::string oldest;  ///< When the oldest ready task was enqueued; "" = none is ready.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Queue", &QueueSummary::queue),
@@ -52,7 +52,7 @@ struct QueueSummary {
 };
 
 struct QueueInfo : QueueSummary {
-  std::vector<QueueTask> tasks;  ///< The first of each state.
+  std::vector<QueueTask> tasks;  ///< The first tasks in each state.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Queue", &QueueInfo::queue),

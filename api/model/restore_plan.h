@@ -1,6 +1,6 @@
 #pragma once
 
-/// What restoring a snapshot does, or would do.
+/// Summary of a snapshot restore or of its dry run.
 
 #include <cstdint>
 #include <string>
@@ -11,13 +11,13 @@
 namespace conclave::api {
 
 struct RestorePlan {
-  // What the snapshot has.
+  // Counts of the objects in the snapshot.
   std::uint64_t keys = 0;
   std::uint64_t nodes = 0;
-  std::uint64_t services = 0;  ///< Instances.
+  std::uint64_t services = 0;  ///< Service instances.
   std::uint64_t sessions = 0;
   std::uint64_t tasks = 0;
-  /// Sentences for the operator: which tokens count afterwards, and what is dropped or unusable.
+  /// Notes for the operator: which tokens are valid afterwards, and what is dropped or unusable.
   std::vector<std::string> notes;
 
   static constexpr auto fields() {

@@ -1,8 +1,8 @@
 #pragma once
 
-/// How far a cluster is closed, one replicated value for all of it: `conclave cluster secure` leads
-/// it from step to step (daemon/security/security_controller.h). The cluster's own certificate
-/// authority is in it, its key sealed.
+/// The cluster's security state, one replicated value. `conclave cluster secure` advances it step
+/// by step (daemon/security/security_controller.h). It includes the cluster's own CA, whose key is
+/// sealed.
 
 #include <cstdint>
 #include <string>
@@ -13,15 +13,15 @@
 
 namespace conclave::api {
 
-/// Each step needs that every node has taken the one before, so that at any time all understand
-/// each other. Back it goes in the same way. The numbers are stored.
+/// The steps of securing a cluster. Every node must complete a step before the next begins, so that
+/// all nodes can always communicate. The same holds when going back. The numbers are stored.
 enum class SecurityStep : std::uint8_t {
   open = 0,
-  certified = 1,  ///< Nodes get certificates, and answer calls with and without TLS.
-  encrypted = 2,  ///< They call each other with TLS, and look at certificates. HTTPS is open.
-  enclosed = 3,   ///< They refuse callers without a certificate.
-  known = 4,      ///< There is access control, which allows everything yet; nodes have tokens.
-  closed = 5,     ///< Whatever no token allows is refused.
+  certified = 1,  ///< Nodes get certificates, and accept calls with and without TLS.
+  encrypted = 2,  ///< Nodes call each other with TLS and verify certificates. HTTPS is on.
+  enclosed = 3,   ///< Nodes refuse callers without a certificate.
+  known = 4,      ///< ACLs are on but still allow everything; nodes have tokens.
+  closed = 5,     ///< Requests are denied unless a token allows them.
 };
 
 template <>
@@ -38,13 +38,13 @@ enum class RotationPhase : std::uint8_t {
 template <>
 inline constexpr std::uint64_t enum_end<RotationPhase> = 3;
 
-/// Lets new nodes in: whoever knows the secret gets a certificate for his own name.
+/// A join token: a new node that presents the secret gets a certificate for its own name.
 struct JoinTokenRecord {
-  std::string id;     ///< It may be shown, unlike the secret.
+  std::string id;     ///< Safe to show, unlike the secret.
   Bytes secret_hash;  ///< SHA-256.
   std::string description;
-  bool for_servers = false;     ///< As a server, too.
-  std::uint64_t uses_left = 0;  ///< 0: any number.
+  bool for_servers = false;     ///< The token also admits servers.
+  std::uint64_t uses_left = 0;  ///< 0 = unlimited.
   Nanos expires_at{};           ///< Unix time.
 
   friend bool operator==(const JoinTokenRecord&, const JoinTokenRecord&) = default;
@@ -59,12 +59,12 @@ struct JoinTokenRecord {
   }
 };
 
-/// Certificates of this node that were made before are refused. What was first is told by revisions
-/// of the state, because clocks may be wrong.
+/// Revokes a node's earlier certificates. Order is determined by state revision, because clocks may
+/// be wrong.
 struct RevokedNode {
   std::string node;
-  std::uint64_t before = 0;  ///< Revision; 0 becomes that of the command that writes it.
-  Nanos until{};             ///< Unix time: those certificates have ended, and this is forgotten.
+  std::uint64_t before = 0;  ///< Cutoff revision; 0 is replaced by the revision of the command.
+  Nanos until{};  ///< Unix time at which those certificates have expired and this entry is removed.
 
   friend bool operator==(const RevokedNode&, const RevokedNode&) = default;
   static constexpr auto fields() {
@@ -76,18 +76,18 @@ struct RevokedNode {
 
 struct ClusterSecurity {
   SecurityStep step = SecurityStep::open;
-  std::string ca_bundle;  ///< PEM of all that are trusted; the first one signs.
-  Bytes sealed_key;       ///< Of the first one (base/run/seal.h).
+  std::string ca_bundle;  ///< PEM of all trusted CAs; the first one signs.
+  Bytes sealed_key;       ///< The signing CA's private key (base/run/seal.h).
   Nanos certificate_ttl{std::chrono::hours(72)};
   std::vector<JoinTokenRecord> join_tokens;
   std::vector<RevokedNode> revoked;
-  std::uint64_t create_index = 0;  ///< Set by apply, like the next.
+  std::uint64_t create_index = 0;  ///< Both indexes are set when the command is applied.
   std::uint64_t modify_index = 0;
   // Since feature level 8.
   RotationPhase rotation = RotationPhase::done;
-  Bytes next_sealed_key;  ///< Of the CA that is trusted and does not sign yet.
-  /// The revision at which the phase began; certificates from before are renewed. 0: the CA was
-  /// never replaced. Apply puts its revision in the place of `rotation_begins_now`.
+  Bytes next_sealed_key;  ///< Private key of the new CA, which is trusted but does not sign yet.
+  /// The revision at which the rotation phase began; older certificates are renewed. 0 = the CA was
+  /// never replaced. Applying the command replaces `rotation_begins_now` with its revision.
   std::uint64_t rotated_at = 0;
   static constexpr std::uint64_t rotation_begins_now = UINT64_MAX;
 

@@ -11,16 +11,17 @@
 
 namespace conclave::api {
 
-/// A member that has not left.
+/// The security status of a member that has not left the cluster.
 struct NodeSecurityReport {
   std::string name;
   std::string id;
   bool server = false;
-  std::string status;   ///< alive, failed, leaving.
-  std::string step;     ///< What it has carried out; "" = this leader has not heard it say so.
-  std::string version;  ///< Of the program; "" as above.
-  std::string certificate_ends;  ///< "" = it has none.
-  std::string problem;           ///< Why it goes no further, in its own words; "" = nothing.
+  std::string status;  ///< alive, failed, leaving.
+  /// The last step that the node completed; "" = not yet reported to this leader.
+  std::string step;
+  std::string version;           ///< The node's Conclave version; "" = not yet reported.
+  std::string certificate_ends;  ///< Expiry time; "" = the node has no certificate.
+  std::string problem;           ///< The node's error if it cannot reach the next step; "" = none.
   std::string sync_problem;      ///< Why its agent cannot update the catalog; "" = it can.
 
   friend bool operator==(const NodeSecurityReport&, const NodeSecurityReport&) = default;
@@ -38,12 +39,12 @@ struct NodeSecurityReport {
   }
 };
 
-/// A way in for new nodes, without its secret.
+/// A join token, without its secret.
 struct JoinTokenReport {
   std::string id;
   std::string description;
   bool for_servers = false;
-  std::uint64_t uses_left = 0;  ///< 0: any number.
+  std::uint64_t uses_left = 0;  ///< 0 = unlimited.
   std::string expires;
 
   friend bool operator==(const JoinTokenReport&, const JoinTokenReport&) = default;
@@ -57,15 +58,15 @@ struct JoinTokenReport {
 
 /// GET /v1/operator/security.
 struct SecurityReport {
-  std::string step;     ///< What the cluster has been told.
-  bool is_done = true;  ///< Every living node has carried it out.
+  std::string step;     ///< The cluster's target step.
+  bool is_done = true;  ///< Every live node has completed the step.
   std::vector<NodeSecurityReport> nodes;
   std::vector<JoinTokenReport> join_tokens;
   std::vector<std::string> revoked;  ///< Names of nodes whose earlier certificates are refused.
   std::string certificate_ttl;
   std::uint64_t modify_index = 0;
   std::string rotation;  ///< "trusted" or "signing" while the CA is being replaced.
-  /// Living nodes that have not followed the last phase of that.
+  /// Live nodes that have not completed the current phase of the CA rotation.
   std::vector<std::string> rotation_waits_for;
 
   static constexpr auto fields() {
@@ -82,10 +83,10 @@ struct SecurityReport {
   }
 };
 
-/// PUT /v1/operator/security. What is "" stays.
+/// PUT /v1/operator/security. Empty fields are left unchanged.
 struct SecurityChange {
-  std::string step;               ///< The one after or before the present one.
-  std::string certificate_ttl{};  ///< How long the certificates of nodes are good: "72h".
+  std::string step;               ///< Must be one step after or before the current step.
+  std::string certificate_ttl{};  ///< Lifetime of node certificates: "72h".
   std::string rotation{};  ///< The next phase of replacing the CA: "trusted", "signing", "done".
 
   static constexpr auto fields() {
@@ -99,7 +100,7 @@ struct SecurityChange {
 struct JoinTokenRequest {
   std::string description;
   bool for_servers = false;
-  std::uint64_t uses = 0;  ///< 0: any number.
+  std::uint64_t uses = 0;  ///< 0 = unlimited.
   std::string ttl;         ///< "24h"; "" = one day.
 
   static constexpr auto fields() {
@@ -110,10 +111,10 @@ struct JoinTokenRequest {
   }
 };
 
-/// Its answer.
+/// The response to a JoinTokenRequest.
 struct NewJoinToken {
   std::string id;
-  std::string token;  ///< For `conclave agent -join-token`; shown only now.
+  std::string token;  ///< For `conclave agent -join-token`; shown only once.
   std::string expires;
 
   static constexpr auto fields() {

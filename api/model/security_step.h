@@ -1,6 +1,6 @@
 #pragma once
 
-/// The names of the steps in which a cluster is closed, as people and files write them.
+/// Names of the steps of securing a cluster, as used in commands and files.
 
 #include <array>
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace conclave::api {
 
-/// By number.
+/// Indexed by SecurityStep.
 inline constexpr std::array<std::string_view, enum_end<SecurityStep>> security_step_names = {
     "open", "certified", "encrypted", "enclosed", "known", "closed"};
 

@@ -17,7 +17,7 @@
   X(PreparedQuery)                     \
   X(Session)
 
-/// The same for each struct that is read and written as JSON.
+/// Calls the macro `X` for each struct that is read and written as JSON.
 #define CONCLAVE_FOR_JSON_STRUCTS(X) \
   CONCLAVE_FOR_STORED_STRUCTS(X)     \
   X(CheckDefinition)                 \

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Single members of stored records (record.h), without decoding the others.
+/// Reads single fields of stored records (record.h) without decoding the rest.
 
 #include <concepts>
 #include <cstdint>
@@ -13,28 +13,28 @@
 
 namespace conclave::api {
 
-/// A member's text in a record of T, "" if it is absent: stored_text<&Node::node>(bytes).
+/// Reads a string field of a record, "" if it is absent: stored_text<&Node::node>(bytes).
 template <auto member>
 std::string_view stored_text(std::string_view bytes);
 
-/// The same for a member that is a std::uint64_t.
+/// Like stored_text(), for a std::uint64_t field.
 template <auto member>
 std::uint64_t stored_unsigned(std::string_view bytes);
 
-/// Calls visit(std::string_view) for each element of a member that is a list of texts.
+/// Calls visit(std::string_view) for each element of a field that is a list of strings.
 template <auto member, class Visit>
 void visit_stored_texts(std::string_view bytes, Visit visit);
 
 namespace detail {
 
-/// The fields of a record in their order.
+/// A cursor over the fields of a record.
 class StoredFields {
  public:
   explicit StoredFields(std::string_view bytes) : cursor_(bytes) { next(); }
 
-  /// Of the field at hand; 0 = there are no more.
+  /// The current field's number; 0 at the end.
   std::uint64_t number() const { return tag_ >> 3; }
-  /// The value must have been taken.
+  /// Advances to the next field. Requires: the current value has been consumed.
   void next() {
     tag_ = 0;
     if (!cursor_.at_end()) check(cursor_.varint(tag_));
@@ -69,7 +69,7 @@ class StoredFields {
     }
     next();
   }
-  /// False: there is no such field.
+  /// Advances to field `wanted`; returns false if the record lacks it.
   bool skip_to(std::uint64_t wanted) {
     while (number() != 0 && number() < wanted) skip();
     return number() == wanted;
@@ -87,7 +87,7 @@ class StoredFields {
 template <class T, class M>
 T owner_of(M T::*);
 
-/// Of the field with that member.
+/// The field number under which `member` is stored.
 template <auto member>
 consteval std::uint32_t stored_number() {
   std::uint32_t number = 0;

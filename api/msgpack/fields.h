@@ -1,7 +1,7 @@
 #pragma once
 
-/// MessagePack to and from structs, by tables like those of api/model/field.h, with names in the
-/// order in which they are written.
+/// Converts between MessagePack and structs, using field tables like those of api/model/field.h.
+/// Fields are written in table order.
 
 #include <fmt/format.h>
 
@@ -20,13 +20,13 @@
 
 namespace conclave::api {
 
-/// The table for T; specialise it where T's own differs from the format.
+/// The field table for T. Specialise it if the MessagePack layout differs from T::fields().
 template <class T>
 struct MsgpackTable {
   static constexpr auto fields() { return T::fields(); }
 };
 
-/// A member that holds a duration as Go text ("" = 0) and becomes nanoseconds in MessagePack.
+/// A member that holds a Go duration string ("" = 0) and is encoded as nanoseconds in MessagePack.
 template <class Owner>
 struct DurationText {
   std::string_view name;
@@ -36,21 +36,21 @@ struct DurationText {
 /// Limit for arrays being read, because an element may take much more memory than it has bytes.
 inline constexpr std::uint64_t msgpack_elements_max = 1 << 16;
 
-/// Members that are absent or nil keep their value; unknown ones are skipped. Errors are
-/// `bad_request`; `name` says in them what was being read.
+/// Fields that are absent or nil keep their value; unknown ones are skipped. Errors are
+/// ErrorCode::bad_request and use `name` for the value being read.
 template <class T>
 Result<void> read_msgpack(MsgpackReader& reader, T& out, std::string_view name);
 template <class T>
 void write_msgpack(std::string& out, const T& value);
 
-/// A value of any shape, with texts for bytes; at most 32 deep.
+/// Reads any value as JSON, with bytes as strings; at most 32 levels deep.
 Result<JsonValue> read_msgpack_json(MsgpackReader& reader, int depth_max = 32);
 void write_msgpack_json(std::string& out, const JsonValue& json);
 
 namespace detail {
 
 inline std::unexpected<Error> no_msgpack(std::string_view name, std::string_view kind) {
-  return fail(ErrorCode::bad_request, fmt::format("{} is no {}", name, kind));
+  return fail(ErrorCode::bad_request, fmt::format("{} is not a valid {}", name, kind));
 }
 
 template <class T>
@@ -100,7 +100,7 @@ Result<void> read_elements(MsgpackReader& reader, const MsgpackHead& head, T& ou
                            std::string_view name) {
   if constexpr (is_vector<T>) {
     const bool fits = head.kind == MsgpackKind::array && head.number <= msgpack_elements_max;
-    if (!fits) return no_msgpack(name, "array, or too long a one");
+    if (!fits) return no_msgpack(name, "array, or is too long");
     out.clear();
     for (std::uint64_t i = 0; i < head.number; ++i) {
       CONCLAVE_TRY(read_msgpack(reader, out.emplace_back(), name));

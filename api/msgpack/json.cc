@@ -8,7 +8,7 @@ namespace conclave::api {
 
 Result<JsonValue> read_msgpack_json(MsgpackReader& reader, int depth_max) {
   const auto head = reader.head();
-  if (!head || depth_max == 0) return detail::no_msgpack("it", "value, or too deep a one");
+  if (!head || depth_max == 0) return detail::no_msgpack("it", "value, or is nested too deeply");
   switch (head->kind) {
     case MsgpackKind::nil:
       return JsonValue();
@@ -45,7 +45,7 @@ Result<JsonValue> read_msgpack_json(MsgpackReader& reader, int depth_max) {
     case MsgpackKind::extension:
       break;
   }
-  return detail::no_msgpack("it", "value that JSON has");
+  return detail::no_msgpack("it", "JSON value");
 }
 
 void write_msgpack_json(std::string& out, const JsonValue& json) {

@@ -113,7 +113,7 @@ std::uint64_t content_values(const MsgpackHead& head) {
   return head.kind == Kind::map ? 2 * head.number : 0;
 }
 
-/// Uses the shortest of the forms `first` + 0, 1, 2, ... that has room for the number.
+/// Appends the type byte, then `value` as a big-endian number of `bytes` bytes.
 void append_number(std::string& out, std::uint8_t byte, std::uint64_t value, std::size_t bytes) {
   append_u8(out, byte);
   for (std::size_t i = bytes; i-- > 0;) append_u8(out, static_cast<std::uint8_t>(value >> (8 * i)));

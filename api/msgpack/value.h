@@ -1,8 +1,8 @@
 #pragma once
 
-/// MessagePack, value by value. We write the first edition of the format, as Consul's snapshots do,
-/// where text and bytes are one type; we read both editions. This is our own code because Debian's
-/// C++ library cannot be installed beside the Boost version that we use. Pure.
+/// Low-level MessagePack encoding and decoding. We write the original format, in which strings and
+/// bytes are one type, as Consul's snapshots do; we read both versions. Debian's C++ library is not
+/// used because it cannot be installed beside our Boost version. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -33,14 +33,14 @@ struct MsgpackHead {
   double floating = 0;
 };
 
-/// Takes values off the front of borrowed bytes. A declared length never causes an allocation.
+/// Reads values from a borrowed buffer. A declared length never causes an allocation.
 class MsgpackReader {
  public:
   explicit MsgpackReader(std::string_view bytes) : rest_(bytes) {}
 
   /// nullopt: no complete value is left, or it is not MessagePack.
   std::optional<MsgpackHead> head();
-  /// The content after the head of bytes or an extension.
+  /// Reads the payload that follows the header of a bytes or extension value.
   std::optional<std::string_view> take(std::uint64_t size);
   /// Skips a complete value; false if it is incomplete.
   bool skip();
@@ -59,8 +59,8 @@ class MsgpackScanner {
 
  private:
   std::uint64_t values_ = 1;   ///< Values still to come.
-  std::uint64_t skipped_ = 0;  ///< Bytes still to come of the current value.
-  std::string head_;           ///< The part of a head received so far.
+  std::uint64_t skipped_ = 0;  ///< Remaining bytes of the current value.
+  std::string head_;           ///< The part of a header received so far.
 };
 
 void append_msgpack_nil(std::string& out);

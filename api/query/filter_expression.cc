@@ -97,8 +97,8 @@ class Parser {
     for (;;) {
       if (take('(')) {
         if (groups_.size() > filter_depth_max) {
-          return fail(ErrorCode::bad_request, "more than " + std::to_string(filter_depth_max) +
-                                                  " parentheses within each other");
+          return fail(ErrorCode::bad_request,
+                      "more than " + std::to_string(filter_depth_max) + " nested parentheses");
         }
         groups_.emplace_back();
         skip_space();

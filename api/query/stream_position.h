@@ -1,7 +1,7 @@
 #pragma once
 
-/// A place in the order of all changes. Every server has the same changes in the same order, so
-/// whoever knows how far he has come can go on at any of them.
+/// A position in the total order of changes. Every server has the same changes in the same order,
+/// so a watcher can resume from its position on any server.
 
 #include <compare>
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace conclave::api {
 
-/// Everything up to here: all changes of the revision, or those of it up to a place.
+/// Covers all changes up to and including `revision`, or only up to index `place` within it.
 struct StreamPosition {
   static constexpr std::uint32_t whole = std::numeric_limits<std::uint32_t>::max();
 
@@ -22,7 +22,7 @@ struct StreamPosition {
   friend auto operator<=>(const StreamPosition&, const StreamPosition&) = default;
 };
 
-/// "42", or "42-3" if more of revision 42 follows after place 3.
+/// Formats "42", or "42-3" if revision 42 has more changes after index 3.
 std::string to_text(StreamPosition position);
 std::optional<StreamPosition> parse_position(std::string_view text);
 

@@ -18,7 +18,8 @@ constexpr std::string_view heartbeat_paths[] = {
     "/v1/agent/check/fail/",      "/v1/agent/check/update/", "/v1/coordinate/update",
     "/v1/internal/acl/authorize", "/v1/internal/claim/"};
 
-/// What follows may be a secret: older clients of Consul name tokens by it, and others by mistake.
+/// The rest of these paths may be a secret: older Consul clients identify tokens by their secret,
+/// and others do so by mistake.
 constexpr std::string_view before_secrets[] = {"/v1/acl/token/", "/v1/acl/info/",
                                                "/v1/acl/destroy/", "/v1/acl/clone/"};
 
@@ -27,7 +28,7 @@ bool is_below(std::string_view path, std::span<const std::string_view> prefixes)
                              [&](std::string_view prefix) { return path.starts_with(prefix); });
 }
 
-/// Renewals of locks and of tasks' leases have the name in the middle of their path.
+/// Lock and task renewals are matched by suffix, because the name is in the middle of the path.
 bool is_heartbeat(std::string_view path) {
   constexpr std::string_view with_leases[] = {"/v1/lock/", "/v1/queue/"};
   if (!is_below(path, with_leases)) return is_below(path, heartbeat_paths);

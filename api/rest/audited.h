@@ -1,6 +1,6 @@
 #pragma once
 
-/// HTTP requests and responses in the terms of admission (api/admission/admission.h).
+/// Adapts HTTP requests and responses to admission control (api/admission/admission.h).
 
 #include <string>
 
@@ -12,8 +12,8 @@ namespace conclave::api {
 
 /// The path, with secrets hidden.
 std::string audited_path(std::string_view path);
-/// Every write is audited except heartbeats: renewals of sessions, locks and tasks, and TTL checks.
-/// The result refers to both arguments.
+/// Describes a request for admission. Every write is audited except heartbeats: renewals of
+/// sessions, locks and tasks, and TTL checks. The result borrows from both arguments.
 Call call_of(const Request& request, std::string_view endpoint);
 
 Response refusal_response(const Refusal& refusal);

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Indented and compressed forms of bodies that responses share, so that each is made once and not
-/// for every client. A router has its own; on its loop.
+/// Caches the indented and compressed forms of shared response bodies, so that each is computed
+/// once rather than per client. One per router, used on its loop.
 
 #include <boost/container_hash/hash.hpp>
 #include <cstddef>
@@ -18,10 +18,11 @@ namespace conclave::api {
 
 class EncodingCache {
  public:
-  /// Together. The least recently asked for are dropped first, and those of bodies that are gone.
+  /// Limit for the total size. The least recently used entries are evicted first, as are entries
+  /// whose source body is gone.
   static constexpr std::size_t bytes_max = 32 << 20;
 
-  /// Shows how many bytes there are.
+  /// Reports the cache size in this gauge.
   void show(Gauge& bytes) { shown_ = &bytes; }
 
   SharedBody indented(const SharedBody& body) { return find(body, Kind::indented); }
@@ -29,7 +30,7 @@ class EncodingCache {
 
  private:
   enum class Kind : std::uint8_t { indented, compressed };
-  /// The address counts while `of` lives.
+  /// Keyed by the source body's address, which is valid only while Encoded::of has not expired.
   using Key = std::pair<const std::string*, Kind>;
   struct Encoded {
     std::weak_ptr<const std::string> of;

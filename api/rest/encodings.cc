@@ -12,7 +12,7 @@ namespace conclave::api {
 
 namespace {
 
-/// "q=0", "q=0.0", ...: not wanted at all.
+/// True for "q=0", "q=0.0" and so on, which mean that the client rejects the encoding.
 bool is_refused(std::string_view parameters) {
   const std::size_t q = parameters.find("q=0");
   if (q == std::string_view::npos) return false;
@@ -38,7 +38,7 @@ class Indent {
   JsonIndenter indenter_;
 };
 
-/// A body seen through a Form: append(piece) and end() give what is ready.
+/// A body transformed by `Form`, whose append(piece) and end() return the output that is ready.
 template <class Form>
 class FormedBody final : public BodyStream {
  public:

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The forms in which clients may ask for a body: compressed, for bodies large enough to be worth
-/// it, and indented. Streams are given their form piece by piece; as their length is no longer
-/// known then, they are sent in chunks.
+/// Response body encodings that clients can request: gzip, for bodies large enough to benefit, and
+/// indented JSON. Streams are encoded incrementally; their length is then unknown, so they are sent
+/// chunked.
 
 #include <cstddef>
 #include <memory>
@@ -19,13 +19,13 @@ inline constexpr std::size_t gzip_bytes_min = 1400;
 /// milliseconds.
 inline constexpr std::size_t gzip_bytes_max = 256 * 1024;
 
-/// Accept-Encoding names gzip, without q=0.
+/// True if Accept-Encoding lists gzip without q=0.
 bool accepts_gzip(std::string_view accept_encoding);
 
-/// If zlib has no memory, there is no output at all, not even an end.
+/// Compresses a streamed body with gzip.
 std::unique_ptr<BodyStream> gzip_stream(std::unique_ptr<BodyStream> body);
 
-/// A JSON body, indented (api/codec/indent.h).
+/// Indents a streamed JSON body (api/codec/indent.h).
 std::unique_ptr<BodyStream> indent_stream(std::unique_ptr<BodyStream> body);
 
 }  // namespace conclave::api

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The one rule for the names of locks, queues and jobs, in the API and in commands: slashes at the
-/// ends and repeated ones do not count. Pure.
+/// Naming rules for locks, queues and jobs, shared by the API and the CLI. Leading, trailing and
+/// repeated slashes are ignored. Pure.
 
 #include <cstdint>
 #include <string>
@@ -13,11 +13,11 @@ namespace conclave::api {
 
 enum class NameOf : std::uint8_t { lock, queue, job };
 
-/// Without the slashes that do not count.
+/// Removes leading, trailing and repeated slashes.
 std::string clean_name(std::string_view text);
 
-/// clean_name(), or ErrorCode::bad_request: it is empty, has a segment "." or "..", or ends like
-/// the path of a call, such as "/renew".
+/// Like clean_name(), but fails with ErrorCode::bad_request if the name is empty, has a segment "."
+/// or "..", or ends in a reserved suffix such as "/renew".
 Result<std::string> parse_name(std::string_view text, NameOf kind);
 
 }  // namespace conclave::api

@@ -21,12 +21,12 @@ namespace conclave::api {
 /// ours.
 bool is_cross_site_write(const Request& request, std::span<const std::string> own_sites = {});
 
-/// True if a browser sends the request because somebody let a name of his lead here (DNS
-/// rebinding): then his page would be one of ours to the browser, and may read and write
-/// everything. Addresses, names without a dot, names that nobody can register (`localhost`,
-/// `internal`, ...), `own_names` and what is below them are ours. Programs may use any name: every
-/// browser sends Accept-Language, and they do not. Sec-Fetch-Site, which no page can set, comes
-/// only with HTTPS and to this host itself, where a name cannot be made to lead elsewhere.
+/// True if a browser sends the request because an attacker's domain resolves to this agent (DNS
+/// rebinding): the browser would then treat the attacker's page as ours, and let it read and write
+/// everything. Addresses, names without a dot, names that cannot be registered (`localhost`,
+/// `internal`, ...), `own_names` and their subdomains are ours. Programs may use any name: every
+/// browser sends Accept-Language, and they do not. Sec-Fetch-Site, which no page can set, is sent
+/// only with HTTPS and to this host itself, where rebinding is impossible.
 bool is_rebound(const Request& request, std::span<const std::string> own_names);
 
 /// Everything but GET, HEAD and OPTIONS.

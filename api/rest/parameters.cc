@@ -15,19 +15,19 @@ namespace {
 
 constexpr std::string_view own_routes[] = {"/v1/history/", "/v1/lock",  "/v1/once",
                                            "/v1/pick/",    "/v1/queue", "/v1/stream"};
-/// Consul lacks these too, but their unknown parameters are not judged.
+/// Consul lacks these routes too, but they are not checked for unknown parameters.
 constexpr std::string_view own_operator_routes[] = {
     "/v1/operator/feature-level", "/v1/operator/history", "/v1/operator/restore-plan",
     "/v1/operator/security"};
 
-/// On our own routes; Consul's take any value for true.
+/// Boolean parameters of our own routes. Consul's routes treat any value as true.
 constexpr std::string_view switches[] = {"all",    "batches",  "consistent", "dead",    "ids",
                                          "keys",   "old",      "once",       "recurse", "retry",
                                          "shared", "snapshot", "stale",      "untried"};
-/// Ours on routes of Consul.
+/// Boolean parameters that Conclave adds to Consul's routes.
 constexpr std::string_view added_switches[] = {"plan", "touch"};
 
-/// Of all routes; docs/openapi.json says which belong to which.
+/// The parameters of all routes; docs/openapi.json lists them per route.
 constexpr std::string_view known_parameters[] = {"access",
                                                  "acquire",
                                                  "add",
@@ -152,15 +152,15 @@ bool is_unknown(const Request& request, const std::string& name) {
          !std::ranges::binary_search(known_parameters, std::string_view(name));
 }
 
-/// The client wants to hold a write back by it.
+/// True for a parameter that the client expects to guard a write, but that would be ignored.
 bool is_ignored_guard(const std::string& name) {
   const std::string lower = to_lower_ascii(name);
   if (lower == "lock" || lower == "fence") return lower != name;
   return lower == "dry-run" || lower == "dry_run" || lower == "dryrun";
 }
 
-/// The known parameter that `name` misses by one key, or "". Short names and those with another
-/// first letter do not count: `ts` and `nonce` are how clients get past caches.
+/// The known parameter within one typo of `name`, or "". Short names and names with a different
+/// first letter never match, because clients use `ts` and `nonce` as cache busters.
 std::string_view nearly(const std::string& name) {
   const std::string lower = to_lower_ascii(name);
   for (const std::string_view known : known_parameters) {
@@ -198,8 +198,8 @@ std::string parameter_refusal(const Request& request) {
     }
     if (!is_unknown(request, parameter.name)) continue;
     if (const std::string_view meant = nearly(parameter.name); !meant.empty()) {
-      return "there is no ?" + printable(parameter.name) + " (did you mean ?" + std::string(meant) +
-             "?)";
+      return "unknown parameter ?" + printable(parameter.name) + " (did you mean ?" +
+             std::string(meant) + "?)";
     }
   }
   return {};

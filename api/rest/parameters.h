@@ -1,7 +1,7 @@
 #pragma once
 
-/// Query parameters that no handler reads. Consul's routes ignore them, and programs rely on that.
-/// On Conclave's own routes they are named, and refused if they look like a typing error.
+/// Handles unknown query parameters. Consul's routes ignore them, and programs rely on that.
+/// Conclave's own routes warn about them, and reject those that look like typos.
 
 #include <string>
 #include <string_view>
@@ -11,17 +11,17 @@
 
 namespace conclave::api {
 
-/// Whether the path is of an endpoint that Consul does not have.
+/// True if the path belongs to an endpoint that Consul does not have.
 bool is_own_route(std::string_view path);
 
-/// Removes the switches that are off, such as `shared=false`, so that handlers only ask which are
-/// there. ErrorCode::bad_request for a value that is neither true nor false.
+/// Removes boolean parameters that are false, such as `shared=false`, so that handlers only test
+/// for presence. ErrorCode::bad_request for a value that is neither true nor false.
 Result<void> read_switches(Request& request);
 
-/// Why the request must not be carried out, as the text of a 400; "" if it may.
+/// The message for a 400 response if the parameters must be rejected; otherwise "".
 std::string parameter_refusal(const Request& request);
 
-/// The value of X-Conclave-Warning; "" if there is nothing to warn of.
+/// The value of X-Conclave-Warning; "" = no warning.
 std::string parameter_warning(const Request& request);
 
 }  // namespace conclave::api

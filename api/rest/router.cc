@@ -320,7 +320,7 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
     return text_response(400, std::move(refusal));
   }
   if (is_write(request.method) && !match.route->takes_fence && request.has_parameter("fence")) {
-    return text_response(400, "this call cannot depend on a lock: nothing is done with ?fence");
+    return text_response(400, "this endpoint does not support ?fence; nothing was done");
   }
   return std::nullopt;
 }

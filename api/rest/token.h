@@ -6,8 +6,8 @@
 
 namespace conclave::api {
 
-/// The secret that a request brings: `?token=`, else X-Consul-Token, else `Authorization: Bearer`;
-/// "" = none. What follows the secret after `Bearer` is ignored, as in Consul.
+/// The request's token secret: `?token=`, else X-Consul-Token, else `Authorization: Bearer`;
+/// "" = none. Any text after a Bearer token is ignored, as in Consul.
 std::string_view token_of(const Request& request);
 
 }  // namespace conclave::api

@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view vital_paths[] = {"/v1/session/renew/", "/v1/agent/",    "/v1/status/",
                                             "/v1/operator/",      "/v1/internal/", "/metrics"};
 
-/// Lists that are as long as the cluster is large.
+/// Endpoints whose responses grow with the size of the cluster.
 constexpr std::string_view bulk_paths[] = {
     "/v1/catalog/nodes",    "/v1/catalog/services", "/v1/health/state/", "/v1/session/list",
     "/v1/coordinate/nodes", "/v1/snapshot",         "/v1/acl/tokens"};
@@ -22,7 +22,7 @@ bool is_among(std::string_view path, std::span<const std::string_view> prefixes)
                              [&](std::string_view prefix) { return path.starts_with(prefix); });
 }
 
-/// Without it a lock or a task would be lost, or a finished run not be recorded.
+/// True if shedding the request would lose a lock or a task, or leave a finished run unrecorded.
 bool keeps_lease(const Request& request) {
   constexpr std::string_view with_leases[] = {"/v1/lock/", "/v1/queue/"};
   const std::string_view path = request.path;
@@ -36,7 +36,7 @@ bool keeps_lease(const Request& request) {
 }  // namespace
 
 Urgency urgency_of(const Request& request) {
-  // No address: this host's own agent, or that of another.
+  // A request without a client address comes from an agent, local or remote.
   if (request.client_address.empty() || is_among(request.path, vital_paths)) return Urgency::vital;
   if (keeps_lease(request)) return Urgency::vital;
   if (is_among(request.path, bulk_paths) || request.has_parameter("recurse") ||

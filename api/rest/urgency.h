@@ -1,6 +1,6 @@
 #pragma once
 
-/// What goes first when there is too much to do. Pure.
+/// Classifies requests by priority, for load shedding. Pure.
 
 #include <cstdint>
 

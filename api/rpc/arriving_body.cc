@@ -8,7 +8,7 @@ namespace {
 
 /// A reader gets at most a quarter of the window at a time, so that the rest can fill meanwhile.
 constexpr std::size_t piece_bytes_max = rpc_window_bytes / 4;
-constexpr Nanos look_for_pieces_again = std::chrono::minutes(1);
+constexpr Nanos piece_wait_max = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -17,13 +17,13 @@ std::optional<std::uint64_t> ArrivingBody::length() const {
 }
 
 Task<Result<std::string>> ArrivingBody::next() {
-  // The reader is done with the last piece when it asks for the next. Small pieces are not worth a
-  // frame each.
+  // The reader is done with a chunk when it asks for the next. Credit is returned in batches, to
+  // avoid a frame for every small chunk.
   if (read_ >= piece_bytes_max && !end_) {
     allowed_ += read_;
     allow_(std::exchange(read_, 0));
   }
-  while (arrived_.empty() && !end_ && !is_left_) co_await changed_.wait_for(look_for_pieces_again);
+  while (arrived_.empty() && !end_ && !is_left_) co_await changed_.wait_for(piece_wait_max);
   if (arrived_.empty()) {
     if (end_ && !*end_) co_return std::unexpected(end_->error());
     co_return std::string();
@@ -46,7 +46,7 @@ void ArrivingBody::client_gone() {
 
 Result<void> ArrivingBody::take(std::string_view bytes) {
   if (bytes.size() > allowed_)
-    return fail(ErrorCode::corrupt, "it sent more of a body than the window allowed");
+    return fail(ErrorCode::corrupt, "the peer exceeded the body's flow-control window");
   allowed_ -= bytes.size();
   total_ += bytes.size();
   arrived_.append(bytes);

@@ -1,7 +1,8 @@
 #pragma once
 
-/// The receiving end of a body that follows a reply. It holds at most rpc_window_bytes: the sender
-/// may go on as they are read. On the loop of the calls. Internal to api/rpc.
+/// The receiving end of a streamed RPC response body. It buffers at most rpc_window_bytes, and
+/// gives the sender more flow-control credit as the body is read. On the RPC loop. Internal to
+/// api/rpc.
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +18,7 @@ namespace conclave::api {
 
 class ArrivingBody final : public BodyStream {
  public:
-  /// Allows the sender so many more bytes. 0, the last call: nobody reads any more.
+  /// Gives the sender credit for `bytes` more. The last call passes 0: the reader has gone.
   using Allow = std::function<void(std::uint64_t bytes)>;
 
   /// `length`: 0 = not known.
@@ -29,18 +30,18 @@ class ArrivingBody final : public BodyStream {
   std::optional<std::uint64_t> length() const override;
   void client_gone() override;
 
-  /// What has come. ErrorCode::corrupt: more than was allowed.
+  /// Appends received bytes. ErrorCode::corrupt if the sender exceeded its credit.
   Result<void> take(std::string_view bytes);
-  /// Nothing more comes: the body is whole, or why it is not.
+  /// Ends the body, successfully or with an error.
   void finish(Result<void> how);
 
  private:
   const std::uint64_t length_;
   const Allow allow_;
-  std::string arrived_;                       ///< And not read.
-  std::uint64_t read_ = 0;                    ///< Since the sender was last allowed more.
-  std::uint64_t allowed_ = rpc_window_bytes;  ///< That have not arrived yet.
-  std::uint64_t total_ = 0;                   ///< Arrived since the beginning.
+  std::string arrived_;                       ///< Received but not yet read.
+  std::uint64_t read_ = 0;                    ///< Bytes read since the sender last got credit.
+  std::uint64_t allowed_ = rpc_window_bytes;  ///< The sender's remaining credit.
+  std::uint64_t total_ = 0;                   ///< Total bytes received.
   std::optional<Result<void>> end_;
   bool is_left_ = false;
   Condition changed_;

@@ -170,7 +170,7 @@ Result<void> Channel::take(std::string_view bytes) {
     case RpcFrameKind::window:
       break;
   }
-  return fail(ErrorCode::corrupt, "it sent a request on a connection that is for answers");
+  return fail(ErrorCode::corrupt, "it sent a request on a connection that only carries responses");
 }
 
 void Channel::answer(std::uint64_t id, Result<RpcReply> answer) {
@@ -230,7 +230,7 @@ void Channel::sweep(Nanos now) {
   const unsigned unheard = stream_->observe().unheard;
   if (unheard >= silence_rounds) {
     return stream_->close(
-        fmt::format("it said nothing for {} ms", setting_->options.silence_ms_max));
+        fmt::format("it sent nothing for {} ms", setting_->options.silence_ms_max));
   }
   if (unheard >= silence_rounds / 2) {
     outbox_.push_now({.kind = RpcFrameKind::ping});
@@ -239,7 +239,7 @@ void Channel::sweep(Nanos now) {
 }
 
 void Channel::retire(bool at_once) {
-  if (is_unused() || at_once) close("the connection is replaced by a protected one");
+  if (is_unused() || at_once) close("reconnecting with TLS verification");
 }
 
 Task<void> Channel::suspect(std::shared_ptr<Channel> self, Nanos silence_max) {
@@ -253,7 +253,7 @@ Task<void> Channel::suspect(std::shared_ptr<Channel> self, Nanos silence_max) {
   co_await sleep_for(self->setting_->loop, silence_max);
   self->suspected_ = false;
   if (self->stream_ != stream || self->heard_ != heard) co_return;
-  self->close(fmt::format("it said nothing for {} ms",
+  self->close(fmt::format("it sent nothing for {} ms",
                           std::chrono::ceil<Milliseconds>(silence_max).count()));
 }
 

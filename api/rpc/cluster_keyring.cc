@@ -35,7 +35,7 @@ Result<KeyringRecord> read_record(const std::string& path) {
   if (record && is_sound(*record)) return std::move(*record);
   return fail(ErrorCode::corrupt,
               path +
-                  " is not a keyring: put back a copy of it, or remove it and set `encrypt` to "
+                  " is not a keyring: restore it from a backup, or remove it and set `encrypt` to "
                   "the key that the other servers use");
 }
 
@@ -48,8 +48,10 @@ Result<std::shared_ptr<ClusterKeyring>> ClusterKeyring::open(const std::string& 
     CONCLAVE_TRY_ASSIGN(record, read_record(path));
     if (!configured.empty() &&
         std::ranges::find(record.keys, Bytes{configured}) == record.keys.end()) {
-      log_warn("agent", "`encrypt` is not used: the keyring in {} is, and does not have that key",
-               path);
+      log_warn(
+          "agent",
+          "`encrypt` is ignored: the keyring in {} takes precedence and does not contain that key",
+          path);
     }
   } else if (!configured.empty()) {
     record.keys = {Bytes{configured}};

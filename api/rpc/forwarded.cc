@@ -77,7 +77,7 @@ bool is_read(const Request& request) {
 
 std::string unknown_write(std::string_view why) {
   return std::string(why) +
-         "; whether the write was made is not known: read before you repeat it, or give writes an "
+         "; the write may or may not have been applied: read before you retry, or give writes an "
          "X-Conclave-Request-Id";
 }
 

@@ -25,7 +25,8 @@ inline constexpr std::string_view takes_body_header = "x-conclave-takes-body";
 /// A request id that an agent has made up, so that it can repeat a request for a lock or a task.
 /// Unlike a client's id it is never refused: a server that cannot honour it ignores it.
 inline constexpr std::string_view ticket_header = "x-conclave-ticket";
-/// The agent carries the claim that the request makes: the id of its lease (api/locks/calls.h).
+/// The ID of the agent's connection lease, if the agent holds the lock for its client
+/// (api/locks/calls.h).
 inline constexpr std::string_view lease_header = "x-conclave-carrier";
 
 /// What clients are told when nothing was done because there is no leader.
@@ -33,7 +34,7 @@ inline constexpr std::string_view no_cluster_leader = "No cluster leader";
 
 /// GET, HEAD and OPTIONS, which can safely be repeated.
 bool is_read(const Request& request);
-/// Tells the client that his write was forwarded but not answered.
+/// The error message for a write that was forwarded but got no response.
 std::string unknown_write(std::string_view why);
 
 struct Forwarded {

@@ -14,14 +14,14 @@ RpcSetting::RpcSetting(Loop& on_loop, RpcOptions with_options, RpcSelf self_of, 
       self(std::move(self_of)),
       met(std::move(met_of)),
       bytes_sent(registry.counter("consul.rpc." + side + ".sent_bytes",
-                                  "Bytes sent on connections for calls between nodes")),
+                                  "Bytes sent on RPC connections between nodes")),
       bytes_received(registry.counter("consul.rpc." + side + ".received_bytes",
-                                      "Bytes received on connections for calls between nodes")),
+                                      "Bytes received on RPC connections between nodes")),
       calls(registry.counter("consul.rpc." + side + ".calls", "Calls between nodes")),
       failed(registry.counter("consul.rpc." + side + ".failed",
                               "Calls between nodes that ended in an error")),
       refused(registry.counter("consul.rpc." + side + ".refused",
-                               "Connections for calls refused, by either side")) {}
+                               "RPC connections refused by either side")) {}
 
 void RpcSetting::log_refusal(const std::string& who, const Refusal& refusal) {
   refused.add();

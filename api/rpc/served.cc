@@ -134,7 +134,7 @@ Result<void> Served::take(std::string_view bytes) {
     case RpcFrameKind::end:
       break;
   }
-  return fail(ErrorCode::corrupt, "it answered a question that was not asked");
+  return fail(ErrorCode::corrupt, "it sent an unsolicited response");
 }
 
 Result<void> Served::begin(const RpcFrame& frame) {
@@ -157,7 +157,7 @@ Result<void> Served::begin(const RpcFrame& frame) {
   }
   auto end = std::make_shared<CallEnd>();
   if (!running_.emplace(call->id, end).second) {
-    return fail(ErrorCode::corrupt, "it gave two calls the same number");
+    return fail(ErrorCode::corrupt, "it used the same ID for two calls");
   }
   ++tasks_;
   setting_->loop.spawn("rpc call", answer(shared_from_this(), std::move(*call), std::move(end)));

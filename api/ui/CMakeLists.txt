@@ -1,8 +1,9 @@
 conclave_library(
   DEPS base_core api_codec api_http api_rest)
 
-# The interface itself. Without npm everything else is built, and says that it is missing.
-set(CONCLAVE_WEB AUTO CACHE STRING "The web interface: ON, OFF, or AUTO: if npm is there")
+# Builds the web interface. Without npm the rest still builds, and the program reports that the
+# interface is missing.
+set(CONCLAVE_WEB AUTO CACHE STRING "The web interface: ON, OFF, or AUTO (on if npm is installed)")
 set(files "${CMAKE_CURRENT_BINARY_DIR}/files.cc")
 find_program(npm NAMES npm)
 mark_as_advanced(npm)

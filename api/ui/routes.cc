@@ -13,8 +13,8 @@
 namespace conclave::api {
 namespace {
 
-/// Nothing but our own files, and no markup made of text. Names of nodes, values and what checks
-/// print come from anybody.
+/// The Content-Security-Policy: only our own files, and no HTML built from strings. Node names,
+/// values and check output are untrusted.
 constexpr const char* policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
@@ -36,7 +36,7 @@ Response answer_file(const UiFile& file, const Request& request) {
   } else {
     response.body = inflate(file);
   }
-  // The names of the others change with what is in them.
+  // Asset names contain a content hash, so assets can be cached forever.
   const bool stays = file.name.starts_with("assets/");
   response.set_header("Cache-Control", stays ? "public, max-age=31536000, immutable" : "no-cache");
   response.set_header("Content-Security-Policy", policy);
@@ -55,7 +55,7 @@ Response answer_ui(std::string_view path, std::span<const UiFile> files, const R
       std::ranges::find(files, rest.empty() ? std::string_view("index.html") : rest, &UiFile::name);
   if (file != files.end()) return answer_file(*file, request);
   if (rest.starts_with("assets/")) {
-    return text_response(404, "There is no such file in this version: load the page again\n");
+    return text_response(404, "This version has no such file: reload the page\n");
   }
   Response moved = text_response(302, "");
   moved.set_header("Location", std::string(path) + "#/" + percent_encode_path(rest));
