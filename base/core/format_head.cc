@@ -23,7 +23,7 @@ Result<std::uint32_t> take_format_head(ByteReader& reader, std::string_view magi
   const std::uint32_t version = reader.u32_le();
   const std::uint32_t crc = reader.u32_le();
   if (!named || !reader.ok() || version == 0) {
-    return fail(ErrorCode::corrupt, "it does not begin as such a file does");
+    return fail(ErrorCode::corrupt, "its header is invalid");
   }
   if (version > known_version)
     return fail_later_version("it has format " + std::to_string(version));
@@ -31,10 +31,9 @@ Result<std::uint32_t> take_format_head(ByteReader& reader, std::string_view magi
 }
 
 std::unexpected<Error> fail_later_version(std::string_view what) {
-  return fail(ErrorCode::failed,
-              std::string(what) +
-                  ", which this version does not know: a later one wrote it. Use that one; "
-                  "nothing was changed");
+  return fail(ErrorCode::failed, std::string(what) +
+                                     ", which this version does not support: a later version wrote "
+                                     "it. Use that version; nothing was changed");
 }
 
 }  // namespace conclave

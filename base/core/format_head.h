@@ -1,7 +1,7 @@
 #pragma once
 
-/// The header of our own files: eight letters that name the kind of file, the version of its
-/// format, and a checksum (docs/internals/formats.md). Pure.
+/// The header of Conclave's files: an 8-byte magic for the file type, the format version, and a
+/// checksum (docs/internals/formats.md). Pure.
 ///
 /// A file that cannot be read fails in one of two ways, which must never be confused:
 ///   - ErrorCode::corrupt: the bytes are not what was written. A server may start again with the
@@ -21,12 +21,12 @@ namespace conclave {
 /// `[8 magic][4 version][4 crc]`
 void append_format_head(std::string& out, std::string_view magic, std::uint32_t version,
                         std::uint32_t crc);
-/// Takes the header off the front; returns the checksum, for the caller to compare.
+/// Consumes the header; returns the checksum for the caller to verify.
 Result<std::uint32_t> take_format_head(ByteReader& reader, std::string_view magic,
                                        std::uint32_t known_version);
 
-/// ErrorCode::failed for an intact file that a later version wrote. `what` says how one can tell,
-/// with the number: "it has format 2".
+/// ErrorCode::failed for an intact file that a later version wrote. `what` gives the evidence: "it
+/// has format 2".
 std::unexpected<Error> fail_later_version(std::string_view what);
 
 }  // namespace conclave

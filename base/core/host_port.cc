@@ -30,7 +30,7 @@ bool is_dotted_quad(std::string_view host) {
 
 std::unexpected<Error> refuse(std::string_view text, std::string_view why) {
   return fail(ErrorCode::bad_request,
-              "\"" + std::string(text) + "\" is no address to join: " + std::string(why));
+              "\"" + std::string(text) + "\" is not a valid join address: " + std::string(why));
 }
 
 Result<std::int64_t> parse_port(std::string_view text, std::string_view port) {

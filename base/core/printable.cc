@@ -10,8 +10,8 @@ namespace {
 constexpr std::string_view hex = "0123456789abcdef";
 
 /// The first code point of `text` if it must be escaped, otherwise 0. These are U+0080 to U+009F,
-/// which terminals read as ESC and a letter, and the marks of direction U+202A to U+202E and U+2066
-/// to U+2069.
+/// which terminals read as escape sequences, and the bidirectional controls U+202A to U+202E and
+/// U+2066 to U+2069.
 std::uint32_t hidden_mark(std::string_view text) {
   const auto byte = [&](std::size_t i) {
     return i < text.size() ? static_cast<std::uint8_t>(text[i]) : 0u;
@@ -27,7 +27,7 @@ struct Escape {
   char byte;
   char letter;
 };
-/// Go's.
+/// The single-letter escapes that Go uses.
 constexpr std::array<Escape, 7> short_escapes = {
     {{'\a', 'a'}, {'\b', 'b'}, {'\f', 'f'}, {'\n', 'n'}, {'\r', 'r'}, {'\t', 't'}, {'\v', 'v'}}};
 

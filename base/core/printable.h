@@ -7,9 +7,9 @@
 
 namespace conclave {
 
-/// Escapes control characters, so that text can neither steer a terminal nor start a new line: \n,
-/// \r, \t, \x1b, \u009b. Marks that change the direction of writing are escaped too, because they
-/// make one text look like another. Everything else is left unchanged.
+/// Escapes control characters, so that text can neither control a terminal nor start a new line:
+/// \n, \r, \t, \x1b, \u009b. Bidirectional control characters are escaped too, because they can
+/// disguise text. Everything else is left unchanged.
 std::string printable(std::string_view text);
 
 /// The text in double quotes, escaped like Go's %q, as in Consul's error messages. Bytes that are

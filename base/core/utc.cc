@@ -9,7 +9,7 @@
 namespace conclave {
 namespace {
 
-/// Not negative, and with no more digits.
+/// Appends `value`, zero-padded. It must be non-negative and fit into `digits` digits.
 void append_number(std::string& out, std::int64_t value, std::size_t digits) {
   out.append(digits, '0');
   for (auto digit = out.rbegin(); value > 0; value /= 10) {
@@ -17,7 +17,7 @@ void append_number(std::string& out, std::int64_t value, std::size_t digits) {
   }
 }
 
-/// Takes numbers and marks off the front; after the first failure nothing is taken.
+/// Consumes numbers and separators from the text; after the first failure it consumes nothing.
 class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
@@ -42,7 +42,7 @@ class Scanner {
     rest_.remove_prefix(1);
     return found;
   }
-  /// ".5" and the like, if there is one.
+  /// Consumes optional fractional seconds, such as ".5".
   Nanos fraction() {
     if (!ok_ || !rest_.starts_with('.')) return {};
     rest_.remove_prefix(1);
@@ -106,7 +106,7 @@ Result<Nanos> parse_utc(std::string_view text) {
   }
   const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
                                          std::chrono::day(day)};
-  // What nanoseconds can count.
+  // The range of years that 64-bit nanoseconds can represent.
   const bool fits = year >= 1678 && year <= 2261;
   if (!scanner.is_done() || !date.ok() || !fits) {
     return refuse("parsing time \"" + std::string(text) +

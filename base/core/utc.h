@@ -1,6 +1,6 @@
 #pragma once
 
-/// Points in time as Go's JSON has them: RFC 3339, "2026-03-01T10:00:00.5Z".
+/// Timestamps in RFC 3339, as in Go's JSON: "2026-03-01T10:00:00.5Z".
 
 #include <string>
 #include <string_view>
@@ -10,9 +10,10 @@
 
 namespace conclave {
 
-/// `time`: Unix time. In UTC, with as many digits of the second as are needed.
+/// Formats a Unix time in UTC, with only as many fractional digits as needed.
 std::string format_utc(Nanos time);
-/// Any offset. Errors `bad_request` are worded like Go's, but shorter.
+/// Accepts any UTC offset. Errors are ErrorCode::bad_request, with a shortened form of Go's
+/// message.
 Result<Nanos> parse_utc(std::string_view text);
 
 }  // namespace conclave

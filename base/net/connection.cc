@@ -148,7 +148,7 @@ Task<Result<void>> Connection::connect() {
     dialled_ = endpoint;
     if (reach_ == Reach::no_metadata && is_metadata(endpoint)) {
       co_return fail(ErrorCode::denied,
-                     fmt::format("dial {}: this address is not for checks", where()));
+                     fmt::format("dial {}: checks may not connect to this address", where()));
     }
     const int error = co_await connect_to(endpoint);
     if (timed_out_) co_return fail(ErrorCode::io, fmt::format("dial {}: i/o timeout", where()));

@@ -36,7 +36,7 @@ Task<Result<HelloAnswer>> introduce(std::shared_ptr<FramedStream> stream, DialWi
   if (!sent) co_return std::unexpected(sent.error());
   const Result<std::string_view> body = co_await stream->read_frame();
   if (!body && body.error().code != ErrorCode::io) {
-    co_return fail("whoever answers there does not speak this protocol", body.error());
+    co_return fail("the peer does not speak Conclave's protocol", body.error());
   }
   if (!body) co_return std::unexpected(body.error());
   co_return decode_answer(*body);

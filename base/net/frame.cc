@@ -77,7 +77,7 @@ Result<std::optional<std::string_view>> FrameBuffer::next() {
   const std::string_view bytes = std::string_view(bytes_).substr(begin_, end_ - begin_);
   if (bytes.size() < frame_head_bytes) return std::nullopt;
   if (load_u32_le(bytes.data() + head_crc_at) != crc32c(bytes.substr(0, head_crc_at), seed_)) {
-    return fail(ErrorCode::corrupt, "a frame's head has a wrong checksum");
+    return fail(ErrorCode::corrupt, "a frame's header has a wrong checksum");
   }
   const std::size_t size = load_u32_le(bytes.data());
   if (size > frame_bytes_max_) {

@@ -34,15 +34,15 @@ std::expected<Purpose, Refusal> decode_preamble(std::string_view bytes) {
   const auto version = static_cast<std::uint8_t>(bytes[version_at]);
   if (version != protocol_version) {
     return std::unexpected(
-        Refusal{RefusalCode::version, fmt::format("version {} of the protocol is not spoken here; "
-                                                  "version {} is",
-                                                  version, protocol_version)});
+        Refusal{RefusalCode::version,
+                fmt::format("protocol version {} is not supported; this node uses version {}",
+                            version, protocol_version)});
   }
   const auto purpose = static_cast<std::uint8_t>(bytes[purpose_at]);
   if (purpose < 1 || purpose > static_cast<std::uint8_t>(Purpose::enrol)) {
     return std::unexpected(
         Refusal{RefusalCode::version,
-                fmt::format("purpose {} is not known here; upgrade this server", purpose)});
+                fmt::format("unknown connection purpose {}; upgrade this server", purpose)});
   }
   return static_cast<Purpose>(purpose);
 }

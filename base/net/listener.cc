@@ -49,7 +49,8 @@ struct Listener::State : std::enable_shared_from_this<State> {
         tls(std::move(with_tls)),
         handler(std::move(with_handler)),
         accepted(metrics.counter("consul.rpc.accept_conn", "Connections accepted from nodes")),
-        refused(metrics.counter("consul.rpc.refused_conn", "Connections of nodes refused")),
+        refused(
+            metrics.counter("consul.rpc.refused_conn", "Connections from nodes that were refused")),
         open(metrics.gauge("consul.rpc.open_conn", "Open connections from nodes")) {}
 
   Loop& loop;
@@ -90,14 +91,14 @@ struct Greeting {
 };
 
 Greeting broken_off(const FramedStream& stream, std::string failure) {
-  if (!stream.is_open()) failure = "it did not say in time what it wants";
+  if (!stream.is_open()) failure = "timed out waiting for its hello";
   return Greeting{.failure = std::move(failure)};
 }
 
 Task<Result<void>> receive_raw(FramedStream* stream) {
   const Result<bool> more = co_await stream->receive();
   if (!more) co_return std::unexpected(more.error());
-  if (!*more) co_return fail(ErrorCode::io, "it closed before it had said what it wants");
+  if (!*more) co_return fail(ErrorCode::io, "it closed the connection before sending a hello");
   co_return Result<void>();
 }
 
@@ -166,9 +167,9 @@ Task<Greeting> greet(std::shared_ptr<FramedStream> stream, NodeTls tls) {
   }
   Greeting greeting = co_await read_hello(stream);
   if (greeting.hello && greeting.hello->purpose == Purpose::enrol) {
-    co_return Greeting{.refusal = Refusal{RefusalCode::encrypt,
-                                          "certificates are asked for with TLS, and the connection "
-                                          "is in the clear"}};
+    co_return Greeting{
+        .refusal = Refusal{RefusalCode::encrypt,
+                           "certificate requests need TLS, and the connection is in the clear"}};
   }
   co_return greeting;
 }
@@ -212,10 +213,11 @@ void Listener::State::admit(int descriptor, const std::string& address) {
   const auto at = per_address.find(address);
   const bool crowded = at != per_address.end() && at->second >= limits.connections_per_address_max;
   if (crowded || total >= limits.connections_max) {
-    return warn(address, crowded
-                             ? fmt::format("{} connections from one address are the limit",
-                                           limits.connections_per_address_max)
-                             : fmt::format("{} connections are the limit", limits.connections_max));
+    return warn(
+        address,
+        crowded ? fmt::format("the limit of {} connections from one address is reached",
+                              limits.connections_per_address_max)
+                : fmt::format("the limit of {} connections is reached", limits.connections_max));
   }
   const auto stream = FramedStream::create(loop, std::move(socket), count(address));
   stream->set_deadline(std::chrono::milliseconds(limits.hello_timeout_ms));

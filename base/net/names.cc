@@ -31,13 +31,13 @@ struct Question {
 
   const std::string host;
   std::mutex mutex;
-  Loop* loop;  ///< Guarded by `mutex`. nullptr if nobody waits any more.
-  /// The loop's own.
+  Loop* loop;  ///< Guarded by `mutex`. nullptr once the caller has stopped waiting.
+  /// The remaining members are accessed only on the loop.
   Condition answered;
   std::optional<Addresses> addresses;
 };
 
-/// Lives in the coroutine that waits.
+/// A guard in the waiting coroutine; its destructor abandons the lookup.
 struct Asker {
   explicit Asker(std::shared_ptr<Question> asked) : question(std::move(asked)) {}
   ~Asker() {
@@ -81,8 +81,8 @@ void answer(const std::shared_ptr<Question>& question) {
   });
 }
 
-/// The threads for all look-ups of the process. They end with it, whatever they are doing.
-class Lookers {
+/// The process-wide resolver thread pool. Its threads are detached and end with the process.
+class ResolverPool {
  public:
   void ask(std::shared_ptr<Question> question) {
     const std::lock_guard lock(mutex_);
@@ -97,8 +97,8 @@ class Lookers {
       std::thread([this] { work(); }).detach();
       ++threads_;
     } catch (const std::system_error& error) {
-      // An existing thread will take the question.
-      log_warn("net", "no thread to look up names: {}", error.what());
+      // An existing thread will handle the lookup.
+      log_warn("net", "cannot start a thread for name resolution: {}", error.what());
     }
   }
 
@@ -125,15 +125,15 @@ class Lookers {
   std::size_t threads_ = 0;
 };
 
-Lookers& lookers() {
-  static auto* const lookers =
-      new Lookers;  // Never destroyed, because its threads run until the process ends.
-  return *lookers;
+ResolverPool& resolver_pool() {
+  static auto* const resolver_pool =
+      new ResolverPool;  // Never destroyed, because its threads run until the process ends.
+  return *resolver_pool;
 }
 
 Task<std::optional<Addresses>> ask(std::shared_ptr<Question> question, Nanos deadline) {
   const Asker asker(question);
-  lookers().ask(question);
+  resolver_pool().ask(question);
   while (!question->addresses) {
     const Nanos left = deadline - system_clock().boot_now();
     if (left <= Nanos{}) break;

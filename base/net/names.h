@@ -1,7 +1,7 @@
 #pragma once
 
-/// Resolves host names. getaddrinfo cannot be interrupted, so it runs on threads that are never
-/// waited for, neither at a deadline nor when a loop or the process ends.
+/// Resolves host names. getaddrinfo() cannot be interrupted, so it runs on detached threads that
+/// block neither a deadline nor the shutdown of a loop or the process.
 
 #include <boost/asio/ip/address.hpp>
 #include <optional>
@@ -15,8 +15,8 @@ namespace conclave {
 
 using Addresses = std::vector<boost::asio::ip::address>;
 
-/// Empty: no such host. nullopt: no answer by `deadline`, in terms of Clock::boot_now(). Loop
-/// thread only.
+/// Returns an empty list if there is no such host, and nullopt on timeout. `deadline` is in
+/// Clock::boot_now() time. Loop thread only.
 Task<std::optional<Addresses>> look_up(Loop& loop, std::string host, Nanos deadline);
 
 }  // namespace conclave

@@ -14,18 +14,18 @@ struct Alarm::State {
   explicit State(Executor loop) : timer(loop) {}
 
   Timer timer;
-  Time rings_at = Time::max();  ///< By itself.
-  Callback task;                ///< nullptr: nobody waits.
+  Time rings_at = Time::max();  ///< When the timer fires.
+  Callback task;                ///< nullptr if no task is waiting.
 };
 
 Alarm::Alarm(Executor loop) : state_(std::make_shared<State>(loop)) {}
 
 Alarm::~Alarm() = default;
 
-void Alarm::set(Callback task, Nanos patience) {
+void Alarm::set(Callback task, Nanos timeout) {
   CONCLAVE_ASSERT(!state_->task);
   state_->task = std::move(task);
-  const Time latest = std::chrono::steady_clock::now() + patience;
+  const Time latest = std::chrono::steady_clock::now() + timeout;
   if (state_->rings_at <= latest) return;
   state_->rings_at = latest;
   state_->timer.expires_at(latest);

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Wakes a task again and again: when somebody rings, or after a time. To wait costs much less than
-/// with a Waiter, because a timer that ends early enough is left as it is. So the task may be woken
-/// for nothing, and looks again each time.
+/// Repeatedly wakes a task, on ring() or after a timeout. Waiting is much cheaper than with a
+/// Condition, because a timer that fires early enough is not rearmed. Spurious wake-ups are
+/// therefore possible, and the task must recheck its condition.
 
 #include <boost/asio/async_result.hpp>
 #include <boost/system/error_code.hpp>
@@ -15,7 +15,7 @@
 
 namespace conclave {
 
-/// Loop thread only. One task at a time waits for it.
+/// Loop thread only. At most one task may wait at a time.
 class Alarm {
  public:
   explicit Alarm(Executor loop);
@@ -23,24 +23,24 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  /// Awaited: until it rings, after `patience` at the latest.
+  /// Waits until the alarm rings, for at most `timeout`.
   template <class Token>
-  auto wait(Nanos patience, Token&& token) {
+  auto wait(Nanos timeout, Token&& token) {
     return boost::asio::async_initiate<Token, void(boost::system::error_code)>(
-        [patience](auto handler, Alarm* alarm) { alarm->set(std::move(handler), patience); }, token,
+        [timeout](auto handler, Alarm* alarm) { alarm->set(std::move(handler), timeout); }, token,
         this);
   }
-  /// The task goes on within this call, and may destroy the alarm in it.
+  /// Resumes the task inside this call; the task may destroy the alarm.
   void ring();
-  /// It goes on when the loop comes to it.
+  /// Like ring(), but posts the wake-up to the loop.
   void ring_soon();
 
  private:
   struct State;
   using Callback = std::move_only_function<void(boost::system::error_code)>;
-  void set(Callback task, Nanos patience);
+  void set(Callback task, Nanos timeout);
 
-  /// Timers that have just run out may outlive this object.
+  /// Shared because the handler of a timer that has just fired may outlive this object.
   const std::shared_ptr<State> state_;
 };
 

@@ -2,10 +2,10 @@
 
 /// Lets one task wait for another on the same loop, with a deadline.
 ///
-/// A waiter carries no value: being woken means "check again". The pattern is always
+/// A condition carries no value: being woken means "check again". The pattern is always
 ///
 ///   while (!ready()) {
-///     if (!co_await waiter.wait_for(deadline - now)) co_return timed_out;
+///     if (!co_await condition.wait_for(deadline - now)) co_return timed_out;
 ///   }
 ///
 /// because other handlers may run between the notification and the moment the task wakes, and undo

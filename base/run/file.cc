@@ -21,7 +21,7 @@ std::string_view advice(int error) {
       return "check that the path is right and its directory exists";
     case EACCES:
     case EPERM:
-      return "check who owns it and its permissions";
+      return "check its owner and permissions";
     case ENOSPC:
     case EDQUOT:
       return "free some disk space or raise the quota";
@@ -62,7 +62,7 @@ struct Ownership {
   /// Without CAP_CHOWN, as in some containers, files keep their owner.
   Result<void> give(const std::string& path, const Descriptor& made) const {
     if (::fchown(made.get(), user, group) == 0 || errno == EPERM) return {};
-    return fail_errno("give to the owner of its directory", path, errno);
+    return fail_errno("change the owner of", path, errno);
   }
 };
 Ownership ownership;
@@ -192,13 +192,13 @@ Result<void> make_directories(const std::string& path) {
   struct stat status{};
   if (::stat(path.c_str(), &status) == 0) {
     if (S_ISDIR(status.st_mode)) return {};
-    return fail_errno("make directory", path, ENOTDIR);
+    return fail_errno("create directory", path, ENOTDIR);
   }
   const std::string parent = parent_of(path);
   if (parent != path) CONCLAVE_TRY(make_directories(parent));
   if (::mkdir(path.c_str(), 0700) != 0) {
     if (errno == EEXIST) return {};
-    return fail_errno("make directory", path, errno);
+    return fail_errno("create directory", path, errno);
   }
   if (ownership.covers(path)) {
     CONCLAVE_TRY_ASSIGN(const Descriptor made, open_file(path, O_RDONLY | O_DIRECTORY));
@@ -249,7 +249,7 @@ Result<Descriptor> lock_file(const std::string& path) {
 Result<std::uint64_t> free_disk_bytes(const std::string& path) {
   struct statvfs status{};
   if (::statvfs(path.c_str(), &status) != 0)
-    return fail_errno("ask for free space of", path, errno);
+    return fail_errno("get the free space of", path, errno);
   return std::uint64_t{status.f_bavail} * status.f_frsize;
 }
 

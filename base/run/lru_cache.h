@@ -31,7 +31,7 @@ class LruCache {
     entries_.splice(entries_.begin(), entries_, place->second);
     return &*place->second;
   }
-  /// The same without changing the order.
+  /// Like use(), but does not change the order.
   Entry* peek(const Key& key) {
     const auto place = places_.find(key);
     return place == places_.end() ? nullptr : &*place->second;
@@ -49,7 +49,7 @@ class LruCache {
   Entry& oldest() { return entries_.back(); }
   bool empty() const { return entries_.empty(); }
   std::size_t size() const { return entries_.size(); }
-  /// From the most recently used entry.
+  /// Iterates from the most to the least recently used entry.
   auto begin() { return entries_.begin(); }
   auto end() { return entries_.end(); }
 

@@ -155,8 +155,10 @@ ClientMetric::Summary prometheus_summary(const Series& series) {
 /// histogram at once, so the buckets are separate counters, with the names that a histogram would
 /// give them.
 MetricFamily buckets_of(const std::string& name, const Family& family) {
-  MetricFamily buckets{
-      name + "_bucket", "Of " + name + ", up to each duration (ms)", MetricType::Counter, {}};
+  MetricFamily buckets{name + "_bucket",
+                       "Cumulative buckets of " + name + ", by duration (ms)",
+                       MetricType::Counter,
+                       {}};
   for (const Series& series : family.series) {
     const Totals totals = series.totals();
     std::uint64_t cumulative = 0;

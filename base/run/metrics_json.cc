@@ -52,7 +52,7 @@ std::string with_host(std::string_view name, std::string_view host) {
   return fmt::format("{}.{}{}", name.substr(0, first_dot), host, name.substr(first_dot));
 }
 
-/// In Consul a counter is a sample whose values are all 1, so both have the same members.
+/// In Consul a counter is a sample whose values are all 1, so both have the same JSON fields.
 void append_aggregate(std::string& out, std::string_view name, const Totals& totals, double sum,
                       const Spread& spread, const std::vector<Label>& labels) {
   const double seconds = std::chrono::duration<double>(Metrics::interval).count();

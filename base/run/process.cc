@@ -76,7 +76,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
 Result<Descriptor> input_file(const std::string& input) {
   if (input.empty()) return open_file("/dev/null", O_RDONLY);
   Descriptor file(::memfd_create("input", MFD_CLOEXEC));
-  if (!file) return fail_errno("make", "a memory file for the input of a program", errno);
+  if (!file) return fail_errno("create", "a memory file for the input of a program", errno);
   CONCLAVE_TRY(write_all(file.get(), input, "a memory file for the input of a program"));
   ::lseek(file.get(), 0, SEEK_SET);
   return file;
@@ -89,7 +89,7 @@ struct Pipe {
 
 Result<Pipe> make_pipe() {
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("make", "a pipe for a program", errno);
+  if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("create", "a pipe for a program", errno);
   Pipe pipe{Descriptor(ends[0]), Descriptor(ends[1])};
   // Only our end is non-blocking, because a child does not expect that of its standard output.
   ::fcntl(pipe.read.get(), F_SETFL, O_NONBLOCK);

@@ -20,7 +20,7 @@ struct Kin {
   pid_t group = 0;
 };
 
-/// Of all processes that can be seen.
+/// The parent and group of every process visible in /proc.
 std::map<pid_t, Kin> read_kin() {
   std::map<pid_t, Kin> all;
   std::error_code error;
@@ -45,7 +45,8 @@ void ProcessFamily::send_signal(int number) {
     known = groups_.size();
     for (const auto& [pid, kin] : all) {
       const auto parent = all.find(kin.parent);
-      // Only who leads a group has made it. And /proc may be that of another PID namespace.
+      // Only a group's leader can have created it. getpgid() confirms that, because /proc may
+      // belong to another PID namespace.
       const bool leads = kin.group == pid && ::getpgid(pid) == pid;
       if (leads && parent != all.end() && groups_.contains(parent->second.group)) {
         groups_.insert(pid);

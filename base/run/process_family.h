@@ -1,7 +1,8 @@
 #pragma once
 
-/// A process group, and the groups that its descendants have made: `timeout` makes one, for
-/// instance. Whoever has left the groups and lost his parent is not found, as a daemon wishes.
+/// A process group, plus the groups that its descendants have created (`timeout` creates one, for
+/// instance). A process that has left these groups and lost its parent, such as a daemon, is not
+/// tracked.
 
 #include <sys/types.h>
 
@@ -13,9 +14,11 @@ class ProcessFamily {
  public:
   explicit ProcessFamily(pid_t group) : groups_{group} {}
 
-  /// Looks for further groups in /proc first, so that the signal does not cut the way to them.
+  /// Signals all groups. It scans /proc for new groups first, because the signal may kill the
+  /// parents that link to them.
   void send_signal(int number);
-  /// Reaps those of them that are our children. Requires: nobody else waits for these.
+  /// True if any process remains. Reaps those that are our children, so no other code may wait for
+  /// them.
   bool is_any_left();
 
  private:

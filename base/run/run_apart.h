@@ -12,14 +12,14 @@
 
 namespace conclave {
 
-/// Returns the result of `work`. The caller resumes on `loop`, its own, which serves others
-/// meanwhile. If the loop is destroyed first, it waits until the work has ended.
+/// Returns the result of `work`. The caller resumes on its own `loop`, which keeps running other
+/// tasks meanwhile. If the loop is destroyed first, its destructor waits for the work to finish.
 template <class T>
 Task<T> run_apart(Loop& loop, std::function<T()> work) {  // NOLINT(*-coroutine-parameters)
   std::optional<T> result;
   bool done = false;
   Condition ended(loop);
-  // Declared last, so that it is joined before the others are destroyed.
+  // Declared last, so that the thread is joined before the other locals are destroyed.
   const std::jthread thread([&] {
     result.emplace(work());
     loop.post([&done, &ended] {

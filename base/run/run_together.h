@@ -12,7 +12,7 @@
 
 namespace conclave {
 
-/// What run_together() has of its tasks; on its frame.
+/// The state that run_together() shares with its tasks; lives in its coroutine frame.
 template <class T>
 struct Together {
   explicit Together(Loop& loop, std::size_t tasks) : results(tasks), left(tasks), ended(loop) {}
@@ -27,8 +27,8 @@ struct Together {
   Condition ended;
 };
 
-/// Returns what the tasks returned, in their order. It takes as long as the slowest, so each needs
-/// a deadline of its own. `loop` is the caller's.
+/// Returns the tasks' results in order. It waits for the slowest task, so each needs its own
+/// deadline. `loop` is the caller's.
 template <class T>
 Task<std::vector<T>> run_together(Loop* loop, const char* name, std::vector<Task<T>> tasks) {
   Together<T> all(*loop, tasks.size());

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t nonce_bytes = 12;
 constexpr int tag_bytes = 16;
 constexpr std::size_t file_bytes_max = 64 << 10;
-/// Begins texts that are sealed.
+/// Prefix of a sealed text value.
 constexpr std::string_view text_mark = "sealed:";
 
 struct FreeCipher {
@@ -36,7 +36,7 @@ std::string nonce_for(const std::string& key, std::string_view secret) {
   return sha256(sha256("nonce" + key).append(secret)).substr(0, nonce_bytes);
 }
 
-/// Nonce, text and tag.
+/// Returns nonce, ciphertext and tag, concatenated.
 std::string close_with(const std::string& key, std::string_view secret) {
   const std::string nonce = nonce_for(key, secret);
   std::string closed(secret.size(), '\0');
@@ -76,7 +76,7 @@ std::optional<std::string> reveal_with(const std::string& key, std::string_view 
   return secret;
 }
 
-/// The error says nothing of what is in the file.
+/// The error never quotes the file's contents.
 Result<std::vector<std::string>> read_keys(const std::string& path) {
   CONCLAVE_TRY_ASSIGN(const std::string text, read_file(path, file_bytes_max));
   std::vector<std::string> keys;
@@ -84,11 +84,10 @@ Result<std::vector<std::string>> read_keys(const std::string& path) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
     const auto key = decode_base64(rest.substr(0, end));
     if (!key || key->size() != Seal::key_bytes) {
-      return fail(
-          ErrorCode::corrupt,
-          path +
-              " has no keys: put back a copy of it, or remove it; the secrets of tokens are "
-              "then shown as <hidden>, and go on working");
+      return fail(ErrorCode::corrupt,
+                  path +
+                      " is not a valid key file: restore it from a backup, or remove it; tokens "
+                      "then keep working, but their secrets are shown as <hidden>");
     }
     keys.push_back(*key);
     rest.remove_prefix(std::min(end + 1, rest.size()));
@@ -146,7 +145,8 @@ Result<void> Seal::ensure_key() {
 Result<void> Seal::replace_key() {
   const std::lock_guard lock(mutex_);
   if (keys_.empty()) return add({random_bytes(key_bytes)});
-  // The lowest key seals. Eight bytes see to that, and the other 192 bits are random.
+  // The lowest key seals, so the first 8 bytes are chosen to sort first; the other 192 bits are
+  // random.
   std::string key;
   append_u64_be(key, ByteReader(keys_.front()).u64_be() - 1);
   key += random_bytes(key_bytes - key.size());
@@ -168,7 +168,7 @@ Result<void> Seal::add(std::vector<std::string> keys) {
   std::ranges::sort(keys);
   keys.erase(std::ranges::unique(keys).begin(), keys.end());
   if (keys.size() > keys_max) {
-    return fail(ErrorCode::too_many, "there are too many keys for the secrets of tokens");
+    return fail(ErrorCode::too_many, "too many keys for sealing token secrets");
   }
   if (!path_.empty()) {
     std::string text;

@@ -1,11 +1,11 @@
 #pragma once
 
-/// Seals secrets that are kept in the replicated state: those who have the state, a log, a snapshot
-/// or a backup of them, but not this file, cannot read them. Servers share their keys
+/// Seals (encrypts) secrets in the replicated state, so that the state, the log, snapshots and
+/// backups do not reveal them without the key file. Servers share their keys
 /// (daemon/security/acl_reconciler.h). Any thread.
 ///
-/// AES-256-GCM, whose nonce is made of key and secret: the same secret is sealed alike, and two
-/// different ones never share a nonce.
+/// Uses AES-256-GCM with a nonce derived from the key and the secret: the same secret always gives
+/// the same ciphertext, and different secrets never share a nonce.
 
 #include <cstddef>
 #include <memory>
@@ -24,27 +24,27 @@ class Seal {
   static constexpr std::size_t key_bytes = 32;
   static constexpr std::size_t keys_max = 64;
 
-  /// `path`: of the file with the keys, one a line in base64, mode 0600; made when first needed. ""
-  /// = nothing is kept.
+  /// `path` is the key file: one base64 key per line, mode 0600, created when first needed.
+  /// "" = keys are not persisted.
   static Result<std::shared_ptr<Seal>> open(std::string path);
   Seal(std::string path, std::vector<std::string> keys);
 
-  /// An error only if the first key cannot be kept.
+  /// Seals a secret. Fails only if the first key cannot be persisted.
   Result<std::string> close(std::string_view secret);
-  /// nullopt: sealed with a key that is not here, or damaged.
+  /// Unseals a secret; nullopt if it is corrupt or was sealed with an unknown key.
   std::optional<std::string> reveal(std::string_view sealed) const;
-  /// The same for members that are text, and that may hold a secret in the clear, from before they
-  /// were sealed: that is revealed as it is.
+  /// Like close() and reveal(), for text fields. Such a field may still hold a plaintext secret
+  /// from an older version, which reveal_text() returns unchanged.
   Result<std::string> close_text(std::string_view secret);
   std::optional<std::string> reveal_text(std::string_view text) const;
 
-  /// Raw, ascending; there is one after ensure_key().
+  /// The raw keys in ascending order; not empty after ensure_key().
   std::vector<std::string> keys() const;
   Result<void> ensure_key();
-  /// Adds a key that seals from now on, also at the servers that adopt it. The earlier ones stay,
-  /// to open what they have sealed.
+  /// Adds a key that seals from now on, also on the servers that adopt it. Earlier keys are kept
+  /// for unsealing.
   Result<void> replace_key();
-  /// Adds those that are missing here, durably.
+  /// Adds and persists the keys that this server lacks.
   Result<void> adopt(const std::vector<std::string>& keys);
 
  private:
@@ -52,7 +52,8 @@ class Seal {
 
   const std::string path_;
   mutable std::mutex mutex_;
-  std::vector<std::string> keys_;  ///< Ascending; the first one seals, so that all use the same.
+  /// Ascending; the first key seals, so all servers use the same one.
+  std::vector<std::string> keys_;
 };
 
 }  // namespace conclave

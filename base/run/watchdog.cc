@@ -17,22 +17,22 @@
 namespace conclave {
 namespace {
 
-/// Also because the clock of poll() stands still while the host is suspended.
-constexpr int watchdog_look_ms = 50;
+/// Poll interval; short because the timeout of poll() does not advance while the host is suspended.
+constexpr int watchdog_poll_ms = 50;
 
-/// After fork(), so with no lock but that of the allocator, which takes care of that.
+/// Runs in the forked child, so it may take no lock except the allocator's, which is fork-safe.
 [[noreturn]] void keep_watch(const Clock& clock, int leash, Nanos deadline, Nanos grace) {
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
-  ::prctl(PR_SET_NAME, "lease-watchdog");  // For who kills this program by its name.
+  ::prctl(PR_SET_NAME, "lease-watchdog");  // Survives a kill by this program's name.
   ::dup2(leash, STDIN_FILENO);
   ::closefrom(STDIN_FILENO + 1);
   pid_t group = 0;
   if (::read(STDIN_FILENO, &group, sizeof group) != sizeof group) ::_exit(0);
-  pollfd news{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
   for (ProcessFamily family(group); family.is_any_left();) {
-    if (::poll(&news, 1, watchdog_look_ms) <= 0) {
+    if (::poll(&input, 1, watchdog_poll_ms) <= 0) {
       if (clock.boot_now() < deadline) continue;
       family.send_signal(SIGKILL);
       break;
@@ -40,7 +40,7 @@ constexpr int watchdog_look_ms = 50;
     if (::read(STDIN_FILENO, &deadline, sizeof deadline) > 0) continue;
     family.send_signal(SIGTERM);
     deadline = std::min(deadline, clock.boot_now() + grace);
-    news.fd = -1;
+    input.fd = -1;
   }
   ::_exit(0);
 }
@@ -50,18 +50,18 @@ constexpr int watchdog_look_ms = 50;
 Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace) {
   const Clock& clock = system_clock();
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("make", "a pipe for a watchdog", errno);
+  if (::pipe2(ends, O_CLOEXEC) != 0) return fail_errno("create", "a pipe for a watchdog", errno);
   const Descriptor theirs(ends[0]);
   Descriptor ours(ends[1]);
   const pid_t pid = ::fork();
   if (pid < 0) return fail_errno("start", "a watchdog", errno);
   if (pid == 0) keep_watch(clock, theirs.get(), deadline, grace);
-  ::setpgid(pid, pid);  // What kills our whole group leaves it alive.
+  ::setpgid(pid, pid);  // Its own group, so it survives a signal to ours.
   return Watchdog(pid, std::move(ours));
 }
 
 void Watchdog::put_off(Nanos deadline) const {
-  // It fails if the group has ended, and the watchdog with it.
+  // The write fails harmlessly if the group, and therefore the watchdog, has exited.
   [[maybe_unused]] const auto written = ::write(leash_.get(), &deadline, sizeof deadline);
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Ends a ProcessFamily in time even if this program is killed or suspended: a process of its own,
-/// at the other end of a pipe. Any thread; SIGPIPE must be ignored.
+/// Terminates a ProcessFamily on time even if this program is killed or suspended. The watchdog is
+/// a separate process, connected by a pipe. Any thread; SIGPIPE must be ignored.
 
 #include <sys/types.h>
 
@@ -15,15 +15,15 @@ namespace conclave {
 
 class Watchdog {
  public:
-  /// Comes before the group, so that this never runs unwatched: its leader has to be started with
-  /// leash() as ProcessOptions::announce_to. The group gets SIGKILL at `deadline`, by
-  /// Clock::boot_now(). If this program dies before, it gets SIGTERM, and SIGKILL after `grace` at
-  /// the latest.
+  /// Start the watchdog before the process group, so that the group never runs unwatched, then
+  /// start the group's leader with leash() as ProcessOptions::announce_to. The group gets SIGKILL
+  /// at `deadline` (Clock::boot_now()). If this program dies earlier, the group gets SIGTERM, then
+  /// SIGKILL within `grace`.
   static Result<Watchdog> start(Nanos deadline, Nanos grace);
   int leash() const { return leash_.get(); }
-  /// Requires: the leader was started.
+  /// Moves the deadline. Requires: the group's leader has been started.
   void put_off(Nanos deadline) const;
-  /// Leaves the group alone.
+  /// Stops the watchdog without signalling the group.
   ~Watchdog();
   Watchdog(Watchdog&&) noexcept = default;
   Watchdog& operator=(Watchdog&&) = delete;

@@ -21,7 +21,7 @@ namespace {
 
 constexpr int serial_bits = 128;
 
-/// More than keys on any curve need.
+/// Large enough for a signature on any curve.
 constexpr std::size_t signature_max = 512;
 
 using NamesPtr = std::unique_ptr<GENERAL_NAMES, OpensslRelease<GENERAL_NAMES_free>>;
@@ -29,10 +29,10 @@ using ConstraintsPtr = std::unique_ptr<NAME_CONSTRAINTS, OpensslRelease<NAME_CON
 
 std::unexpected<Error> cannot_make() {
   ERR_clear_error();
-  return fail(ErrorCode::failed, "the certificate cannot be made");
+  return fail(ErrorCode::failed, "the certificate cannot be created");
 }
 
-/// Random; in decimal, as Consul shows it.
+/// Sets a random serial number. Returns it in decimal, as Consul shows it.
 std::string set_serial(X509* certificate) {
   const std::unique_ptr<BIGNUM, OpensslRelease<BN_free>> number(BN_new());
   if (number == nullptr ||
@@ -46,7 +46,8 @@ std::string set_serial(X509* certificate) {
   return decimal;
 }
 
-/// A name as it is, whatever characters it has. Returns nullptr if OpenSSL fails.
+/// Builds a GENERAL_NAME from raw bytes, without interpreting them. Returns nullptr if OpenSSL
+/// fails.
 GENERAL_NAME* general_name(int kind, std::string_view bytes) {
   GENERAL_NAME* name = GENERAL_NAME_new();
   ASN1_STRING* value =
@@ -68,7 +69,7 @@ bool add_name(GENERAL_NAMES* names, int kind, std::string_view bytes) {
   return false;
 }
 
-/// The address as bytes; "" if it is none.
+/// The IP address as raw bytes; "" if `text` is not an address.
 std::string raw_address(const std::string& text) {
   char bytes[sizeof(in6_addr)];
   if (::inet_pton(AF_INET, text.c_str(), bytes) == 1) return {bytes, sizeof(in_addr)};
@@ -76,15 +77,15 @@ std::string raw_address(const std::string& text) {
   return {};
 }
 
-bool add_alternative_names(X509* certificate, const LeafRequest& wish) {
+bool add_alternative_names(X509* certificate, const LeafRequest& request) {
   const NamesPtr names(GENERAL_NAMES_new());
-  for (const std::string& name : wish.names) {
+  for (const std::string& name : request.names) {
     if (!add_name(names.get(), GEN_DNS, name)) return false;
   }
-  for (const std::string& address : wish.addresses) {
+  for (const std::string& address : request.addresses) {
     if (!add_name(names.get(), GEN_IPADD, raw_address(address))) return false;
   }
-  if (!wish.uri.empty() && !add_name(names.get(), GEN_URI, wish.uri)) return false;
+  if (!request.uri.empty() && !add_name(names.get(), GEN_URI, request.uri)) return false;
   return X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, 0) == 1;
 }
 
@@ -125,7 +126,7 @@ Result<CertifiedKey> to_pem(X509* certificate, EVP_PKEY* key) {
   return made;
 }
 
-/// What PEM text is read from; it stays valid meanwhile.
+/// A read-only BIO over `pem`, which must outlive it.
 BioPtr reading(const std::string& pem) {
   return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
 }
@@ -147,7 +148,7 @@ bool is_for_name(X509* certificate, const std::string& name) {
                          nullptr) == 1;
 }
 
-/// Edwards curves hash by themselves, and take no digest.
+/// EdDSA hashes the message itself, so Edwards keys take no digest.
 const EVP_MD* digest_for(const EVP_PKEY* key) {
   const bool is_edwards = EVP_PKEY_is_a(key, "ED25519") == 1 || EVP_PKEY_is_a(key, "ED448") == 1;
   return is_edwards ? nullptr : EVP_sha256();
@@ -164,7 +165,8 @@ Result<Signer> read_signer(const CertifiedKey& pem) {
                                                       refuse_pass_phrase, nullptr))};
   ERR_clear_error();
   if (signer.certificate == nullptr) return refuse("the CA's file has no certificate");
-  if (signer.key == nullptr) return refuse("the CA's key cannot be read: it must be PEM, unlocked");
+  if (signer.key == nullptr)
+    return refuse("the CA's key cannot be read: it must be unencrypted PEM");
   if (X509_check_private_key(signer.certificate.get(), signer.key.get()) != 1) {
     ERR_clear_error();
     return refuse("the CA's key does not belong to its certificate");
@@ -172,7 +174,7 @@ Result<Signer> read_signer(const CertifiedKey& pem) {
   return signer;
 }
 
-/// The first name that the authority may not sign for; "" if there is none.
+/// The first name that the CA may not sign for; "" if there is none.
 std::string forbidden_name(X509* ca, const std::vector<std::string>& names) {
   const ConstraintsPtr constraints(
       static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(ca, NID_name_constraints, nullptr, nullptr)));
@@ -193,9 +195,9 @@ std::string forbidden_name(X509* ca, const std::vector<std::string>& names) {
   return {};
 }
 
-/// Whoever trusts the authority would accept the certificate.
-Result<void> check(X509* certificate, X509* ca, const LeafRequest& wish, Nanos unix_now) {
-  if (const std::string name = forbidden_name(ca, wish.names); !name.empty()) {
+/// Verifies that a peer that trusts the CA would accept the certificate.
+Result<void> check(X509* certificate, X509* ca, const LeafRequest& request, Nanos unix_now) {
+  if (const std::string name = forbidden_name(ca, request.names); !name.empty()) {
     return refuse(
         fmt::format("x509: a root or intermediate certificate is not authorized to sign "
                     "for this name: DNS name \"{}\" is not permitted by any constraint",
@@ -208,7 +210,7 @@ Result<void> check(X509* certificate, X509* ca, const LeafRequest& wish, Nanos u
       X509_STORE_CTX_init(chain.get(), store.get(), certificate, nullptr) != 1) {
     return cannot_make();
   }
-  // The authority may itself be signed by another.
+  // The CA may be an intermediate.
   X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_PARTIAL_CHAIN);
   X509_STORE_CTX_set_time(chain.get(), 0,
                           std::chrono::duration_cast<std::chrono::seconds>(unix_now).count());
@@ -224,15 +226,15 @@ std::string usage_of(CertificateUse use) {
 
 }  // namespace
 
-Result<CertifiedKey> make_ca(const CaRequest& wish, Nanos unix_now) {
+Result<CertifiedKey> make_ca(const CaRequest& request, Nanos unix_now) {
   const KeyPtr key = new_key();
   if (key == nullptr) return cannot_make();
-  const CertificatePtr made = begin_certificate(key.get(), unix_now, unix_now + wish.valid_for);
+  const CertificatePtr made = begin_certificate(key.get(), unix_now, unix_now + request.valid_for);
   X509* raw = made.get();
   if (raw == nullptr) return cannot_make();
   const std::string serial = set_serial(raw);
   const std::string name =
-      wish.common_name.empty() ? "Conclave Agent CA " + serial : wish.common_name;
+      request.common_name.empty() ? "Conclave Agent CA " + serial : request.common_name;
   const auto extend = [raw](int nid, const std::string& value) {
     return add_extension(raw, raw, nid, value);
   };
@@ -242,24 +244,24 @@ Result<CertifiedKey> make_ca(const CaRequest& wish, Nanos unix_now) {
                     extend(NID_basic_constraints, "critical,CA:TRUE") &&
                     extend(NID_subject_key_identifier, "hash") &&
                     extend(NID_authority_key_identifier, "keyid:always") &&
-                    add_uri(raw, wish.uri) && add_constraints(raw, wish.domains) &&
+                    add_uri(raw, request.uri) && add_constraints(raw, request.domains) &&
                     X509_sign(raw, key.get(), EVP_sha256()) > 0;
   return done ? to_pem(raw, key.get()) : cannot_make();
 }
 
-Result<CertifiedKey> make_certificate(const LeafRequest& wish, const CertifiedKey& ca,
+Result<CertifiedKey> make_certificate(const LeafRequest& request, const CertifiedKey& ca,
                                       Nanos unix_now) {
   CONCLAVE_TRY_ASSIGN(const Signer signer, read_signer(ca));
-  for (const std::string& address : wish.addresses) {
+  for (const std::string& address : request.addresses) {
     if (raw_address(address).empty()) {
       return refuse(fmt::format("\"{}\" is not an IP address", address));
     }
   }
-  const bool is_given = !wish.public_key.empty();
-  const KeyPtr key = is_given ? read_public_key(wish.public_key) : new_key();
+  const bool is_given = !request.public_key.empty();
+  const KeyPtr key = is_given ? read_public_key(request.public_key) : new_key();
   if (key == nullptr) return is_given ? refuse("the public key cannot be read") : cannot_make();
   const CertificatePtr made =
-      begin_certificate(key.get(), unix_now - wish.backdated, unix_now + wish.valid_for);
+      begin_certificate(key.get(), unix_now - request.backdated, unix_now + request.valid_for);
   X509* raw = made.get();
   X509* issuer = signer.certificate.get();
   if (raw == nullptr || set_serial(raw).empty()) return cannot_make();
@@ -267,18 +269,18 @@ Result<CertifiedKey> make_certificate(const LeafRequest& wish, const CertifiedKe
     return add_extension(raw, issuer, nid, value);
   };
   const bool done =
-      add_common_name(raw, wish.common_name) &&
+      add_common_name(raw, request.common_name) &&
       X509_set_issuer_name(raw, X509_get_subject_name(issuer)) == 1 &&
       extend(NID_key_usage, "critical,digitalSignature,keyEncipherment") &&
-      (wish.use == CertificateUse::any || extend(NID_ext_key_usage, usage_of(wish.use))) &&
+      (request.use == CertificateUse::any || extend(NID_ext_key_usage, usage_of(request.use))) &&
       extend(NID_basic_constraints, "critical,CA:FALSE") &&
       extend(NID_subject_key_identifier, "hash") &&
       (X509_get0_subject_key_id(issuer) == nullptr ||
        extend(NID_authority_key_identifier, "keyid:always")) &&
-      add_alternative_names(raw, wish) &&
+      add_alternative_names(raw, request) &&
       X509_sign(raw, signer.key.get(), digest_for(signer.key.get())) > 0;
   if (!done) return cannot_make();
-  CONCLAVE_TRY(check(raw, issuer, wish, unix_now));
+  CONCLAVE_TRY(check(raw, issuer, request, unix_now));
   if (is_given) return CertifiedKey{.certificate = pem_of(raw), .key = {}};
   return to_pem(raw, key.get());
 }
@@ -369,19 +371,19 @@ std::string fingerprint_of(const std::string& pem) {
   return digest;
 }
 
-bool fulfils(const std::string& certificate, const LeafRequest& wish, const std::string& ca) {
+bool fulfils(const std::string& certificate, const LeafRequest& request, const std::string& ca) {
   const CertificatePtr leaf = first_certificate(certificate);
   const CertificatePtr issuer = first_certificate(ca);
-  const KeyPtr key = read_public_key(wish.public_key);
+  const KeyPtr key = read_public_key(request.public_key);
   if (leaf == nullptr || issuer == nullptr || key == nullptr) return false;
   X509* raw = leaf.get();
   const bool is_signed = X509_verify(raw, X509_get0_pubkey(issuer.get())) == 1;
   const bool is_its_key = EVP_PKEY_eq(X509_get0_pubkey(raw), key.get()) == 1;
   ERR_clear_error();
   return is_signed && is_its_key &&
-         std::ranges::all_of(wish.names,
+         std::ranges::all_of(request.names,
                              [&](const auto& name) { return is_for_name(raw, name); }) &&
-         std::ranges::all_of(wish.addresses,
+         std::ranges::all_of(request.addresses,
                              [&](const auto& address) { return is_for_address(raw, address); });
 }
 

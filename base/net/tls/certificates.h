@@ -1,7 +1,7 @@
 #pragma once
 
-/// Makes certificate authorities, and certificates that they sign, with keys on P-256. For
-/// `conclave tls` and for the authority that a cluster has itself.
+/// Creates CAs and issues certificates, with P-256 keys. Used by `conclave tls` and by the
+/// cluster's built-in CA.
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace conclave {
 
-/// Both as PEM.
+/// A certificate and its private key, both PEM.
 struct CertifiedKey {
   std::string certificate;
   std::string key;
@@ -23,15 +23,15 @@ struct CertifiedKey {
 
 struct CaRequest {
   std::string common_name;  ///< "" = "Conclave Agent CA" and the serial number.
-  std::string uri;          ///< An alternative name; "" = none.
-  /// It can sign for these DNS domains only; empty = for all.
+  std::string uri;          ///< A URI subject alternative name; "" = none.
+  /// Name constraint: the CA may sign only for these DNS domains; empty = any.
   std::vector<std::string> domains;
   Nanos valid_for{};
 };
 
 enum class CertificateUse : std::uint8_t {
   server_and_client,
-  client_and_server,  ///< The same in the other order.
+  client_and_server,  ///< The same key usages, listed in the opposite order.
   any,
 };
 
@@ -39,26 +39,27 @@ struct LeafRequest {
   std::string common_name;
   std::vector<std::string> names;      ///< DNS names.
   std::vector<std::string> addresses;  ///< IP addresses.
-  std::string uri{};                   ///< One more name; "" = none.
+  std::string uri{};                   ///< A URI subject alternative name; "" = none.
   CertificateUse use = CertificateUse::any;
   Nanos valid_for{};
-  /// It is good from so long ago, for those whose clock is late.
+  /// How far NotBefore is set in the past, for peers whose clock is behind.
   Nanos backdated{};
-  /// PEM; its owner has the private key. "" = a new key is made.
+  /// PEM of the public key to certify; "" = generate a new key pair.
   std::string public_key{};
 };
 
-Result<CertifiedKey> make_ca(const CaRequest& wish, Nanos unix_now);
-/// Errors: the authority cannot be read, its key is another's; it may not sign this, in Go's words.
-Result<CertifiedKey> make_certificate(const LeafRequest& wish, const CertifiedKey& ca,
+Result<CertifiedKey> make_ca(const CaRequest& request, Nanos unix_now);
+/// Issues a certificate. Fails if the CA cannot be read, if its key does not match, or (with Go's
+/// message) if it may not sign this request.
+Result<CertifiedKey> make_certificate(const LeafRequest& request, const CertifiedKey& ca,
                                       Nanos unix_now);
 
-/// A new private key, PEM.
+/// Generates a private key, as PEM.
 Result<std::string> make_key();
-/// Its public half, PEM.
+/// The public key of a private key, both PEM.
 Result<std::string> public_key_of(const std::string& key);
 
-/// What is needed to decide about a certificate, the first one in PEM.
+/// The validity period and node identity of the first certificate in a PEM text.
 struct CertificateFacts {
   Nanos from{};
   Nanos until{};
@@ -66,20 +67,21 @@ struct CertificateFacts {
 };
 Result<CertificateFacts> read_certificate(const std::string& pem);
 
-/// Shows that somebody has the private key (PEM) of a public one. "" if the key cannot be read.
+/// Signs `text` with a PEM private key, to prove possession of it. Returns "" if the key cannot be
+/// read.
 std::string sign(const std::string& key, std::string_view text);
 bool is_signed(const std::string& public_key, std::string_view text, std::string_view signature);
 
-/// Whether one of these authorities (PEM) has signed the first certificate in `pem` for that public
-/// key, whatever the time.
+/// True if the first certificate in `pem` is for `public_key` and signed by a CA in `ca_bundle`
+/// (PEM). The validity period is ignored.
 bool is_issued_by(const std::string& pem, const std::string& ca_bundle,
                   const std::string& public_key);
 
 /// SHA-256 of the first certificate in PEM, 32 raw bytes; "" if there is none.
 std::string fingerprint_of(const std::string& pem);
 
-/// Whether `certificate` says what `wish` would, by that authority (PEM, the first one) and for
-/// that public key, whatever the time.
-bool fulfils(const std::string& certificate, const LeafRequest& wish, const std::string& ca);
+/// True if `certificate` has the names, addresses and public key of `request`, and is signed by the
+/// first CA in `ca` (PEM). The validity period is ignored.
+bool fulfils(const std::string& certificate, const LeafRequest& request, const std::string& ca);
 
 }  // namespace conclave

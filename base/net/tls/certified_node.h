@@ -1,11 +1,11 @@
 #pragma once
 
-/// What a cluster says in the certificates that it makes for its nodes: whom they are for, and when
-/// they were made. It is one alternative name, a URI:
+/// The node identity in certificates that a cluster issues: the node, and the state revision at
+/// issuance. It is encoded as one URI subject alternative name:
 ///
 ///   conclave://node/<node id>/<revision>/<name>
 ///
-/// Other certificates, such as those of `conclave tls`, are for no node in particular.
+/// Other certificates, such as those from `conclave tls`, are not bound to a node.
 
 #include <cstdint>
 #include <optional>
@@ -22,18 +22,18 @@ namespace conclave {
 struct CertifiedNode {
   std::string name;
   std::string id;
-  std::uint64_t revision = 0;  ///< Of the state that the certificate was made from.
+  std::uint64_t revision = 0;  ///< The state revision at which the certificate was issued.
 
   friend bool operator==(const CertifiedNode&, const CertifiedNode&) = default;
 };
 
 /// Characters of the name other than letters, digits, '-', '_' and '.' are percent-encoded.
 std::string node_uri(const CertifiedNode& node);
-/// nullopt: it is no such URI.
+/// Returns nullopt if `uri` is not a node URI.
 std::optional<CertifiedNode> parse_node_uri(std::string_view uri);
 
-/// nullopt: it is for no node in particular. One that claims to be for several, or cannot be read,
-/// is for a node without a name, which nobody is.
+/// Returns nullopt if the certificate is not bound to a node. If it names several nodes or its URI
+/// is malformed, the result has an empty name, which matches no node.
 std::optional<CertifiedNode> certified_node(const x509_st* certificate);
 
 bool is_revoked(const CertifiedNode& node, const std::vector<RevokedCertificates>& revoked);

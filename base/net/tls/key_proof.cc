@@ -36,7 +36,7 @@ bool is_proof(std::string_view given, const std::string& expected) {
          CRYPTO_memcmp(given.data(), expected.data(), expected.size()) == 0;
 }
 
-/// Exactly so many bytes; fewer if the peer closes.
+/// Reads exactly `size` bytes; returns "" if the connection ends first.
 Task<std::string> read_raw(FramedStream* stream, std::size_t size) {
   for (;;) {
     if (const auto bytes = stream->take_raw(size)) co_return std::string(*bytes);
@@ -56,15 +56,15 @@ Task<Result<void>> show_key(std::shared_ptr<FramedStream> stream,
   const std::string answer = co_await read_raw(stream.get(), proof_bytes);
   if (is_proof(answer, proof(*stream, key, called_label))) co_return Result<void>();
   co_return fail(ErrorCode::denied,
-                 "the other side does not accept our `encrypt` key: it has another, or none, "
-                 "or it has refused this node's certificate");
+                 "the other side does not accept our `encrypt` key: it has a different key or "
+                 "none, or it rejected this node's certificate");
 }
 
 Task<Result<void>> ask_for_key(std::shared_ptr<FramedStream> stream,
                                std::shared_ptr<TlsKeyring> keyring) {
   const std::string own_name = keyring->shared().front().identity;
   const std::size_t name_bytes = own_name.size();
-  // A caller without a key begins with its hello and says no more.
+  // A caller without a key sends only its hello, so check the preamble before waiting for more.
   std::string given = co_await read_raw(stream.get(), preamble_bytes);
   if (own_name.starts_with(given)) {
     given += co_await read_raw(stream.get(), name_bytes + proof_bytes - preamble_bytes);
@@ -74,8 +74,9 @@ Task<Result<void>> ask_for_key(std::shared_ptr<FramedStream> stream,
   const auto at = std::ranges::find(keys, name, &TlsKeyring::Shared::identity);
   if (at == keys.end() ||
       !is_proof(std::string_view(given).substr(name_bytes), proof(*stream, *at, caller_label))) {
-    co_return fail(ErrorCode::denied,
-                   "this cluster has `encrypt` set, and the caller has not shown its key");
+    co_return fail(
+        ErrorCode::denied,
+        "this cluster has `encrypt` set, and the caller did not prove that it has the key");
   }
   const std::string answer = proof(*stream, *at, called_label);
   co_return co_await stream->write(answer);

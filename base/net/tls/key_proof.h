@@ -1,7 +1,7 @@
 #pragma once
 
-/// On a connection with certificates both ends show that they have the cluster's key as well
-/// (docs/internals/protocol.md 2.1). What they send is good for this connection only. Internal to
+/// On a connection with certificates, both ends also prove that they have the cluster's `encrypt`
+/// key (docs/internals/protocol.md 2.1). A proof is valid only for this connection. Internal to
 /// base/net.
 
 #include <memory>
@@ -11,11 +11,11 @@
 
 namespace conclave {
 
-/// The caller's side, after the handshake. ErrorCode::denied: the other side has another key, or
-/// none.
+/// The client side of the key proof, run after the handshake. ErrorCode::denied: the peer has a
+/// different key, or none.
 Task<Result<void>> show_key(std::shared_ptr<FramedStream> stream,
                             std::shared_ptr<TlsKeyring> keyring);
-/// The side that was called.
+/// The server side of the key proof.
 Task<Result<void>> ask_for_key(std::shared_ptr<FramedStream> stream,
                                std::shared_ptr<TlsKeyring> keyring);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// How listeners present themselves and whom they let in. Loops share one object, and its files can
-/// be read again while they accept. Any thread.
+/// The TLS context of listeners: their certificate and client verification. All loops share one
+/// object, which can reload its files while they accept connections. Any thread.
 
 #include <memory>
 #include <mutex>
@@ -19,12 +19,12 @@ class ListenerTls {
   /// Reads the files; errors name the one at fault. Without a certificate every handshake fails.
   static Result<std::shared_ptr<ListenerTls>> open(const TlsOptions& options);
 
-  /// Exchanges what new connections begin with; those that are open keep what they have. After an
-  /// error everything is as before.
+  /// Replaces the context for new connections; open ones keep the old one. On error, nothing
+  /// changes.
   Result<void> reload(const TlsOptions& options);
   /// nullptr only if memory runs out.
   TlsContext::Session new_session() const;
-  /// When our own certificate is good, in Unix time.
+  /// The validity period of our own certificate, in Unix time.
   struct Validity {
     Nanos from{};
     Nanos until{};

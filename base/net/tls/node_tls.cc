@@ -34,7 +34,7 @@ Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
   incoming.verify = options.verify_incoming;
   TlsOptions outgoing = options.tls;
   outgoing.verify = options.verify_outgoing;
-  // Agents are called too, by those who join: who may act as a server is asked after the hello.
+  // A joining node may also connect to an agent, so the server name is checked after the hello.
   outgoing.verify_name = false;
   if (outgoing.certificate_file.empty() || outgoing.key_file.empty()) {
     outgoing.certificate_file.clear();
@@ -46,7 +46,7 @@ Result<void> NodeCertificates::reload(const NodeTlsOptions& options) {
   listener_ = std::move(listener);
   caller_ = std::make_unique<TlsContext>(std::move(outgoing));
   if (!is_tighter) return {};
-  for (const auto& told : tightened_) told();
+  for (const auto& callback : tightened_) callback();
   return {};
 }
 

@@ -18,25 +18,27 @@
 
 namespace conclave {
 
-/// Changes affect new connections only.
+/// A node's certificate and trusted CAs. Changes affect new connections only.
 class NodeCertificates {
  public:
-  /// Reads the files, and refuses demands that cannot be met with them, in Consul's words.
+  /// Reads the files. Fails with Consul's messages if the verify settings need a file that is not
+  /// configured.
   static Result<std::shared_ptr<NodeCertificates>> open(const NodeTlsOptions& options);
-  /// For a node that knows no authority yet: calls with TLS and looks at nobody, which the caller
-  /// has to do (DialWish::examine).
+  /// For a node that has no CA yet: it connects with TLS but does not verify the peer, so the
+  /// caller must do that (DialWish::examine).
   static std::shared_ptr<NodeCertificates> of_unauthenticated();
-  /// After an error everything is as before.
+  /// Reloads the files. On error, nothing changes.
   Result<void> reload(const NodeTlsOptions& options);
 
-  /// Called when others are to be looked at from now on and were not before: connections that are
-  /// open may be in the clear, or with anybody.
-  void on_tightened(std::function<void()> told) { tightened_.push_back(std::move(told)); }
+  /// Registers a callback for when verify_outgoing is turned on. Connections that are open at that
+  /// point may be unencrypted or unauthenticated.
+  void on_tightened(std::function<void()> callback) { tightened_.push_back(std::move(callback)); }
 
   const NodeTlsOptions& options() const { return options_; }
-  /// Others are called with TLS if there are authorities to judge them by.
+  /// True if outgoing connections use TLS, which is the case when there are CAs to verify peers
+  /// with.
   bool calls_with_tls() const;
-  /// Callers find a certificate here.
+  /// True if this node has a certificate for incoming connections.
   bool has_certificate() const { return listener_->validity().has_value(); }
 
   const ListenerTls& listener() const { return *listener_; }
@@ -69,7 +71,7 @@ struct NodeTls {
   }
 };
 
-/// Why a node without the certificate of a server may not act as one.
+/// The error message for a node that acts as a server without a server certificate.
 std::string no_server_certificate(const NodeTls& tls);
 
 }  // namespace conclave

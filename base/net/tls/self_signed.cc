@@ -63,7 +63,7 @@ bool show(X509* certificate, SelfSignedRoot& root) {
 
 Result<SelfSignedRoot> make_self_signed_root(const std::string& name, const std::string& uri,
                                              Nanos unix_now) {
-  const auto failed = [] { return fail(ErrorCode::failed, "cannot make a root certificate"); };
+  const auto failed = [] { return fail(ErrorCode::failed, "cannot create a root certificate"); };
   SelfSignedRoot root;
   unsigned char serial[7];  // Always positive in 64 bits.
   if (RAND_bytes(serial, sizeof serial) != 1) return failed();

@@ -20,17 +20,17 @@
 namespace conclave {
 namespace {
 
-/// Most intermediate authorities in a chain; the public web needs two or three.
+/// Maximum intermediate CAs in a chain; the public web needs two or three.
 constexpr int chain_depth_max = 8;
 /// OpenSSL's level 1: no RSA below 1024 bits and no SHA-1, as in Go.
 constexpr int security_level = 1;
-/// TLS before 1.2 signs with SHA-1. Only for those who ask for it.
+/// TLS before 1.2 signs with SHA-1, which needs level 0. Used only if such a version is enabled.
 constexpr int security_level_of_old_versions = 0;
 /// For TLS 1.2, the best first. The list includes what older versions of Go offered, because
 /// checked services are often old.
 constexpr const char* suites_of_go =
     "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA1:kRSA+AESGCM:kRSA+AES+SHA1";
-/// For TLS 1.3, in Go's order. OpenSSL's own begins with the longer key, which takes more time.
+/// TLS 1.3 cipher suites in Go's order. OpenSSL's default prefers AES-256, which is slower.
 constexpr const char* suites_13 =
     "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* groups = "X25519:P-256:P-384:P-521";
@@ -67,7 +67,8 @@ Fault last_fault() {
   return {reason == nullptr ? "unknown reason" : reason};
 }
 
-/// The same for a file that could not be loaded. OpenSSL's reason for most mistakes is "PEM lib".
+/// Like last_fault(), but inspects the file, because OpenSSL reports most mistakes only as "PEM
+/// lib".
 Fault fault_of(const std::string& path, PemKind kind) {
   constexpr std::size_t pem_bytes_max = 1 << 20;
   Fault fault = last_fault();
@@ -81,7 +82,7 @@ std::unexpected<Error> set_up_failed() {
   return fail(ErrorCode::failed, "tls: set-up failed: " + last_fault().reason);
 }
 
-/// "open ca.pem: no such file or directory", as Go says it.
+/// Formats a file error as Go does: "open ca.pem: no such file or directory".
 std::string go_words(const std::string& path, Fault fault) {
   if (!fault.unreadable) return path + ": " + fault.reason;
   if (!fault.reason.empty()) fault.reason[0] = static_cast<char>(std::tolower(fault.reason[0]));
@@ -142,7 +143,7 @@ Result<void> trust(SSL_CTX* context, const TlsOptions& options, TlsSide side) {
   if (!options.ca_file.empty()) return trust_file(context, options.ca_file, side);
   if (!options.ca_path.empty()) return trust_directory(context, options.ca_path, side);
   if (!client) {
-    // The system's authorities would let in everybody with a web site.
+    // Trusting the system's CAs would admit any client with a public web certificate.
     if (options.verify) return refuse("VerifyIncoming set but no CA certificates were provided");
     return {};
   }
@@ -214,21 +215,22 @@ Result<void> offer(SSL_CTX* context, const std::vector<std::string>& protocols) 
   return set_up_failed();
 }
 
-/// Go's rule: of the usages only the extended ones count, in every certificate that lists some.
+/// Checks key usage as Go does: only extended key usages matter, in every certificate of the chain
+/// that lists any.
 bool allows_use(X509_STORE_CTX* chain) {
   const auto* session = static_cast<const SSL*>(
       X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
   const std::uint32_t wanted = SSL_is_server(session) == 1 ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
   const STACK_OF(X509)* certificates = X509_STORE_CTX_get0_chain(chain);
   for (int i = 0; i < sk_X509_num(certificates); ++i) {
-    // All bits are set if it lists none.
+    // All bits are set if the certificate lists no extended key usage.
     const std::uint32_t usages = X509_get_extended_key_usage(sk_X509_value(certificates, i));
     if ((usages & (wanted | XKU_ANYEKU)) == 0) return false;
   }
   return true;
 }
 
-/// Verification as usual, then the usages, and whether the cluster has revoked the certificate.
+/// Runs the standard verification, then checks key usage and the cluster's revocation list.
 int verify_chain(X509_STORE_CTX* chain, void* list) {
   const int good = X509_verify_cert(chain);
   if (good != 1) return good;
@@ -247,7 +249,8 @@ void free_revoked(void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
   delete static_cast<std::vector<RevokedCertificates>*>(list);
 }
 
-/// The list lives as long as the context, which connections share.
+/// Installs verify_chain(). The copied revocation list lives as long as the context, which
+/// connections share.
 bool verify_as_go_does(SSL_CTX* context, const std::vector<RevokedCertificates>& revoked) {
   static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_revoked);
   auto list = std::make_unique<std::vector<RevokedCertificates>>(revoked);
@@ -258,7 +261,7 @@ bool verify_as_go_does(SSL_CTX* context, const std::vector<RevokedCertificates>&
          SSL_CTX_set_purpose(context, X509_PURPOSE_ANY) == 1;
 }
 
-/// The file may come later than the process.
+/// Trusts `also_ca_file` if it exists; it may be created after the process starts.
 Result<void> trust_more(SSL_CTX* context, const TlsOptions& options, TlsSide side) {
   std::error_code unknown;
   const std::string& path = options.also_ca_file;

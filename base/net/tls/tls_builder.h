@@ -1,8 +1,8 @@
 #pragma once
 
-/// Makes what every TLS connection with certificates begins with, for clients and listeners alike:
-/// TLS 1.2 and 1.3 unless told otherwise, with Go's cipher suites and groups; no compression,
-/// renegotiation or resumed sessions. Internal to base/net.
+/// Builds the SSL_CTX for certificate-based connections, for clients and listeners alike: TLS 1.2
+/// and 1.3 by default, with Go's cipher suites and groups; no compression, renegotiation or session
+/// resumption. Internal to base/net.
 
 #include <memory>
 
@@ -15,8 +15,8 @@ using TlsContextPtr = std::unique_ptr<ssl_ctx_st, TlsContext::Release>;
 
 enum class TlsSide : std::uint8_t { client, server };
 
-/// Reads the files. Errors name the one at fault, in the words of Consul's agent (server) or
-/// command line (client).
+/// Reads the files. Errors name the faulty file, worded like those of Consul's agent (server side)
+/// or CLI (client side).
 Result<TlsContextPtr> build_tls_context(const TlsOptions& options, TlsSide side);
 
 }  // namespace conclave

@@ -101,7 +101,7 @@ Result<std::string> decode_encrypt_key(std::string_view base64) {
   if (key->size() != 16 && key->size() != 24 && key->size() != 32) {
     return fail(ErrorCode::bad_request,
                 "Invalid encryption key: key size must be 16, 24 or 32 "
-                "bytes; make one with `conclave keygen`");
+                "bytes; create one with `conclave keygen`");
   }
   return std::move(*key);
 }

@@ -20,12 +20,13 @@ namespace {
 
 constexpr std::size_t record_bytes = SSL3_RT_MAX_PLAIN_LENGTH;
 
-/// Sockets of the process that may keep their buffers: 34 KiB each.
+/// Maximum sockets per process that may keep their buffers (34 KiB each).
 constexpr int keepers_max = 256;
 std::atomic<int> keepers = 0;
 
-/// After a call that moved nothing: 0 = later, nullopt = never again. Unlike SSL_get_error() this
-/// does not depend on the queue of errors, so that nobody has to look at it before each call.
+/// Classifies a call that transferred nothing: 0 = retry later, nullopt = the connection has ended.
+/// Unlike SSL_get_error(), this ignores OpenSSL's error queue, so the queue need not be cleared
+/// before each call.
 std::optional<std::size_t> nothing_moved(const SSL* session) {
   const bool waits = (SSL_want_read(session) && BIO_should_read(SSL_get_rbio(session))) ||
                      (SSL_want_write(session) && BIO_should_write(SSL_get_wbio(session)));
@@ -44,7 +45,7 @@ TlsSocket::Handshake TlsSocket::shake_hands() {
   ERR_clear_error();
   const int done = SSL_do_handshake(session_.get());
   if (done == 1) {
-    // From now on whole records are taken from the socket with one call.
+    // With read-ahead, one system call reads whole records.
     SSL_set_read_ahead(session_.get(), 1);
     return Handshake::done;
   }
@@ -59,7 +60,7 @@ TlsSocket::Handshake TlsSocket::shake_hands() {
 }
 
 bool TlsSocket::was_asked_in_the_clear() const {
-  // A method's name, where TLS has the number of a record's type.
+  // An HTTP request starts with a method name, whereas TLS starts with a record type.
   return !bio_.opening.empty() && bio_.opening[0] >= 'A' && bio_.opening[0] <= 'Z';
 }
 
@@ -73,7 +74,7 @@ std::string TlsSocket::peer_subject() const {
   const X509* certificate = SSL_get0_peer_certificate(session_.get());
   if (certificate == nullptr) return {};
   const std::unique_ptr<BIO, decltype(&BIO_free)> out(BIO_new(BIO_s_mem()), &BIO_free);
-  // Letters beyond ASCII stay readable.
+  // Do not escape non-ASCII characters.
   constexpr unsigned long form =
       XN_FLAG_RFC2253 & ~static_cast<unsigned long>(ASN1_STRFLGS_ESC_MSB);
   if (!out || X509_NAME_print_ex(out.get(), X509_get_subject_name(certificate), 0, form) < 0) {
@@ -88,7 +89,7 @@ TlsSocket::~TlsSocket() {
   if (keeps_buffers_) --keepers;
 }
 
-/// A few more than the limit do no harm.
+/// The limit check is racy, but exceeding the limit slightly does no harm.
 void TlsSocket::keep_buffers() {
   if (keeps_buffers_ || keepers.load(std::memory_order_relaxed) >= keepers_max) return;
   keeps_buffers_ = true;
@@ -97,7 +98,7 @@ void TlsSocket::keep_buffers() {
 }
 
 void TlsSocket::rest() {
-  // Half a record in them is still needed.
+  // OpenSSL refuses to free buffers that hold a partial record.
   if (!keeps_buffers_ || SSL_free_buffers(session_.get()) == 0) return;
   keeps_buffers_ = false;
   --keepers;
@@ -117,7 +118,7 @@ std::optional<std::size_t> TlsSocket::read(std::span<char> into) {
     if (done <= 0) {
       const std::optional<std::size_t> none = nothing_moved(session_.get());
       if (total == 0) return none;
-      // What has come counts first; the end is found again by the next call.
+      // Return the data read so far; the next call detects the close again.
       has_more_ = !none;
       break;
     }

@@ -1,9 +1,9 @@
 #pragma once
 
-/// TLS on a connected non-blocking socket, for owners that wait by themselves: nothing here waits.
-/// Once a call has moved nothing, call it again with the same bytes when the socket is ready.
-/// OpenSSL's own buffers exist only while a record is incomplete, except those of a few sockets in
-/// use, which save the time to make them for each record. Loop thread only.
+/// TLS on a connected non-blocking socket. No call blocks; the owner waits for readiness. If a call
+/// transfers nothing, repeat it with the same bytes when the socket is ready. OpenSSL's buffers
+/// exist only while a record is incomplete, except on a limited number of active sockets, which
+/// keep them to avoid an allocation per record. Loop thread only.
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace conclave {
 
 class TlsSocket {
  public:
-  /// The socket stays its owner's, who does not use this object after closing it.
+  /// The caller still owns the socket, and must not use this object after closing it.
   TlsSocket(TlsContext::Session session, int descriptor);
   ~TlsSocket();
   TlsSocket(const TlsSocket&) = delete;
@@ -26,24 +26,25 @@ class TlsSocket {
 
   enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, failed };
   Handshake shake_hands();
-  /// The handshake failed because the client began in the clear, as with http:// to this port.
+  /// True if the handshake failed because the client sent plaintext, such as http:// to this port.
   bool was_asked_in_the_clear() const;
-  /// The handshake failed for another reason: "remote error: tls: bad certificate".
+  /// The reason for any other handshake failure: "remote error: tls: bad certificate".
   std::string failure() const;
-  /// Subject of the client's certificate, which the handshake has verified, as RFC 2253 writes it:
-  /// "CN=web,O=shop"; "" = it has shown none.
+  /// Subject of the client's verified certificate in RFC 2253 format: "CN=web,O=shop"; "" = no
+  /// certificate.
   std::string peer_subject() const;
 
-  /// How many bytes were there; 0: none yet. nullopt: the connection has ended. `into` has room for
-  /// a record (16 KiB).
+  /// Returns the bytes read; 0 = would block; nullopt = the connection has ended. `into` must have
+  /// room for a record (16 KiB).
   std::optional<std::size_t> read(std::span<char> into);
-  /// Another read() is worthwhile now, whatever the socket says.
+  /// True if read() may return more data even though the socket is not readable.
   bool has_more() const { return has_more_; }
-  /// How many bytes of the two were taken; 0: none yet. nullopt: the connection has ended.
+  /// Writes both buffers. Returns the bytes written; 0 = would block; nullopt = the connection has
+  /// ended.
   std::optional<std::size_t> write(std::string_view first, std::string_view second);
-  /// It is not in use for now: gives its buffers back.
+  /// Releases the buffers of an idle connection.
   void rest();
-  /// TLS's closing message, if it can be sent at once.
+  /// Sends close_notify, if that is possible without blocking.
   void say_goodbye();
 
  private:

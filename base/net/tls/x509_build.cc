@@ -12,7 +12,7 @@
 namespace conclave {
 namespace {
 
-constexpr long x509_version_3 = 2;  // It counts from 0.
+constexpr long x509_version_3 = 2;  // X.509 version numbers are zero-based.
 
 std::time_t seconds_of(Nanos unix_time) {
   return std::chrono::duration_cast<std::chrono::seconds>(unix_time).count();

@@ -1,6 +1,6 @@
 #pragma once
 
-/// What certificates are put together from. Internal to base/net.
+/// Helpers for building X.509 certificates. Internal to base/net.
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -22,8 +22,8 @@ CertificatePtr begin_certificate(EVP_PKEY* key, Nanos from, Nanos until);
 CertificatePtr first_certificate(const std::string& pem);
 /// Adds the subject's common name.
 bool add_common_name(X509* certificate, const std::string& name);
-/// `value` as in OpenSSL's configuration files; only for words of our own, because it has commas
-/// and colons with a meaning.
+/// `value` uses OpenSSL's configuration syntax, in which commas and colons are special, so it must
+/// never contain user input.
 bool add_extension(X509* certificate, X509* issuer, int nid, const std::string& value);
 std::string bytes_of(BIO* memory);
 /// "" if OpenSSL fails.
