@@ -8,8 +8,8 @@
 namespace conclave::agent {
 namespace {
 
-/// All of ours but the one that clients have.
-bool is_of_nodes(const api::Header& header) {
+/// True for every x-conclave-* header except the request ID, which clients may set.
+bool is_internal_header(const api::Header& header) {
   return header.name.starts_with("x-conclave-") && header.name != "x-conclave-request-id";
 }
 
@@ -27,12 +27,13 @@ void DefaultToken::give_to(api::Request& request) const {
 }
 
 Task<api::Response> DefaultToken::handle(api::Request request) {
-  std::erase_if(request.headers, is_of_nodes);
+  std::erase_if(request.headers, is_internal_header);
   if (is_for(request)) give_to(request);
   return next_.handle(std::move(request));
 }
 
-/// Who may send a large body is decided before it arrives.
+/// Adds the default token here too, because permission to send a large body is checked before the
+/// body arrives.
 std::shared_ptr<api::BodySink> DefaultToken::body_sink(const api::Request& head) const {
   if (!is_for(head)) return next_.body_sink(head);
   api::Request with_token = head;

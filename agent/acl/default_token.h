@@ -1,8 +1,8 @@
 #pragma once
 
-/// What clients' requests pass first: they lose what only nodes may say of a request that they pass
-/// on, such as whose agent was asked, and those without a token get the agent's default one,
-/// whoever answers them. One per loop that serves HTTP.
+/// The first handler of every client request. It strips the internal headers that only nodes may
+/// set when they forward a request, and adds the agent's default token to a request that has none,
+/// whichever node handles it. One per HTTP loop.
 
 #include <memory>
 

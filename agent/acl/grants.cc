@@ -20,18 +20,18 @@ namespace conclave::agent {
 namespace {
 
 constexpr std::string_view grant_path = "/v1/internal/acl/grant";
-/// While servers are away, they are asked again after this; until then nobody waits for them.
-constexpr Nanos ask_again_after = std::chrono::seconds(5);
+/// Retry interval while no server is reachable. In between, requests use the cached grant.
+constexpr Nanos grant_retry_interval = std::chrono::seconds(5);
 
-/// As servers write it.
-struct GrantAnswer {
+/// The JSON body of a server's grant response.
+struct GrantResponse {
   std::string accessor_id;
   std::vector<std::string> rules;
   std::string default_policy;
-  std::string expiration_time;  ///< RFC 3339, UTC; "" = it does not end.
+  std::string expiration_time;  ///< RFC 3339, UTC; "" = never expires.
 
   static constexpr auto fields() {
-    using A = GrantAnswer;
+    using A = GrantResponse;
     return api::FieldTable{api::field(0, "AccessorID", &A::accessor_id),
                            api::field(0, "Rules", &A::rules),
                            api::field(0, "DefaultPolicy", &A::default_policy),
@@ -39,7 +39,7 @@ struct GrantAnswer {
   }
 };
 
-/// "2026-03-01T10:00:00Z", with or without a fraction of the second.
+/// Parses "2026-03-01T10:00:00Z", with or without fractional seconds.
 Result<Nanos> read_utc(std::string_view text) {
   int parts[6] = {};
   constexpr std::string_view form = "0000-00-00T00:00:00";
@@ -56,7 +56,8 @@ Result<Nanos> read_utc(std::string_view text) {
   const std::chrono::year_month_day day{std::chrono::year(parts[0]),
                                         std::chrono::month(static_cast<unsigned>(parts[1])),
                                         std::chrono::day(static_cast<unsigned>(parts[2]))};
-  if (!good || !day.ok()) return fail(ErrorCode::corrupt, "a grant ends at no readable time");
+  if (!good || !day.ok())
+    return fail(ErrorCode::corrupt, "the token's expiration time cannot be parsed");
   return Nanos(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(parts[3]) +
                std::chrono::minutes(parts[4]) + std::chrono::seconds(parts[5]));
 }
@@ -74,7 +75,8 @@ api::SharedGrant make_grant(std::string accessor_id, const std::vector<api::Rule
       api::Grant{.accessor_id = std::move(accessor_id), .permissions = {rules, api::Level::deny}});
 }
 
-/// As in Consul: everything at this agent, and reading all nodes.
+/// The recovery token's permissions, as in Consul: write access to this agent and read access to
+/// all nodes.
 api::SharedGrant recovery_grant(const std::string& node) {
   return make_grant("agent-recovery:" + node, {{.resource = api::Resource::agent,
                                                 .is_prefix = false,
@@ -93,7 +95,7 @@ bool is_denied(const Result<api::SharedGrant>& grant) {
 }  // namespace
 
 Result<api::SharedGrant> read_grant(const std::string& json) {
-  CONCLAVE_TRY_ASSIGN(const auto answer, api::decode_body<GrantAnswer>(json));
+  CONCLAVE_TRY_ASSIGN(const auto answer, api::decode_body<GrantResponse>(json));
   std::vector<api::Rule> rules;
   for (const std::string& text : answer.rules) {
     CONCLAVE_TRY_ASSIGN(std::vector<api::Rule> more, api::parse_rules(text));
@@ -117,23 +119,23 @@ Grants::Grants(Loop& loop, const Clock& clock, api::Upstream& upstream, OwnToken
 void Grants::reconfigure(GrantOptions options) {
   options_ = std::move(options);
   recovery_ = recovery_grant(options_.node);
-  for (auto& [key, kept] : kept_) kept.good_until = Nanos{};
+  for (auto& [key, cached] : cache_) cached.good_until = Nanos{};
 }
 
 Task<Result<api::SharedGrant>> Grants::of(std::string secret) {
   if (!is_on()) co_return api::unlimited_grant();
   if (tokens_.is_recovery(secret)) co_return recovery_;
   std::string key = sha256(secret);
-  const auto kept = kept_.find(key);
-  const bool is_good = kept != kept_.end() && clock_.boot_now() < kept->second.good_until;
-  const bool may_wait = kept != kept_.end() && options_.down == DownPolicy::async_cache;
+  const auto cached = cache_.find(key);
+  const bool is_good = cached != cache_.end() && clock_.boot_now() < cached->second.good_until;
+  const bool may_wait = cached != cache_.end() && options_.down == DownPolicy::async_cache;
   if (!is_good && !may_wait) {
-    Result<api::SharedGrant> told = co_await refresh(std::move(secret), std::move(key));
-    co_return told;
+    Result<api::SharedGrant> resolved = co_await refresh(std::move(secret), std::move(key));
+    co_return resolved;
   }
-  const api::SharedGrant grant = kept->second.grant;
+  const api::SharedGrant grant = cached->second.grant;
   if (!is_good) {
-    kept->second.good_until = clock_.boot_now() + ask_again_after;
+    cached->second.good_until = clock_.boot_now() + grant_retry_interval;
     loop_.spawn("grant", refresh_later(std::move(secret), std::move(key)));
   }
   if (clock_.wall_now() >= grant->expires_at) co_return fail(ErrorCode::denied, "ACL not found");
@@ -145,23 +147,24 @@ Task<void> Grants::refresh_later(std::string secret, std::string key) {
 }
 
 Task<Result<api::SharedGrant>> Grants::refresh(std::string secret, std::string key) {
-  Result<api::SharedGrant> told = co_await ask(std::move(secret));
-  if (told) {
-    keep(key, *told);
-  } else if (is_denied(told)) {
-    kept_.erase(key);
+  Result<api::SharedGrant> resolved = co_await ask(std::move(secret));
+  if (resolved) {
+    keep(key, *resolved);
+  } else if (is_denied(resolved)) {
+    cache_.erase(key);
   } else {
-    told = without_servers(key, told.error());
+    resolved = without_servers(key, resolved.error());
   }
-  co_return told;
+  co_return resolved;
 }
 
-/// Any server knows most tokens, also one without a leader; it may not have heard of the latest.
+/// Tries a stale read first, which works without a leader. If the token is not found, asks the
+/// leader, because the token may be new.
 Task<Result<api::SharedGrant>> Grants::ask(std::string secret) {
-  Result<api::SharedGrant> told = co_await ask_once(secret, std::string(grant_path) + "?stale");
-  if (!is_denied(told)) co_return told;
+  Result<api::SharedGrant> resolved = co_await ask_once(secret, std::string(grant_path) + "?stale");
+  if (!is_denied(resolved)) co_return resolved;
   Result<api::SharedGrant> latest = co_await ask_once(std::move(secret), std::string(grant_path));
-  co_return latest || is_denied(latest) ? std::move(latest) : std::move(told);
+  co_return latest || is_denied(latest) ? std::move(latest) : std::move(resolved);
 }
 
 Task<Result<api::SharedGrant>> Grants::ask_once(std::string secret, std::string target) {
@@ -175,32 +178,32 @@ Task<Result<api::SharedGrant>> Grants::ask_once(std::string secret, std::string 
   api::Response response = co_await upstream_.call(std::move(request));
   std::string text = text_body(response);
   if (response.status == 200) co_return read_grant(text);
-  // Without access control at the servers there is nothing to decide by.
+  // 401 means that access control is off on the servers, so everything is allowed.
   if (response.status == 401) co_return api::unlimited_grant();
   co_return fail(response.status == 403 ? ErrorCode::denied : ErrorCode::failed, std::move(text));
 }
 
 void Grants::keep(const std::string& key, const api::SharedGrant& grant) {
-  if (kept_.size() >= kept_max && !kept_.contains(key)) {
-    kept_.erase(std::ranges::min_element(
-        kept_, {}, [](const auto& entry) { return entry.second.good_until; }));
+  if (cache_.size() >= cache_entries_max && !cache_.contains(key)) {
+    cache_.erase(std::ranges::min_element(
+        cache_, {}, [](const auto& entry) { return entry.second.good_until; }));
   }
-  kept_[key] = {grant, clock_.boot_now() + options_.keep};
+  cache_[key] = {grant, clock_.boot_now() + options_.keep};
 }
 
 api::SharedGrant Grants::without_servers(const std::string& key, const Error& error) {
-  if (said_.is_new("down", clock_.boot_now())) {
-    log_warn("agent", "No server says what tokens grant, so acl.down_policy decides: {}",
+  if (warnings_.is_new("down", clock_.boot_now())) {
+    log_warn("agent", "Cannot resolve tokens at any server; applying acl.down_policy: {}",
              error.message);
   }
   if (options_.down == DownPolicy::allow) return api::unlimited_grant();
-  const auto kept = kept_.find(key);
-  if (options_.down == DownPolicy::deny || kept == kept_.end() ||
-      clock_.wall_now() >= kept->second.grant->expires_at) {
+  const auto cached = cache_.find(key);
+  if (options_.down == DownPolicy::deny || cached == cache_.end() ||
+      clock_.wall_now() >= cached->second.grant->expires_at) {
     return make_grant("primary-dc-down", {});
   }
-  kept->second.good_until = clock_.boot_now() + ask_again_after;
-  return kept->second.grant;
+  cached->second.good_until = clock_.boot_now() + grant_retry_interval;
+  return cached->second.grant;
 }
 
 }  // namespace conclave::agent

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What tokens grant at this agent. A server says it, from the rows that it has; the agent keeps it
-/// for a while, and goes on with it while no server answers. Agent loop.
+/// The agent's token cache: the permissions that each token grants. A server resolves a token; the
+/// agent caches the result for a while and keeps using it while no server responds. Agent loop.
 
 #include <cstddef>
 #include <map>
@@ -21,9 +21,9 @@
 namespace conclave::agent {
 
 struct GrantOptions {
-  std::string node;  ///< This agent's, for what its recovery token grants.
+  std::string node;  ///< This agent's node name; the recovery token's permissions apply to it.
   DownPolicy down = DownPolicy::extend_cache;
-  /// How long an answer of a server is good. 0 on servers, which need not ask anybody else.
+  /// TTL of a cached grant. 0 on servers, which resolve tokens locally.
   Nanos keep{std::chrono::seconds(30)};
 };
 
@@ -33,21 +33,21 @@ class Grants {
   Grants(Loop& loop, const Clock& clock, api::Upstream& upstream, OwnTokens& tokens,
          GrantOptions options);
 
-  /// False: everybody may do everything.
+  /// False if access control is off, so every request is allowed.
   bool is_on() const { return tokens_.is_on(); }
   OwnTokens& tokens() { return tokens_; }
-  /// What tokens grant is asked again, because access control itself may be another.
+  /// Marks all cached grants as stale, because the ACL settings may have changed.
   void reconfigure(GrantOptions options);
 
-  /// What the token with this secret grants; "" = the anonymous token. ErrorCode::denied `ACL not
-  /// found` for a secret that nobody has.
+  /// Resolves the token with this secret; "" = the anonymous token. Fails with ErrorCode::denied
+  /// (`ACL not found`) for an unknown secret.
   Task<Result<api::SharedGrant>> of(std::string secret);
 
-  /// So many tokens are remembered; beyond that the one that was asked about longest ago goes.
-  static constexpr std::size_t kept_max = 4'096;
+  /// Maximum cached tokens; beyond that, the least recently refreshed one is evicted.
+  static constexpr std::size_t cache_entries_max = 4'096;
 
  private:
-  struct Kept {
+  struct CacheEntry {
     api::SharedGrant grant;
     Nanos good_until{};  ///< Boot time.
   };
@@ -65,11 +65,11 @@ class Grants {
   OwnTokens& tokens_;
   GrantOptions options_;
   api::SharedGrant recovery_;
-  std::map<std::string, Kept> kept_;  ///< By the hash of the secret.
-  Repeats said_;
+  std::map<std::string, CacheEntry> cache_;  ///< Keyed by the hash of the secret.
+  Repeats warnings_;
 };
 
-/// The answer of GET /v1/internal/acl/grant as a Grant.
+/// Parses the response of GET /v1/internal/acl/grant.
 Result<api::SharedGrant> read_grant(const std::string& json);
 
 }  // namespace conclave::agent

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Access control as the configuration describes it: the acl.* keys.
+/// Access control settings: the acl.* configuration keys.
 
 #include <cstdint>
 #include <map>
@@ -10,29 +10,29 @@
 
 namespace conclave::agent {
 
-/// What an agent needs a token of its own for; acl.tokens.*.
+/// The purposes for which an agent has its own tokens (acl.tokens.*).
 enum class TokenUse : std::uint8_t {
-  initial_management,  ///< The first token of a new cluster, which may do everything.
+  initial_management,  ///< The first token of a new cluster; has all permissions.
   standard,            ///< `default`: requests without a token.
-  agent,               ///< What the agent itself writes and reads, such as its node.
-  agent_recovery,      ///< The agent's own endpoints while no server can be reached.
+  agent,               ///< For the agent's own reads and writes, such as its node registration.
+  agent_recovery,      ///< For the agent's own endpoints while no server is reachable.
   dns,
   replication,
-  config_files,  ///< Services and checks of configuration files that have none.
-  /// Given to this node by its cluster: for its node, and for services that were here before there
-  /// was access control. Clients never get it.
+  config_files,  ///< For services and checks in configuration files that have no token.
+  /// Issued to this node by the cluster. Used for the node itself, and for services registered
+  /// before access control was enabled. Never used for client requests.
   own,
 };
 
-/// Secrets by what they are for. Those that are not set are absent.
+/// Token secrets by purpose. Unset tokens are absent.
 using Secrets = std::map<TokenUse, std::string>;
 
-/// What is allowed while no server can say what a token grants.
+/// How tokens are treated while no server can resolve them (acl.down_policy).
 enum class DownPolicy : std::uint8_t {
   allow,
   deny,
-  extend_cache,  ///< What it granted before.
-  async_cache    ///< The same; and servers are asked again behind the caller's back.
+  extend_cache,  ///< Keep using the cached grant.
+  async_cache    ///< Like extend_cache, but stale grants are refreshed in the background.
 };
 
 struct AccessOptions {

@@ -18,7 +18,7 @@ struct NamedUse {
   TokenUse use;
 };
 
-/// The first name of each use is the one in the file.
+/// The token file uses the first name listed for each purpose.
 constexpr NamedUse named_uses[] = {
     {"default", TokenUse::standard},
     {"agent", TokenUse::agent},
@@ -45,18 +45,18 @@ std::optional<TokenUse> token_use_named(std::string_view name) {
 OwnTokens::OwnTokens(const AccessOptions& options, std::string file)
     : file_(std::move(file)),
       is_on_(options.enabled),
-      is_kept_(options.token_persistence),
+      is_persisted_(options.token_persistence),
       configured_(options.tokens) {}
 
 Result<void> OwnTokens::load() {
   const std::lock_guard lock(mutex_);
-  return read_kept();
+  return read_persisted();
 }
 
-Result<void> OwnTokens::read_kept() {
-  if (file_.empty() || !is_kept_ || !path_exists(file_)) return {};
+Result<void> OwnTokens::read_persisted() {
+  if (file_.empty() || !is_persisted_ || !path_exists(file_)) return {};
   CONCLAVE_TRY_ASSIGN(const std::string text, read_file(file_, tokens_file_bytes_max));
-  // Errors of the parser could quote what they found.
+  // The parser's error is discarded, because it could quote a secret.
   const auto json = api::parse_json_file(text);
   std::map<std::string, std::string> tokens;
   if (!json || !api::read_json(*json, tokens)) {
@@ -72,9 +72,9 @@ Result<void> OwnTokens::reconfigure(const AccessOptions& options) {
   const std::lock_guard lock(mutex_);
   configured_ = options.tokens;
   is_on_.store(options.enabled, std::memory_order_relaxed);
-  const bool was_kept = std::exchange(is_kept_, options.token_persistence);
-  if (was_kept || !is_kept_) return {};
-  CONCLAVE_TRY(read_kept());
+  const bool was_persisted = std::exchange(is_persisted_, options.token_persistence);
+  if (was_persisted || !is_persisted_) return {};
+  CONCLAVE_TRY(read_persisted());
   return set_.empty() ? Result<void>() : save();
 }
 
@@ -96,7 +96,7 @@ bool OwnTokens::is_recovery(std::string_view secret) const {
   if (!is_on() || secret.empty()) return false;
   const std::lock_guard lock(mutex_);
   const std::string recovery = find(TokenUse::agent_recovery);
-  // Hashes: how long it takes says nothing about the secret.
+  // Compares hashes so that the timing reveals nothing about the secret.
   return !recovery.empty() && sha256(recovery) == sha256(secret);
 }
 
@@ -107,7 +107,7 @@ Result<void> OwnTokens::set(TokenUse use, std::string secret) {
 }
 
 Result<void> OwnTokens::save() const {
-  if (file_.empty() || !is_kept_) return {};
+  if (file_.empty() || !is_persisted_) return {};
   std::map<std::string, std::string> tokens;
   for (const auto& [use, secret] : set_) {
     const auto* at = std::ranges::find(named_uses, use, &NamedUse::use);

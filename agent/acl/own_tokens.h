@@ -1,7 +1,6 @@
 #pragma once
 
-/// The tokens that this agent uses for its own purposes: those of the configuration, and before
-/// them those that were set over HTTP. Any thread.
+/// The agent's own tokens. Tokens set over HTTP take precedence over configured ones. Any thread.
 
 #include <atomic>
 #include <mutex>
@@ -16,41 +15,41 @@ namespace conclave::agent {
 
 class OwnTokens {
  public:
-  /// `file` keeps what is set over HTTP, if acl.enable_token_persistence says so; "" = nothing is
-  /// kept (docs/internals/formats.md 1.6).
+  /// Tokens set over HTTP are persisted in `file` if acl.enable_token_persistence is on; "" = never
+  /// persist (docs/internals/formats.md 1.6).
   OwnTokens(const AccessOptions& options, std::string file);
 
-  /// Reads the file. An error names it.
+  /// Reads the persisted tokens. Errors include the file name.
   Result<void> load();
-  /// Takes a new configuration. What was set over HTTP goes on being used. An error as of load() or
-  /// set(), if tokens are kept from now on; the rest counts nevertheless.
+  /// Applies a new configuration; tokens set over HTTP stay in use. If it turns persistence on,
+  /// this can fail like load() or set(), but the rest of the configuration still takes effect.
   Result<void> reconfigure(const AccessOptions& options);
 
-  /// False: there is no access control, and nobody needs a token.
+  /// False if access control is off, so no request needs a token.
   bool is_on() const { return is_on_.load(std::memory_order_relaxed); }
-  /// The secret for that use, or else `default`; "" = none, or no access control. TokenUse::own
-  /// stands in for `agent`, and nothing stands in for it.
+  /// The secret for `use`, falling back to the default token; "" = none, or access control is off.
+  /// `agent` falls back to TokenUse::own first. TokenUse::own has no fallback.
   std::string secret_for(TokenUse use) const;
-  /// True for the token that works without servers.
+  /// True for the agent recovery token, which works without servers.
   bool is_recovery(std::string_view secret) const;
 
-  /// "" = none from now on. An error if it could not be kept for the next start.
+  /// Sets a token; "" clears it. Fails if the change cannot be persisted.
   Result<void> set(TokenUse use, std::string secret);
 
  private:
   std::string find(TokenUse use) const;
-  Result<void> read_kept();
+  Result<void> read_persisted();
   Result<void> save() const;
 
   const std::string file_;
   std::atomic<bool> is_on_;
-  mutable std::mutex mutex_;  ///< For all below.
-  bool is_kept_;
+  mutable std::mutex mutex_;  ///< Guards the members below.
+  bool is_persisted_;
   Secrets configured_;
-  Secrets set_;  ///< Over HTTP.
+  Secrets set_;  ///< Tokens set over HTTP.
 };
 
-/// What a name in /v1/agent/token/<name> means: those of acl.tokens.*, and Consul's older ones.
+/// Parses <name> in /v1/agent/token/<name>: an acl.tokens.* key or one of Consul's legacy names.
 std::optional<TokenUse> token_use_named(std::string_view name);
 
 }  // namespace conclave::agent

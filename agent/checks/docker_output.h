@@ -1,6 +1,6 @@
 #pragma once
 
-/// The Docker engine's address and the stream in which it sends the output of a command.
+/// Finds the Docker engine's address and decodes the stream that carries a command's output.
 
 #include <cstdint>
 #include <string>
@@ -12,24 +12,24 @@ namespace conclave::agent {
 /// default socket.
 std::string docker_engine();
 
-/// Collects the end of the output from the engine's frames: 1 byte for the stream, 3 zero bytes,
-/// the length in 4 bytes (big-endian), then the output. A stream without frames is taken as it is,
-/// and so is an incomplete last frame.
+/// Collects the tail of the output from the engine's frames: 1 byte for the stream, 3 zero bytes, a
+/// 4-byte big-endian length, then the output. An unframed stream or an incomplete last frame is
+/// treated as plain output.
 class DockerOutput {
  public:
   explicit DockerOutput(std::uint64_t kept_max) : kept_max_(kept_max) {}
   void take(std::string_view bytes);
-  /// The text to show, in the form used for scripts.
+  /// The check output, formatted like that of a script check.
   std::string text() const;
 
  private:
   void keep(std::string_view output);
 
   const std::uint64_t kept_max_;
-  std::string head_;        ///< The received part of the next frame's head.
+  std::string head_;        ///< The part of the next frame header received so far.
   std::uint64_t left_ = 0;  ///< Bytes missing from the current frame.
   bool plain_ = false;      ///< The stream has no frames.
-  std::string tail_;        ///< At most twice kept_max_, so that it is seldom cut.
+  std::string tail_;        ///< Grows to twice kept_max_, so that it is rarely trimmed.
   std::uint64_t size_ = 0;
 };
 

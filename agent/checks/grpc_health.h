@@ -13,7 +13,7 @@ namespace conclave::agent {
 /// HealthCheckRequest{service} in gRPC's frame.
 std::string health_request(std::string_view service);
 
-/// Succeeds if the answer is SERVING. Errors are worded as in Go's gRPC: `rpc error: code =
+/// Succeeds if the status is SERVING. Errors are worded as in Go's gRPC: `rpc error: code =
 /// NotFound desc = unknown service web`.
 Result<void> judge_health(const api::Http2Response& response);
 

@@ -1,8 +1,9 @@
 #pragma once
 
-/// How a check of each type is run once. A probe runs on `loop` and resumes there. Any error makes
-/// the check critical and becomes its output, worded as in Go. Probes over TCP refuse to connect to
-/// the metadata services of clouds, because whoever may register a check can choose its target.
+/// Probes: one run of a check, for each check type. A probe runs on `loop` and resumes there. Any
+/// error makes the check critical and becomes its output, worded as in Go. TCP-based probes refuse
+/// to connect to cloud metadata services, because any client that may register a check can choose
+/// its target.
 
 #include <chrono>
 #include <cstdint>
@@ -22,7 +23,7 @@
 
 namespace conclave::agent {
 
-/// How long a probe may take if its check does not say.
+/// Default timeouts for checks that set none.
 inline constexpr Nanos network_timeout = std::chrono::seconds(10);
 inline constexpr Nanos program_timeout = std::chrono::seconds(30);
 inline Nanos timeout_of(const api::CheckDefinition& check, Nanos otherwise) {
@@ -44,8 +45,8 @@ Task<CheckResult> probe_http(Loop& loop, std::shared_ptr<const api::CheckDefinit
 Task<CheckResult> probe_tcp(Loop& loop, std::shared_ptr<const api::CheckDefinition> check,
                             std::shared_ptr<TlsContext> tls);
 
-/// Sends an empty datagram. Passing after an answer, or after silence for the timeout (10 s by
-/// default); critical after an error, which means that nothing listens there.
+/// Sends an empty datagram. Passing after a reply, or after silence until the timeout (10 s by
+/// default); critical after an error, which means that the port is closed.
 Task<CheckResult> probe_udp(Loop& loop, api::CheckDefinition check);
 
 /// Calls grpc.health.v1.Health/Check; passing if the answer is SERVING. The check's target is
@@ -63,7 +64,8 @@ bool h2ping_uses_tls(const api::CheckDefinition& check);
 /// bytes of its output. After the timeout (30 s by default) its process group is killed.
 Task<CheckResult> probe_script(Loop& loop, api::CheckDefinition check, std::uint64_t output_max);
 
-/// Runs a command in a container and judges it like a script. `engine`: see docker_engine().
+/// Runs a command in a container; the result is interpreted as for a script check. `engine`: see
+/// docker_engine().
 Task<CheckResult> probe_docker(Loop& loop, api::CheckDefinition check, std::uint64_t output_max,
                                std::string engine);
 
@@ -71,11 +73,12 @@ Task<CheckResult> probe_docker(Loop& loop, api::CheckDefinition check, std::uint
 /// timeout (30 s by default).
 Task<CheckResult> probe_os_service(Loop& loop, api::CheckDefinition check,
                                    std::string systemctl = "systemctl");
-/// Judges the output of `systemctl show` for LoadState, ActiveState, SubState and NRestarts.
+/// Derives the check result from the output of `systemctl show` for LoadState, ActiveState,
+/// SubState and NRestarts.
 CheckResult judge_unit(std::string_view service, std::string_view properties);
 
-/// What the catalog has about a node, as the check's token may see it; the composition root
-/// connects it to the servers.
+/// Reads a node's catalog entries with the check's token. The composition root connects it to the
+/// servers.
 using NodeLookup = std::function<Task<Result<CatalogImage>>(std::string node, std::string token)>;
 
 /// True if the aliased service or node is this agent's own.

@@ -1,8 +1,8 @@
 #pragma once
 
 /// The source of the data that DNS serves: a server reads its own state (daemon/dns), an agent asks
-/// a server (link_directory.h). DNS keeps the findings in views (agent/dns/dns_cache.h) until the
-/// directory reports a change. Everything here runs on the DNS loop.
+/// a server (link_directory.h). DNS caches the findings (agent/dns/dns_cache.h) until the directory
+/// reports a change. Everything here runs on the DNS loop.
 
 #include <compare>
 #include <cstdint>

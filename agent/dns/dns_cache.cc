@@ -11,10 +11,11 @@ DnsCache::DnsCache(Loop& loop, const Clock& clock, Directory& directory, ViewLim
       clock_(clock),
       directory_(directory),
       limits_(limits),
-      kept_(metrics.gauge("consul.dns.views", "Subjects that DNS can answer from memory")),
-      looked_(metrics.counter("consul.dns.lookups", "Subjects that DNS had to look up")),
+      kept_(metrics.gauge("consul.dns.views", "Entries in the DNS cache")),
+      looked_(
+          metrics.counter("consul.dns.lookups", "DNS cache misses that needed a catalog lookup")),
       stale_(metrics.counter("consul.dns.stale_queries",
-                             "Answers of DNS from what was known before")) {
+                             "DNS queries answered from stale cache entries")) {
   directory_.tell(this);
 }
 

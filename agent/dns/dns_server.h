@@ -1,7 +1,7 @@
 #pragma once
 
-/// The DNS server of this process. It answers questions over UDP and TCP from views of a directory,
-/// and forwards those about other domains to recursors. Constructed and destroyed while its loop
+/// The DNS server of this process. It answers queries over UDP and TCP from a cache of a directory,
+/// and forwards queries for other domains to recursors. Constructed and destroyed while its loop
 /// does not run; everything else runs on that loop.
 
 #include <vector>

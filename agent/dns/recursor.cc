@@ -102,7 +102,7 @@ Task<Result<std::string>> ask_udp(Loop* loop, HostPort server, std::string messa
     co_return reply;
   }
   timer->cancel();
-  co_return broken(server.host, error ? error.message() : "no answer among what came");
+  co_return broken(server.host, error ? error.message() : "no matching response received");
 }
 
 Task<Result<std::string>> ask_tcp(Loop* loop, HostPort server, std::string message,
@@ -156,8 +156,9 @@ Result<std::string> recursor_address(std::string_view text) {
 Recursor::Recursor(Loop& loop, Metrics& metrics)
     : loop_(loop),
       setting_(std::make_shared<const Setting>()),
-      asked_(metrics.counter("consul.dns.recursions", "Questions passed on to recursors")),
-      failed_(metrics.counter("consul.dns.recursion_failures", "Recursors that gave no answer")) {}
+      asked_(metrics.counter("consul.dns.recursions", "DNS queries forwarded to recursors")),
+      failed_(metrics.counter("consul.dns.recursion_failures",
+                              "Forwarded DNS queries that a recursor did not answer")) {}
 
 void Recursor::set_options(const DnsOptions& options) {
   setting_ = std::make_shared<const Setting>(

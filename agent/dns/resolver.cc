@@ -42,9 +42,10 @@ Resolver::Resolver(const Clock& clock, DnsCache& views, Recursor& recursor, DnsO
       views_(views),
       recursor_(recursor),
       rng_(rng),
-      domain_time_(metrics.histogram("consul.dns.domain_query", "Queries of our domain")),
-      ptr_time_(metrics.histogram("consul.dns.ptr_query", "Queries for the names of addresses")),
-      refused_(metrics.counter("consul.dns.refused", "Queries of other domains refused")) {
+      domain_time_(
+          metrics.histogram("consul.dns.domain_query", "DNS queries for the cluster's domain")),
+      ptr_time_(metrics.histogram("consul.dns.ptr_query", "Reverse (PTR) DNS queries")),
+      refused_(metrics.counter("consul.dns.refused", "Refused DNS queries for other domains")) {
   set_options(std::move(options));
 }
 
@@ -109,7 +110,7 @@ Resolver::Now Resolver::now(std::string_view message, const Asker& asker) {
   if (auto refusal = refuse_early(*query)) return {.bytes = std::move(*refusal)};
   if (recursor_.is_own(*query)) {
     if (said_.is_new("loop", begin)) {
-      log_warn("dns", "One of the `recursors` passes questions back to this agent: remove it");
+      log_warn("dns", "One of the `recursors` forwards queries back to this agent: remove it");
     }
     return {.bytes = unavailable(message)};
   }

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Response rate limiting: how often a network far away is answered over UDP. Whoever asks in the
-/// name of another would otherwise have our answers, which are longer than questions, sent to him.
-/// Pure but for its seed.
+/// Response rate limiting for UDP, per remote network. It prevents amplification attacks, in which
+/// queries with a spoofed source address direct our larger responses at a victim. Pure except for
+/// the seed.
 
 #include <algorithm>
 #include <chrono>
@@ -18,14 +18,14 @@ namespace conclave::dns {
 
 class ResponseRates {
  public:
-  /// `seed`: random, so that nobody can aim at the place of another network in the table.
+  /// `seed` must be random, so that an attacker cannot target another network's hash slot.
   explicit ResponseRates(std::uint64_t seed) : seed_(seed) {}
 
   /// 0 = no limit.
   void set_limit(std::uint32_t per_second) { per_second_ = per_second; }
 
-  /// Counts an answer to that address (4 or 16 bytes). False: its network, the first 24 bits of it
-  /// or 56 of IPv6, has had its answers for this second. `now` in terms of Clock::boot_now().
+  /// Counts one response to the address (4 or 16 bytes). Returns false if its network (/24, or /56
+  /// for IPv6) has used up this second's quota. `now` is from Clock::boot_now().
   bool admit(std::string_view ip_bytes, Nanos now) {
     if (per_second_ == 0) return true;
     constexpr Nanos burst = std::chrono::seconds(1);
@@ -40,13 +40,13 @@ class ResponseRates {
   }
 
  private:
-  /// Networks that meet in one place share what it allows, which does little harm: whoever is over
-  /// the limit is answered over TCP.
+  /// Number of hash slots. Networks that collide share a quota, which does little harm: a client
+  /// over the limit can retry over TCP.
   static constexpr std::size_t places = 1 << 14;
 
   const std::uint64_t seed_;
   std::uint32_t per_second_ = 0;
-  /// When what was answered so far is paid off. Made when first needed.
+  /// Per slot, the time at which its quota is fully refilled. Allocated on first use.
   std::vector<Nanos> paid_at_;
 };
 

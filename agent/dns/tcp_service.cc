@@ -72,9 +72,10 @@ struct TcpService::State : std::enable_shared_from_this<State> {
         resolver(with_resolver),
         pending(with_pending),
         limits(with_limits),
-        questions(metrics.counter("consul.dns.tcp_queries", "Questions over TCP")),
-        refused(metrics.counter("consul.dns.tcp_refused", "Connections refused for their number")),
-        open(metrics.gauge("consul.dns.tcp_connections", "Open TCP connections of DNS")) {}
+        questions(metrics.counter("consul.dns.tcp_queries", "DNS queries over TCP")),
+        refused(metrics.counter("consul.dns.tcp_refused",
+                                "DNS connections refused because of the connection limit")),
+        open(metrics.gauge("consul.dns.tcp_connections", "Open DNS connections over TCP")) {}
 
   Loop& loop;
   Resolver& resolver;

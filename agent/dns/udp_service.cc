@@ -103,10 +103,10 @@ struct UdpService::State : std::enable_shared_from_this<State> {
       : loop(on_loop),
         resolver(with_resolver),
         pending(with_pending),
-        questions(metrics.counter("consul.dns.udp_queries", "Questions over UDP")),
-        unsent(metrics.counter("consul.dns.udp_unsent", "Answers that the kernel did not take")),
+        questions(metrics.counter("consul.dns.udp_queries", "DNS queries over UDP")),
+        unsent(metrics.counter("consul.dns.udp_unsent", "DNS responses that could not be sent")),
         limited(metrics.counter("consul.dns.udp_limited",
-                                "Questions over UDP above the rate of their network")) {}
+                                "DNS queries over UDP that exceeded their network's rate limit")) {}
 
   Loop& loop;
   Resolver& resolver;

@@ -64,7 +64,7 @@ Task<api::Response> list_checks(AgentContext* context, CallerRequest request, st
   const bool filtered = checks.size() < rows.size();
   filter->keep_accepted(checks);
   api::Response response = api::json_response(api::to_json(checks));
-  tell_filtered(response, request, filtered);
+  mark_filtered(response, request, filtered);
   co_return response;
 }
 

@@ -30,7 +30,7 @@ Task<api::Response> set_maintenance(AgentContext* context, CallerRequest request
   LocalState& local = context->local;
   const std::string reason(request.parameter("reason").value_or(""));
   const Result<void> done =
-      *enable ? local.enable_maintenance(service_id, reason, token_to_keep(*context, request))
+      *enable ? local.enable_maintenance(service_id, reason, token_to_store(*context, request))
               : local.disable_maintenance(service_id);
   if (!done) co_return api::error_response(done.error());
   co_await context->syncer.push();

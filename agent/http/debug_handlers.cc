@@ -47,7 +47,7 @@ api::Response bad_duration() {
 Task<api::Response> show_heap(AgentContext* context, CallerRequest request, std::string rest) {
   static_cast<void>(context), static_cast<void>(request), static_cast<void>(rest);
   if (malloc_stats_print == nullptr) {
-    co_return api::text_response(200, "this build has no statistics of its memory\n");
+    co_return api::text_response(200, "this build has no memory statistics\n");
   }
   std::string text;
   malloc_stats_print([](void* to, const char* piece) { *static_cast<std::string*>(to) += piece; },

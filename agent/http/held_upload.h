@@ -1,8 +1,8 @@
 #pragma once
 
-/// Snapshots that clients send to an agent without a copy of the state. Each is in memory until a
-/// server has it, before anybody knows whether its sender may do that: so all together have a
-/// limit, not each one. Loop of the HTTP connections.
+/// Buffers snapshots that clients upload through a client agent. An upload stays in memory until a
+/// server has received it, and is not yet authorized during that time, so all uploads share one
+/// memory limit. HTTP loop only.
 
 #include <cstdint>
 #include <memory>
@@ -15,13 +15,13 @@
 
 namespace conclave::agent {
 
-/// How many bytes there is room for; shared by all uploads.
+/// Remaining byte budget, shared by all uploads.
 using UploadRoom = std::shared_ptr<std::uint64_t>;
 
 class HeldUpload final : public api::BodySink {
  public:
   explicit HeldUpload(UploadRoom room) : room_(std::move(room)) {}
-  /// Takes its room until then.
+  /// Returns the upload's bytes to the shared budget.
   ~HeldUpload() override { *room_ += held_; }
 
   void take(std::string_view bytes) override {
@@ -38,7 +38,7 @@ class HeldUpload final : public api::BodySink {
   bool is_full() const override { return false; }
   Task<void> drain() override { co_return; }
 
-  /// After the last bytes; nullopt: there was no room for all of it.
+  /// Returns the complete body; nullopt if it exceeded the budget.
   std::optional<std::string> finish() { return std::exchange(body_, std::nullopt); }
 
  private:

@@ -187,7 +187,7 @@ Task<api::Response> list_members(AgentContext* context, CallerRequest request, s
   }
   filter->keep_accepted(members);
   api::Response response = api::json_response(api::to_json(members));
-  tell_filtered(response, request, filtered > 0);
+  mark_filtered(response, request, filtered > 0);
   co_return response;
 }
 

@@ -25,7 +25,7 @@ void set_header(api::Request& request, std::string_view name, std::string value)
   request.headers.push_back({std::string(name), std::move(value)});
 }
 
-/// The link may repeat it at another server.
+/// Builds a request that the link may retry on another server.
 api::Request lock_call(api::Method method, const std::string& target, std::string body,
                        std::string_view token = {}) {
   api::Request request{.method = method,
@@ -38,7 +38,7 @@ api::Request lock_call(api::Method method, const std::string& target, std::strin
   return request;
 }
 
-/// The body of a 200. Errors as in api/locks/calls.h.
+/// Returns the body of a 200 response; maps other statuses to the errors in api/locks/calls.h.
 Result<std::string> body_or_error(api::Response response) {
   using enum ErrorCode;
   auto* text = std::get_if<std::string>(&response.body);
@@ -106,7 +106,7 @@ class RemoteLockCalls final : public api::LockCalls {
     if (answered && state) co_return static_cast<HoldState>(*state);
     if (!answered && answered.error().code == ErrorCode::denied)
       co_return std::unexpected(answered.error());
-    co_return fail(ErrorCode::unavailable, "no server says what has become of the claim");
+    co_return fail(ErrorCode::unavailable, "no server reported the state of the lock request");
   }
 
   Task<Result<bool>> confirm(LockHold hold) override {
@@ -125,7 +125,7 @@ class RemoteLockCalls final : public api::LockCalls {
   const api::Request request_;
 };
 
-/// Whether it is for a lock that is awaited or lasts as long as the connection.
+/// True if the request waits for a lock, or holds one for as long as its connection is open.
 bool needs_connection_lease(const api::Request& request, Nanos wait) {
   const auto has = [&](const char* name) { return request.has_parameter(name); };
   const bool is_lasting = has("ttl") || has("session") || has("refill");
@@ -149,7 +149,7 @@ Task<api::Response> take_for_client(Link* link, api::ConnectionLocks* connection
   auto response =
       co_await connection_locks->take(std::make_shared<RemoteLockCalls>(*link, request), wait);
   if (response) co_return std::move(*response);
-  // Until the feature level is raised, the server carries the claim.
+  // Until the feature level is raised, the server holds the lock for the client instead.
   if (response.error().code == ErrorCode::not_allowed)
     co_return relay_waiting(*link, std::move(request));
   co_return api::error_response(response.error());

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Requests for locks and tasks at an agent. The agent carries its clients' claims itself
-/// (api/locks/connection_locks.h) and repeats their requests at another server, so they outlast any
-/// one server. On the link's loop.
+/// Handles lock and task requests on an agent. The agent holds its clients' locks under its own
+/// connection lease (api/locks/connection_locks.h) and retries their requests on another server, so
+/// they survive the loss of any one server. On the link's loop.
 
 #include <memory>
 
@@ -12,7 +12,7 @@
 
 namespace conclave::agent {
 
-/// `link` and `clock` outlive it.
+/// `link` and `clock` must outlive the result.
 std::unique_ptr<api::ConnectionLocks> make_connection_locks(Link& link, const Clock& clock);
 
 /// Requires: waits_in_line(request).

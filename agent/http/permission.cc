@@ -14,8 +14,8 @@ namespace {
 using api::Level;
 using api::Resource;
 
-/// How often the reader of an endless stream is looked at.
-constexpr Nanos look_at_reader_after = std::chrono::seconds(5);
+/// Interval for rechecking the permission of a client that reads an endless stream.
+constexpr Nanos permission_check_interval = std::chrono::seconds(5);
 
 Result<void> check_owner(const api::Grant& caller, const LocalState& local,
                          const api::HealthCheck& check, Level level) {
@@ -25,13 +25,13 @@ Result<void> check_owner(const api::Grant& caller, const LocalState& local,
   return caller.check(Resource::node, level, local.image().node.node);
 }
 
-/// True if the caller may register whatever he likes, as everybody may without access control.
+/// True if the caller may register anything, which is always the case without access control.
 bool may_register_all(const api::Grant& caller) {
   return caller.permissions.allow_all(Resource::service, Level::write) &&
          caller.permissions.allow_all(Resource::node, Level::write);
 }
 
-/// The check that a registration would replace may belong to somebody else.
+/// The check that a registration would replace may belong to another service or to the node.
 Result<void> check_replaced(const api::Grant& caller, const LocalState& local,
                             const std::string& check_id) {
   const auto replaced = local.image().checks.find(check_id);
@@ -39,7 +39,7 @@ Result<void> check_replaced(const api::Grant& caller, const LocalState& local,
   return check_owner(caller, local, replaced->second.check, Level::write);
 }
 
-/// An endless body that ends when its reader may no longer read it.
+/// An endless body that ends when the client loses permission to read it.
 class GuardedStream final : public api::BodyStream {
  public:
   GuardedStream(std::unique_ptr<api::BodyStream> inner, AgentContext& context, Need need,
@@ -48,15 +48,15 @@ class GuardedStream final : public api::BodyStream {
         context_(context),
         need_(need),
         token_(std::move(token)),
-        next_look_(context.clock.boot_now() + look_at_reader_after) {}
+        next_check_(context.clock.boot_now() + permission_check_interval) {}
 
   Task<Result<std::string>> next() override {
     Result<std::string> piece = co_await inner_->next();
-    if (context_.clock.boot_now() < next_look_) co_return piece;
+    if (context_.clock.boot_now() < next_check_) co_return piece;
     const auto permitted =
         co_await run_on(context_.loop, permit(&context_, need_, token_, std::string()));
     if (!permitted) co_return std::string();
-    next_look_ = context_.clock.boot_now() + look_at_reader_after;
+    next_check_ = context_.clock.boot_now() + permission_check_interval;
     co_return piece;
   }
   std::optional<std::uint64_t> length() const override { return std::nullopt; }
@@ -67,7 +67,7 @@ class GuardedStream final : public api::BodyStream {
   AgentContext& context_;
   const Need need_;
   const std::string token_;
-  Nanos next_look_;
+  Nanos next_check_;
 };
 
 }  // namespace
@@ -119,7 +119,7 @@ Result<void> check_registration(const api::Grant& caller, const LocalState& loca
   if (may_register_all(caller)) return {};
   api::ServiceDefinition named = service;
   normalise(named);
-  if (named.name.empty()) return {};  // The answer is 400.
+  if (named.name.empty()) return {};  // The handler returns 400.
   CONCLAVE_TRY(caller.check(Resource::service, Level::write, named.name));
   const auto replaced = local.image().services.find(named.id);
   if (replaced != local.image().services.end()) {
@@ -141,7 +141,7 @@ Result<void> check_registration(const api::Grant& caller, const LocalState& loca
     CONCLAVE_TRY(caller.check(Resource::node, Level::write, local.image().node.node));
   } else {
     const auto service = local.image().services.find(named.service_id);
-    if (service == local.image().services.end()) return {};  // The answer is 404.
+    if (service == local.image().services.end()) return {};  // The handler returns 404.
     CONCLAVE_TRY(caller.check(Resource::service, Level::write, service->second.service.service));
   }
   return check_replaced(caller, local, named.id);
@@ -157,12 +157,12 @@ bool may_see(const api::Grant& caller, const api::HealthCheck& check) {
              : caller.allows(Resource::service, Level::read, check.service_name);
 }
 
-void tell_filtered(api::Response& response, const CallerRequest& request, bool filtered) {
+void mark_filtered(api::Response& response, const CallerRequest& request, bool filtered) {
   if (!filtered || request.token.empty()) return;
   response.set_header("X-Consul-Results-Filtered-By-ACLs", "true");
 }
 
-std::string token_to_keep(AgentContext& context, const CallerRequest& request) {
+std::string token_to_store(AgentContext& context, const CallerRequest& request) {
   if (!is_access_on(context)) return {};
   const bool is_default = request.token == context.access->tokens().secret_for(TokenUse::standard);
   return is_default ? std::string() : request.token;
@@ -171,13 +171,13 @@ std::string token_to_keep(AgentContext& context, const CallerRequest& request) {
 void store_token(AgentContext& context, const CallerRequest& request,
                  api::ServiceDefinition& service) {
   if (!is_access_on(context)) return;
-  service.token = token_to_keep(context, request);
+  service.token = token_to_store(context, request);
   if (service.check) service.check->token.clear();
   for (api::CheckDefinition& check : service.checks) check.token.clear();
 }
 
 void store_token(AgentContext& context, const CallerRequest& request, api::CheckDefinition& check) {
-  if (is_access_on(context)) check.token = token_to_keep(context, request);
+  if (is_access_on(context)) check.token = token_to_store(context, request);
 }
 
 void note_change(const CallerRequest& request, const char* action, const std::string& name) {

@@ -1,8 +1,8 @@
 #pragma once
 
-/// What a request to this agent needs to be allowed to do: each row of the table in routes.cc names
-/// a Need. Services are judged by their name, checks by their service or else the node, as in
-/// Consul.
+/// Authorization of requests to this agent. Each route in routes.cc names the permission that it
+/// requires, a Need. As in Consul, services are authorized by name, and checks by their service or
+/// else by the node.
 
 #include <cstdint>
 #include <string>
@@ -17,24 +17,25 @@
 
 namespace conclave::agent {
 
-/// A request, and who sent it.
+/// A request together with the caller's token and permissions.
 struct CallerRequest : api::Request {
   api::SharedGrant caller;
   std::string token;  ///< The secret; "" = none.
 };
 
-/// Where the name comes from that a right is for.
+/// Where the resource name for the permission check comes from.
 enum class About : std::uint8_t {
-  whole,  ///< The right has no name: `operator`.
+  whole,  ///< The resource has no name, such as `operator`.
   this_node,
-  service_id,    ///< The path ends with the id of a service. An unknown one needs no right.
+  service_id,    ///< The path ends with a service ID. An unknown ID needs no permission.
   service_name,  ///< The path ends with the name of a service.
-  check_id,      ///< The path ends with the id of a check. An unknown one needs no right.
-  each_row,      ///< The handler leaves out what the caller may not see.
-  body,          ///< The handler asks for what the body names.
+  check_id,      ///< The path ends with a check ID. An unknown ID needs no permission.
+  each_row,      ///< The handler filters out the rows that the caller may not read.
+  body,          ///< The handler checks the names in the request body.
 };
 
-/// It has no default, so that an endpoint without one does not compile.
+/// The permission that an endpoint requires. There is no default constructor, so an endpoint
+/// without a Need does not compile.
 struct Need {
   constexpr Need(About what, api::Resource of, api::Level at_least)
       : about(what), resource(of), level(at_least) {}
@@ -45,16 +46,17 @@ struct Need {
 
 inline constexpr Need service_read{About::service_id, api::Resource::service, api::Level::read};
 
-/// False: everybody may do everything.
+/// False if access control is off, so every request is allowed.
 bool is_access_on(const AgentContext& context);
-/// Whether the caller has what the request needs; `rest` is what follows the route's prefix.
+/// Checks that the caller has the required permission; `rest` is the path after the route's prefix.
 Result<void> check_need(const Need& need, const api::Grant& caller, const LocalState& local,
                         const std::string& rest);
-/// Finds out what the token grants now, and checks the need. Agent loop.
+/// Resolves the token and checks the required permission. Agent loop.
 Task<Result<api::SharedGrant>> permit(AgentContext* context, Need need, std::string token,
                                       std::string rest);
 
-/// For the bodies of registrations. What is replaced needs the right, too.
+/// Authorizes a registration. The caller also needs write permission on any service or check that
+/// the registration replaces.
 Result<void> check_registration(const api::Grant& caller, const LocalState& local,
                                 const api::ServiceDefinition& service);
 Result<void> check_registration(const api::Grant& caller, const LocalState& local,
@@ -63,22 +65,22 @@ Result<void> check_registration(const api::Grant& caller, const LocalState& loca
 bool may_see(const api::Grant& caller, const api::NodeService& service);
 bool may_see(const api::Grant& caller, const api::HealthCheck& check);
 
-/// Says in the response that something was left out. Only callers with a token are told.
-void tell_filtered(api::Response& response, const CallerRequest& request, bool filtered);
+/// Sets the header that reports ACL-filtered results, but only for callers with a token.
+void mark_filtered(api::Response& response, const CallerRequest& request, bool filtered);
 
-/// The token to keep with something that the request makes: its own, but "" for the agent's default
-/// one, which may be exchanged, and without access control.
-std::string token_to_keep(AgentContext& context, const CallerRequest& request);
-/// With access control a registration is written with the token of its request, whatever its body
-/// says.
+/// The token to store with an object that the request creates: the request's own. Returns "" for
+/// the agent's default token, which may be replaced later, and if access control is off.
+std::string token_to_store(AgentContext& context, const CallerRequest& request);
+/// With access control on, a registration stores the request's token and ignores any token in the
+/// body.
 void store_token(AgentContext& context, const CallerRequest& request,
                  api::ServiceDefinition& service);
 void store_token(AgentContext& context, const CallerRequest& request, api::CheckDefinition& check);
 
-/// For the audit log: what the request is about to change.
+/// Records in the audit entry the change that the request is about to make.
 void note_change(const CallerRequest& request, const char* action, const std::string& name);
 
-/// Ends the response's stream, if it has one without an end, soon after its reader lost the right.
+/// Wraps an endless response stream so that it ends soon after the client loses its permission.
 void guard_stream(api::Response& response, AgentContext& context, const Need& need,
                   const std::string& token);
 

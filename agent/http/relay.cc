@@ -35,7 +35,7 @@ class WaitingRequest final : public api::Parked {
   static Task<void> run(Link* link, std::shared_ptr<Waiting> waiting, api::Request request) {
     const std::shared_ptr<api::CallCancel> cancel(waiting, &waiting->cancel);
     api::Response response = co_await link->call_until(std::move(request), cancel);
-    // Destroying an answer that nobody waits for gives up its body.
+    // If the client has gone, destroying the response also cancels its body.
     if (waiting->cancel.is_cancelled()) co_return;
     response.watches_client =
         std::holds_alternative<std::unique_ptr<api::BodyStream>>(response.body);
@@ -50,16 +50,18 @@ class WaitingRequest final : public api::Parked {
 
 using Body = std::unique_ptr<api::BodyStream>;
 
-/// What clients of Server-Sent Events say in headers, a server is told in the address: the last one
-/// of each parameter counts.
-void move_headers_to_address(api::Request& request) {
+/// Converts the headers of Server-Sent Events to query parameters for the server. If a parameter is
+/// repeated, the last value wins.
+void move_headers_to_query(api::Request& request) {
   const std::string_view place = request.header("last-event-id");
-  if (!place.empty()) add_to_address(request, "after", place);
+  if (!place.empty()) add_query_parameter(request, "after", place);
   const bool wants_events = request.header("accept").contains("text/event-stream");
-  if (wants_events && !request.has_parameter("format")) add_to_address(request, "format", "sse");
+  if (wants_events && !request.has_parameter("format"))
+    add_query_parameter(request, "format", "sse");
 }
 
-/// The stream of one client: first his own, then one with others who follow the same.
+/// One client's stream. It starts with a dedicated server stream, then joins the stream shared by
+/// clients that watch the same data.
 class RelayedStream final : public api::LiveStream {
  public:
   RelayedStream(Link& link, SharedStreams& streams, api::Request request, Body body, bool is_sse)
@@ -84,13 +86,13 @@ class RelayedStream final : public api::LiveStream {
         ++place_;
         events = events_after(*shared, is_sse_, id_);
         end_of_events(*events, is_sse_, id_);
-      } else if (was_told_of_error_) {
+      } else if (has_sent_error_) {
         break;
       } else {
         leave_shared();
         own_ = std::make_unique<StreamSource>(link_, request_, is_sse_, id_, nullptr);
       }
-      was_told_of_error_ |= tells_of_error(*events);
+      has_sent_error_ |= tells_of_error(*events);
       if (!events->empty()) co_return events;
     }
     leave_shared();
@@ -126,12 +128,12 @@ class RelayedStream final : public api::LiveStream {
   const api::Request request_;
   const bool is_sse_;
   const std::string identity_;
-  std::unique_ptr<StreamSource> own_;  ///< nullptr while there is a shared one.
+  std::unique_ptr<StreamSource> own_;  ///< nullptr while the client uses a shared stream.
   std::shared_ptr<SharedStream> shared_;
-  std::uint64_t place_ = 0;  ///< In the shared one.
-  std::string id_;           ///< Of the last event that the client got.
-  bool is_waiting_ = false;  ///< For the shared one.
-  bool was_told_of_error_ = false;
+  std::uint64_t place_ = 0;  ///< Position in the shared stream.
+  std::string id_;           ///< ID of the last event sent to the client.
+  bool is_waiting_ = false;  ///< Blocked on the shared stream.
+  bool has_sent_error_ = false;
   bool is_gone_ = false;
 };
 
@@ -145,7 +147,7 @@ api::Response relay_waiting(Link& link, api::Request request) {
 }
 
 Task<api::Response> relay_stream(Link* link, SharedStreams* streams, api::Request request) {
-  move_headers_to_address(request);
+  move_headers_to_query(request);
   api::Response response = co_await link->call_until(request, nullptr);
   const bool wants_events =
       request.parameter("format").value_or(

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Requests that go on for as long as their client is connected: the agent passes what it gets from
-/// a server on to the client, and tells the server if the client disconnects.
+/// Relays requests that last as long as the client stays connected. The agent forwards the server's
+/// output to the client, and notifies the server if the client disconnects.
 
 #include "agent/http/shared_stream.h"
 #include "agent/link/link.h"
@@ -10,13 +10,13 @@
 
 namespace conclave::agent {
 
-/// A request that waits on the server, such as one for a task, as a parked response. Two equal ones
-/// are two. On the link's loop; `link` outlives it.
+/// Relays a request that waits on the server, such as taking a task, as a parked response.
+/// Identical requests are not merged. On the link's loop; `link` must outlive the response.
 api::Response relay_waiting(Link& link, api::Request request);
 
-/// /v1/stream. If its server fails, the agent goes on at another one with the ID of the last event,
-/// and the client notices nothing. It reads from the server only as fast as clients read. On the
-/// link's loop; `link` and `streams` outlive the response.
+/// Relays /v1/stream. If the server fails, the agent transparently resumes on another one from the
+/// last event ID. It reads from the server only as fast as clients read. On the link's loop; `link`
+/// and `streams` must outlive the response.
 Task<api::Response> relay_stream(Link* link, SharedStreams* streams, api::Request request);
 
 }  // namespace conclave::agent

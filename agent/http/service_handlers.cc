@@ -80,7 +80,7 @@ Task<api::Response> list_services(AgentContext* context, CallerRequest request, 
   const bool filtered = services.size() < rows.size();
   filter->keep_accepted(services);
   api::Response response = api::json_response(api::to_json(services));
-  tell_filtered(response, request, filtered);
+  mark_filtered(response, request, filtered);
   co_return response;
 }
 

@@ -10,15 +10,15 @@ namespace conclave::agent {
 
 namespace {
 
-/// Events come at least every ten seconds, so nobody waits that long.
+/// Never reached in practice: events arrive at least every ten seconds.
 constexpr Nanos wait_max = std::chrono::minutes(1);
 
 }  // namespace
 
 std::uint64_t SharedStream::place_after(std::string_view id) const {
-  const auto news = std::ranges::find_if(
-      pieces_, [id](const Piece& piece) { return !has_come_to(id, piece.id); });
-  return first_ + static_cast<std::uint64_t>(news - pieces_.begin());
+  const auto unseen = std::ranges::find_if(
+      pieces_, [id](const Piece& piece) { return !is_at_or_after(id, piece.id); });
+  return first_ + static_cast<std::uint64_t>(unseen - pieces_.begin());
 }
 
 void SharedStream::leave() {
@@ -34,7 +34,7 @@ Task<SharedStream::Events> SharedStream::next(std::uint64_t place, const bool* i
     if (std::exchange(is_reading_, true)) {
       co_await changed_.wait_for(wait_max);
     } else {
-      // It may have read something before this returns.
+      // The spawned task may already have read events when spawn() returns.
       loop_.spawn("shared stream", read(shared_from_this()));
     }
   }

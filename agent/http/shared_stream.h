@@ -1,12 +1,11 @@
 #pragma once
 
-/// Streams of changes that several clients of an agent follow alike, read from a server once for
-/// all of them.
+/// Lets clients of an agent that watch the same changes share one stream from a server.
 ///
-/// Everybody begins with a stream of his own. When that has told him everything so far, he goes on
-/// with the others (SharedStreams::join). The server is read as fast as the fastest of them reads.
-/// The latest events are kept for the others, and whoever falls further behind goes on by himself.
-/// On the link's loop.
+/// Each client starts with its own stream and joins the shared one once it has caught up
+/// (SharedStreams::join). The agent reads from the server at the pace of the fastest client and
+/// buffers the latest events for the rest. A client that falls behind the buffer returns to its own
+/// stream. On the link's loop.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +24,7 @@ namespace conclave::agent {
 
 class SharedStream : public std::enable_shared_from_this<SharedStream> {
  public:
-  /// Of events that are kept.
+  /// Maximum size of the event buffer.
   static constexpr std::size_t bytes_max = 1 << 20;
   using Events = std::shared_ptr<const std::string>;
 
@@ -33,23 +32,23 @@ class SharedStream : public std::enable_shared_from_this<SharedStream> {
       : loop_(loop), source_(std::move(source)), forgotten_(source_->id()), changed_(loop) {}
 
   bool has_ended() const { return has_ended_; }
-  /// Whether it has everything after the event `id`.
-  bool covers(std::string_view id) const { return has_come_to(id, forgotten_); }
-  /// Where one who has everything up to `id` goes on. Requires: covers(id).
+  /// True if the buffer has every event after `id`.
+  bool covers(std::string_view id) const { return is_at_or_after(id, forgotten_); }
+  /// The position to resume from after event `id`. Requires: covers(id).
   std::uint64_t place_after(std::string_view id) const;
   void join() { ++clients_; }
   void leave();
 
-  /// The events at a place; the next ones are one place further. nullptr: they are not kept any
-  /// more, the stream has ended, or `is_gone` has become true.
+  /// The batch of events at position `place`; the next batch is at `place` + 1. Returns nullptr if
+  /// the batch was evicted, the stream has ended, or `is_gone` has become true.
   Task<Events> next(std::uint64_t place, const bool* is_gone);
-  /// Makes all who wait look at `is_gone`.
+  /// Wakes all waiting clients so that they recheck `is_gone`.
   void wake() { changed_.notify_all(); }
 
  private:
   struct Piece {
     Events events;
-    std::string id;  ///< Of the last event.
+    std::string id;  ///< ID of the last event in the batch.
   };
   static Task<void> read(std::shared_ptr<SharedStream> self);
   void keep(std::string events);
@@ -57,9 +56,9 @@ class SharedStream : public std::enable_shared_from_this<SharedStream> {
   Loop& loop_;
   const std::unique_ptr<StreamSource> source_;
   std::deque<Piece> pieces_;
-  std::uint64_t first_ = 0;  ///< The place of the first of them.
+  std::uint64_t first_ = 0;  ///< Position of the oldest buffered batch.
   std::size_t bytes_ = 0;
-  std::string forgotten_;  ///< Everything up to here is not kept.
+  std::string forgotten_;  ///< ID of the last event that is no longer buffered.
   std::size_t clients_ = 0;
   bool is_reading_ = false;
   bool has_ended_ = false;
@@ -68,9 +67,9 @@ class SharedStream : public std::enable_shared_from_this<SharedStream> {
 
 class SharedStreams {
  public:
-  /// The stream with that identity for somebody who has everything up to source->id(). The source
-  /// is taken if it is the first of its kind, and given up if there is one already. nullptr: that
-  /// is too far ahead of him.
+  /// Joins the shared stream for `identity`, for a client that has all events up to source->id(). A
+  /// new shared stream takes over `source`; if one exists already, `source` is closed. Returns
+  /// nullptr if the existing stream is too far ahead of the client.
   std::shared_ptr<SharedStream> join(const std::string& identity, Loop& loop,
                                      std::unique_ptr<StreamSource>& source);
 
@@ -78,7 +77,7 @@ class SharedStreams {
   std::map<std::string, std::weak_ptr<SharedStream>> streams_;
 };
 
-/// Equal for requests that can share a stream; "" = it is for one client only.
+/// A key that is equal for requests that can share a stream; "" = this request cannot share.
 std::string stream_identity(const api::Request& request, bool is_sse);
 
 }  // namespace conclave::agent

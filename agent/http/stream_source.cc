@@ -28,7 +28,7 @@ std::string_view id_of(std::string_view event) {
 
 std::string_view mark_of(bool is_sse) { return is_sse ? "\n\n" : "\n"; }
 
-/// Of whole events; of Server-Sent Events without its label.
+/// The last line of a batch of complete events, without the SSE "data: " prefix.
 std::string_view last_line_of(std::string_view events) {
   events.remove_suffix(events.size() - events.find_last_not_of('\n') - 1);
   events.remove_prefix(events.rfind('\n') + 1);
@@ -49,23 +49,23 @@ std::size_t end_of_events(std::string_view text, bool is_sse, std::string& id) {
   return end;
 }
 
-bool has_come_to(std::string_view id, std::string_view other) {
+bool is_at_or_after(std::string_view id, std::string_view other) {
   return api::parse_position(id) >= api::parse_position(other);
 }
 
 std::string events_after(std::string_view events, bool is_sse, std::string_view id) {
   const std::string_view mark = mark_of(is_sse);
-  std::string news;
+  std::string unseen;
   while (!events.empty()) {
     const std::string_view event = events.substr(0, events.find(mark) + mark.size());
     const std::string_view its_id = id_of(event);
-    // The order of events is that of their IDs.
-    if (!its_id.empty() && !has_come_to(id, its_id)) return news.append(events);
-    // While nothing changes, bookmarks have the same ID. They say that the stream is alive.
-    if (its_id.empty() || (its_id == id && has_caught_up(event))) news.append(event);
+    // Events are ordered by ID.
+    if (!its_id.empty() && !is_at_or_after(id, its_id)) return unseen.append(events);
+    // On an idle stream, bookmarks repeat the same ID. They are forwarded as heartbeats.
+    if (its_id.empty() || (its_id == id && has_caught_up(event))) unseen.append(event);
     events.remove_prefix(event.size());
   }
-  return news;
+  return unseen;
 }
 
 bool has_caught_up(std::string_view events) {
@@ -78,7 +78,7 @@ bool tells_of_error(std::string_view events) {
   return last.starts_with(R"({"Kind":"error")") || last.starts_with("- error ");
 }
 
-void add_to_address(api::Request& request, std::string_view name, std::string_view value) {
+void add_query_parameter(api::Request& request, std::string_view name, std::string_view value) {
   request.target += request.target.find('?') == std::string::npos ? '?' : '&';
   request.target.append(name).append(1, '=').append(api::percent_encode(value));
 }
@@ -100,9 +100,9 @@ Task<Result<std::string>> StreamSource::next() {
     if (has_ended && may_end_) break;
     if (!piece || has_ended) {
       rest_.clear();
-      if (co_await go_on_elsewhere()) continue;
+      if (co_await resume_elsewhere()) continue;
       if (is_left_) break;
-      co_return fail(ErrorCode::unavailable, "no server goes on with the stream");
+      co_return fail(ErrorCode::unavailable, "no server can resume the stream");
     }
     rest_ += *piece;
     const std::size_t end = end_of_events(rest_, is_sse_, id_);
@@ -121,10 +121,10 @@ void StreamSource::leave() {
   if (body_ != nullptr) body_->client_gone();
 }
 
-Task<bool> StreamSource::go_on_elsewhere() {
+Task<bool> StreamSource::resume_elsewhere() {
   api::Request request = request_;
-  // Without an ID nothing was told yet, or a snapshot begins again.
-  if (!id_.empty()) add_to_address(request, "after", id_);
+  // Without an ID, either no event was delivered yet or the snapshot starts over.
+  if (!id_.empty()) add_query_parameter(request, "after", id_);
   api::Response response = co_await link_.call_until(std::move(request), cancel_);
   auto* body = std::get_if<Body>(&response.body);
   if (response.status != 200 || body == nullptr) co_return false;

@@ -99,7 +99,7 @@ Task<Result<api::Response>> Link::ask(std::string server, std::string body, Nano
 Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::CallCancel> cancel) {
   if (*requests_ >= options_.requests_max) {
     co_return text_response(
-        429, fmt::format("this agent already has {} requests at servers", *requests_));
+        429, fmt::format("this agent already has {} requests in flight to servers", *requests_));
   }
   const UnderWay counted(requests_, under_way_);
   request.headers.push_back({std::string(api::takes_body_header), "1"});

@@ -47,10 +47,10 @@ Link::Link(Loop& main, const Clock& clock, api::LastingRpc& rpc, ServerCalls& ca
       servers_(servers),
       options_(std::move(options)),
       rng_(rng),
-      moves_(metrics.counter("consul.client.moves", "Times another server was chosen")),
+      moves_(metrics.counter("consul.client.moves", "Times the agent switched servers")),
       repeated_(metrics.counter("consul.client.repeated",
                                 "Requests sent again because their server was lost")),
-      under_way_(metrics.gauge("consul.client.requests", "Requests at servers")),
+      under_way_(metrics.gauge("consul.client.requests", "Requests in flight to servers")),
       wake_(main),
       looked_(main) {}
 
@@ -121,7 +121,7 @@ Task<bool> Link::try_server(std::string address, bool choosy) {
     co_return false;
   }
   if (choosy && !standing->passed_on) {
-    why_ = address + " does not reach the leader";
+    why_ = address + " cannot reach the leader";
     co_return false;
   }
   if (stopped_) co_return false;
@@ -174,7 +174,7 @@ Task<void> Link::find_better() {
   for (const std::string& address : servers_.shuffled(left, rng_)) {
     if (address == left || stopped_) co_return;
     if (!co_await try_server(address, true)) continue;
-    log_info("agent", "left a server that does not reach the leader: address={}", left);
+    log_info("agent", "left a server that cannot reach the leader: address={}", left);
     give_up_calls(left);
     co_return;
   }

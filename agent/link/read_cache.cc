@@ -14,9 +14,9 @@ namespace conclave::agent {
 namespace {
 
 constexpr Nanos refresh_wait = std::chrono::minutes(5);
-/// A view whose server could not answer is tried again after this.
+/// Retry interval for a cache entry whose refresh failed.
 constexpr Nanos retry_after = std::chrono::seconds(2);
-/// Views that change all the time are not read more often than this.
+/// Minimum interval between refreshes of a cache entry that changes constantly.
 constexpr Nanos refresh_period = std::chrono::milliseconds(100);
 constexpr std::int64_t seconds_max = 1'000'000'000;
 
@@ -64,8 +64,8 @@ struct ReadCache::State {
         clock(with_clock),
         link(over),
         options(with),
-        count(metrics.gauge("consul.client.views", "Answers that are kept fresh")),
-        hits(metrics.counter("consul.client.views.hits", "Reads answered from what is kept")) {}
+        count(metrics.gauge("consul.client.views", "Entries in the agent's read cache")),
+        hits(metrics.counter("consul.client.views.hits", "Reads served from the agent's cache")) {}
 
   Loop& main;
   const Clock& clock;
@@ -187,7 +187,7 @@ Task<api::Response> ReadCache::answer(std::shared_ptr<State> state, api::Request
   co_return response;
 }
 
-/// Runs for as long as clients ask for the view.
+/// Refreshes a cache entry for as long as clients request it.
 Task<void> ReadCache::refresh(std::shared_ptr<State> state, std::shared_ptr<View> view) {
   while (!state->stopped && state->clock.boot_now() - view->asked_at < state->options.idle_max) {
     api::Request request = view->request;

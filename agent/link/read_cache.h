@@ -20,7 +20,7 @@ namespace conclave::agent {
 
 struct ViewOptions {
   std::size_t views_max = 1'024;              ///< Beyond that, every read goes to a server.
-  std::uint64_t bytes_max = 32ull << 20;      ///< Of all views together; likewise.
+  std::uint64_t bytes_max = 32ull << 20;      ///< Limit for the total size of all cache entries.
   std::uint64_t view_bytes_max = 4ull << 20;  ///< A longer answer is not kept.
   Nanos idle_max{std::chrono::minutes(10)};
 };

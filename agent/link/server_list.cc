@@ -43,10 +43,9 @@ Result<void> ServerList::load() {
   auto remembered = parse(text);
   const auto cluster = remembered ? parse_uuid(remembered->cluster_id) : std::nullopt;
   if (!cluster) {
-    return fail(ErrorCode::corrupt,
-                path_ +
-                    " does not say which servers this agent knew: remove the file, and start "
-                    "with -retry-join");
+    return fail(ErrorCode::corrupt, path_ +
+                                        " is not a valid server list: remove the file, and start "
+                                        "with -retry-join");
   }
   cluster_id_ = *cluster;
   recovery_epoch_ = static_cast<std::uint32_t>(remembered->recovery_epoch);
@@ -86,7 +85,7 @@ void ServerList::save() {
                               .recovery_epoch = recovery_epoch_,
                               .servers = addresses_};
   const auto written = write_file_atomically(path_, api::to_json(remembered) + "\n");
-  if (!written) log_warn("agent", "cannot remember the servers: {}", written.error().message);
+  if (!written) log_warn("agent", "cannot save the server list: {}", written.error().message);
 }
 
 }  // namespace conclave::agent

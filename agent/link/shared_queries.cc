@@ -21,9 +21,10 @@ struct SharedQueries::State {
   State(Loop& on_main, Link& over, Metrics& metrics)
       : main(on_main),
         link(over),
-        upstream(metrics.gauge("consul.client.blocking.upstream", "Blocking queries at servers")),
+        upstream(metrics.gauge("consul.client.blocking.upstream",
+                               "Blocking queries in flight to servers")),
         joined(metrics.counter("consul.client.blocking.shared",
-                               "Blocking queries that joined one under way")) {}
+                               "Blocking queries merged with an identical one in flight")) {}
 
   Loop& main;
   Link& link;
@@ -96,7 +97,7 @@ api::Response SharedQueries::park(api::Request request) {
     response.status = 429;
     response.content_type = "text/plain; charset=utf-8";
     response.body = "this agent already has " + std::to_string(queries_max) +
-                    " different blocking queries at servers";
+                    " different blocking queries in flight to servers";
     return response;
   }
   response.parked = std::make_unique<Waiting>(state_, std::move(request));

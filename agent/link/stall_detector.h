@@ -1,6 +1,6 @@
 #pragma once
 
-/// While an answer is overdue, suspects its server once a second. Internal to agent/link.
+/// Marks a server as suspect once a second while its response is overdue. Internal to agent/link.
 
 #include <chrono>
 #include <memory>
@@ -20,11 +20,11 @@ class Link::StallDetector {
   }
 
  private:
-  static constexpr std::chrono::seconds patience{1};
+  static constexpr std::chrono::seconds interval{1};
 
-  /// The timer may have expired already when the answer comes.
+  /// Captures the timer weakly, because it may already have fired when the response arrives.
   static void wait(Link& link, const std::shared_ptr<Timer>& timer, std::string server) {
-    timer->expires_after(patience);
+    timer->expires_after(interval);
     timer->async_wait([&link, weak = std::weak_ptr(timer),
                        server = std::move(server)](const boost::system::error_code& error) {
       const auto again = weak.lock();

@@ -109,7 +109,7 @@ bool AgentFiles::save(const CheckState& state) const {
   if (off()) return true;
   const auto written = overwrite_file(path(states, state.check_id), api::to_json(state));
   if (written) return true;
-  log_warn("agent", "State of check {} was not kept for a restart: {}", state.check_id,
+  log_warn("agent", "State of check {} could not be persisted: {}", state.check_id,
            written.error().message);
   return false;
 }

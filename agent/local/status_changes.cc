@@ -8,8 +8,7 @@ namespace conclave::agent {
 namespace {
 
 Counter& counter_of(Metrics& metrics, const std::string& name) {
-  return metrics.counter("conclave.checks.changes",
-                         "Times a check of this agent got another status",
+  return metrics.counter("conclave.checks.changes", "Status changes of this agent's checks",
                          {{"check", printable(name)}});
 }
 
@@ -33,7 +32,7 @@ void StatusChanges::note(const std::string& check_id, const std::string& name, C
   count(name);
   const Flapping::Verdict verdict = flapping_.note(check_id, now);
   if (verdict.line == Flapping::Line::count) {
-    log_warn("agent", "Check flaps: check={} status={} changes={} within={}", check_id,
+    log_warn("agent", "Check is flapping: check={} status={} changes={} within={}", check_id,
              status_text(status), verdict.changes, format_duration(Flapping::span));
   } else if (verdict.line == Flapping::Line::change && status != CheckStatus::passing) {
     log_warn("agent", "Check is now {}: check={}", status_text(status), check_id);

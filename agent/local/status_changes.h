@@ -1,7 +1,7 @@
 #pragma once
 
-/// Tells people of checks that change their status: in the log, and as the counter
-/// conclave.checks.changes by name. Agent loop.
+/// Reports status changes of checks in the log and in the counter conclave.checks.changes, labelled
+/// by check name. Agent loop.
 
 #include <map>
 #include <string>
@@ -14,11 +14,11 @@ namespace conclave::agent {
 
 class StatusChanges {
  public:
-  /// So many names have a counter of their own, the first that change; all others share one, whose
-  /// name is "other".
+  /// Maximum check names with their own counter, in order of first change. All further checks share
+  /// the counter labelled "other".
   static constexpr std::size_t names_max = 100;
 
-  /// nullptr: nothing is counted.
+  /// `metrics` may be nullptr, which disables counting.
   explicit StatusChanges(Metrics* metrics);
 
   void note(const std::string& check_id, const std::string& name, CheckStatus status, Nanos now);

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Limits the log lines about checks whose status changes: each change is logged, but a check that
-/// flaps gets only a count now and then.
+/// Limits logging of check status changes: each change is logged, but a flapping check gets only a
+/// periodic count.
 
 #include <cstdint>
 #include <map>
@@ -13,14 +13,15 @@ namespace conclave::agent {
 
 class Flapping {
  public:
-  /// This many changes within `span` are flapping, and are then counted for another `span`.
+  /// A check with this many changes within `span` is flapping. For another `span`, its changes are
+  /// only counted.
   static constexpr std::uint64_t many = 6;
   static constexpr Nanos span = std::chrono::minutes(10);
 
   enum class Line { change, count, none };
   struct Verdict {
     Line line = Line::none;
-    std::uint64_t changes = 0;  ///< In the last span.
+    std::uint64_t changes = 0;  ///< Status changes in the last span.
   };
 
   /// Call when the status of a check has changed. `now`: boot time.
