@@ -1,10 +1,11 @@
-# What CONCLAVE_JOINED does. Most of the time that a source takes to compile goes to the headers
-# and templates that it shares with its neighbours, so those are compiled as few times as possible.
+# Unity builds (CONCLAVE_JOINED) and precompiled headers. Most compile time goes to the headers and
+# templates that neighbouring sources share, so those are compiled as few times as possible.
 
-# A larger unit saves little more, and costs memory and the time to rebuild it after an edit.
+# Source bytes per unity file. Larger ones save little more, need more memory and rebuild more
+# slowly after an edit.
 set(CONCLAVE_UNIT_BYTES 200000)
 
-# Adds the sources to `target` as few units of about equal size: files that include them.
+# Adds the sources to `target` as a few unity files of about equal size, which #include them.
 function(conclave_join target)
   set(total 0)
   foreach(source ${ARGN})
@@ -28,12 +29,12 @@ function(conclave_join target)
     file(CONFIGURE OUTPUT "${path}" CONTENT "${text_${unit}}" @ONLY)
     target_sources(${target} PRIVATE "${path}")
   endforeach()
-  # A name at the top of one file is no concern of the next one's functions.
+  # A file-local name in one source would otherwise trigger shadow warnings in the next.
   target_compile_options(${target} PRIVATE -Wno-shadow)
 endfunction()
 
-# Gives `target` cmake/precompiled_library.h or cmake/precompiled_test.h, by `kind`. A precompiled
-# header needs the flags of its users, so there is one for each set of `extra_flags`.
+# Makes `target` use cmake/precompiled_library.h or cmake/precompiled_test.h, depending on `kind`. A
+# precompiled header must be built with its users' flags, so there is one per set of `extra_flags`.
 function(conclave_precompile target kind extra_flags)
   string(MAKE_C_IDENTIFIER "precompiled_${kind}${extra_flags}" maker)
   if(NOT TARGET ${maker})

@@ -1,5 +1,5 @@
-// What most files include, parsed once by builds with CONCLAVE_PRECOMPILED. Nothing of ours: that
-// changes.
+// Commonly used headers, parsed once in builds with CONCLAVE_PRECOMPILED. Project headers are left
+// out, because they change often.
 
 #include <algorithm>
 #include <array>
@@ -30,6 +30,7 @@
 #include <variant>
 #include <vector>
 
+#include <fmt/format.h>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/buffer.hpp>
@@ -40,4 +41,3 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <fmt/format.h>

@@ -1,4 +1,4 @@
-// The same for tests.
+// The precompiled header for tests.
 
 #include <gtest/gtest.h>
 

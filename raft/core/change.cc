@@ -18,7 +18,7 @@ Result<Index> Node::State::change_membership(std::span<const MembershipChange> c
     return fail(ErrorCode::unavailable, "this leader has not committed an entry yet; try again");
   }
   if (configurations.back().first > commit_index || !configuration().outgoing.empty()) {
-    return fail(ErrorCode::unavailable, "another change of the servers is under way; try again");
+    return fail(ErrorCode::unavailable, "another membership change is in progress; try again");
   }
   CONCLAVE_TRY_ASSIGN(const Configuration changed, changed_configuration(configuration(), changes));
   return append_configuration(changed);

@@ -75,10 +75,10 @@ Result<Configuration> changed_configuration(const Configuration& current,
     CONCLAVE_TRY(apply_change(changed.servers, change));
   }
   if (changed == current) {
-    return fail(ErrorCode::bad_request, "the servers are as asked for already");
+    return fail(ErrorCode::bad_request, "the requested configuration is already in effect");
   }
   if (voters_of(changed.servers).empty()) {
-    return fail(ErrorCode::bad_request, "a cluster without a voter could never do anything again");
+    return fail(ErrorCode::bad_request, "a cluster needs at least one voter");
   }
   // Refused, because a server removed and added again in one change would vote without remembering
   // its earlier votes.
@@ -86,7 +86,7 @@ Result<Configuration> changed_configuration(const Configuration& current,
     const Server* before = find_server(current, server.id);
     if (before != nullptr && before->incarnation != server.incarnation) {
       return fail(ErrorCode::exists,
-                  "server " + server.id.value + " is removed first, then added anew");
+                  "server " + server.id.value + " must be removed before it is added again");
     }
   }
   if (!same_voters(current.servers, changed.servers) &&

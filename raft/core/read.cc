@@ -5,7 +5,8 @@ namespace conclave::raft {
 
 Result<ReadId> Node::State::request_read() {
   if (role != Role::leader) {
-    return fail(ErrorCode::no_leader, "a read point was asked of a server that is not the leader");
+    return fail(ErrorCode::no_leader,
+                "a read index was requested from a server that is not the leader");
   }
   if (reads_asked.size() + reads_in_round.size() >= options.reads_max) {
     return fail(ErrorCode::too_many, "too many reads wait for a quorum; try again");

@@ -15,7 +15,7 @@ Result<void> Node::State::transfer_leadership(NodeId target) {
   if (target.value.empty()) {
     target = best_successor();
     if (target.value.empty()) {
-      return fail(ErrorCode::unavailable, "no other voter is there to take leadership over");
+      return fail(ErrorCode::unavailable, "there is no other voter to transfer leadership to");
     }
   }
   if (target == self || !is_voter(configuration(), target)) {

@@ -39,8 +39,8 @@ AddressBook::Known* AddressBook::note(const NodeId& id) {
   return others() < others_max_ ? &known_[id] : nullptr;
 }
 
-/// A caller with a member's id but another disk is answered at the member's address. The core
-/// ignores it, and the leader can admit it as a new member.
+/// Replies to a caller with a member's ID but a different data directory still go to the member's
+/// address. The Raft core ignores that caller, and the leader can admit it as a new member.
 void AddressBook::prove(const NodeId& id, const Incarnation& incarnation,
                         const std::string& address) {
   Known* known = address.empty() ? nullptr : note(id);

@@ -1,9 +1,10 @@
 #pragma once
 
-/// The addresses of the other servers. Only a leader can change the address on record, and there
-/// may be no leader because servers have moved. So a server is tried at its address on record, then
-/// where it last identified itself, then where others say it is. The record comes first, because a
-/// server elsewhere may run on a copy of the data directory and would vote a second time. Pure.
+/// The addresses of the other servers. Only a leader can change a recorded address, and there may
+/// be no leader because servers have moved. So a server is tried at its recorded address, then at
+/// the one in its last hello, then at one reported by another node. The recorded address comes
+/// first, because a server elsewhere may run on a copy of the data directory and would vote a
+/// second time. Pure.
 
 #include <cstddef>
 #include <map>
@@ -17,7 +18,7 @@ namespace conclave::raft {
 struct PeerAddress {
   NodeId id;
   std::string address;  ///< "host:port"; names are resolved at each attempt.
-  /// The member's data directory; zeros = any.
+  /// Identifies the member's data directory; all zeros = any.
   Incarnation incarnation{};
 };
 
@@ -26,19 +27,19 @@ class AddressBook {
   /// `others_max`: how many servers that are not members are remembered.
   explicit AddressBook(std::size_t others_max) : others_max_(others_max) {}
 
-  /// The members on record. Former members keep their last address. If the record of a member
-  /// changes, its proven address is forgotten, because it is older.
+  /// Sets the members and their recorded addresses. Former members keep their last address. If a
+  /// member's record changes, its proven address is dropped as outdated.
   void set_members(const std::vector<PeerAddress>& members);
-  /// A hello from that server was accepted, with this address for itself.
+  /// Records the address that a server advertised in an accepted hello.
   void prove(const NodeId& id, const Incarnation& incarnation, const std::string& address);
-  /// Another node says that the member is at this address. Whoever answers there still has to prove
-  /// its identity.
+  /// Records an address that another node reports for the member. The server at that address must
+  /// still prove its identity.
   void suggest(const NodeId& id, const std::string& address);
 
-  /// In the order in which to try them; empty if unknown.
+  /// The server's addresses in the order to try them; empty if it is unknown.
   std::vector<std::string> addresses_of(const NodeId& id) const;
   bool is_member(const NodeId& id) const;
-  /// "" if it is not a member, or one with another data directory.
+  /// The recorded address; "" if the server is not a member or has a different data directory.
   std::string recorded(const NodeId& id, const Incarnation& incarnation) const;
 
  private:
@@ -50,7 +51,7 @@ class AddressBook {
     std::string suggested;
   };
   std::size_t others() const;
-  /// nullptr if the book is full.
+  /// Finds or adds the entry for `id`; nullptr if the book is full.
   Known* note(const NodeId& id);
 
   std::size_t others_max_;

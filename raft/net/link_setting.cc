@@ -15,7 +15,7 @@ LinkMetrics::LinkMetrics(Metrics& metrics)
       messages_sent(metrics.counter("consul.raft.links.sent", "Raft messages sent")),
       messages_received(metrics.counter("consul.raft.links.received", "Raft messages received")),
       messages_dropped(metrics.counter("consul.raft.links.dropped",
-                                       "Raft messages dropped because too many waited")),
+                                       "Raft messages dropped because the send queue was full")),
       connects(metrics.counter("consul.raft.links.connects", "Connections made to other servers")),
       refused(metrics.counter("consul.raft.links.refused",
                               "Links between servers refused, by either side")) {}

@@ -134,9 +134,10 @@ std::optional<Refusal> judge(const PeerHello& hello, const PeerIdentity& self,
 std::optional<Refusal> judge(const PeerIdentity& sender,
                              const std::optional<CertifiedNode>& certified) {
   if (!certified || equal_ignoring_case(certified->id, sender.node_id.value)) return std::nullopt;
-  return Refusal{RefusalCode::certificate,
-                 fmt::format("who calls itself server {} has the certificate of node {} ({})",
-                             sender.node_id.value, certified->name, certified->id)};
+  return Refusal{
+      RefusalCode::certificate,
+      fmt::format("the peer that identifies as server {} has the certificate of node {} ({})",
+                  sender.node_id.value, certified->name, certified->id)};
 }
 
 std::uint32_t frame_seed(const PeerHello& hello) {

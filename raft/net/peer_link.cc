@@ -76,7 +76,7 @@ void PeerLink::reach_now() {
 
 void PeerLink::reconnect() {
   if (stream_ == nullptr) return;
-  stream_->close("the connection is replaced by a protected one");
+  stream_->close("reconnecting with TLS verification");
   reach_now();
 }
 
@@ -174,7 +174,7 @@ Task<void> PeerLink::watch(std::shared_ptr<FramedStream> stream) {
   const auto answer = last ? decode_answer(*last) : std::unexpected(last.error());
   stream->close();
   if (answer && answer->refusal) {
-    setting_->log_refusal(setting_->name(peer_) + " sent this server away", *answer->refusal);
+    setting_->log_refusal(setting_->name(peer_) + " rejected this server", *answer->refusal);
   } else if (!last) {
     say_failure("connection lost: " + last.error().message);
   }
@@ -214,7 +214,7 @@ void PeerLink::sweep(Nanos now) {
   if (stream_ == nullptr || !stream_->is_open()) return;
   const FramedStream::Standstill& still = stream_->observe();
   if (still.untaken >= silence_rounds) {
-    say_failure("it takes nothing of what is sent; connecting again");
+    say_failure("the peer is not reading; reconnecting");
     return stream_->close();
   }
   if (!wanted_ && now - last_message_ >= Milliseconds(setting_->options.idle_ms_max)) {

@@ -83,7 +83,7 @@ void PeerLinks::set_cluster(const ClusterId& cluster_id, std::uint32_t recovery_
   self.cluster_id = cluster_id;
   self.recovery_epoch = recovery_epoch;
   state_->incoming->close_all({RefusalCode::not_ready, "this server has joined a cluster"});
-  for (const auto& [key, link] : state_->links) link->disconnect("it is another cluster's now");
+  for (const auto& [key, link] : state_->links) link->disconnect("the cluster ID has changed");
   state_->update_addresses();
 }
 

@@ -100,7 +100,7 @@ Result<DecodedHeader> decode_header(std::string_view segment) {
   if (!reader.ok() || size < header_fixed_bytes || size > header_bytes_max ||
       size > segment.size() ||
       crc32c(segment.substr(header_covered_from, size - header_covered_from)) != crc) {
-    return fail(ErrorCode::corrupt, "its header's checksum does not agree");
+    return fail(ErrorCode::corrupt, "its header's checksum does not match");
   }
   DecodedHeader decoded{.header = {}, .size = size};
   SegmentHeader& header = decoded.header;

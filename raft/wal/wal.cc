@@ -32,7 +32,7 @@ void append_entry(std::string& records, const Entry& entry) {
 /// The state came from a snapshot that this log does not contain yet. The log starts again after it
 /// and keeps term and vote.
 Result<void> begin_after(const LogBase& installed, LogWriter& writer) {
-  log_info("raft", "the log ends before the snapshot that the state is; it begins after entry {}",
+  log_info("raft", "the log ends before the installed snapshot; restarting it after entry {}",
            installed.index.value);
   std::string records;
   append_record(records, RecordKind::commit, EntryKind::noop, installed.index, Term{}, {});
@@ -78,7 +78,7 @@ Result<Wal::Opened> Wal::create(const WalOptions& options, const LogIdentity& id
   std::string records;
   for (const Entry& entry : first) append_entry(records, entry);
   Result<LogWriter> writer = LogWriter::create(writer_options(options), identity, records);
-  if (!writer) return fail("make the log", writer.error());
+  if (!writer) return fail("create the log", writer.error());
 
   Opened opened;
   opened.recovered.identity = identity;
@@ -112,7 +112,7 @@ Wal::Wal(const WalOptions& options, const LogIdentity& identity, LogWriter write
       worker_(options.worker),
       reader_(options.directory, identity),
       write_duration_(metrics.histogram("consul.raft.wal.write",
-                                        "Time until one batch of the log is on the disk")),
+                                        "Time to write and sync one batch of the log")),
       bytes_written_(
           metrics.counter("consul.raft.wal.bytes", "Bytes of records written to the log")) {
   if (!worker_) {
@@ -256,8 +256,8 @@ void Wal::run_on_thread(std::function<Result<void>()> job, std::function<void()>
 }
 
 void Wal::die_of(const Error& error) const {
-  die("raft", fmt::format("log: {}; this server stops, because what it believed to be written may "
-                          "be lost; restart it once there is space and the disk is well",
+  die("raft", fmt::format("log: {}; this server stops, because entries that it considered written "
+                          "may be lost; restart it once the disk is healthy and has free space",
                           error.message));
 }
 
