@@ -1,6 +1,6 @@
-"""Runs the README's first command: scripts/run builds a program and starts a server.
+"""Runs the README's first command: scripts/run builds the binary and starts a server.
 
-The script runs unchanged, but in a tree whose build only links to the program under test. With
+The script runs unchanged, but in a tree whose build only symlinks the binary under test. With
 CONCLAVE_REAL_BUILD=1 it runs in this repository and compiles everything.
 """
 
@@ -32,14 +32,14 @@ class FirstStartTest(unittest.TestCase):
         return tree
 
     def start_and_stop(self, preset, *arguments):
-        """What scripts/run and its server print."""
+        """Returns the output of scripts/run and the server that it starts."""
         tree = ROOT
         if not os.environ.get("CONCLAVE_REAL_BUILD"):
             link = f'ln -sf "{os.path.abspath(binary())}" conclave'
             tree = self.tree_that_builds_by(link, preset)
         server = ServerProcess(dev=True)
         self.addCleanup(server.close)
-        flags = server.command()[3:]  # Behind "conclave agent -dev".
+        flags = server.command()[3:]  # The arguments after "conclave agent -dev".
         with open(server.log_path, "w") as log:
             run = subprocess.Popen([tree / "scripts" / "run", *arguments, *flags],
                                    stdout=log, stderr=log)

@@ -1,7 +1,7 @@
-"""Runs the README's five-minute tour: every ```sh block, in one shell, against a real `agent -dev`.
+"""Runs the tour in docs/getting-started.md against a real `agent -dev`.
 
-Only the two ports, the scratch directory and the program's directory are replaced, so that the test
-can run next to anything else.
+All ```sh blocks run in order, in one shell. Only the two ports, the scratch directory and the
+binary's directory are replaced, so that the test can run in parallel with others.
 """
 
 import os
@@ -14,12 +14,12 @@ import unittest
 
 from server_process import ServerProcess, binary, free_port
 
-README = pathlib.Path(__file__).resolve().parents[2] / "README.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "getting-started.md"
 
 
 def tour():
     """The commands of the tour as one script."""
-    blocks = re.findall(r"^```sh\n(.*?)^```$", README.read_text(), re.MULTILINE | re.DOTALL)
+    blocks = re.findall(r"^```sh\n(.*?)^```$", PAGE.read_text(), re.MULTILINE | re.DOTALL)
     return "\n".join(blocks)
 
 
