@@ -1,9 +1,9 @@
-// Builds the interface and writes it into a C++ file, compressed (api/ui/routes.h):
+// Builds the web UI and embeds it, compressed, in a C++ file (see api/ui/routes.h):
 //
 //   node web/embed.js FILES.cc [--required]
 //
-// Where npm cannot fetch its packages, the program goes without the interface and this says so;
-// with --required that is an error.
+// If npm cannot fetch the packages, this prints a warning and the binary is built without the UI.
+// With --required, it fails instead.
 
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
@@ -71,7 +71,7 @@ if (!there && required) {
 }
 if (!there) {
   console.error(
-    'The web interface is left out: npm could not install its packages.\n' +
+    'Building without the web interface: npm could not install its packages.\n' +
       `To try again, remove ${output} and build again.`,
   );
 }

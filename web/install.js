@@ -1,8 +1,8 @@
-// Installs the packages that package-lock.json names, unless they are there:
+// Installs the packages in package-lock.json, unless they are already installed:
 //
 //   node web/install.js
 //
-// fails where npm cannot fetch them, and says why.
+// Fails with npm's error output if they cannot be fetched.
 
 import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
@@ -16,7 +16,7 @@ function modified(name) {
   return statSync(join(here, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
-/** False: npm could not. */
+/** Returns false if npm failed. */
 export function install() {
   if (modified('node_modules/.package-lock.json') >= modified('package-lock.json')) return true;
   const options = ['--no-audit', '--no-fund', '--loglevel=error'];

@@ -1,5 +1,5 @@
-// Somebody is refused, and finds out why. The server has access control; the secret of its first
-// token comes from the standard input.
+// A user finds out why a request was denied. The server has access control enabled, and the secret
+// of its management token is read from standard input.
 
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline/promises';
@@ -22,7 +22,7 @@ await browse({}, async (page, open) => {
   const refusal = await ask('/v1/kv/shop/price', token.SecretID, 'PUT', 1);
 
   await page.getByRole('button', { name: 'Log in' }).first().click();
-  await page.getByLabel('Secret of your token').fill(secret);
+  await page.getByLabel('Token secret').fill(secret);
   await page.getByRole('dialog').getByRole('button', { name: 'Log in' }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
 
@@ -30,7 +30,7 @@ await browse({}, async (page, open) => {
   for (const [tab, name] of [
     ['Tokens', 'the shop'],
     ['Policies', 'global-management'],
-    ['Roles', 'There are none yet.'],
+    ['Roles', 'Nothing has been created yet.'],
     ['Tokens', 'the shop'],
   ]) {
     await page.getByRole('link', { name: tab }).click();
@@ -44,13 +44,13 @@ await browse({}, async (page, open) => {
   await check(page, 'a token');
 
   await open('#/access/rights');
-  await page.getByText('Allowed').waitFor(); // One's own token may do everything.
-  await page.getByLabel('What was refused?').fill(refusal);
-  await page.getByText('Refused', { exact: true }).waitFor();
+  await page.getByText('Allowed').waitFor(); // The management token has every permission.
+  await page.getByLabel('What was denied?').fill(refusal);
+  await page.getByText('Denied', { exact: true }).waitFor();
   await page.getByText('key_prefix "shop/" { policy = "read" }').waitFor();
   await page.getByText('key "shop/price" { policy = "write" }').waitFor();
   assert.equal(await page.getByLabel('Token').inputValue(), token.AccessorID);
-  await check(page, 'a right');
+  await check(page, 'a permission');
   await page.getByRole('combobox', { name: 'Access' }).selectOption('read');
   await page.getByText('Allowed', { exact: true }).waitFor();
 });

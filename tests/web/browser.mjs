@@ -1,4 +1,4 @@
-// One Chromium for a test, and what every page has to keep to.
+// Launches Chromium for a test, and provides the checks that every page must pass.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ const { chromium } = fromWeb('playwright-core');
 const axe = readFileSync(fromWeb.resolve('axe-core/axe.min.js'), 'utf8');
 const [address, executablePath] = process.argv.slice(2);
 
-/** Without these, it looks for hosts of its makers. */
+/** These flags stop Chromium from contacting its vendor's servers. */
 const args = [
   '--disable-gpu',
   '--disable-quic',
@@ -19,7 +19,7 @@ const args = [
   '--disable-sync',
 ];
 
-/** Runs work(page, open) with what a browser has; open('#/keys') goes to a page. */
+/** Runs work(page, open) in a browser context with these options. open('#/keys') navigates. */
 export async function browse(options, work) {
   const browser = await chromium.launch({ executablePath, args });
   try {
@@ -30,7 +30,7 @@ export async function browse(options, work) {
     page.on('pageerror', (error) => complaints.push(error.message));
     page.on('dialog', (dialog) => complaints.push(`a dialog: ${dialog.message()}`));
     page.on('console', (message) => {
-      // 401: access control is off; 403: one has to log in; 404: there is no such key.
+      // Expected: 401 (access control is disabled), 403 (login required), 404 (no such key).
       const isKnown = /status of 40[134]|ERR_INTERNET_DISCONNECTED/.test(message.text());
       if (message.type() === 'error' && !isKnown) complaints.push(message.text());
     });
@@ -42,7 +42,7 @@ export async function browse(options, work) {
   }
 }
 
-/** Everybody can use it, and nothing sticks out of a small screen. */
+/** Asserts that the page has no accessibility violations and no horizontal overflow. */
 export async function check(page, name) {
   await page.evaluate(axe);
   const { violations } = await page.evaluate(() => globalThis.axe.run());

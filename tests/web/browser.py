@@ -1,4 +1,4 @@
-"""Starts the scripts beside this file, which drive Debian's Chromium."""
+"""Runs the scripts in this directory, which drive Debian's Chromium."""
 
 import pathlib
 import shutil
@@ -8,7 +8,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 def obstacle():
-    """Why this machine cannot run them, or None."""
+    """Returns the reason why this machine cannot run browser tests, or None."""
     for program, package in (("node", "nodejs"), ("npm", "npm"), ("chromium", "chromium")):
         if shutil.which(program) is None:
             return f"{program} is not installed (scripts/deps test installs {package})"
@@ -17,7 +17,7 @@ def obstacle():
 
 
 def browse(script, address, *arguments, before=()):
-    """`before`: a command that runs it, such as nice."""
+    """Starts a browser script. `before` is an optional command prefix, such as nice."""
     command = [*before, "node", HERE / script, f"http://{address}/ui/", shutil.which("chromium")]
     return subprocess.Popen([*command, *arguments], stdin=subprocess.PIPE,
                             stdout=subprocess.PIPE, text=True)

@@ -1,4 +1,4 @@
-// Somebody sees who changes a key, while it happens.
+// The Changes page shows a key change and its author in real time.
 
 import { browse, check } from './browser.mjs';
 
@@ -15,6 +15,6 @@ await browse({}, async (page, open) => {
   await row.click();
   await page.getByRole('dialog').getByText('rate: 12').waitFor();
   await check(page, 'a change');
-  await page.getByRole('link', { name: 'Show it as it is now' }).click();
+  await page.getByRole('link', { name: 'View current state' }).click();
   await page.getByRole('heading', { name: 'shop/rates' }).waitFor();
 });

@@ -1,4 +1,4 @@
-// Two people change the same key.
+// Two clients edit the same key.
 
 import assert from 'node:assert/strict';
 import { browse } from './browser.mjs';
@@ -15,28 +15,28 @@ await browse({}, async (page, open) => {
   await page.waitForFunction(() => document.querySelector('textarea')?.value === 'first');
   await field.fill('mine');
   await save.click();
-  await page.getByText('app/motd is saved.').waitFor();
+  await page.getByText('Saved app/motd.').waitFor();
   assert.equal(await read(), 'mine');
 
   await field.fill('mine again');
   await write('theirs');
-  await page.getByText('Somebody else has changed this key').waitFor();
+  await page.getByText('Another client has changed this key').waitFor();
   assert.ok(await save.isDisabled());
   assert.equal(await read(), 'theirs');
-  await page.getByRole('button', { name: 'Go on with mine' }).click();
+  await page.getByRole('button', { name: 'Keep mine' }).click();
   await save.click();
   await page.waitForFunction(async () => {
     return (await (await fetch('/v1/kv/app/motd?raw')).text()) === 'mine again';
   });
 
-  // It follows others as long as nothing is typed.
+  // The editor shows other clients' writes as long as there are no unsaved edits.
   await write('newer');
   await page.waitForFunction(() => document.querySelector('textarea')?.value === 'newer');
 
-  // A new key never replaces one.
+  // Creating a key never overwrites an existing one.
   await open('#/keys/app/?new=1');
   await page.getByRole('textbox', { name: 'Path' }).fill('app/motd');
   await page.getByRole('button', { name: 'Create' }).click();
-  await page.getByText('This key exists already').waitFor();
+  await page.getByText('This key already exists').waitFor();
   assert.equal(await read(), 'newer');
 });

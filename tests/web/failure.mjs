@@ -1,5 +1,5 @@
-// A server fails while somebody looks, then the connection does. The name of the server comes from
-// the standard input.
+// A server fails while the overview is open, then the browser goes offline. The server's name is
+// read from standard input.
 
 import { createInterface } from 'node:readline/promises';
 import { browse } from './browser.mjs';
@@ -11,14 +11,14 @@ await browse({}, async (page) => {
   const row = page.getByRole('row').filter({ hasText: name });
   await row.getByText('Healthy', { exact: true }).waitFor();
   console.log('watching');
-  await row.getByText(/^(Not healthy|No answer)$/).waitFor({ timeout: 60_000 });
+  await row.getByText(/^(Unhealthy|Unreachable)$/).waitFor({ timeout: 60_000 });
   console.log('seen');
   await row.getByText('Healthy', { exact: true }).waitFor({ timeout: 60_000 });
 
   await page.context().setOffline(true);
-  await page.getByText('No answer from the server').waitFor();
-  await row.waitFor(); // What was known stays in sight.
+  await page.getByText('No response from the server').waitFor();
+  await row.waitFor(); // The last known data stays visible.
   await page.context().setOffline(false);
-  await page.getByText('No answer from the server').waitFor({ state: 'hidden' });
+  await page.getByText('No response from the server').waitFor({ state: 'hidden' });
 });
 lines.close();

@@ -1,4 +1,4 @@
-// A folder with more keys than one wants to load at once.
+// A folder with too many keys to load at once.
 
 import { browse } from './browser.mjs';
 
@@ -16,14 +16,15 @@ await browse({}, async (page, open) => {
 
   await open('#/keys/many/');
   await row(0).waitFor();
-  // It goes to the last one that is there, and more come.
+  // Moving to the last loaded key loads the next page.
   await page.getByRole('tree').focus();
   while (!(await row(1799).isVisible())) {
     await page.keyboard.press('End');
     await page.waitForTimeout(100);
   }
 
-  // Who is led into the middle sees the neighbours, and gets back to the beginning.
+  // A deep link into the folder shows the neighbouring keys. Clicking the folder returns to its
+  // start.
   await page.reload();
   await open(`#/keys/many/${nameOf(1234)}`);
   await page.locator('[aria-selected=true]', { hasText: nameOf(1234) }).waitFor();

@@ -1,4 +1,4 @@
-// Keys that come faster than the browser tells what the last one did.
+// Key presses that arrive before the browser has delivered the previous one's events.
 
 import { browse } from './browser.mjs';
 
@@ -16,7 +16,7 @@ await browse({}, async (page, open) => {
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'grafana' }).waitFor();
 
-  // The browser itself closes a dialog, says so later, and a key comes between the two.
+  // A key press arrives after the browser closes a dialog but before it fires the close event.
   for (const [key, title] of [
     ['?', 'Keyboard'],
     ['/', 'Search'],
@@ -32,7 +32,7 @@ await browse({}, async (page, open) => {
     await page.keyboard.press('Escape');
   }
 
-  // Another page, and at once a search on it.
+  // Navigate to another page and open the search immediately.
   await page.evaluate(() => {
     for (const key of ['3', '/']) dispatchEvent(new KeyboardEvent('keydown', { key }));
   });

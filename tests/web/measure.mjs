@@ -1,11 +1,11 @@
-// How fast pages are, and how much memory their tab takes, as JSON for tests/bench/bench_web.py.
-// With "stay", all pages are open until its standard input ends.
+// Measures page latency and tab memory, and prints JSON for tests/bench/bench_web.py. With "stay",
+// it keeps all pages open until standard input is closed.
 
 import { readFileSync } from 'node:fs';
 import { browse } from './browser.mjs';
 
 const address = process.argv[2];
-/** Each with what is there when its data is, and with what is typed into its filter. */
+/** `shows` is a selector that matches once the data has loaded. `typed` is the filter input. */
 const pages = [
   { hash: '#/', shows: '#contents' },
   { hash: '#/services', shows: 'a.row-link', typed: 'service-0042' },
@@ -25,11 +25,11 @@ const pages = [
   { hash: '#/operations', shows: 'main .card li, main .card tr' },
 ];
 
-/** Bytes that belong to the largest of the browser's pages alone. */
+/** Tracks the private memory of the largest renderer process, in bytes. */
 async function watchMemory(page) {
   const devtools = await page.context().browser().newBrowserCDPSession();
   const memory = { now: 0, peak: 0 };
-  const look = async () => {
+  const poll = async () => {
     const { processInfo } = await devtools.send('SystemInfo.getProcessInfo');
     const sizes = processInfo.map(({ type, id }) => {
       if (type !== 'renderer') return 0;
@@ -39,19 +39,19 @@ async function watchMemory(page) {
     memory.now = Math.max(...sizes);
     memory.peak = Math.max(memory.peak, memory.now);
   };
-  const timer = setInterval(() => look().catch(() => undefined), 100);
+  const timer = setInterval(() => poll().catch(() => undefined), 100);
   return { memory, end: () => clearInterval(timer) };
 }
 
-/** Runs in the page, before all else: notes when what is wanted is there, and what keeps the page
- * from answering. */
+/** Init script for the page. Records when the expected element appears, long tasks and input
+ * latency. */
 function observe() {
   const wanted = sessionStorage.getItem('wanted');
-  const look = () => {
+  const poll = () => {
     if (wanted && document.querySelector(wanted)) globalThis.shownAt = performance.now();
-    else requestAnimationFrame(look);
+    else requestAnimationFrame(poll);
   };
-  requestAnimationFrame(look);
+  requestAnimationFrame(poll);
   globalThis.tasks = [];
   globalThis.strokes = [];
   const note = (type, options, take) =>
@@ -67,10 +67,10 @@ function observe() {
 
 let loads = 0;
 
-/** Milliseconds from the address to a page that shows its data and answers. */
+/** Returns the milliseconds from navigation until the page shows its data and is responsive. */
 async function load(page, { hash, shows }) {
   await page.evaluate((selector) => sessionStorage.setItem('wanted', selector), shows);
-  // A new address each time: a hash alone loads nothing.
+  // Use a new URL each time, because a hash change alone does not reload the page.
   await page.goto(`${address}?${++loads}${hash}`);
   await page.waitForFunction(() => globalThis.shownAt);
   const at = await page.evaluate(() => globalThis.shownAt);
@@ -79,13 +79,13 @@ async function load(page, { hash, shows }) {
   return Math.max(at, ...busy.filter((end) => end < at + 1000));
 }
 
-/** Milliseconds of CPU that the page itself has used: others do not disturb them. */
+/** Returns the page's CPU time in milliseconds, which other processes do not affect. */
 async function work(devtools) {
   const { metrics } = await devtools.send('Performance.getMetrics');
   return 1000 * metrics.find(({ name }) => name === 'TaskDuration').value;
 }
 
-/** Milliseconds from the slowest key to the picture with what it changes. */
+/** Types the text and returns the worst keystroke-to-paint latency in milliseconds. */
 async function type(page, text) {
   await page.locator('[data-filter]:visible').first().focus();
   await page.keyboard.type(text, { delay: 60 });
@@ -107,7 +107,7 @@ async function measure(page) {
     stroke_cpu_ms: [],
     bytes: [],
   }));
-  for (let turn = 0; turn < rounds; ++turn) {
+  for (let round = 0; round < rounds; ++round) {
     for (const [at, one] of pages.entries()) {
       watched.memory.peak = 0;
       found[at].load_ms.push(await load(page, one));
@@ -126,7 +126,7 @@ async function measure(page) {
 async function stay(page) {
   const watched = await watchMemory(page);
   for (const one of pages) {
-    // As if each had a browser of its own: one browser has few connections to a server.
+    // Use one context per page, because a context has few connections per server.
     const context = await page.context().browser().newContext();
     const tab = await context.newPage();
     await tab.goto(address + one.hash);

@@ -1,4 +1,4 @@
-// What changes much at once: files with keys, snapshots, maintenance, another leader.
+// Bulk and operator actions: key export and import, snapshots, maintenance, leadership transfer.
 
 import assert from 'node:assert/strict';
 import { browse } from './browser.mjs';
@@ -20,7 +20,7 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   const keys = await saved('Export');
   await press('Delete');
   await confirm('Delete 3 keys');
-  await page.getByText('billing/ is deleted.').waitFor();
+  await page.getByText('Deleted billing/.').waitFor();
   await choose(keys);
   await confirm('Import');
   await page.getByText('3 keys imported.').waitFor();
@@ -34,9 +34,9 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   const snapshot = await saved('Download a snapshot');
   await put('/v1/kv/deploy/current', 'after the snapshot');
   await choose(snapshot);
-  await page.getByLabel('To go on').fill('restore');
+  await page.getByLabel('To continue').fill('restore');
   await confirm('Restore from a file');
-  await page.getByText('The cluster has the state of').waitFor();
+  await page.getByText('Restored the cluster from').waitFor();
   const [restored] = await read('/v1/kv/deploy/current');
   assert.equal(atob(restored.Value), 'v2.14.3');
 
@@ -59,5 +59,5 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   await page.getByRole('button', { name: 'Start maintenance' }).waitFor();
   await press('Deregister');
   await confirm('Deregister');
-  await page.getByText('This instance is gone').waitFor();
+  await page.getByText('This instance no longer exists').waitFor();
 });

@@ -1,15 +1,15 @@
-// Each page, on a desk and on a telephone, in both colours and languages.
+// Checks every page at desktop and phone size, in both themes and languages.
 
 import { browse, check } from './browser.mjs';
 
 const markup = '<img src=x onerror=alert(1)><b>bold<_b>';
 const pages = [
-  ['#/', 'host-11 does not answer'],
+  ['#/', 'host-11 is unreachable'],
   ['#/services', 'prometheus'],
   ['#/services?filter=kaf', 'broker'],
   ['#/services/billing', '503 Service Unavailable'],
   ['#/services/billing/host-12/billing-1', 'timeout after 2s'],
-  ['#/services/billing/host-12/billing-1', 'Changes of state'],
+  ['#/services/billing/host-12/billing-1', 'Status history'],
   ['#/nodes', 'host-01'],
   ['#/nodes/host-07', 'ledger-1'],
   ['#/keys', 'billing/'],
@@ -17,12 +17,12 @@ const pages = [
   ['#/keys/app/config', 'logo.png'],
   ['#/keys/app/logo.png', '89 50 4e 47'],
   [`#/keys/notes/${encodeURIComponent(markup)}`, markup],
-  ['#/keys/app/?new=1', 'Slashes make folders'],
+  ['#/keys/app/?new=1', 'Slashes separate folders'],
   ['#/locks', 'locks/nightly-report'],
   ['#/changes', 'Key'],
   ['#/access', 'conclave cluster secure'],
   ['#/operations', 'server-2'],
-  // An address of Consul's interface.
+  // A URL from Consul's UI.
   ['#/dc1/kv/app/config/edit', 'logo.png'],
 ];
 
@@ -49,7 +49,7 @@ const phone = { viewport: { width: 360, height: 740 }, colorScheme: 'dark', loca
 await browse(phone, async (page, open) => {
   await page.getByRole('heading', { name: '概览' }).waitFor();
   for (const [hash, text] of pages) {
-    if (/^[A-Z]/.test(text) || hash === '#/') continue; // Our words, in English.
+    if (/^[A-Z]/.test(text) || hash === '#/') continue; // Skip cases that expect English UI text.
     await open(hash);
     await page.locator('h1').waitFor();
     await page.waitForFunction(() => !document.querySelector('.loading'));

@@ -1,5 +1,5 @@
-// Everything can be done without a mouse: the Tab key comes by all that can be pressed or written
-// into, nothing keeps it, and dialogs give the focus back.
+// The UI works without a mouse: Tab reaches every control, nothing traps the focus, and dialogs
+// restore the focus when they close.
 
 import assert from 'node:assert/strict';
 import { browse } from './browser.mjs';
@@ -30,7 +30,7 @@ const dialogs = [
 ];
 const tabsMax = 1000;
 
-/** Presses Tab until it comes by something again. */
+/** Presses Tab until the focus returns to an element that it has already visited. */
 async function goRound(page) {
   await page.evaluate(() => (globalThis.reached = new Set()));
   for (let n = 0; n < tabsMax; ++n) {
@@ -43,11 +43,12 @@ async function goRound(page) {
     });
     if (isAgain) return;
   }
-  assert.fail('there is no end');
+  assert.fail('the tab order never wraps around');
 }
 
-/** Arrows move within a tree and between the choices of one group; headings are only read. A row of
- * a long list is made again when it is seen again. */
+/** Returns the controls that Tab did not reach. Tree items and radio buttons use the arrow keys,
+ * and headings are not controls. List rows are compared by HTML because they are re-created on
+ * scroll. */
 const missed = (page, within) =>
   page.evaluate((selector) => {
     const all = 'a[href], button, input, select, textarea, summary, [tabindex]';
@@ -58,7 +59,7 @@ const missed = (page, within) =>
       .map((one) => one.outerHTML.slice(0, 200));
   }, within);
 
-/** Again if something is missed, which may have appeared only meanwhile. */
+/** Retries if a control was missed, because it may have appeared during the round. */
 async function reachAll(page, within, name) {
   const end = Date.now() + 20_000;
   let left;

@@ -1,9 +1,9 @@
-"""A small shop as an example: hosts, services with their checks, keys, locks. Some of it fails, and
-some of it tries to be markup.
+"""Sample data for a small shop: nodes, services with checks, keys and locks. Some checks fail, and
+some values contain HTML to test escaping.
 
     /usr/bin/python3 tests/web/sample.py http://127.0.0.1:8500
 
-fills a server that is running, for looking at the interface.
+loads the data into a running server, for trying out the web UI.
 """
 
 import json
@@ -13,7 +13,7 @@ import urllib.request
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
 REFUSED = "dial tcp {address}:{port}: connect: connection refused"
-# Service, port, instances, tags, and what its check says where it fails.
+# Service, port, instance count, tags, and the output of its failing check.
 SERVICES = [
     ("api", 8080, 6, ["v2.14", "public"], None),
     ("billing", 8200, 3, ["v1.8"], "HTTP GET http://{address}:8200/health: 503 Service Unavailable "
@@ -50,7 +50,7 @@ KEYS = {
 
 
 class Filler:
-    """`request(method, path, body)` returns what a call answers."""
+    """`request(method, path, body)` must return the parsed response."""
 
     def __init__(self, request):
         self.request = request
@@ -111,9 +111,9 @@ def main(address):
     def request(method, path, body):
         data = json.dumps(body) if isinstance(body, dict) else body
         data = data.encode() if isinstance(data, str) else data
-        asked = urllib.request.Request(address + path, data=data, method=method)
-        with urllib.request.urlopen(asked, timeout=60) as answer:
-            return json.loads(answer.read())
+        prepared = urllib.request.Request(address + path, data=data, method=method)
+        with urllib.request.urlopen(prepared, timeout=60) as response:
+            return json.loads(response.read())
     Filler(request).fill()
 
 

@@ -1,4 +1,4 @@
-// What the editor of keys makes of texts, without a browser.
+// Unit tests for the key editor's validation, highlighting and diff. They need no browser.
 
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
@@ -34,7 +34,7 @@ const isJson = (text) => {
   }
 };
 
-// The browser and we agree on every document that lacks a letter, or has one too many.
+// The validator agrees with JSON.parse on every single-character edit of each document.
 for (const text of documents) {
   assert.equal(formatted(text), JSON.stringify(JSON.parse(text), null, 2));
   for (let at = 0; at <= text.length; ++at) {

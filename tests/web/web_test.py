@@ -1,5 +1,5 @@
-"""The web interface in Debian's Chromium, on three real servers. What people do is in the .mjs
-files beside this one; here are the servers, and what happens to them meanwhile.
+"""Tests the web UI in Debian's Chromium against three real servers. The .mjs files in this
+directory drive the browser. This file runs the servers and injects their failures.
 """
 
 import json
@@ -12,7 +12,7 @@ from sample import Filler
 from server_process import ServerProcess, wait_until
 
 SKIPPED = 77
-PATIENCE_S = 120
+TIMEOUT_S = 120
 MANAGER = "6ae0405b-9e34-4665-b481-08e1d7a6addc"
 
 
@@ -28,49 +28,49 @@ class WebTest(unittest.TestCase):
             raise unittest.SkipTest("the program was built without the web interface")
 
         def request(method, path, body):
-            answer = cls.server.request(method, path, body)
-            assert answer.status == 200, (path, answer.text())
-            return answer.json()
+            response = cls.server.request(method, path, body)
+            assert response.status == 200, (path, response.text())
+            return response.json()
         Filler(request).fill()
 
     def browse(self, script, server=None):
         return browse(script, (server or self.server).address)
 
-    def finish(self, browser, told=None):
-        said, _ = browser.communicate(told, timeout=PATIENCE_S)
-        self.assertEqual(browser.returncode, 0, said)
+    def finish(self, browser, stdin=None):
+        output, _ = browser.communicate(stdin, timeout=TIMEOUT_S)
+        self.assertEqual(browser.returncode, 0, output)
 
-    def test_every_page_shows_what_there_is_to_everybody(self):
+    def test_every_page_renders_and_is_accessible(self):
         self.finish(self.browse("pages.mjs"))
 
-    def test_no_key_is_lost_however_fast_one_types(self):
+    def test_fast_typing_loses_no_keystrokes(self):
         self.finish(self.browse("keyboard.mjs"))
 
     def test_nothing_needs_a_mouse(self):
         self.finish(self.browse("reach.mjs"))
 
-    def test_the_editor_knows_json_and_yaml(self):
+    def test_the_editor_supports_json_and_yaml(self):
         self.finish(self.browse("texts.mjs"))
 
-    def test_a_large_folder_is_loaded_as_one_goes_through_it(self):
+    def test_a_large_folder_is_loaded_page_by_page(self):
         self.finish(self.browse("folders.mjs"))
 
-    def test_nobody_overwrites_what_another_one_has_changed(self):
+    def test_concurrent_edits_are_not_overwritten(self):
         self.finish(self.browse("edits.mjs"))
 
-    def test_who_changes_a_key_is_seen(self):
+    def test_key_changes_appear_live(self):
         self.finish(self.browse("changes.mjs"))
 
-    def test_a_lock_can_be_taken_from_who_has_it(self):
+    def test_a_lock_can_be_force_released(self):
         self.finish(self.browse("locks.mjs"))
 
     def test_queues_and_runs_are_shown_and_dead_letters_retried(self):
         self.finish(self.browse("jobs.mjs"))
 
-    def test_what_a_key_was_can_be_taken_back(self):
-        self.finish(self.browse("past.mjs"))
+    def test_an_earlier_version_can_be_restored(self):
+        self.finish(self.browse("history.mjs"))
 
-    def test_who_is_refused_finds_out_why(self):
+    def test_a_denied_request_is_explained(self):
         access = {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER}}
         server = ServerProcess({"ui_config": {"enabled": True}, "acl": access})
@@ -82,15 +82,15 @@ class WebTest(unittest.TestCase):
                 return server.get("/v1/acl/tokens", headers=token).status == 200
             except OSError:
                 return False
-        # Only a token may see the node that the usual start waits for.
+        # The default readiness check reads the node, which requires a token here.
         server.start(wait=False)
         wait_until(is_ready)
         self.finish(self.browse("access.mjs", server), MANAGER + "\n")
 
-    def test_what_changes_much_at_once_does_what_it_says(self):
+    def test_bulk_and_operator_actions_take_effect(self):
         self.finish(self.browse("operations.mjs"))
 
-    def test_who_looks_sees_a_server_fail_and_come_back(self):
+    def test_the_overview_shows_a_server_fail_and_recover(self):
         others = (self.server, self.cluster.leader())
         follower = next(one for one in self.cluster.members if one not in others)
         browser = self.browse("failure.mjs")

@@ -1,4 +1,4 @@
-// What changes in the cluster, as it happens.
+// Watches the cluster's change stream.
 
 import { untrack } from 'svelte';
 import { problemOf, Problem, send } from './client';
@@ -20,19 +20,19 @@ export interface Change {
   Old?: Record<string, unknown>;
   WithoutValue?: boolean;
 }
-/** What a stream says of itself. */
+/** A control event of the stream, as opposed to a change. */
 interface Notice {
   ID?: string;
   Kind: 'bookmark' | 'gap' | 'snapshot' | 'error';
   Error?: string;
 }
 
-const keptMax = 2000;
-/** How far a page that has just been opened looks back. */
+const listMax = 2000;
+/** Number of past revisions to show when the page opens. */
 const revisionsBefore = 200;
 const flushMilliseconds = 100;
-/** A bookmark comes every ten seconds at least. */
-const patienceMilliseconds = 25_000;
+/** Read timeout. The server sends a bookmark at least every ten seconds. */
+const timeoutMilliseconds = 25_000;
 const pauseMilliseconds = 2000;
 
 async function* linesOf(response: Response, signal: AbortSignal): AsyncGenerator<string> {
@@ -43,7 +43,7 @@ async function* linesOf(response: Response, signal: AbortSignal): AsyncGenerator
   let rest = '';
   try {
     for (;;) {
-      const timer = setTimeout(stop, patienceMilliseconds);
+      const timer = setTimeout(stop, timeoutMilliseconds);
       const { done, value = '' } = await reader.read();
       clearTimeout(timer);
       if (done) return;
@@ -58,24 +58,24 @@ async function* linesOf(response: Response, signal: AbortSignal): AsyncGenerator
 }
 
 export class Changes {
-  /** The newest first. */
+  /** Received changes, newest first. */
   list = $state.raw<Change[]>([]);
   problem = $state.raw<Problem>();
-  /** Everything up to now is there. */
+  /** True once the watch has caught up with the current revision. */
   isLive = $state(false);
 
   #new: Change[] = [];
   #timer = 0;
   #last = '';
-  #asked = '';
+  #params = '';
 
-  constructor(readonly isWhole: boolean) {}
+  constructor(readonly fullHistory: boolean) {}
 
-  /** Forgets what belongs to another question. */
-  #begin(asked: string): void {
-    if (asked === this.#asked) return;
+  /** Resets the state if the query has changed. */
+  #begin(params: string): void {
+    if (params === this.#params) return;
     clearTimeout(this.#timer);
-    [this.#asked, this.#timer, this.#new, this.#last, this.list] = [asked, 0, [], '', []];
+    [this.#params, this.#timer, this.#new, this.#last, this.list] = [params, 0, [], '', []];
     this.problem = undefined;
   }
   #take(line: string): void {
@@ -89,7 +89,7 @@ export class Changes {
   }
   #flush(): void {
     this.#timer = 0;
-    this.list = [...this.#new.reverse(), ...this.list].slice(0, keptMax);
+    this.list = [...this.#new.reverse(), ...this.list].slice(0, listMax);
     this.#new = [];
   }
 
@@ -103,18 +103,18 @@ export class Changes {
     }
   }
 
-  async follow(asked: URLSearchParams, signal: AbortSignal): Promise<void> {
-    this.#begin(`${token.secret} ${asked}`);
+  async watch(params: URLSearchParams, signal: AbortSignal): Promise<void> {
+    this.#begin(`${token.secret} ${params}`);
     while (!signal.aborted) {
       try {
-        if (this.#last === '' && this.isWhole) this.#last = '1';
+        if (this.#last === '' && this.fullHistory) this.#last = '1';
         if (this.#last === '') {
           await this.#read(new URLSearchParams({ once: '', on: 'session:none' }), signal);
           this.isLive = false;
           const now = parseInt(this.#last, 10) || 1;
           this.#last = String(Math.max(1, now - revisionsBefore));
         }
-        const query = new URLSearchParams(asked);
+        const query = new URLSearchParams(params);
         query.set('after', this.#last);
         query.set('old', '');
         await this.#read(query, signal);
@@ -128,16 +128,16 @@ export class Changes {
   }
 }
 
-/** For a component's beginning. `asked`: parameters of /v1/stream; undefined: there is nothing to
- * ask. `isWhole`: with all that is kept. */
-export function changes(asked: () => URLSearchParams | undefined, isWhole = false): Changes {
-  const found = new Changes(isWhole);
+/** Starts a watch. Call during component initialisation. `getQuery` returns the parameters for
+ * /v1/stream, or undefined for no watch. `fullHistory` replays all retained history first. */
+export function changes(getQuery: () => URLSearchParams | undefined, fullHistory = false): Changes {
+  const found = new Changes(fullHistory);
   $effect(() => {
-    const query = asked();
+    const query = getQuery();
     void token.secret;
     if (!query || !connection.watched) return;
     const end = new AbortController();
-    void untrack(() => found.follow(query, end.signal));
+    void untrack(() => found.watch(query, end.signal));
     return () => end.abort();
   });
   return found;

@@ -1,9 +1,9 @@
-// Calls of the HTTP API.
+// The HTTP API client.
 
 import { connection } from './connection.svelte';
 import { token } from './token.svelte';
 
-/** Why a call failed: status 0 if no answer came, and what the server said. */
+/** A failed request, with the server's message. The status is 0 if there was no response. */
 export class Problem extends Error {
   constructor(
     readonly status: number,
@@ -22,7 +22,7 @@ export class Problem extends Error {
   }
 }
 
-export interface Answer<T> {
+export interface ApiResponse<T> {
   data: T;
   index: number;
   headers: Headers;
@@ -33,17 +33,17 @@ export interface CallOptions {
   /** An object is sent as JSON. */
   body?: object | string | Blob;
   signal?: AbortSignal;
-  /** Instead of the one in use. */
+  /** Overrides the current token's secret. */
   secret?: string;
 }
 
-/** "a/b c" as it stands in a path. */
+/** URL-encodes each segment of a path such as "a/b c". */
 export function pathOf(name: string): string {
   return name.split('/').map(encodeURIComponent).join('/');
 }
 
-/** Numbers of 64 bits lose their last digits in JavaScript: flags stay text. In JSON, quotes inside
- * strings are escaped, so this finds members only. */
+/** Parses JSON, but keeps flags as strings because JavaScript rounds 64-bit integers. The pattern
+ * matches only field names, since quotes inside strings are escaped. */
 export function parseJson(text: string): unknown {
   return JSON.parse(text.replace(/"(flags)":\s*(\d+)/gi, '"$1":"$2"'));
 }
@@ -72,12 +72,12 @@ export async function send(
   try {
     response = await fetch(path + queryOf(options.query), request);
   } catch (error) {
-    // Who gave up by himself knows why.
+    // A request that the caller aborted is not a connection failure.
     if (signal?.aborted && signal.reason?.name !== 'TimeoutError') throw error;
     connection.failed();
     throw new Problem(0, String(error));
   }
-  connection.answered();
+  connection.responded();
   return response;
 }
 
@@ -85,8 +85,9 @@ export async function problemOf(response: Response): Promise<Problem> {
   return new Problem(response.status, (await response.text()).trim());
 }
 
-/** The answer's JSON; null for 404 of what does not exist but can be waited for. */
-export async function ask<T>(path: string, options: CallOptions = {}): Promise<Answer<T>> {
+/** Sends a GET request and parses the JSON. `data` is null for a 404 that carries an index, which
+ * means that the object does not exist but can be watched. */
+export async function ask<T>(path: string, options: CallOptions = {}): Promise<ApiResponse<T>> {
   const response = await send('GET', path, options);
   const index = Number(response.headers.get('X-Consul-Index') ?? 0);
   const isMissing = response.status === 404 && index > 0;
@@ -96,7 +97,7 @@ export async function ask<T>(path: string, options: CallOptions = {}): Promise<A
   return { data, index, headers: response.headers };
 }
 
-/** A write. The answer's JSON, or null if it is empty. */
+/** Sends a write request. Returns the parsed JSON, or null if the response is empty. */
 export async function write<T = unknown>(
   method: 'PUT' | 'POST' | 'DELETE',
   path: string,

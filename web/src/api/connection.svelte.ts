@@ -1,14 +1,15 @@
-// Whether the server answers. Everything that asks it tells this.
+// Tracks whether the server is reachable. Every request reports its outcome here.
 
 class Connection {
-  /** Since when no answer comes; undefined: they do. */
+  /** When the server stopped responding, or undefined while it responds. */
   lostSince = $state<Date>();
-  /** The servers have no leader: what is shown may be old, and nothing can be written. */
+  /** True if the cluster has no leader, so data may be stale and writes fail. */
   leaderless = $state(false);
-  /** Nobody looks at a hidden page, and browsers have few connections for all of them. */
+  /** False while the tab is hidden. Queries then stop, because all tabs share a small connection
+   * limit. */
   watched = $state(!document.hidden);
 
-  /** Rises when an answer comes again: what waited over the old connection waits in vain. */
+  /** Incremented on each reconnect, to restart queries that hang on the old connection. */
   recoveries = $state(0);
 
   #waiting = new Set<() => void>();
@@ -18,7 +19,7 @@ class Connection {
     addEventListener('online', () => this.retry());
   }
 
-  answered(): void {
+  responded(): void {
     if (!this.lostSince) return;
     this.lostSince = undefined;
     ++this.recoveries;
@@ -27,7 +28,7 @@ class Connection {
     this.lostSince ??= new Date();
   }
 
-  /** Ends all pauses before the next attempt. */
+  /** Cuts all backoff delays short, so that queries retry immediately. */
   retry(): void {
     for (const wake of this.#waiting) wake();
   }

@@ -1,10 +1,10 @@
-// States of checks, and what follows from them.
+// Helpers for health check statuses.
 
 import type { Check, Instance, ServiceSummary, Status } from './types';
 
 const ranks: Record<Status, number> = { critical: 0, warning: 1, passing: 2 };
 
-/** Without checks it is passing. */
+/** Returns the worst status of the checks, or passing if there are none. */
 export function worst(checks: { Status: Status }[]): Status {
   const sorted = checks.map((check) => check.Status).sort((a, b) => ranks[a] - ranks[b]);
   return sorted[0] ?? 'passing';
@@ -19,14 +19,14 @@ export function statusOf(service: ServiceSummary): Status {
   return service.InstancesWarning > 0 ? 'warning' : 'passing';
 }
 
-/** Where clients connect to. */
+/** Returns the instance's address as host:port. */
 export function endpoint({ Node, Service }: Instance): string {
   const address = Service.Address || Node.Address;
   const host = address.includes(':') ? `[${address}]` : address;
   return Service.Port > 0 ? `${host}:${Service.Port}` : host;
 }
 
-/** The first line of what a check has to say. */
+/** Returns the first line of the check's output or notes. */
 export function summary(check: Check): string {
   return (check.Output || check.Notes).trim().split('\n', 1)[0] ?? '';
 }

@@ -1,4 +1,4 @@
-// The agent that this page was loaded from. Only it can change its own services.
+// The agent that served this page. Only that agent can change its local services.
 
 import { ask } from './client';
 import type { Self } from './types';
@@ -7,7 +7,7 @@ class Here {
   #node = $state('');
   #isAsked = false;
 
-  /** Its name; "" as long as it is unknown. */
+  /** The agent's node name, or "" until it is known. */
   get node(): string {
     if (!this.#isAsked) {
       this.#isAsked = true;

@@ -1,5 +1,4 @@
-// Data that follows its changes: by blocking queries, or by asking again and again where the API
-// has none.
+// Keeps data up to date with blocking queries, or by polling where the API has none.
 
 import { untrack } from 'svelte';
 import { ask, Problem, type CallOptions } from './client';
@@ -7,19 +6,20 @@ import { connection } from './connection.svelte';
 import { token } from './token.svelte';
 
 const waitSeconds = 55;
-/** The server adds a sixteenth to the waiting time; the rest is for slow networks. */
-const patienceSeconds = waitSeconds * (17 / 16) + 15;
-/** Nobody reads faster, however often something changes. */
-const leastPause = 500;
+/** Request timeout. The server adds up to 1/16 of the wait time as jitter, and the extra 15 seconds
+ * allow for slow networks. */
+const timeoutSeconds = waitSeconds * (17 / 16) + 15;
+/** Minimum delay between queries in milliseconds, however often the data changes. */
+const pauseMin = 500;
 const pauses = [500, 1000, 2000, 3000, 5000];
 
 export interface LiveOptions {
-  /** Ask so many milliseconds after the last answer, instead of waiting for a change. */
+  /** Poll interval in milliseconds. If set, polling replaces blocking queries. */
   every?: number;
 }
 
-/** One of these is shown: data, a problem, or that it is on its way. Old data stays while its
- * server cannot be reached. */
+/** The state of a query: data, an error, or still loading. Stale data is retained while the server
+ * is unreachable. */
 export class Live<T> {
   data = $state.raw<T>();
   problem = $state.raw<Problem>();
@@ -30,7 +30,7 @@ export class Live<T> {
     return this.data === undefined && this.problem === undefined;
   }
 
-  /** Forgets what belongs to another path. */
+  /** Resets the state if the path has changed. */
   begin(path: string): void {
     if (path === this.#path) return;
     this.#path = path;
@@ -38,7 +38,7 @@ export class Live<T> {
     this.problem = undefined;
   }
 
-  async follow(path: string, { every }: LiveOptions, signal: AbortSignal): Promise<void> {
+  async watch(path: string, { every }: LiveOptions, signal: AbortSignal): Promise<void> {
     let index = 0;
     let failures = 0;
     let cost = 0;
@@ -48,26 +48,25 @@ export class Live<T> {
       if (!every && index > 0) Object.assign(query, { index, wait: `${waitSeconds}s` });
       if (connection.leaderless) query['stale'] = '';
       try {
-        const within = AbortSignal.any([signal, AbortSignal.timeout(patienceSeconds * 1000)]);
+        const within = AbortSignal.any([signal, AbortSignal.timeout(timeoutSeconds * 1000)]);
         const separator = path.includes('?') ? '&' : '?';
         const words = new URLSearchParams(query as Record<string, string>).toString();
-        const answer = await ask<T>(words ? path + separator + words : path, { signal: within });
+        const response = await ask<T>(words ? path + separator + words : path, { signal: within });
         if (signal.aborted) return;
-        const isSame = index > 0 && answer.index === index && !every;
+        const isSame = index > 0 && response.index === index && !every;
         if (index === 0) cost = performance.now() - began;
-        // A lower index is another cluster's, or that of a restored one.
-        index = answer.index < index ? 0 : answer.index;
+        // Start over if the index goes backwards: the cluster was replaced or restored.
+        index = response.index < index ? 0 : response.index;
         failures = 0;
-        const leader = answer.headers.get('X-Consul-KnownLeader');
+        const leader = response.headers.get('X-Consul-KnownLeader');
         if (leader !== null) connection.leaderless = leader === 'false';
         this.problem = undefined;
         if (!isSame || this.data === undefined) {
-          this.headers = answer.headers;
-          this.data = answer.data;
+          this.headers = response.headers;
+          this.data = response.data;
         }
-        // What is costly to make is asked for more rarely: a page takes a tenth of a server's time
-        // at most.
-        const rest = Math.min(10_000, Math.max(leastPause, cost * 9));
+        // Repeat expensive queries less often, so that a page uses at most 10% of a server's time.
+        const rest = Math.min(10_000, Math.max(pauseMin, cost * 9));
         await connection.pause(every ?? rest, signal);
       } catch (error) {
         if (signal.aborted) return;
@@ -87,16 +86,17 @@ export class Live<T> {
   }
 }
 
-/** For a component's beginning. `path` may change; undefined: there is nothing to ask. */
+/** Starts a live query. Call during component initialisation. `path` is reactive, and no request is
+ * sent while it returns undefined. */
 export function live<T>(path: () => string | undefined, options: LiveOptions = {}): Live<T> {
   const data = new Live<T>();
   $effect(() => {
-    const asked = path();
-    if (asked === undefined || !connection.watched) return;
+    const current = path();
+    if (current === undefined || !connection.watched) return;
     void connection.recoveries;
-    data.begin(`${token.secret} ${asked}`);
+    data.begin(`${token.secret} ${current}`);
     const end = new AbortController();
-    void untrack(() => data.follow(asked, options, end.signal));
+    void untrack(() => data.watch(current, options, end.signal));
     return () => end.abort();
   });
   return data;

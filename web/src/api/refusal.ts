@@ -1,8 +1,8 @@
-// What the server says when a right is missing: `Permission denied: token with AccessorID '...'
+// Parses the server's permission errors, such as `Permission denied: token with AccessorID '...'
 // lacks permission 'key:write' on "app/config"`.
 
 export interface Refusal {
-  /** AccessorID. */
+  /** The token's accessor ID. */
   token: string;
   resource: string;
   segment: string;
@@ -11,11 +11,11 @@ export interface Refusal {
 
 export const anonymousId = '00000000-0000-0000-0000-000000000002';
 
-/** undefined: the text says something else. */
+/** Returns undefined if the text is not a permission error. */
 export function refusalIn(text: string): Refusal | undefined {
-  const right = /lacks permission '(\w+):([\w-]+)'(?: on ("(?:[^"\\]|\\.)*"))?/.exec(text);
-  if (!right) return undefined;
-  const [, resource = '', access = '', name] = right;
+  const match = /lacks permission '(\w+):([\w-]+)'(?: on ("(?:[^"\\]|\\.)*"))?/.exec(text);
+  if (!match) return undefined;
+  const [, resource = '', access = '', name] = match;
   const token = /AccessorID '([^']*)'/.exec(text)?.[1] ?? anonymousId;
   return { token, resource, access, segment: name ? unquoted(name) : '' };
 }

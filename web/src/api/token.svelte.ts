@@ -1,4 +1,4 @@
-// The token that calls are made with, and whose it is.
+// The ACL token used for requests, and its details.
 
 import { store, stored } from '../state/stored';
 import { anonymousId } from './refusal';
@@ -12,9 +12,10 @@ export interface OwnToken {
 
 class Token {
   #secret = $state(stored('session', 'token') ?? stored('local', 'token') ?? '');
-  /** undefined: access control is off, or nothing is known yet. */
+  /** The current token's details. Undefined if access control is disabled or they have not loaded
+   * yet. */
   owner = $state.raw<OwnToken>();
-  /** Access control is on. */
+  /** True if access control is enabled. */
   isOn = $state(false);
 
   get secret(): string {
@@ -24,7 +25,7 @@ class Token {
     return this.isOn && (this.owner === undefined || this.owner.AccessorID === anonymousId);
   }
 
-  /** `keep`: also after the browser was closed. */
+  /** Switches to this token. With `keep`, the token persists across browser restarts. */
   use(secret: string, keep: boolean): void {
     store('session', 'token', secret || null);
     store('local', 'token', keep && secret ? secret : null);

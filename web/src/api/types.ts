@@ -1,4 +1,4 @@
-// What the HTTP API answers (docs/api), as far as pages show it.
+// Response types of the HTTP API (docs/api), limited to the fields that the UI uses.
 
 export type Status = 'passing' | 'warning' | 'critical';
 
@@ -97,7 +97,7 @@ export interface Self {
 export interface KeyEntry {
   Key: string;
   Value: string | null;
-  /** 64 bits, as text. */
+  /** A 64-bit integer, as a string. */
   Flags: string;
   LockIndex: number;
   Session?: string;
@@ -123,7 +123,7 @@ export interface HeldKey {
   Key: string;
   Fence: number;
   Session: string;
-  /** Of the session; empty for who may not see it. */
+  /** The session's name. Empty if the token may not read the session. */
   Name: string;
   Node: string;
   Since?: string;
@@ -175,21 +175,21 @@ export interface ConfigurationReport {
   Differences: { Setting: string; Values: Record<string, string> }[];
 }
 
-/** Who holds a lock with a queue, or waits for it. */
-export interface LockClaim {
+/** A holder or waiter of a fair lock. */
+export interface LockRequest {
   Fence: number;
   Owner?: string;
   Label?: string;
   Text?: string;
   Since: string;
-  /** How many may hold it at a time; 0: any number. */
+  /** Maximum concurrent holders, or 0 for no limit. */
   Limit: number;
-  /** All that were taken together. */
+  /** All locks that were requested together. */
   Locks: string[];
   Session?: string;
   TTL?: string;
   Times: number;
-  /** By a restore: it only keeps others out until its time is over. */
+  /** Revoked by a snapshot restore. The hold only blocks other clients until it expires. */
   Revoked?: boolean;
 }
 
@@ -212,7 +212,7 @@ export interface QueueSummary {
   Delayed: number;
   Behind: number;
   Dead: number;
-  /** When the oldest task that is ready was put. */
+  /** When the oldest ready task was enqueued. */
   Oldest?: string;
 }
 
@@ -233,7 +233,7 @@ export interface OnceRun {
 export interface OnceJob {
   Name: string;
   Per: string;
-  /** Periods in a row that ended without a successful run. */
+  /** Number of consecutive periods without a successful run. */
   Missed: number;
   /** Newest first. */
   Runs: OnceRun[];
@@ -242,26 +242,26 @@ export interface OnceJob {
 export interface LockSummary {
   Lock: string;
   Holding: number;
-  /** The first of them. */
-  Holders: LockClaim[];
+  /** The first few holders. `Holding` is the total. */
+  Holders: LockRequest[];
   Waiting: number;
 }
 
 export interface LockInfo {
   Lock: string;
-  Holders: LockClaim[];
+  Holders: LockRequest[];
   Waiting: number;
-  Queue: LockClaim[];
+  Queue: LockRequest[];
 }
 
-/** What was written to a key. */
+/** One version in a key's history. */
 export interface KeyVersion {
   Revision: number;
   Operation: string;
   Time: string;
   By?: string;
-  /** 64 bits, as text. */
+  /** A 64-bit integer, as a string. */
   Flags?: string;
-  /** Missing: the key was deleted, or its values are not kept. */
+  /** Absent if the key was deleted or its values are not retained. */
   Value?: string | null;
 }

@@ -1,8 +1,8 @@
 <script lang="ts">
-  // The frame around all pages: menu, search, and whether the server answers.
+  // The application shell: menu, search and connection status.
   import { ask, Problem } from '../api/client';
   import { connection } from '../api/connection.svelte';
-  import { keepBeating } from '../api/heartbeat.svelte';
+  import { startHeartbeat } from '../api/heartbeat.svelte';
   import { token, type OwnToken } from '../api/token.svelte';
   import Icon from '../parts/Icon.svelte';
   import { address, href } from '../state/address.svelte';
@@ -17,7 +17,7 @@
   import Search from './Search.svelte';
   import Settings from './Settings.svelte';
 
-  keepBeating();
+  startHeartbeat();
 
   let datacenter = $state('');
   let isMenuOpen = $state(false);
@@ -156,7 +156,7 @@
   {#if notices.text}<p>{notices.text}</p>{/if}
 </div>
 
-{#key panels.turn}
+{#key panels.generation}
   {#if panels.open === 'search'}<Search />{/if}
   {#if panels.open === 'help'}<Help />{/if}
   {#if panels.open === 'settings'}<Settings />{/if}

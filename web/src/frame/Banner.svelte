@@ -1,11 +1,11 @@
 <script lang="ts">
-  // Says when what is shown may be old.
+  // Warns that the data shown may be stale.
   import { connection } from '../api/connection.svelte';
   import { href } from '../state/address.svelte';
   import { duration, t } from '../texts/text.svelte';
 
   let now = $state(Date.now());
-  /** A moment without an answer is nothing to speak of. */
+  /** Milliseconds since the connection was lost. Outages under a second are not shown. */
   const lost = $derived(connection.lostSince ? now - connection.lostSince.getTime() : 0);
   $effect(() => {
     if (!connection.lostSince) return;

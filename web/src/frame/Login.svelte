@@ -1,7 +1,7 @@
 <script lang="ts">
   import { ask, Problem } from '../api/client';
   import { token, type OwnToken } from '../api/token.svelte';
-  import Dialog, { whileThere } from '../parts/Dialog.svelte';
+  import Dialog, { whileMounted } from '../parts/Dialog.svelte';
   import Trouble from '../parts/Trouble.svelte';
   import { t } from '../texts/text.svelte';
   import { panels } from './panels.svelte';
@@ -10,7 +10,7 @@
   let keep = $state(false);
   let mistake = $state('');
   let problem = $state.raw<unknown>();
-  const close = whileThere(() => panels.close());
+  const close = whileMounted(() => panels.close());
 
   async function enter(event: SubmitEvent) {
     event.preventDefault();

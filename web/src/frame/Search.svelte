@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Finds pages, services, nodes and keys by a part of their names.
+  // Finds pages, services, nodes and keys by partial name.
   import { ask, pathOf } from '../api/client';
   import type { CatalogNode } from '../api/types';
   import Dialog from '../parts/Dialog.svelte';
@@ -21,7 +21,7 @@
   let nodes = $state.raw<string[]>([]);
   let keys = $state.raw<string[]>([]);
 
-  // What may not be seen is not found.
+  // Errors are ignored: objects that the token cannot read are left out of the results.
   ask<Record<string, string[]>>('/v1/catalog/services')
     .then(({ data }) => (services = Object.keys(data)))
     .catch(() => undefined);
@@ -46,7 +46,7 @@
     };
   });
 
-  /** Those that begin so come first. */
+  /** Returns the matching names, prefix matches first. */
   function named(names: string[], wanted: string): string[] {
     const fitting = names.filter((name) => name.toLowerCase().includes(wanted));
     const late = (name: string) => Number(!name.toLowerCase().startsWith(wanted));
@@ -112,7 +112,7 @@
   />
   <ul id="found" role="listbox" aria-label={t('search.open')}>
     {#each found as one, at (one.kind + one.name)}
-      <!-- The keyboard goes through the field above. -->
+      <!-- The search field above handles keyboard input. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <li
         id="found-{at}"

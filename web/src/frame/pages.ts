@@ -1,4 +1,4 @@
-// What is in the menu, in this order.
+// The pages, in menu order.
 
 import type { Component } from 'svelte';
 import Access from '../pages/access/Access.svelte';

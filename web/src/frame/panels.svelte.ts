@@ -1,24 +1,24 @@
-// Which dialog of the frame is open.
+// Tracks which application-wide dialog is open.
 
 export type Panel = 'search' | 'help' | 'settings' | 'login';
 
 class Panels {
   open = $state<Panel>();
-  /** Rises with each that is opened: it is a new one, also if the last was of the same kind. */
-  turn = $state(0);
-  /** The address that it was opened at. */
+  /** Incremented on every show(), so that reopening the same dialog creates a new instance. */
+  generation = $state(0);
+  /** The URL hash at the time the dialog was opened. */
   #at = '';
 
   show(panel: Panel): void {
     this.open = panel;
-    ++this.turn;
+    ++this.generation;
     this.#at = location.hash;
   }
   close(): void {
     this.open = undefined;
   }
-  /** The page is another one: closes what belongs to the last. Browsers say so after keys that were
-   * pressed meanwhile. */
+  /** Closes a dialog that was opened on the previous page. Browsers can deliver hashchange after
+   * later key presses, so the dialog may already belong to the new page. */
   leave(): void {
     if (this.#at !== location.hash) this.close();
   }

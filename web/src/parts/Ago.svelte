@@ -4,7 +4,7 @@
 </script>
 
 <script lang="ts">
-  // A time as people say it; the exact one is there for who points at it.
+  // A relative time, such as "3 minutes ago". The tooltip shows the exact time.
   import { moment, relative } from '../texts/text.svelte';
 
   let { time }: { time: string } = $props();

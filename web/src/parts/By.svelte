@@ -1,5 +1,5 @@
 <script lang="ts" module>
-  // What tokens are for, for those who may see them.
+  // Token descriptions by accessor ID. Empty unless the user may list tokens.
   import { SvelteMap } from 'svelte/reactivity';
 
   const descriptions = new SvelteMap<string, string>();
@@ -7,7 +7,7 @@
 </script>
 
 <script lang="ts">
-  // Who changed something: a token, an address, or a server.
+  // The author of a change: a token, a client address or a server.
   import { ask } from '../api/client';
   import { token } from '../api/token.svelte';
   import type { AclToken } from '../api/types';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A command to run elsewhere.
+  // A shell command with a copy button.
   import { t } from '../texts/text.svelte';
   import Icon from './Icon.svelte';
 
@@ -15,7 +15,7 @@
 
 <div class="command">
   <code>{text}</code>
-  <!-- Browsers allow it only on pages that nobody can have changed on their way. -->
+  <!-- The clipboard API is available only in secure contexts. -->
   {#if 'clipboard' in navigator}
     <button
       class="plain"

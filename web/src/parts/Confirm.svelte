@@ -1,14 +1,14 @@
 <script lang="ts">
-  // Asks before something happens that others notice, and stays open if it fails.
+  // Confirms an action that affects other clients. The dialog stays open if the action fails.
   import type { Snippet } from 'svelte';
   import { t } from '../texts/text.svelte';
-  import Dialog, { whileThere } from './Dialog.svelte';
+  import Dialog, { whileMounted } from './Dialog.svelte';
   import Trouble from './Trouble.svelte';
 
   interface Props {
     title: string;
     text?: string;
-    /** The word on the button: what happens. */
+    /** The label of the confirm button. */
     action: string;
     danger?: boolean;
     disabled?: boolean;
@@ -29,7 +29,7 @@
 
   let problem = $state.raw<unknown>();
   let isBusy = $state(false);
-  const close = whileThere(() => onclose());
+  const close = whileMounted(() => onclose());
 
   async function confirm(event: SubmitEvent) {
     event.preventDefault();

@@ -1,18 +1,19 @@
 <script lang="ts" module>
   import { onDestroy } from 'svelte';
 
-  /** For what may come late, at a component's beginning: `act`, until the component is gone. */
-  export function whileThere(act: () => void): () => void {
-    let isThere = true;
-    onDestroy(() => (isThere = false));
+  /** Wraps `act` so that it does nothing once the component is destroyed. Call during component
+   * initialisation. */
+  export function whileMounted(act: () => void): () => void {
+    let isMounted = true;
+    onDestroy(() => (isMounted = false));
     return () => {
-      if (isThere) act();
+      if (isMounted) act();
     };
   }
 </script>
 
 <script lang="ts">
-  // Something to decide or to fill in, before the rest goes on.
+  // A modal dialog.
   import type { Snippet } from 'svelte';
   import { t } from '../texts/text.svelte';
   import Icon from './Icon.svelte';
@@ -26,9 +27,9 @@
   let { title, onclose, wide = false, children }: Props = $props();
 
   const id = $props.id();
-  // Browsers say that a dialog is closed only after keys that were pressed meanwhile. By then another
-  // one may be open.
-  const close = whileThere(() => onclose());
+  // Browsers can deliver the close event after later key presses, when another dialog may already
+  // be open.
+  const close = whileMounted(() => onclose());
   let dialog: HTMLDialogElement;
   $effect(() => {
     const before = document.activeElement;

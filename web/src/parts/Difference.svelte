@@ -1,15 +1,15 @@
 <script lang="ts">
-  // Two texts as one, with the lines that only one of them has.
+  // A unified diff of two texts.
   import { t } from '../texts/text.svelte';
   import { difference, type Line } from './difference';
 
   let { before, after }: { before: string; after: string } = $props();
 
-  /** Lines in common around each change that are shown. */
+  /** Number of context lines shown around each change. */
   const around = 3;
 
   interface Part extends Line {
-    /** So many lines in common are left out here. */
+    /** Number of unchanged lines collapsed at this position. */
     hidden?: number;
   }
   const parts = $derived.by((): Part[] => {

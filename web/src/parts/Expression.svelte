@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A filter expression, which the server applies. It is in the address.
+  // Input for a server-side filter expression, which is stored in the URL.
   import { address } from '../state/address.svelte';
   import { t } from '../texts/text.svelte';
 

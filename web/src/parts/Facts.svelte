@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Names with their values, as somebody gave them.
+  // A list of name-value pairs, such as user-defined metadata.
   interface Props {
     of: Record<string, string | number> | null | undefined;
   }

@@ -1,11 +1,11 @@
 <script lang="ts">
-  // Narrows the list of its page. What is typed is in the address.
+  // A text filter for the page's list. The text is stored in the URL.
   import { address } from '../state/address.svelte';
   import Icon from './Icon.svelte';
 
   interface Props {
     label: string;
-    /** Its name in the address. */
+    /** The name of the URL query parameter. */
     name?: string;
   }
   let { label, name = 'filter' }: Props = $props();

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The head of a page. Who changes the page lands here, also with the keyboard.
+  // The page heading. It receives keyboard focus after navigation.
   import { onMount, type Snippet } from 'svelte';
   import { arrive } from '../state/scrolled';
   import { t } from '../texts/text.svelte';
@@ -7,9 +7,9 @@
 
   interface Props {
     title: string;
-    /** What this page is a part of. */
+    /** Link to the parent page. */
     above?: { text: string; href: string };
-    /** Beside the title. */
+    /** Content shown next to the title. */
     aside?: Snippet;
     actions?: Snippet;
   }

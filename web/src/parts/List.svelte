@@ -1,5 +1,5 @@
 <script lang="ts" generics="T">
-  // A list of any length with a filter. What is typed and chosen is in the address.
+  // A filterable list of any length. The filter state is stored in the URL.
   import type { Snippet } from 'svelte';
   import type { Live } from '../api/live.svelte';
   import type { Status } from '../api/types';
@@ -12,26 +12,26 @@
   import StatusChoice from './StatusChoice.svelte';
 
   interface Props {
-    /** Where the items come from. */
+    /** The query that provides the items. */
     from: Live<unknown>;
     items: T[];
     label: string;
-    /** What can be typed into the filter, and its name in the address. */
+    /** The filter's placeholder. `name` is its URL query parameter. */
     filter: string;
     name?: string;
-    /** All of an item that is searched. */
+    /** Returns the searchable strings of an item. */
     words: (item: T) => string[];
-    /** With it, a state can be chosen. */
+    /** Returns an item's status. If set, the list can be filtered by status. */
     state?: (item: T) => Status;
-    /** Shorter lists need no filter. */
+    /** Minimum number of items for the filter to be shown. */
     filterFrom?: number;
-    /** Of a row, in pixels. */
+    /** Row height in pixels. */
     height: number;
     id: (item: T) => string;
     row: Snippet<[T]>;
-    /** Instead of the list, if there is nothing at all. */
+    /** Shown instead of the list when there are no items. */
     none: Snippet;
-    /** More ways to narrow the list. */
+    /** Additional filter controls. */
     children?: Snippet;
   }
   let {
@@ -54,7 +54,7 @@
   const status = $derived(state ? (address.query('status') as Status | '') : '');
   const expression = $derived(children ? address.query('expression') : '');
 
-  /** All words of each item in one text: there may be thousands, for every letter typed. */
+  /** One search string per item, precomputed because each keystroke may filter thousands. */
   const texts = $derived(items.map((item) => words(item).join('\n').toLowerCase()));
   const named = $derived(text ? items.filter((_, at) => texts[at]?.includes(text)) : items);
   const shown = $derived(status ? named.filter((item) => state?.(item) === status) : named);

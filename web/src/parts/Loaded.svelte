@@ -1,5 +1,5 @@
 <script lang="ts" generics="T">
-  // Live data in whatever state it is: shows it, or why it is not there.
+  // Renders a live query: its data, its error or a loading indicator.
   import type { Snippet } from 'svelte';
   import type { Live } from '../api/live.svelte';
   import { t } from '../texts/text.svelte';
@@ -16,7 +16,7 @@
 {/if}
 
 <style>
-  /* Most answers come before one could read it. */
+  /* Appears after a delay, so that fast responses cause no flicker. */
   .loading {
     padding: 32px 16px;
     text-align: center;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Says what is so, and what to do about it: nothing there, something wrong, something to know.
+  // A message box for an empty state, an error or a warning, with an optional hint.
   import type { Snippet } from 'svelte';
 
   interface Props {

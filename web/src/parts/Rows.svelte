@@ -1,11 +1,11 @@
 <script lang="ts" generics="T">
-  // A list of any length.
+  // A virtualised list: only the visible rows are rendered.
   import type { Snippet } from 'svelte';
-  import { Sight } from './sight.svelte';
+  import { Viewport } from './viewport.svelte';
 
   interface Props {
     items: T[];
-    /** Of a row, in pixels. */
+    /** Row height in pixels. */
     height: number;
     label: string;
     id: (item: T) => string;
@@ -15,25 +15,32 @@
 
   let list: HTMLElement;
   // svelte-ignore state_referenced_locally
-  const sight = new Sight(() => items.length, height);
-  const visible = $derived(items.slice(sight.first, sight.end));
+  const viewport = new Viewport(() => items.length, height);
+  const visible = $derived(items.slice(viewport.first, viewport.end));
   $effect(() => {
     void items;
-    sight.look(list);
+    viewport.update(list);
   });
 </script>
 
-<!-- Whatever scrolls: the page, or a part of it. -->
-<svelte:window onscrollcapture={() => sight.look(list)} onresize={() => sight.look(list)} />
+<!-- Capture scroll events from both the page and nested containers. -->
+<svelte:window
+  onscrollcapture={() => viewport.update(list)}
+  onresize={() => viewport.update(list)}
+/>
 
 <ul
   bind:this={list}
   aria-label={label}
-  style:height="{sight.height}px"
-  style:padding-top="{sight.top}px"
+  style:height="{viewport.height}px"
+  style:padding-top="{viewport.top}px"
 >
   {#each visible as item, at (id(item))}
-    <li style:height="{height}px" aria-setsize={items.length} aria-posinset={sight.first + at + 1}>
+    <li
+      style:height="{height}px"
+      aria-setsize={items.length}
+      aria-posinset={viewport.first + at + 1}
+    >
       {@render row(item)}
     </li>
   {/each}

@@ -1,13 +1,13 @@
 <script lang="ts">
-  // The state of something: a shape and a word, never a colour alone.
+  // A status indicator. It uses an icon and a label, never colour alone.
   import type { Status } from '../api/types';
   import { t } from '../texts/text.svelte';
 
   interface Props {
     status: Status;
-    /** Instead of the status's name. */
+    /** Overrides the default label. */
     text?: string;
-    /** Only the shape; the text is there for who cannot see it. */
+    /** Shows only the icon. Screen readers still get the label. */
     small?: boolean;
   }
   let { status, text, small = false }: Props = $props();

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Narrows a list to a state; it is in the address.
+  // Filters a list by status. The selection is stored in the URL.
   import type { Status } from '../api/types';
   import { address } from '../state/address.svelte';
   import { number, t } from '../texts/text.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A call that failed: what happened, what the server said, what to do.
+  // Shows a failed request: a summary, the server's message and a suggested action.
   import { Problem } from '../api/client';
   import { refusalIn } from '../api/refusal';
   import { token } from '../api/token.svelte';

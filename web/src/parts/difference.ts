@@ -1,15 +1,16 @@
-// What changed between two texts, line by line.
+// Computes a line-by-line diff of two texts.
 
 export interface Line {
   text: string;
-  /** Which of the two has it; undefined: both. */
+  /** The text that contains this line, or undefined if both do. */
   only?: 'before' | 'after';
 }
 
-/** Pairs of lines to compare. Beyond it, all between the first and the last change differs. */
+/** Maximum line pairs to compare. Above this limit, everything between the first and the last
+ * change is reported as changed. */
 const pairsMax = 4_000_000;
 
-/** The lines of both texts in their order, common ones once. */
+/** Returns the lines of both texts in order, with common lines listed once. */
 export function difference(before: string, after: string): Line[] {
   const [a, b] = [before.split('\n'), after.split('\n')];
   let head = 0;
@@ -29,7 +30,7 @@ function middle(a: string[], b: string[]): Line[] {
   const removed = (text: string): Line => ({ text, only: 'before' });
   const added = (text: string): Line => ({ text, only: 'after' });
   if (a.length * b.length > pairsMax) return [...a.map(removed), ...b.map(added)];
-  // How many lines a[i..] and b[j..] have in common.
+  // Length of the longest common subsequence of a[i..] and b[j..].
   const width = b.length + 1;
   const common = new Uint32Array((a.length + 1) * width);
   const at = (i: number, j: number) => common[i * width + j] ?? 0;

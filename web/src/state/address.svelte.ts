@@ -1,5 +1,4 @@
-// The address of what is shown: #/services/web?node=n1. All that one would send to a colleague is
-// in it.
+// Hash routing, such as #/services/web?node=n1. The URL holds all the state needed to share a page.
 
 import { replaceAddress } from './scrolled';
 
@@ -18,7 +17,7 @@ function decoded(text: string): string {
   }
 }
 
-/** Pages of Consul's interface, and ours. */
+/** Maps the page names of Consul's UI to Conclave's. */
 const renamed: Record<string, string> = {
   kv: 'keys',
   acls: 'access',
@@ -37,7 +36,7 @@ const pages = new Set([
   'operations',
 ]);
 
-/** Consul's addresses begin with the datacenter, and end with what to do with a key. */
+/** Converts a Consul UI path by dropping the leading datacenter and a key's trailing "edit". */
 function ours(path: string[]): string[] {
   const known = (name: string) => pages.has(name) || name in renamed;
   if (path.length > 1 && !known(path[0] ?? '') && known(path[1] ?? '')) path = path.slice(1);
@@ -74,7 +73,7 @@ class Address {
   get page(): string {
     return this.path[0] || 'overview';
   }
-  /** "" if it is not there. */
+  /** Returns a query parameter, or "" if it is absent. */
   query(name: string): string {
     return this.#place.query[name] ?? '';
   }
@@ -82,7 +81,7 @@ class Address {
   go(path: string[], query: Query = {}): void {
     location.hash = href(path, query);
   }
-  /** Changes the query without a new entry in the browser's history: for what is typed. */
+  /** Updates the query without adding a browser history entry. Used for typed input. */
   adjust(query: Query): void {
     replaceAddress(href(this.path, { ...this.#place.query, ...query }));
     this.#place = parse(location.hash);

@@ -1,10 +1,10 @@
-// Short messages about what was done. They go by themselves.
+// Toast notifications, which disappear automatically.
 
 class Notices {
   text = $state('');
   #timer = 0;
 
-  say(text: string): void {
+  show(text: string): void {
     this.text = text;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => (this.text = ''), 6000);

@@ -1,9 +1,9 @@
-// Where a page was scrolled to, for who comes back to it. A new entry of the browser's history has
-// no state yet.
+// Restores the scroll position on back and forward navigation. New history entries are recognised
+// by having no state yet.
 
 const seen = 'seen';
 const places = new Map<string, number>();
-const patienceMilliseconds = 1000;
+const timeoutMilliseconds = 1000;
 let wanted = 0;
 
 history.scrollRestoration = 'manual';
@@ -14,15 +14,15 @@ addEventListener('hashchange', ({ oldURL }) => {
   history.replaceState(seen, '');
 });
 
-/** Another address for the same entry. */
+/** Replaces the URL of the current history entry. */
 export function replaceAddress(address: string): void {
   history.replaceState(seen, '', address);
 }
 
-/** Call it when a page is there. Its data may need a moment more. */
+/** Call when a page is mounted. Retries for up to a second while the page's data loads. */
 export function arrive(): void {
   const place = wanted;
-  const end = performance.now() + patienceMilliseconds;
+  const end = performance.now() + timeoutMilliseconds;
   const scroll = () => {
     scrollTo(0, place);
     if (scrollY < place - 1 && performance.now() < end) requestAnimationFrame(scroll);

@@ -1,4 +1,4 @@
-// What people choose for themselves, in this browser.
+// User preferences, stored in the browser.
 
 import { store, stored } from './stored';
 
@@ -26,7 +26,7 @@ class Settings {
     this.#apply();
   }
 
-  /** Single characters do something. Who speaks to his computer may not want that. */
+  /** Whether single-key shortcuts are enabled. They can interfere with voice control. */
   get shortcuts(): boolean {
     return this.#shortcuts;
   }

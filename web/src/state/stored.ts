@@ -1,4 +1,4 @@
-// What this browser remembers. Storage may be forbidden: then nothing is.
+// Wrappers for browser storage. If storage is blocked, nothing is persisted.
 
 export function stored(storage: 'local' | 'session', name: string): string | null {
   try {
@@ -8,13 +8,13 @@ export function stored(storage: 'local' | 'session', name: string): string | nul
   }
 }
 
-/** null forgets it. */
+/** Stores a value, or removes it if `value` is null. */
 export function store(storage: 'local' | 'session', name: string, value: string | null): void {
   try {
     const place = window[`${storage}Storage`];
     if (value === null) place.removeItem(`conclave.${name}`);
     else place.setItem(`conclave.${name}`, value);
   } catch {
-    // It holds until the page is closed.
+    // Storage is blocked, so the value lasts only until the page is closed.
   }
 }

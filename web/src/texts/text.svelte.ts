@@ -1,12 +1,12 @@
-// Texts, numbers and times in the language that was chosen. Each language is a JSON file; what is
-// in {braces} is filled in. "keys.one" is said of one key, "keys.other" of any other number.
+// Localised texts, numbers and times. Each language is a JSON file with placeholders in {braces}.
+// Plurals use two keys: "keys.one" for one key, "keys.other" for any other count.
 
 import { store, stored } from '../state/stored';
 import en from './en.json';
 
 export type TextName = keyof typeof en;
 export type Texts = Record<TextName, string>;
-/** "keys" for "keys.one" and "keys.other". */
+/** The base name of a plural pair, such as "keys" for "keys.one" and "keys.other". */
 export type Counted = TextName extends infer Name
   ? Name extends `${infer Thing}.one`
     ? Thing
@@ -32,27 +32,27 @@ class Words {
     return this.#texts;
   }
 
-  async speak(language: Language): Promise<void> {
+  async load(language: Language): Promise<void> {
     this.#texts = language === 'zh' ? (await import('./zh.json')).default : en;
     this.#language = language;
     document.documentElement.lang = language;
   }
   async choose(language: Language): Promise<void> {
     store('local', 'language', language);
-    await this.speak(language);
+    await this.load(language);
   }
 }
 
 export const words = new Words();
-/** Before anything is shown. */
-export const readyToSpeak = words.speak(preferred());
+/** Resolves when the language is loaded. Wait for it before rendering. */
+export const languageLoaded = words.load(preferred());
 
 export function t(name: TextName, values: Record<string, string | number> = {}): string {
   return words.texts[name].replace(/\{(\w+)\}/g, (_, value: string) => String(values[value] ?? ''));
 }
 
 const formats = new Map<string, unknown>();
-/** Making one takes longer than the rest of a row. */
+/** Caches Intl formatters: creating one takes longer than rendering the rest of a row. */
 function format<T>(name: string, make: (language: Language) => T): T {
   const key = `${words.language} ${name}`;
   if (!formats.has(key)) formats.set(key, make(words.language));
@@ -80,7 +80,7 @@ export function bytes(value: number): string {
   return `${number(value, value < 10 && unit > 0 ? 1 : 0)} ${units[unit]}`;
 }
 
-/** A time that something takes. */
+/** Formats a duration. */
 export function duration(milliseconds: number): string {
   if (milliseconds < 1) return `${number(milliseconds, 2)} ms`;
   if (milliseconds < 1000) return `${number(milliseconds, milliseconds < 10 ? 1 : 0)} ms`;
@@ -88,7 +88,7 @@ export function duration(milliseconds: number): string {
   return `${number(milliseconds / 60_000)} min`;
 }
 
-/** Milliseconds of a Go duration such as "1h2m3.5s" or "30ms". */
+/** Converts a Go duration such as "1h2m3.5s" or "30ms" to milliseconds. */
 export function goDuration(text: string): number {
   const units: Record<string, number> = {
     h: 3_600_000,
@@ -115,7 +115,7 @@ const steps: [Intl.RelativeTimeFormatUnit, number][] = [
   ['year', Infinity],
 ];
 
-/** "3 minutes ago", "in 2 hours". */
+/** Formats a relative time, such as "3 minutes ago" or "in 2 hours". */
 export function relative(time: Date, now: number): string {
   let value = (time.getTime() - now) / 1000;
   for (const [unit, size] of steps) {

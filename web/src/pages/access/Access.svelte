@@ -1,7 +1,7 @@
 <script lang="ts">
   import { address } from '../../state/address.svelte';
   import { kinds, type Kind } from './kinds';
-  import RightsPage from './RightsPage.svelte';
+  import PermissionsPage from './PermissionsPage.svelte';
   import ThingList from './ThingList.svelte';
   import ThingPage from './ThingPage.svelte';
 
@@ -11,7 +11,7 @@
 </script>
 
 {#if given === 'rights'}
-  <RightsPage />
+  <PermissionsPage />
 {:else if id}
   {#key `${kind} ${id}`}<ThingPage {kind} {id} />{/key}
 {:else}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Some of many, by name.
+  // A multi-select list of checkboxes, sorted by name.
   import type { Link } from '../../api/types';
   import { t } from '../../texts/text.svelte';
 

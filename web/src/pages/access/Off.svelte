@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Access control is off, and how to switch it on.
+  // Explains that access control is disabled and how to enable it.
   import Command from '../../parts/Command.svelte';
   import Note from '../../parts/Note.svelte';
   import { t } from '../../texts/text.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The parts of the page about access.
+  // The tabs of the Access page.
   import { href } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
 

@@ -7,7 +7,7 @@
   import Note from '../../parts/Note.svelte';
   import { href } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
-  import { kinds, nameOf, rightsOf, type Kind, type Thing } from './kinds';
+  import { kinds, nameOf, permissionsOf, type Kind, type Thing } from './kinds';
   import Off from './Off.svelte';
   import Tabs from './Tabs.svelte';
 
@@ -22,7 +22,7 @@
     nameOf(kind, one),
     one.Description ?? '',
     kinds[kind].idOf(one),
-    ...rightsOf(one),
+    ...permissionsOf(one),
   ];
 </script>
 
@@ -48,8 +48,8 @@
         {#if kind === 'policies'}
           {thing.Description}
         {:else}
-          {#each rightsOf(thing).slice(0, 6) as right (right)}<span class="tag">
-              {right}
+          {#each permissionsOf(thing).slice(0, 6) as permission (permission)}<span class="tag">
+              {permission}
             </span>{' '}{:else}
             {t('access.nothing')}
           {/each}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A token, policy or role: looks at it, changes it, or makes a new one.
+  // Shows, edits or creates a token, policy or role.
   import { ask, pathOf, write } from '../../api/client';
   import type { Link, Policy, Role } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';
@@ -13,7 +13,7 @@
   import { t } from '../../texts/text.svelte';
   import Choices from './Choices.svelte';
   import { identitiesOf, isBuiltIn, kinds, nameOf, type Kind, type Thing } from './kinds';
-  import TokenRights from './TokenRights.svelte';
+  import TokenPermissions from './TokenPermissions.svelte';
 
   let { kind, id }: { kind: Kind; id: string } = $props();
 
@@ -68,7 +68,7 @@
     if (isNew && lasts) body.ExpirationTTL = lasts;
     try {
       const saved = await write<Thing>('PUT', isNew ? of.one : `${of.one}/${pathOf(id)}`, { body });
-      notices.say(t('access.saved', { name: nameOf(kind, saved) }));
+      notices.show(t('access.saved', { name: nameOf(kind, saved) }));
       if (isNew) address.go(['access', kind, of.idOf(saved)]);
       else show(saved);
     } catch (error) {
@@ -77,7 +77,7 @@
   }
   async function remove() {
     await write('DELETE', `${of.one}/${pathOf(id)}`);
-    notices.say(t('access.deleted', { name: title }));
+    notices.show(t('access.deleted', { name: title }));
     address.go(['access', kind]);
   }
 </script>
@@ -162,7 +162,7 @@
       </div>
     {/if}
   </div>
-  {#if kind === 'tokens' && !isNew}<TokenRights {id} />{/if}
+  {#if kind === 'tokens' && !isNew}<TokenPermissions {id} />{/if}
 {/if}
 
 {#if isDeleting}

@@ -1,4 +1,4 @@
-// Tokens, policies and roles: what they have in common, and where the API keeps them.
+// Helpers and API paths shared by tokens, policies and roles.
 
 import type { AclToken, Link, Policy, Role } from '../../api/types';
 import { t } from '../../texts/text.svelte';
@@ -6,14 +6,14 @@ import { t } from '../../texts/text.svelte';
 export type Kind = 'tokens' | 'policies' | 'roles';
 export type Thing = Partial<AclToken & Policy & Role>;
 
-interface KindOfThing {
-  /** One of them: /v1/acl/policy/ID. */
+interface KindInfo {
+  /** Base path for a single object, such as /v1/acl/policy for /v1/acl/policy/ID. */
   one: string;
   idOf: (thing: Thing) => string;
   deletion: 'access.delete.token' | 'access.delete.policy' | 'access.delete.role';
 }
 
-export const kinds: Record<Kind, KindOfThing> = {
+export const kinds: Record<Kind, KindInfo> = {
   tokens: {
     one: '/v1/acl/token',
     idOf: (thing) => thing.AccessorID ?? '',
@@ -31,7 +31,7 @@ export const kinds: Record<Kind, KindOfThing> = {
   },
 };
 
-/** These always exist. */
+/** Built-in tokens and policies always exist. */
 export const isBuiltIn = (id: string) => id.startsWith('00000000-0000-0000-0000-0000000000');
 
 export function nameOf(kind: Kind, thing: Thing): string {
@@ -39,7 +39,7 @@ export function nameOf(kind: Kind, thing: Thing): string {
   return name || kinds[kind].idOf(thing);
 }
 
-/** What gives it rights besides policies and roles. */
+/** The service identities, node identities and templated policies of a token or role. */
 export function identitiesOf(thing: Thing): string[] {
   return [
     ...(thing.ServiceIdentities ?? []).map((one) => t('access.service', { name: one.ServiceName })),
@@ -48,7 +48,7 @@ export function identitiesOf(thing: Thing): string[] {
   ];
 }
 
-export function rightsOf(thing: Thing): string[] {
+export function permissionsOf(thing: Thing): string[] {
   const names = (links: Link[] | undefined) => (links ?? []).map((link) => link.Name);
   return [...names(thing.Policies), ...names(thing.Roles), ...identitiesOf(thing)];
 }

@@ -1,4 +1,4 @@
-// Rights as the server knows them, and as rules spell them.
+// Permissions as the API returns them, and their policy syntax.
 
 export const resources = [
   'key',
@@ -15,7 +15,7 @@ export const resources = [
   'acl',
 ] as const;
 
-export interface Right {
+export interface Permission {
   Resource: string;
   Segment: string;
   IsPrefix: boolean;
@@ -23,21 +23,26 @@ export interface Right {
   Policy: string;
 }
 
-export interface Rights {
+export interface Permissions {
   AccessorID: string;
   DefaultPolicy: 'allow' | 'deny';
-  /** Only if something was asked. */
+  /** Present only if the request named a permission to check. */
   Allow?: boolean;
-  /** The first one decides. */
-  Rules: Right[];
+  /** The first rule takes precedence. */
+  Rules: Permission[];
 }
 
-/** These are one thing each. */
+/** Resources whose rules take no name. */
 const nameless = ['acl', 'keyring', 'mesh', 'operator'];
 export const hasNames = (resource: string) => !nameless.includes(resource);
 
-/** As in a policy. */
-export function ruleText({ Resource, Segment, IsPrefix, Access }: Omit<Right, 'Policy'>): string {
+/** Formats a rule in policy syntax. */
+export function ruleText({
+  Resource,
+  Segment,
+  IsPrefix,
+  Access,
+}: Omit<Permission, 'Policy'>): string {
   if (!hasNames(Resource)) return `${Resource} = "${Access}"`;
   const kind = IsPrefix ? `${Resource}_prefix` : Resource;
   return `${kind} ${JSON.stringify(Segment)} { policy = "${Access}" }`;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // One change in full.
+  // Shows the details of one change.
   import type { Change } from '../../api/changes.svelte';
   import By from '../../parts/By.svelte';
   import Dialog from '../../parts/Dialog.svelte';
@@ -10,7 +10,7 @@
   interface Props {
     change: Change;
     onclose: () => void;
-    /** Shows only what the same one did. */
+    /** Filters the list to changes by the same author. */
     onby: (by: string) => void;
   }
   let { change, onclose, onby }: Props = $props();

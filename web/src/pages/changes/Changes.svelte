@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Everything that changes, as it happens: for finding out who does it.
+  // A live feed of all changes and their authors.
   import { changeKinds, changes, type Change, type ChangeKind } from '../../api/changes.svelte';
   import By from '../../parts/By.svelte';
   import Expression from '../../parts/Expression.svelte';
@@ -20,7 +20,7 @@
   const expression = $derived(address.query('expression'));
   const by = $derived(address.query('by'));
 
-  /** Nobody wants an answer to half a name. */
+  /** Debounce delay for the filter, so that partial input sends no request. */
   const pauseMilliseconds = 300;
   let asked = $state.raw<URLSearchParams>();
   let pause = 0;
@@ -36,7 +36,7 @@
   });
   const found = changes(() => asked);
 
-  /** What was there when somebody wanted to read in peace. */
+  /** A copy of the list, frozen when the user paused the feed. */
   let paused = $state.raw<Change[]>();
   const shown = $derived(
     (paused ?? found.list).filter((change) => !by || (change.By ?? 'server') === by),

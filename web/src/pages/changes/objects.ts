@@ -1,4 +1,4 @@
-// What a change was about, in a few words and in full.
+// Formats a changed object as a one-line summary or as full text.
 
 import type { Change } from '../../api/changes.svelte';
 import { difference } from '../../parts/difference';
@@ -16,7 +16,7 @@ function valueOf(thing: Thing): string {
   return textOf(value) ?? bytes(value.length);
 }
 
-/** So much of a value is compared for a line about it. */
+/** Maximum characters of a value to compare for the one-line summary. */
 const comparedMax = 10_000;
 
 /** The first lines that differ. */
@@ -27,7 +27,7 @@ function linesThatDiffer(before: string, after: string): [string, string] {
   return [first('before'), first('after')];
 }
 
-/** The member that tells most. */
+/** Returns the object's most informative field. */
 function gist(kind: Change['Kind'], thing: Thing): string {
   if (!thing) return '';
   switch (kind) {
@@ -48,7 +48,7 @@ function gist(kind: Change['Kind'], thing: Thing): string {
   }
 }
 
-/** From what to what. */
+/** Summarises a change as "old → new". */
 export function summaryOf({ Kind, Node, Old, New }: Change): string {
   const [before, after] = linesThatDiffer(gist(Kind, Old), gist(Kind, New));
   const change = before && after ? `${before} → ${after}` : after || before || gist(Kind, New);
@@ -56,7 +56,7 @@ export function summaryOf({ Kind, Node, Old, New }: Change): string {
   return [Node, check, change].filter(Boolean).join(' · ');
 }
 
-/** As one would read it. */
+/** Returns the object as readable text, for the diff. */
 export function fullText(kind: Change['Kind'], thing: Thing): string {
   if (!thing) return '';
   if (kind === 'kv') return valueOf(thing);
@@ -64,7 +64,7 @@ export function fullText(kind: Change['Kind'], thing: Thing): string {
   return JSON.stringify(rest, null, 2);
 }
 
-/** Where it can be seen. */
+/** Returns the link to the changed object's page. */
 export function placeOf({ Kind, Name, Node }: Change): string {
   const parts = Name.split('/');
   switch (Kind) {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // All task queues and periodic jobs, or one of them.
+  // Shows the list of task queues and periodic jobs, or the one selected in the URL.
   import Heading from '../../parts/Heading.svelte';
   import { address } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The last runs of one periodic job.
+  // The recent runs of one periodic job.
   import { pathOf } from '../../api/client';
   import { live } from '../../api/live.svelte';
   import type { OnceJob } from '../../api/types';
@@ -10,12 +10,12 @@
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, duration, goDuration, t } from '../../texts/text.svelte';
-  import { missedLookPeriod, runStatus } from './runs';
+  import { pollMilliseconds, runStatus } from './runs';
   import Table from './Table.svelte';
 
   let { name }: { name: string } = $props();
 
-  const job = live<OnceJob | null>(() => `/v1/once/${pathOf(name)}`, { every: missedLookPeriod });
+  const job = live<OnceJob | null>(() => `/v1/once/${pathOf(name)}`, { every: pollMilliseconds });
   const columns = $derived(
     (['began', 'host', 'state', 'duration', 'exit'] as const).map((one) => t(`run.${one}`)),
   );

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Jobs of `conclave once`: one row for each, with its last run.
+  // Lists the `conclave once` jobs, each with its latest run.
   import { live } from '../../api/live.svelte';
   import type { OnceJob } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';
@@ -8,9 +8,9 @@
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, t } from '../../texts/text.svelte';
-  import { missedLookPeriod, runStatus } from './runs';
+  import { pollMilliseconds, runStatus } from './runs';
 
-  const jobs = live<OnceJob[]>(() => '/v1/once', { every: missedLookPeriod });
+  const jobs = live<OnceJob[]>(() => '/v1/once', { every: pollMilliseconds });
 </script>
 
 {#snippet row(job: OnceJob)}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // One task queue: how deep it is, who works on what, and its dead letters.
+  // One task queue: its depth, its tasks and their workers, and its dead letters.
   import { pathOf, write } from '../../api/client';
   import { live } from '../../api/live.svelte';
   import type { QueueInfo, QueueTask } from '../../api/types';
@@ -28,12 +28,12 @@
       t(`task.${one}`),
     ),
   );
-  /** The dead letter that is to be tried again, or all of them. */
-  let revived = $state<number | 'all'>();
+  /** The number of the dead letter to retry, or 'all'. */
+  let toRetry = $state<number | 'all'>();
 
   async function retry(task: number | 'all') {
     await write('PUT', `${path}/retry`, { query: task === 'all' ? {} : { task } });
-    notices.say(t('queues.retried'));
+    notices.show(t('queues.retried'));
   }
 </script>
 
@@ -65,12 +65,12 @@
     {#if dead.length > 0}
       <Table title={count(info.Dead, 'dead')} columns={[...columns, t('queues.retry')]}>
         {#snippet aside()}
-          <button onclick={() => (revived = 'all')}>{t('queues.retry.all')}</button>
+          <button onclick={() => (toRetry = 'all')}>{t('queues.retry.all')}</button>
         {/snippet}
         {#each dead as task (task.Task)}
           <tr>
             {@render cells(task)}
-            <td><button onclick={() => (revived = task.Task)}>{t('queues.retry')}</button></td>
+            <td><button onclick={() => (toRetry = task.Task)}>{t('queues.retry')}</button></td>
           </tr>
         {/each}
       </Table>
@@ -83,13 +83,13 @@
   {/snippet}
 </Loaded>
 
-{#if revived !== undefined}
-  {const task = $derived(revived)}
+{#if toRetry !== undefined}
+  {const task = $derived(toRetry)}
   <Confirm
     title={task === 'all' ? t('queues.retry.all.title') : t('queues.retry.title', { task })}
     text={t('queues.retry.text')}
     action={t('queues.retry')}
     onyes={() => retry(task)}
-    onclose={() => (revived = undefined)}
+    onclose={() => (toRetry = undefined)}
   />
 {/if}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Task queues: one row for each, with its depth and the age of its oldest ready task.
+  // Lists the task queues, each with its depth and the age of its oldest ready task.
   import { live } from '../../api/live.svelte';
   import type { QueueSummary } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';

@@ -1,11 +1,11 @@
 <script lang="ts">
-  // A table under a heading of its own.
+  // A table with a heading.
   import type { Snippet } from 'svelte';
 
   interface Props {
     title: string;
     columns: string[];
-    /** Beside the heading. */
+    /** Content shown next to the heading. */
     aside?: Snippet;
     children: Snippet;
   }
@@ -17,7 +17,7 @@
     <h2>{title}</h2>
     {@render aside?.()}
   </div>
-  <!-- It scrolls on a telephone, also by keyboard. -->
+  <!-- Focusable so that the keyboard can scroll the table on narrow screens. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="card scroll" tabindex="0" role="region" aria-label={title}>
     <table>

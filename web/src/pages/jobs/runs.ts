@@ -1,9 +1,10 @@
-// What the pages of periodic jobs share.
+// Constants shared by the periodic job pages.
 
 import type { OnceRun, Status } from '../../api/types';
 
-/** In milliseconds. A period is missed without any write, so no blocking query would tell. */
-export const missedLookPeriod = 2000;
+/** Poll interval in milliseconds. Missing a period causes no write, so a blocking query would not
+ * detect it. */
+export const pollMilliseconds = 2000;
 
 export const runStatus: Record<OnceRun['State'], Status> = {
   running: 'passing',

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Two people have changed the same key: both values, and the choice.
+  // Shows both values after a concurrent edit of a key, and lets the user choose one.
   import type { KeyEntry } from '../../api/types';
   import Note from '../../parts/Note.svelte';
   import { bytes, t } from '../../texts/text.svelte';

@@ -1,6 +1,6 @@
 <script lang="ts">
-  // Text with colours, and what is wrong with it. The field is transparent, and in front of the same
-  // text in colours.
+  // A text editor with syntax highlighting and validation. A transparent textarea lies on top of a
+  // highlighted copy of the text.
   import { t } from '../../texts/text.svelte';
   import { kinds, piecesOf, type Language } from './language';
   import { mistakeIn, type Mistake } from './mistakes';
@@ -13,7 +13,7 @@
   }
   let { label, value, language, oninput }: Props = $props();
 
-  /** Longer ones have no colours: they would follow too slowly. */
+  /** Longer values are not highlighted, because highlighting would lag behind typing. */
   const colouredMax = 100_000;
   const pauseMilliseconds = 300;
 
@@ -37,7 +37,7 @@
     };
   });
 
-  /** Older browsers have no colours here. */
+  /** Undefined in older browsers, which lack the CSS Custom Highlight API. */
   const colours = 'highlights' in CSS ? CSS.highlights : undefined;
   $effect(() => {
     const text = copy?.firstChild;
@@ -137,7 +137,7 @@
       font-size: 1rem;
     }
   }
-  /* Colours of one's own choice count for both. */
+  /* Forced colours would make both the textarea and its copy visible. */
   @media (forced-colors: active) {
     pre {
       visibility: hidden;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // What can be done with all keys below a path.
+  // Actions on all keys under a prefix: export, import, undo and delete.
   import { ask, pathOf, write } from '../../api/client';
   import Confirm from '../../parts/Confirm.svelte';
   import Icon from '../../parts/Icon.svelte';
@@ -7,7 +7,7 @@
   import { address } from '../../state/address.svelte';
   import { notices } from '../../state/notices.svelte';
   import { count, t } from '../../texts/text.svelte';
-  import TakeBack from './TakeBack.svelte';
+  import Undo from './Undo.svelte';
   import { exported, importKeys, readExport, type ExportedKey } from './transfer';
   import { parentOf } from './tree.svelte';
   import { download } from './value';
@@ -15,8 +15,8 @@
   let { path }: { path: string } = $props();
 
   let problem = $state.raw<unknown>();
-  let doomed = $state<number>();
-  let isTakenBack = $state(false);
+  let toRemove = $state<number>();
+  let isUndoOpen = $state(false);
   let read = $state.raw<ExportedKey[]>();
 
   async function attempt(work: () => Promise<void>) {
@@ -43,11 +43,11 @@
       const { data } = await ask<string[] | null>(`/v1/kv/${pathOf(path)}`, {
         query: { keys: '' },
       });
-      doomed = data?.length ?? 0;
+      toRemove = data?.length ?? 0;
     });
   async function remove() {
     await write('DELETE', `/v1/kv/${pathOf(path)}`, { query: { recurse: '' } });
-    notices.say(t('keys.deleted', { key: path }));
+    notices.show(t('keys.deleted', { key: path }));
     address.go(['keys', ...parentOf(path).split('/')]);
   }
 </script>
@@ -74,25 +74,25 @@
       />
     </label>
     {#if path}
-      <button onclick={() => (isTakenBack = true)}>{t('undo.open')}</button>
+      <button onclick={() => (isUndoOpen = true)}>{t('undo.open')}</button>
       <button class="danger" onclick={askToDelete}>{t('common.delete')}</button>
     {/if}
   </div>
   {#if problem}<Trouble {problem} />{/if}
 </section>
 
-{#if doomed !== undefined}
-  {const amount = $derived(count(doomed, 'keys'))}
+{#if toRemove !== undefined}
+  {const amount = $derived(count(toRemove, 'keys'))}
   <Confirm
     title={t('keys.delete.folder', { count: amount, path })}
     text={t('keys.delete.folder.text')}
     action={t('keys.delete.folder.button', { count: amount })}
     danger
     onyes={remove}
-    onclose={() => (doomed = undefined)}
+    onclose={() => (toRemove = undefined)}
   />
 {/if}
-{#if isTakenBack}<TakeBack {path} onclose={() => (isTakenBack = false)} />{/if}
+{#if isUndoOpen}<Undo {path} onclose={() => (isUndoOpen = false)} />{/if}
 {#if read}
   {const keys = $derived(read)}
   <Confirm
@@ -101,7 +101,7 @@
     action={t('keys.import')}
     onyes={async () => {
       await importKeys(keys);
-      notices.say(t('keys.imported', { count: count(keys.length, 'keys') }));
+      notices.show(t('keys.imported', { count: count(keys.length, 'keys') }));
     }}
     onclose={() => (read = undefined)}
   />

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // What a key was before, who changed it, and the way back.
+  // Lists a key's earlier versions and their authors, and lets the user restore one.
   import { ask, pathOf, Problem } from '../../api/client';
   import type { KeyEntry, KeyVersion } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';
@@ -12,7 +12,7 @@
   interface Props {
     key: string;
     now: KeyEntry | null;
-    /** Gives the key this version's value. */
+    /** Restores the key to this version. */
     onback: (version: KeyVersion) => Promise<void>;
   }
   let { key, now, onback }: Props = $props();

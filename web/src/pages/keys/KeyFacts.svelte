@@ -1,5 +1,5 @@
 <script lang="ts">
-  // What is known of a key besides its value.
+  // A key's metadata and lock holder.
   import { ask } from '../../api/client';
   import type { KeyEntry, Session } from '../../api/types';
   import Note from '../../parts/Note.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // One key. It is written only if nobody has changed it since it was read.
+  // Shows and edits one key. Saving uses check-and-set, so it never overwrites a concurrent change.
   import { ask, pathOf, write } from '../../api/client';
   import { live } from '../../api/live.svelte';
   import type { KeyEntry, KeyVersion } from '../../api/types';
@@ -24,11 +24,11 @@
   let { key }: { key: string } = $props();
 
   const path = $derived(`/v1/kv/${pathOf(key)}`);
-  const answer = live<KeyEntry[] | null>(() => path);
-  /** What a failed write found; the live answer has it soon, too. */
+  const entries = live<KeyEntry[] | null>(() => path);
+  /** The entry as re-read after a write. Used until the blocking query catches up. */
   let found = $state.raw<KeyEntry | null>();
   const now = $derived.by((): KeyEntry | null | undefined => {
-    const seen = answer.data === undefined ? undefined : (answer.data?.[0] ?? null);
+    const seen = entries.data === undefined ? undefined : (entries.data?.[0] ?? null);
     return found && (seen?.ModifyIndex ?? 0) < found.ModifyIndex ? found : seen;
   });
 
@@ -39,7 +39,7 @@
   const baseText = $derived(draft ? textOf(bytesOf(draft.base?.Value ?? null)) : text);
   let chosen = $state<Language>();
   const language = $derived(chosen ?? languageOf(key, baseText || shown || ''));
-  // A lock that is taken changes the index and not the value: nobody has to decide anything.
+  // Compare values, not indexes: acquiring a lock changes the index but is not a conflict.
   const isConflict = $derived(
     draft !== undefined &&
       now !== undefined &&
@@ -71,7 +71,7 @@
         const { data } = await ask<KeyEntry[] | null>(path);
         found = data?.[0] ?? null;
         drafts.delete(key);
-        notices.say(t('keys.saved', { key }));
+        notices.show(t('keys.saved', { key }));
       } else {
         const { data } = await ask<KeyEntry[] | null>(path);
         found = data?.[0] ?? null;
@@ -81,7 +81,7 @@
       problem = error;
     }
   }
-  async function takeBack({ Value, Flags }: KeyVersion) {
+  async function restoreVersion({ Value, Flags }: KeyVersion) {
     problem = undefined;
     const query = { cas: now?.ModifyIndex ?? 0, flags: Flags ?? '0' };
     try {
@@ -89,7 +89,7 @@
       if (!(await write<boolean>('PUT', path, { query, body })))
         throw new Error(t('keys.conflict'));
       drafts.delete(key);
-      notices.say(t('versions.done', { key }));
+      notices.show(t('versions.done', { key }));
     } catch (error) {
       problem = error;
     }
@@ -98,7 +98,7 @@
     const isDone = await write<boolean>('DELETE', path, { query: { cas: now?.ModifyIndex ?? 0 } });
     if (!isDone) throw new Error(t('keys.conflict'));
     drafts.delete(key);
-    notices.say(t('keys.deleted', { key }));
+    notices.show(t('keys.deleted', { key }));
     address.go(['keys', ...parentOf(key).split('/')]);
   }
   function press(event: KeyboardEvent) {
@@ -115,7 +115,7 @@
   <Icon shape="back" size={14} />{parentOf(key) || t('keys.tree')}
 </a>
 
-<Loaded from={answer}>
+<Loaded from={entries}>
   {#snippet children()}{/snippet}
 </Loaded>
 {#if now === null && !draft}
@@ -199,12 +199,12 @@
     {#if now}<KeyFacts
         entry={now}
         size={value.length}
-        fence={answer.headers?.get('X-Conclave-Fence')}
+        fence={entries.headers?.get('X-Conclave-Fence')}
       />{/if}
   </div>
 {/if}
 {#if now !== undefined}
-  <div class="versions"><History {key} {now} onback={takeBack} /></div>
+  <div class="versions"><History {key} {now} onback={restoreVersion} /></div>
 {/if}
 
 {#if isDeleting}
@@ -228,7 +228,7 @@
     text-decoration: none;
     overflow-wrap: anywhere;
   }
-  /* The tree is beside it. */
+  /* The back link is not needed when the tree is visible. */
   @media (min-width: 801px) {
     .up {
       display: none;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // All keys on the left, the chosen one on the right.
+  // The key browser: the tree on the left, the selected key on the right.
   import { untrack } from 'svelte';
   import { live } from '../../api/live.svelte';
   import Heading from '../../parts/Heading.svelte';
@@ -15,7 +15,7 @@
   import { isFolder, Tree as Keys } from './tree.svelte';
 
   const tree = new Keys();
-  /** Answers when any key changes. */
+  /** A blocking query that returns whenever any key changes. */
   const root = live<string[] | null>(() => '/v1/kv/?keys&separator=/&limit=1');
   const isLoaded = $derived(root.data !== undefined);
   const isEmpty = $derived(root.data === null || root.data?.length === 0);

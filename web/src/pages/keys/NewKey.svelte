@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Creates a key, and never overwrites one.
+  // Creates a key. Never overwrites an existing one.
   import { pathOf, write } from '../../api/client';
   import Trouble from '../../parts/Trouble.svelte';
   import { address } from '../../state/address.svelte';
@@ -29,7 +29,7 @@
         mistake = t('keys.exists');
         return;
       }
-      notices.say(t('keys.created', { key }));
+      notices.show(t('keys.created', { key }));
       address.go(['keys', ...key.split('/')]);
     } catch (error) {
       problem = error;

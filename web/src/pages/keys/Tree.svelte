@@ -1,8 +1,8 @@
 <script lang="ts">
-  // The keys as a tree. The focus stays on the whole; arrows move the row that counts.
+  // The key tree. Focus stays on the container, and the arrow keys move the active row.
   import { untrack } from 'svelte';
   import Icon from '../../parts/Icon.svelte';
-  import { Sight } from '../../parts/sight.svelte';
+  import { Viewport } from '../../parts/viewport.svelte';
   import { address, href } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
   import { drafts } from './drafts.svelte';
@@ -11,8 +11,8 @@
   let { tree, chosen }: { tree: Tree; chosen: string } = $props();
 
   const rowHeight = 32;
-  const sight = new Sight(() => tree.length, rowHeight);
-  const rows = $derived(tree.slice(sight.first, sight.end));
+  const viewport = new Viewport(() => tree.length, rowHeight);
+  const rows = $derived(tree.slice(viewport.first, viewport.end));
   let active = $state('');
   let list: HTMLElement;
 
@@ -22,11 +22,11 @@
   });
   $effect(() => {
     void tree.length;
-    sight.look(list);
+    viewport.update(list);
   });
-  // Also when its folder is there only later.
+  // Scroll to the active row, even if its folder loads later.
   $effect(() => {
-    if (place >= 0) untrack(() => sight.reveal(list, place));
+    if (place >= 0) untrack(() => viewport.reveal(list, place));
   });
 
   $effect(() => {
@@ -62,7 +62,7 @@
   function toggle(event: MouseEvent, row: Row) {
     active = row.key;
     if (!row.isFolder) return;
-    // A folder that is shown already closes, others open and are shown, from their beginning.
+    // A click closes the selected folder. Any other folder opens at its first key.
     if (row.begin) tree.close(row.key);
     if (row.isOpen && row.key === chosen && !row.begin) {
       event.preventDefault();
@@ -73,7 +73,10 @@
   }
 </script>
 
-<svelte:window onscrollcapture={() => sight.look(list)} onresize={() => sight.look(list)} />
+<svelte:window
+  onscrollcapture={() => viewport.update(list)}
+  onresize={() => viewport.update(list)}
+/>
 
 <div
   bind:this={list}
@@ -81,14 +84,16 @@
   role="tree"
   tabindex="0"
   aria-label={t('keys.tree')}
-  aria-activedescendant={place >= sight.first && place < sight.end ? `key-${place}` : undefined}
+  aria-activedescendant={place >= viewport.first && place < viewport.end
+    ? `key-${place}`
+    : undefined}
   onkeydown={press}
-  style:height="{sight.height}px"
-  style:padding-top="{sight.top}px"
+  style:height="{viewport.height}px"
+  style:padding-top="{viewport.top}px"
 >
   {#each rows as row, at (row.key)}
     <a
-      id="key-{sight.first + at}"
+      id="key-{viewport.first + at}"
       role="treeitem"
       tabindex="-1"
       class={{ active: row.key === active, folder: row.isFolder }}

@@ -1,10 +1,10 @@
-// What was typed and not saved. It stays while one looks at other pages.
+// Unsaved edits. They survive navigation to other pages.
 
 import { SvelteMap } from 'svelte/reactivity';
 import type { KeyEntry } from '../../api/types';
 
 export interface Draft {
-  /** What it is a change of; null: there was no such key. */
+  /** The entry that the edit is based on, or null if the key did not exist. */
   base: KeyEntry | null;
   text?: string;
   file?: File;

@@ -1,10 +1,10 @@
-// What a value is written in, and its parts as colours show them.
+// Language detection, syntax highlighting and formatting for values.
 
 export const languages = ['text', 'json', 'yaml'] as const;
 export type Language = (typeof languages)[number];
 
 export const kinds = ['name', 'text', 'number', 'word', 'note'] as const;
-/** `word`: one that the language knows, `note`: a comment. */
+/** Token kinds. `word` is a keyword and `note` is a comment. */
 export type Kind = (typeof kinds)[number];
 export interface Piece {
   kind: Kind;
@@ -18,7 +18,7 @@ function isLikeYaml(text: string): boolean {
   return lines.length > 0 && text.includes('\n') && lines.every(isKnown);
 }
 
-/** By the name of its key, or by how it begins. */
+/** Detects the language from the key's extension, or else from the start of the text. */
 export function languageOf(key: string, text: string): Language {
   if (/\.json$/i.test(key)) return 'json';
   if (/\.ya?ml$/i.test(key)) return 'yaml';
@@ -60,13 +60,13 @@ function reader(patterns: Pattern[]): (text: string, at: number, found: Piece[])
 const readJson = reader(json);
 const readYaml = reader(yaml);
 
-/** In their order. */
+/** Returns the tokens to highlight, in source order. */
 export function piecesOf(text: string, language: Language): Piece[] {
   const found: Piece[] = [];
   if (language === 'json') readJson(text, 0, found);
   if (language !== 'yaml') return found;
   let at = 0;
-  /** Where the line begins that a block of text belongs to; -1: there is none. */
+  /** Indentation of the line that opened the current block scalar, or -1 outside one. */
   let block = -1;
   for (const line of text.split('\n')) {
     const indent = line.search(/\S/);
@@ -81,8 +81,8 @@ export function piecesOf(text: string, language: Language): Piece[] {
   return found;
 }
 
-/** JSON with every member on a line of its own. Numbers stay as somebody wrote them: JavaScript
- * cannot hold all of them. */
+/** Pretty-prints JSON with one field per line. Numbers are copied verbatim, because JavaScript
+ * cannot represent all of them exactly. */
 export function formatted(text: string): string {
   const tokens = text.match(/"(?:\\.|[^"\\])*"|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
   let depth = 0;

@@ -1,16 +1,16 @@
-// What is wrong with a text in its language, and where.
+// Finds syntax errors in JSON and YAML.
 
 import type { TextName } from '../../texts/text.svelte';
 import type { Language } from './language';
 
 export interface Mistake {
-  /** The first letter that cannot stand there. */
+  /** Offset of the first invalid character. */
   at: number;
-  /** One of our texts, or what a library says. */
+  /** A translation key, or the YAML parser's own message. */
   reason: TextName | { said: string };
 }
 
-/** What comes next in JSON, with what to say if something else does. */
+/** The JSON parser's states, each with the error message for an unexpected token. */
 const wanted = {
   value: 'mistake.value',
   name: 'mistake.name',
@@ -24,7 +24,7 @@ const blank = /[ \t\r\n]*/y;
 const string = /"(?:[^"\\\0-\x1f]|\\(?:["\\/bfnrt]|u[\da-fA-F]{4}))*"/y;
 const literal = /(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)(?![\w.+-])/y;
 
-/** Where what begins at `at` ends, or `at` if it is something else. */
+/** Returns the end offset of the match at `at`, or `at` if there is no match. */
 function skip(text: string, at: number, what: RegExp): number {
   what.lastIndex = at;
   return what.test(text) ? what.lastIndex : at;
@@ -33,7 +33,7 @@ function skip(text: string, at: number, what: RegExp): number {
 export function jsonMistake(text: string): Mistake | undefined {
   const open: string[] = [];
   let state: Wanted = 'value';
-  let hasBegun = false; // A bracket has just been opened: it may be closed at once.
+  let hasBegun = false; // True right after an opening bracket, where a closing one is valid.
   let at = skip(text, 0, blank);
   while (at < text.length) {
     const mark = text[at] ?? '';
@@ -69,10 +69,10 @@ export function jsonMistake(text: string): Mistake | undefined {
 }
 
 async function yamlMistake(text: string): Promise<Mistake | undefined> {
-  // Loaded only for who edits YAML: its grammar is large.
+  // The YAML parser is large, so it is loaded on demand.
   const { DEFAULT_SCHEMA, loadAll, Type, YAMLException } = await import('js-yaml');
   const kinds = ['scalar', 'sequence', 'mapping'] as const;
-  // What a program makes of tags of its own is its business.
+  // Accept any custom tag: its meaning is up to the application.
   const schema = DEFAULT_SCHEMA.extend(kinds.map((kind) => new Type('!', { kind, multi: true })));
   try {
     loadAll(text, () => undefined, { schema });

@@ -1,21 +1,21 @@
-// Keys in files, in the form of `conclave kv export`.
+// Key import and export, in the format of `conclave kv export`.
 
 import { ask, parseJson, pathOf, write } from '../../api/client';
 import type { KeyEntry } from '../../api/types';
 
 export interface ExportedKey {
   key: string;
-  /** 64 bits, as text. */
+  /** A 64-bit integer, as a string. */
   flags: string;
-  /** In base64. */
+  /** Base64-encoded. */
   value: string;
 }
 
-/** Of a transaction: the server refuses longer ones. */
+/** Limits per transaction. The server rejects larger transactions. */
 const operationsMax = 64;
-const lettersMax = 300_000;
+const charactersMax = 300_000;
 
-/** Flags are numbers that JavaScript cannot hold, so this JSON is put together by hand. */
+/** Builds the JSON by hand, because 64-bit flags do not fit in a JavaScript number. */
 function json(key: string, flags: string, value: string, names: [string, string, string]): string {
   const [keyName, flagsName, valueName] = names;
   const text = JSON.stringify;
@@ -31,7 +31,7 @@ export async function exported(prefix: string): Promise<string> {
   return `[\n${rows.join(',\n')}\n]\n`;
 }
 
-/** undefined: this is no export. */
+/** Parses an export file. Returns undefined if the text is not a valid export. */
 export function readExport(text: string): ExportedKey[] | undefined {
   try {
     const rows = parseJson(text);
@@ -57,7 +57,7 @@ export async function importKeys(keys: ExportedKey[]): Promise<void> {
     letters = 0;
   };
   for (const { key, flags, value } of keys) {
-    const isFull = operations.length >= operationsMax || letters + value.length > lettersMax;
+    const isFull = operations.length >= operationsMax || letters + value.length > charactersMax;
     if (isFull) await send();
     const fields = json(key, flags, value, ['Key', 'Flags', 'Value']);
     operations.push(`{"KV":{"Verb":"set",${fields.slice(1)}}`);

@@ -1,37 +1,38 @@
-// The keys as folders, as far as somebody has opened them.
+// The model of the key tree. Folders are loaded when the user opens them.
 
 import { ask, pathOf } from '../../api/client';
 
 export interface Row {
-  /** The whole path; that of a folder ends with a slash. */
+  /** The full path. A folder's path ends with a slash. */
   key: string;
-  /** Its last part. */
+  /** The last path segment. */
   name: string;
   level: number;
   isFolder: boolean;
   isOpen: boolean;
-  /** Its place among the rows of its folder, from 1, and their number; not known of large ones. */
+  /** The row's 1-based position in its folder, and the folder's size. Both may be unknown for a
+   * partly loaded folder. */
   place: number | undefined;
   size: number;
-  /** There are more behind it, which are not loaded yet. */
+  /** True for the last loaded row of a folder that has more keys to load. */
   isEnd: boolean;
-  /** Of an open folder that is not shown from its beginning: the first name that is. */
+  /** The first loaded name, if this is an open folder that is not loaded from its start. */
   begin: string;
 }
 
-/** What is loaded of a folder. */
+/** The loaded part of a folder. */
 interface Folder {
   keys: string[];
-  /** It begins after this one; "": with the first. */
+  /** The loaded range starts after this key, or at the first key if this is empty. */
   after: string;
   hasMore: boolean;
 }
-/** So much of a folder is loaded at first, and at most at a time. */
+/** Initial and maximum page size when loading a folder, in keys. */
 const firstPage = 500;
 const largestPage = 20_000;
 
-/** Neighbours in one folder, with nothing open between them. A million keys are one of these. */
-interface Stretch {
+/** A run of sibling rows with no open folder between them. It can span a million keys. */
+interface RowRange {
   folder: Folder;
   from: number;
   to: number;
@@ -47,11 +48,11 @@ export function parentOf(key: string): string {
 }
 
 export class Tree {
-  /** What is in each open folder. */
+  /** The contents of each open folder, by prefix. */
   #folders = $state.raw<ReadonlyMap<string, Folder>>(new Map());
 
-  #stretches = $derived.by(() => {
-    const found: Stretch[] = [];
+  #ranges = $derived.by(() => {
+    const found: RowRange[] = [];
     const walk = (prefix: string, level: number) => {
       const folder = this.#folders.get(prefix);
       if (!folder) return;
@@ -72,27 +73,27 @@ export class Tree {
     return found;
   });
 
-  length = $derived(this.#stretches.reduce((sum, one) => sum + one.to - one.from, 0));
+  length = $derived(this.#ranges.reduce((sum, one) => sum + one.to - one.from, 0));
 
   get isLoaded(): boolean {
     return this.#folders.has('');
   }
 
   at(index: number): Row | undefined {
-    for (const stretch of this.#stretches) {
-      const size = stretch.to - stretch.from;
+    for (const range of this.#ranges) {
+      const size = range.to - range.from;
       if (index >= size) {
         index -= size;
         continue;
       }
-      const place = stretch.from + index;
-      const { keys, after, hasMore } = stretch.folder;
+      const place = range.from + index;
+      const { keys, after, hasMore } = range.folder;
       const key = keys[place] ?? '';
       const inside = this.#folders.get(key);
       return {
         key,
-        name: key.slice(stretch.prefix.length),
-        level: stretch.level,
+        name: key.slice(range.prefix.length),
+        level: range.level,
         isFolder: isFolder(key),
         isOpen: inside !== undefined,
         place: after ? undefined : place + 1,
@@ -112,10 +113,10 @@ export class Tree {
     }
     return rows;
   }
-  /** -1: it is in no open folder. */
+  /** Returns the key's row index, or -1 if the key is not in an open folder. */
   indexOf(key: string): number {
     let before = 0;
-    for (const { folder, from, to, prefix } of this.#stretches) {
+    for (const { folder, from, to, prefix } of this.#ranges) {
       const place = parentOf(key) === prefix ? folder.keys.indexOf(key) : -1;
       if (place >= from && place < to) return before + place - from;
       before += to - from;
@@ -127,7 +128,7 @@ export class Tree {
     const query = { keys: '', separator: '/', limit, after: after || undefined };
     const { data } = await ask<string[] | null>(`/v1/kv/${pathOf(prefix)}`, { query });
     const keys = data ?? [];
-    // A folder can be a key itself: "app/". An older server knows no limit: then it is all here.
+    // Omit the folder's own key, such as "app/". Older servers ignore `limit` and return all keys.
     return { keys: keys.filter((key) => key !== prefix), after, hasMore: keys.length === limit };
   }
   #set(prefix: string, folder: Folder): void {
@@ -137,10 +138,10 @@ export class Tree {
     if (!this.#folders.has(prefix)) this.#set(prefix, await this.#load(prefix));
   }
   close(prefix: string): void {
-    const kept = [...this.#folders].filter(([one]) => !one.startsWith(prefix));
-    this.#folders = new Map(kept);
+    const remaining = [...this.#folders].filter(([one]) => !one.startsWith(prefix));
+    this.#folders = new Map(remaining);
   }
-  /** Opens every folder above the key, and the key if it is one. */
+  /** Opens every ancestor folder of the key, and the key itself if it is a folder. */
   async reveal(key: string): Promise<void> {
     const folders = [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index + 1));
     for (const folder of ['', ...folders]) {
@@ -148,11 +149,11 @@ export class Tree {
       const next = folders.find((one) => parentOf(one) === folder && one !== folder) ?? key;
       const found = this.#folders.get(folder);
       if (!found?.hasMore || next === folder || found.keys.includes(next)) continue;
-      // Its neighbours are those that begin like it.
+      // Load the page that starts just before the key.
       this.#set(folder, await this.#load(folder, next.slice(0, -1)));
     }
   }
-  /** Loads what comes after the last one that is there, each time more. */
+  /** Loads the folder's next page. The page size grows with each call. */
   async extend(prefix: string): Promise<void> {
     const folder = this.#folders.get(prefix);
     const last = folder?.keys.at(-1);
@@ -165,7 +166,8 @@ export class Tree {
   }
   #extended = '';
 
-  /** After a change anywhere. Who has scrolled through very much keeps what he has seen. */
+  /** Reloads the open folders after a key change, except those with more than `largestPage` keys
+   * loaded. */
   async renew(): Promise<void> {
     if (!this.isLoaded) return this.open('');
     await Promise.all(

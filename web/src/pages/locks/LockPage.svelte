@@ -1,8 +1,8 @@
 <script lang="ts">
-  // One lock with a queue: who has it, who is next, and a way to take it from who has it.
+  // One fair lock: its holders, its waiters, and a button to force a release.
   import { pathOf, write } from '../../api/client';
   import { live } from '../../api/live.svelte';
-  import type { LockClaim, LockInfo } from '../../api/types';
+  import type { LockRequest, LockInfo } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';
   import Confirm from '../../parts/Confirm.svelte';
   import Heading from '../../parts/Heading.svelte';
@@ -18,13 +18,13 @@
   const path = $derived(`/v1/lock/${pathOf(name)}`);
   const lock = live<LockInfo>(() => path);
   const next = $derived(lock.data?.Queue[0]);
-  let doomed = $state.raw<LockClaim>();
+  let toRemove = $state.raw<LockRequest>();
 
-  /** How long he has it. */
-  function endOf(claim: LockClaim): string {
-    if (claim.Revoked) return t('queued.revoked');
-    if (claim.Session) return t('queued.session');
-    return claim.TTL ? t('queued.ttl', { time: claim.TTL }) : t('queued.connection');
+  /** Describes when the holder's lock expires. */
+  function endOf(request: LockRequest): string {
+    if (request.Revoked) return t('queued.revoked');
+    if (request.Session) return t('queued.session');
+    return request.TTL ? t('queued.ttl', { time: request.TTL }) : t('queued.connection');
   }
 </script>
 
@@ -38,13 +38,15 @@
   {/snippet}
 </Heading>
 
-{#snippet person(claim: LockClaim)}
+{#snippet person(request: LockRequest)}
   <div class="who">
-    <b>{ownerOf(claim)}</b>
-    {#if (claim.Label || claim.Owner) && claim.Text}<span class="muted">{claim.Text}</span>{/if}
-    {#if claim.Locks.length > 1}
+    <b>{ownerOf(request)}</b>
+    {#if (request.Label || request.Owner) && request.Text}<span class="muted">
+        {request.Text}
+      </span>{/if}
+    {#if request.Locks.length > 1}
       <span class="muted">
-        {t('queued.together', { names: claim.Locks.filter((one) => one !== name).join(', ') })}
+        {t('queued.together', { names: request.Locks.filter((one) => one !== name).join(', ') })}
       </span>
     {/if}
   </div>
@@ -58,28 +60,30 @@
         <Note title={t('queued.free')} text={t('queued.free.hint')} />
       {:else}
         <ul class="card">
-          {#each Holders as claim (claim.Fence)}
+          {#each Holders as request (request.Fence)}
             <li class="holder">
-              {@render person(claim)}
+              {@render person(request)}
               <dl class="facts">
                 <dt>{t('queued.since')}</dt>
-                <dd><Ago time={claim.Since} /></dd>
+                <dd><Ago time={request.Since} /></dd>
                 <dt>{t('queued.lasts')}</dt>
                 <dd>
-                  {#if claim.Session}
-                    <a href={href(['locks'], { filter: claim.Session })}>{endOf(claim)}</a>
+                  {#if request.Session}
+                    <a href={href(['locks'], { filter: request.Session })}>{endOf(request)}</a>
                   {:else}
-                    {endOf(claim)}
+                    {endOf(request)}
                   {/if}
                 </dd>
                 <dt>{t('keys.fence')}</dt>
-                <dd class="number">{claim.Fence}</dd>
-                {#if claim.Times > 1}
+                <dd class="number">{request.Fence}</dd>
+                {#if request.Times > 1}
                   <dt>{t('locks.times')}</dt>
-                  <dd class="number">{t('locks.times.value', { count: number(claim.Times) })}</dd>
+                  <dd class="number">{t('locks.times.value', { count: number(request.Times) })}</dd>
                 {/if}
               </dl>
-              <button class="danger" onclick={() => (doomed = claim)}>{t('queued.release')}</button>
+              <button class="danger" onclick={() => (toRemove = request)}>
+                {t('queued.release')}
+              </button>
             </li>
           {/each}
         </ul>
@@ -94,11 +98,11 @@
         <p class="card padded muted">{t('queued.nobody')}</p>
       {:else}
         <ol class="card">
-          {#each Queue as claim, at (claim.Fence)}
+          {#each Queue as request, at (request.Fence)}
             <li>
               <span class="place number muted">{at + 1}</span>
-              {@render person(claim)}
-              <span class="muted"><Ago time={claim.Since} /></span>
+              {@render person(request)}
+              <span class="muted"><Ago time={request.Since} /></span>
             </li>
           {/each}
           {#if Waiting > Queue.length}
@@ -110,21 +114,21 @@
   {/snippet}
 </Loaded>
 
-{#if doomed}
-  {const claim = $derived(doomed)}
+{#if toRemove}
+  {const request = $derived(toRemove)}
   <Confirm
-    title={t('queued.release.title', { name: ownerOf(claim) })}
+    title={t('queued.release.title', { name: ownerOf(request) })}
     text={t('queued.release.text')}
     action={t('queued.release')}
     danger
     onyes={async () => {
-      await write('DELETE', path, { query: { fence: claim.Fence, all: '' } });
-      notices.say(t('queued.released'));
+      await write('DELETE', path, { query: { fence: request.Fence, all: '' } });
+      notices.show(t('queued.released'));
     }}
-    onclose={() => (doomed = undefined)}
+    onclose={() => (toRemove = undefined)}
   >
-    {#if claim.Locks.length > 1}
-      <p>{t('queued.release.together', { names: claim.Locks.join(', ') })}</p>
+    {#if request.Locks.length > 1}
+      <p>{t('queued.release.together', { names: request.Locks.join(', ') })}</p>
     {/if}
     <p>{next ? t('queued.release.next', { name: ownerOf(next) }) : t('queued.release.nobody')}</p>
   </Confirm>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // All locks, or one with a queue.
+  // Shows the list of all locks, or the fair lock selected in the URL.
   import Heading from '../../parts/Heading.svelte';
   import { address } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';

@@ -1,15 +1,15 @@
 <script lang="ts" module>
-  import type { LockClaim, LockSummary } from '../../api/types';
+  import type { LockRequest, LockSummary } from '../../api/types';
   import { count, t } from '../../texts/text.svelte';
 
-  /** Who holds or awaits a lock. */
-  export function ownerOf(claim: LockClaim): string {
-    return claim.Label || claim.Owner || claim.Text || t('locks.unnamed');
+  /** Returns the display name of a holder or waiter. */
+  export function ownerOf(request: LockRequest): string {
+    return request.Label || request.Owner || request.Text || t('locks.unnamed');
   }
 </script>
 
 <script lang="ts">
-  // Locks with a queue: one row for each, with who has it.
+  // Lists the fair locks and their holders.
   import { live } from '../../api/live.svelte';
   import Ago from '../../parts/Ago.svelte';
   import Command from '../../parts/Command.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Keys that are locked, and the sessions that hold them.
+  // Lists locked keys and the sessions that hold them.
   import { write } from '../../api/client';
   import { live } from '../../api/live.svelte';
   import type { HeldKey, Session } from '../../api/types';
@@ -12,10 +12,10 @@
   import { count, duration, number, t } from '../../texts/text.svelte';
 
   const sessions = live<Session[]>(() => '/v1/session/list');
-  let doomed = $state.raw<Session>();
-  const end = (id: string) => (doomed = sessions.data?.find((session) => session.ID === id));
+  let toRemove = $state.raw<Session>();
+  const end = (id: string) => (toRemove = sessions.data?.find((session) => session.ID === id));
 
-  /** As many as an answer has. Of more, those are asked for that begin with what is typed. */
+  /** Maximum locks per response. If there are more, the filter text is sent as a prefix. */
   const most = 1000;
   const every = 3000;
   const path = `/v1/session/locks?limit=${most}`;
@@ -74,7 +74,7 @@
     <a class="name cut more" href={href(['nodes', session.Node])}>{session.Node}</a>
     <span class="muted more">{session.TTL ? `TTL ${session.TTL}` : t('locks.ttl.none')}</span>
     <span class="muted more">{t('locks.ends')}: {t(`locks.ends.${session.Behavior}`)}</span>
-    <button class="danger" onclick={() => (doomed = session)}>{t('locks.end')}</button>
+    <button class="danger" onclick={() => (toRemove = session)}>{t('locks.end')}</button>
   </div>
 {/snippet}
 
@@ -100,8 +100,8 @@
   </List>
 </section>
 
-{#if doomed}
-  {const session = $derived(doomed)}
+{#if toRemove}
+  {const session = $derived(toRemove)}
   <Confirm
     title={t('locks.end.title', { name: session.Name || session.ID })}
     text={t('locks.end.text', { delay: duration(session.LockDelay / 1e6) })}
@@ -109,9 +109,9 @@
     danger
     onyes={async () => {
       await write('PUT', `/v1/session/destroy/${session.ID}`);
-      notices.say(t('locks.ended'));
+      notices.show(t('locks.ended'));
     }}
-    onclose={() => (doomed = undefined)}
+    onclose={() => (toRemove = undefined)}
   />
 {/if}
 

@@ -12,7 +12,7 @@
   interface Row {
     node: CatalogNode;
     status: Status;
-    /** The first check that fails, and how many more there are. */
+    /** The first failing check. `others` counts the remaining failing checks. */
     problem: string;
     others: number;
   }

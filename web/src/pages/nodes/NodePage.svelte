@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A node with everything on it.
+  // One node with its services, checks and sessions.
   import { pathOf } from '../../api/client';
   import { byStatus, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';

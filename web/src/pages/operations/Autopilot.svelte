@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The settings that the servers share. They are written only if nobody has changed them meanwhile.
+  // The cluster-wide Autopilot settings. Saving uses check-and-set to detect concurrent edits.
   import { ask, write } from '../../api/client';
   import type { AutopilotConfiguration } from '../../api/types';
   import Trouble from '../../parts/Trouble.svelte';
@@ -24,7 +24,7 @@
     try {
       const query = { cas: settings.ModifyIndex };
       const isDone = await write<boolean>('PUT', path, { query, body: $state.snapshot(settings) });
-      if (isDone) notices.say(t('operations.autopilot.saved'));
+      if (isDone) notices.show(t('operations.autopilot.saved'));
       else mistake = t('operations.autopilot.conflict');
       await load();
     } catch (error) {

@@ -44,7 +44,7 @@
     onyes={async () => {
       const query = { id: next || undefined };
       await write('POST', '/v1/operator/raft/transfer-leader', { query });
-      notices.say(t('operations.leader.done'));
+      notices.show(t('operations.leader.done'));
     }}
     onclose={() => (isAsked = false)}
   >

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Servers and agents that belong to the cluster, those that are missing first.
+  // Lists the cluster's servers and agents. Members that are not alive come first.
   import { pathOf, write } from '../../api/client';
   import type { Live } from '../../api/live.svelte';
   import type { Member, Status } from '../../api/types';
@@ -25,7 +25,7 @@
   const sorted = $derived(
     [...(members.data ?? [])].sort((a, b) => order(a) - order(b) || a.Name.localeCompare(b.Name)),
   );
-  let doomed = $state.raw<Member>();
+  let toRemove = $state.raw<Member>();
 </script>
 
 {#snippet row(member: Member)}
@@ -41,7 +41,7 @@
     <span class="code muted cut address">{member.Addr}</span>
     <span class="action">
       {#if member.Status === failed}
-        <button class="danger" onclick={() => (doomed = member)}>{t('operations.remove')}</button>
+        <button class="danger" onclick={() => (toRemove = member)}>{t('operations.remove')}</button>
       {/if}
     </span>
   </div>
@@ -69,8 +69,8 @@
   </div>
 </section>
 
-{#if doomed}
-  {const member = $derived(doomed)}
+{#if toRemove}
+  {const member = $derived(toRemove)}
   <Confirm
     title={t('operations.remove.title', { name: member.Name })}
     text={t('operations.remove.text')}
@@ -78,9 +78,9 @@
     danger
     onyes={async () => {
       await write('PUT', `/v1/agent/force-leave/${pathOf(member.Name)}`, { query: { prune: '' } });
-      notices.say(t('operations.removed', { name: member.Name }));
+      notices.show(t('operations.removed', { name: member.Name }));
     }}
-    onclose={() => (doomed = undefined)}
+    onclose={() => (toRemove = undefined)}
   />
 {/if}
 

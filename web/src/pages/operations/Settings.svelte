@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The settings that the servers do not have alike.
+  // Lists the settings that differ between servers.
   import { live } from '../../api/live.svelte';
   import type { ConfigurationReport } from '../../api/types';
   import Loaded from '../../parts/Loaded.svelte';
@@ -48,7 +48,7 @@
   h3 {
     overflow-wrap: anywhere;
   }
-  /* Beside each other where there is room. */
+  /* Side by side if there is room. */
   dl {
     display: grid;
     grid-template-columns: repeat(auto-fit, minmax(12rem, 1fr));

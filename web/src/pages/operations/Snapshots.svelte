@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Saves the state of the whole cluster, and puts one in its place.
+  // Downloads and restores cluster snapshots.
   import { problemOf, send } from '../../api/client';
   import Confirm from '../../parts/Confirm.svelte';
   import Icon from '../../parts/Icon.svelte';
@@ -38,7 +38,7 @@
     if (!file) return;
     sent = 0;
     await upload('/v1/snapshot', file, (share) => (sent = share));
-    notices.say(t('operations.snapshot.done', { file: file.name }));
+    notices.show(t('operations.snapshot.done', { file: file.name }));
   }
 </script>
 

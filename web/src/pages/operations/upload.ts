@@ -1,14 +1,18 @@
-// Sends a file and tells how far it is, which fetch() cannot.
+// Uploads a file with progress callbacks, which fetch() does not support.
 
 import { Problem } from '../../api/client';
 import { token } from '../../api/token.svelte';
 
-export function upload(path: string, file: File, tell: (share: number) => void): Promise<void> {
+export function upload(
+  path: string,
+  file: File,
+  onProgress: (share: number) => void,
+): Promise<void> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
     request.open('PUT', path);
     if (token.secret) request.setRequestHeader('X-Consul-Token', token.secret);
-    request.upload.onprogress = (event) => tell(event.loaded / event.total);
+    request.upload.onprogress = (event) => onProgress(event.loaded / event.total);
     request.onerror = () => reject(new Problem(0, ''));
     request.onload = () => {
       const isDone = request.status >= 200 && request.status < 300;

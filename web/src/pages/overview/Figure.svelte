@@ -1,5 +1,5 @@
 <script lang="ts">
-  // One number, with what it was during the last minutes.
+  // One metric, with a sparkline of the last few minutes.
   interface Props {
     label: string;
     value: string;

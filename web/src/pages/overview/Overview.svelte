@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Is everything well, and if not, why?
+  // Cluster health at a glance, with the cause of each problem.
   import { untrack } from 'svelte';
   import { live } from '../../api/live.svelte';
   import type { AutopilotState, Check, Metrics, Self, ServiceSummary } from '../../api/types';
@@ -30,7 +30,7 @@
   );
   const alarmsMax = 6;
   let isAllShown = $state(false);
-  /** Who may see nothing is not told that all is well. */
+  /** Avoids reporting a healthy cluster when the token cannot read its status. */
   const isKnown = $derived(found.length > 0 || (!!autopilot.data && !!services.data));
   const servers = $derived(Object.keys(autopilot.data?.Servers ?? {}).length);
   const free = $derived(gauge(metrics.data, 'conclave.disk.free_bytes'));

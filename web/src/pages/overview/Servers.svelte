@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The servers, and how well each follows the leader.
+  // Lists the servers with their health and replication lag.
   import type { Live } from '../../api/live.svelte';
   import type { AutopilotState, RaftServer } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';
@@ -25,7 +25,7 @@
   <h2 id="servers">{t('overview.servers')}</h2>
   <Loaded from={autopilot}>
     {#snippet children(data)}
-      <!-- It scrolls on a telephone, also by keyboard. -->
+      <!-- Focusable so that the keyboard can scroll the table on narrow screens. -->
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <div class="card scroll" tabindex="0" role="region" aria-labelledby="servers">
         <table>
@@ -42,7 +42,7 @@
           <tbody>
             {#each sorted(data.Servers) as server (server.ID)}
               {const isDead = $derived(server.NodeStatus !== 'alive')}
-              {const isWell = $derived(server.Healthy && !isDead)}
+              {const isHealthy = $derived(server.Healthy && !isDead)}
               {const missing = $derived(behind(server, data))}
               <tr>
                 <td>
@@ -51,9 +51,13 @@
                 </td>
                 <td>
                   <State
-                    status={isWell ? 'passing' : 'critical'}
+                    status={isHealthy ? 'passing' : 'critical'}
                     text={t(
-                      isWell ? 'overview.healthy' : isDead ? 'overview.dead' : 'overview.unhealthy',
+                      isHealthy
+                        ? 'overview.healthy'
+                        : isDead
+                          ? 'overview.dead'
+                          : 'overview.unhealthy',
                     )}
                   />
                 </td>

@@ -1,4 +1,4 @@
-// What is wrong with the cluster, the worst first, and what to do about it.
+// Derives the cluster's alarms, most severe first, each with a suggested fix.
 
 import { summary } from '../../api/health';
 import type { AutopilotState, Check, Metrics, RaftServer, ServiceSummary } from '../../api/types';
@@ -10,7 +10,7 @@ export interface Alarm {
   title: string;
   hint: string;
   status: 'critical' | 'warning';
-  /** Where to look at it. */
+  /** Link to the page with the details. */
   href?: string;
 }
 
@@ -24,13 +24,13 @@ export function gauge(metrics: Metrics | undefined, name: string): number | unde
 export function rate(metrics: Metrics | undefined, name: string): number {
   return metrics?.Counters.find((one) => one.Name === name)?.Rate ?? 0;
 }
-/** Milliseconds; undefined: there was nothing to measure. */
+/** Returns the mean in milliseconds, or undefined if there are no samples. */
 export function mean(metrics: Metrics | undefined, name: string): number | undefined {
   const sample = metrics?.Samples.find((one) => one.Name === name);
   return sample && sample.Count > 0 ? sample.Mean : undefined;
 }
 
-/** Log entries that a server lacks. */
+/** Returns how many log entries the server is behind the leader. */
 export function behind(server: RaftServer, state: AutopilotState): number {
   return Math.max(0, (state.Servers[state.Leader]?.LastIndex ?? 0) - server.LastIndex);
 }
@@ -84,7 +84,7 @@ function* metricAlarms(metrics: Metrics, name: string): Generator<Alarm> {
 const names = (list: string[]) =>
   new Intl.ListFormat(words.language, { type: 'conjunction' }).format(list);
 
-/** What fails on a node makes all its instances critical: one cause, one alarm. */
+/** A failing node check makes all instances on the node critical, but raises only one alarm. */
 function* nodeAlarms(checks: Check[], services: ServiceSummary[]): Generator<Alarm> {
   const failing = checks.filter((one) => !one.ServiceID);
   const onNode = new Map(failing.map((check): [string, string[]] => [check.Node, []]));
@@ -128,14 +128,14 @@ function* serviceAlarms(checks: Check[], services: ServiceSummary[]): Generator<
   }
 }
 
-/** All that is known; what is not is undefined. */
+/** The inputs to alarms(). A field is undefined if its data is unavailable. */
 export interface Known {
   servers: AutopilotState | undefined;
   metrics: Metrics | undefined;
   services: ServiceSummary[] | undefined;
-  /** Those that are critical. */
+  /** Critical checks only. */
   checks: Check[] | undefined;
-  /** Where the metrics were measured. */
+  /** The node that reported the metrics. */
   node: string;
 }
 

@@ -1,6 +1,6 @@
 <script lang="ts">
-  // When checks got into another state, and what they said then: those of a node, and of an instance
-  // on it.
+  // Status transitions of the checks of a node or service instance, with the check output at the
+  // time.
   import { changes, type Change } from '../../api/changes.svelte';
   import type { Check, Status } from '../../api/types';
   import Ago from '../../parts/Ago.svelte';
@@ -26,11 +26,11 @@
   const most = 20;
   let isAllShown = $state(false);
   const before = (change: Change) => (change.Old as Partial<Check> | undefined)?.Status;
-  const turns = $derived(
+  const transitions = $derived(
     found.list.flatMap((change) => {
       const check = (change.New ?? change.Old) as Partial<Check> | undefined;
-      const isTurn = change.Change === 'delete' || check?.Status !== before(change);
-      return check && isTurn ? [{ change, check }] : [];
+      const isTransition = change.Change === 'delete' || check?.Status !== before(change);
+      return check && isTransition ? [{ change, check }] : [];
     }),
   );
 </script>
@@ -38,9 +38,9 @@
 <section class="stack tight" aria-labelledby="history">
   <h2 id="history">{t('checks.history')}</h2>
   {#if found.problem}<Trouble problem={found.problem} />{/if}
-  {#if turns.length > 0}
+  {#if transitions.length > 0}
     <ol class="card">
-      {#each isAllShown ? turns : turns.slice(0, most) as { change, check } (change.ID + check.CheckID)}
+      {#each isAllShown ? transitions : transitions.slice(0, most) as { change, check } (change.ID + check.CheckID)}
         <li>
           {#if change.Change === 'delete'}
             <span class="muted">{t('checks.removed')}</span>
@@ -59,9 +59,9 @@
         </li>
       {/each}
     </ol>
-    {#if !isAllShown && turns.length > most}
+    {#if !isAllShown && transitions.length > most}
       <button class="plain" onclick={() => (isAllShown = true)}>
-        {t('common.more', { count: number(turns.length - most) })}
+        {t('common.more', { count: number(transitions.length - most) })}
       </button>
     {/if}
   {:else if found.isLive}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Checks with everything they say, those that fail first and open.
+  // Lists checks with their notes and output, failing checks first.
   import { byStatus } from '../../api/health';
   import type { Check } from '../../api/types';
   import State from '../../parts/State.svelte';

@@ -1,6 +1,7 @@
 <script lang="ts">
-  // Maintenance and deregistration. Only the agent of a host can do this for its services, so for
-  // those of others there is the command to run there. What has no agent is only in the catalog.
+  // Maintenance and deregistration. Only an instance's own agent can do either, so for other hosts
+  // the dialog shows the command to run there. Instances without an agent are deregistered directly
+  // in the catalog.
   import { pathOf, write } from '../../api/client';
   import { maintenance } from '../../api/health';
   import { here } from '../../api/here.svelte';
@@ -29,13 +30,13 @@
     return write('PUT', `/v1/agent/service/maintenance/${pathOf(id)}`, { query });
   }
   function endMaintenance() {
-    maintain(false).catch((error) => notices.say(String(error.message)));
+    maintain(false).catch((error) => notices.show(String(error.message)));
   }
   async function deregister() {
     if (isOurs) await write('PUT', `/v1/agent/service/deregister/${pathOf(id)}`);
     else await write('PUT', '/v1/catalog/deregister', { body: { Node: node, ServiceID: id } });
   }
-  /** For a shell: in single quotes nothing has a meaning. */
+  /** Quotes the text as a shell argument. */
   function quoted(text: string): string {
     return /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
   }

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // One instance: why it is in its state, and what can be done with it.
+  // One service instance with its checks, details and actions.
   import { pathOf } from '../../api/client';
   import { endpoint, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // A service with its instances, those that fail first.
+  // One service with its instances, failing instances first.
   import { pathOf } from '../../api/client';
   import { byStatus, endpoint, summary, worst } from '../../api/health';
   import { live } from '../../api/live.svelte';
@@ -32,7 +32,7 @@
     ...one.Checks.map((check) => check.Output),
   ];
 
-  /** Why it is in its state. */
+  /** Explains the instance's status in one line. */
   function reason({ one, state }: Row): string {
     if (one.Checks.length === 0) return t('service.unchecked');
     if (state === 'passing') return count(one.Checks.length, 'service.allpass');

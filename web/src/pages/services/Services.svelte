@@ -1,5 +1,5 @@
 <script lang="ts">
-  // All services, one of them, or one of its instances.
+  // Shows the service list, one service or one instance, depending on the URL.
   import { address } from '../../state/address.svelte';
   import InstancePage from './InstancePage.svelte';
   import ServiceList from './ServiceList.svelte';

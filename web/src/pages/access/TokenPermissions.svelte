@@ -1,15 +1,15 @@
 <script lang="ts">
-  // What a token may do: the rules of all its policies.
+  // A token's effective permissions: the rules of all its policies.
   import { live } from '../../api/live.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import { href } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
-  import { hasNames, type Rights } from './rules';
+  import { hasNames, type Permissions } from './rules';
 
   let { id }: { id: string } = $props();
 
   const shownMax = 200;
-  const rights = live<Rights>(() => `/v1/acl/token/${id}/rights`, { every: 10_000 });
+  const permissions = live<Permissions>(() => `/v1/acl/token/${id}/rights`, { every: 10_000 });
 </script>
 
 <section class="card" aria-labelledby="rights">
@@ -17,7 +17,7 @@
     <h2 id="rights">{t('access.may')}</h2>
     <a class="button" href={href(['access', 'rights'], { token: id })}>{t('access.check')}</a>
   </div>
-  <Loaded from={rights}>
+  <Loaded from={permissions}>
     {#snippet children({ Rules, DefaultPolicy })}
       {#if Rules.length > 0}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex -->

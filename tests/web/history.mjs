@@ -1,4 +1,4 @@
-// Somebody looks at what a key was before, and takes it back.
+// A user views an earlier version of a key and restores it.
 
 import { browse, check } from './browser.mjs';
 
@@ -7,14 +7,14 @@ await browse({}, async (page, open) => {
     page.evaluate((body) => fetch('/v1/kv/shop/price', { method: 'PUT', body }), value);
   const isBack = () =>
     page.waitForFunction(async () => {
-      const answer = await fetch('/v1/kv/shop/price?raw');
-      return (await answer.text()) === 'currency: EUR\nprice: 10\n';
+      const response = await fetch('/v1/kv/shop/price?raw');
+      return (await response.text()) === 'currency: EUR\nprice: 10\n';
     });
   await write('currency: EUR\nprice: 10\n');
   await write('currency: EUR\nprice: 12\n');
   await open('#/keys/shop/price');
   const versions = page.getByRole('region', { name: 'Versions' });
-  const back = versions.getByRole('button', { name: 'Take this version back' });
+  const back = versions.getByRole('button', { name: 'Restore this version' });
   await versions
     .getByRole('button', { name: /Written/ })
     .nth(1)
@@ -23,11 +23,11 @@ await browse({}, async (page, open) => {
   await check(page, 'versions');
   await back.click();
   await isBack();
-  await page.getByText('shop/price has its earlier value again.').waitFor();
+  await page.getByText('Restored an earlier version of shop/price.').waitFor();
 
-  // Also if it does not exist any more.
+  // A deleted key can be restored too.
   await page.evaluate(() => fetch('/v1/kv/shop/price', { method: 'DELETE' }));
-  await page.getByText('There is no key shop/price').waitFor();
+  await page.getByText('Key shop/price does not exist').waitFor();
   await versions
     .getByRole('button', { name: /Written/ })
     .first()
@@ -35,14 +35,14 @@ await browse({}, async (page, open) => {
   await back.click();
   await isBack();
 
-  // All keys of a folder together. The page believes that it happened ten minutes ago.
+  // Undo for a whole folder. The page's clock is advanced so that the delete seems ten minutes old.
   const tenMinutes = 600_000;
   await page.clock.setFixedTime(Date.now() + tenMinutes);
   await page.evaluate(() => fetch('/v1/kv/shop/?recurse', { method: 'DELETE' }));
   await open('#/keys/shop/');
-  await page.getByRole('button', { name: 'Take back…' }).click();
-  await page.getByText('comes back').first().waitFor();
-  await check(page, 'a folder taken back');
-  await page.getByRole('dialog').getByRole('button', { name: 'Take back' }).click();
+  await page.getByRole('button', { name: 'Undo changes…' }).click();
+  await page.getByText('will be re-created').first().waitFor();
+  await check(page, 'undo of a folder');
+  await page.getByRole('dialog').getByRole('button', { name: 'Undo changes' }).click();
   await isBack();
 });

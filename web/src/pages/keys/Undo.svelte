@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Gives all keys below a path the values that they had, after showing which ones differ.
+  // Reverts all keys under a prefix to an earlier time, after previewing the differences.
   import { ask, pathOf, Problem, write } from '../../api/client';
   import type { KeyEntry } from '../../api/types';
   import Confirm from '../../parts/Confirm.svelte';
@@ -45,10 +45,10 @@
     if (!To) return 'undo.delete';
     return From ? 'undo.change' : 'undo.create';
   }
-  async function takeBack() {
+  async function undo() {
     const query = { to, seen, batches: 'true' };
     const undone = await write<number>('PUT', `/v1/history/undo/${pathOf(path)}`, { query });
-    notices.say(t('undo.done', { count: count(undone, 'keys') }));
+    notices.show(t('undo.done', { count: count(undone, 'keys') }));
   }
 </script>
 
@@ -57,7 +57,7 @@
   text={t('undo.text')}
   action={t('undo')}
   disabled={!found || found.every(stays)}
-  onyes={takeBack}
+  onyes={undo}
   {onclose}
 >
   <label class="field">

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Whether a token may do something, and which rule says so.
+  // Checks whether a token has a permission, and shows the deciding rule.
   import { live } from '../../api/live.svelte';
   import { refusalIn } from '../../api/refusal';
   import type { AclToken } from '../../api/types';
@@ -10,7 +10,7 @@
   import { address, href } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
   import Off from './Off.svelte';
-  import { hasNames, resources, ruleText, type Right, type Rights } from './rules';
+  import { hasNames, resources, ruleText, type Permission, type Permissions } from './rules';
   import Tabs from './Tabs.svelte';
 
   const asked = $derived({
@@ -24,14 +24,14 @@
       ? (['read', 'list', 'write', 'write-prefix'] as const)
       : (['read', 'write'] as const),
   );
-  const rights = live<Rights>(
+  const permissions = live<Permissions>(
     () => {
       const { token, ...question } = asked;
       return `/v1/acl/token/${encodeURIComponent(token)}/rights?${new URLSearchParams(question)}`;
     },
     { every: 10_000 },
   );
-  /** Only for those who may see them. */
+  /** Suggestions for the token field. Empty unless the user may list tokens. */
   const tokens = live<AclToken[]>(() => '/v1/acl/tokens', { every: 60_000 });
 
   let isUnclear = $state(false);
@@ -41,7 +41,7 @@
     if (refusal) address.adjust({ ...refusal });
   }
 
-  /** What would allow it. */
+  /** The rule that would grant the requested access. */
   const missing = $derived(
     ruleText({
       Resource: asked.resource,
@@ -53,12 +53,12 @@
 </script>
 
 <Heading title={t('access.title')} />
-{#if rights.problem?.status === 401}
+{#if permissions.problem?.status === 401}
   <Off />
 {:else}
   <Tabs chosen="rights" />
 
-  {#snippet origin(rule: Right)}
+  {#snippet origin(rule: Permission)}
     <code>{ruleText(rule)}</code>
     <span class="muted">
       {t('access.policy')}
@@ -139,7 +139,7 @@
     </form>
 
     <section class="card padded stack" aria-live="polite">
-      <Loaded from={rights}>
+      <Loaded from={permissions}>
         {#snippet children({ Allow, Rules, DefaultPolicy })}
           {const [first, ...others] = $derived(Rules)}
           <State

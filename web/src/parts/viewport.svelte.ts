@@ -1,14 +1,14 @@
-// Which rows of a long list are in sight. All are equally high, and only these exist.
+// Virtual scrolling: computes which rows of a long list to render. All rows have the same height.
 
-/** Browsers cannot show elements of some tens of millions of pixels: beyond this a list moves
- * faster than its scroll bar. */
+/** Browsers cannot render elements that are tens of millions of pixels high. Taller lists are
+ * capped at this height and scroll proportionally faster. */
 const heightMax = 16_000_000;
-/** Pixels at the edges of the window where a row counts as hidden: there are bars. */
+/** Margin in pixels at the window's edges, where toolbars may cover a row. */
 const edge = 96;
-/** Rows that exist above and below, for the keyboard and for fast thumbs. */
+/** Extra rows rendered above and below the viewport, for keyboard focus and fast scrolling. */
 const spare = 8;
 
-export class Sight {
+export class Viewport {
   #length: () => number;
   #height: number;
   #scrolled = $state(0);
@@ -22,14 +22,14 @@ export class Sight {
   get #full(): number {
     return this.#length() * this.#height;
   }
-  /** Of the whole list, in pixels. */
+  /** Height of the list element in pixels. */
   get height(): number {
     return Math.min(this.#full, heightMax);
   }
-  /** Pixels of the list for one that its scroll bar moves. */
+  /** Content pixels per scrolled pixel. Greater than 1 if the height is capped. */
   get #pace(): number {
-    const isWhole = this.#full === this.height;
-    return isWhole ? 1 : (this.#full - this.#seen) / (this.height - this.#seen);
+    const isUncapped = this.#full === this.height;
+    return isUncapped ? 1 : (this.#full - this.#seen) / (this.height - this.#seen);
   }
   get first(): number {
     return Math.max(0, Math.floor((this.#scrolled * this.#pace) / this.#height) - spare);
@@ -37,20 +37,20 @@ export class Sight {
   get end(): number {
     return this.first + Math.ceil(this.#seen / this.#height) + 2 * spare;
   }
-  /** Where the first row is, in pixels from the beginning of the list. */
+  /** Offset of the first rendered row from the top of the list, in pixels. */
   get top(): number {
     return Math.max(0, this.#scrolled * (1 - this.#pace) + this.first * this.#height);
   }
-  /** Call it whenever something was scrolled. */
-  look(list: HTMLElement): void {
+  /** Updates the visible range. Call after every scroll or resize. */
+  update(list: HTMLElement): void {
     const above = Math.max(0, -list.getBoundingClientRect().top);
     this.#seen = innerHeight;
     this.#scrolled = Math.min(above, Math.max(0, this.height - this.#seen));
   }
 
-  /** Scrolls whatever scrolls the list, no further than needed to see the row. */
+  /** Scrolls the list's container just far enough to show the row. */
   reveal(list: HTMLElement, row: number): void {
-    this.look(list);
+    this.update(list);
     const begin = Math.max(0, list.getBoundingClientRect().top);
     const place = begin + row * this.#height - this.#scrolled * this.#pace;
     const last = this.#seen - edge - this.#height;
@@ -60,7 +60,7 @@ export class Sight {
     while (scroller && !/auto|scroll/.test(getComputedStyle(scroller).overflowY)) {
       scroller = scroller.parentElement;
     }
-    // What is in front of the list does not move faster.
+    // Content above the list is not scaled, so scroll fully up for the first rows.
     const isAtBegin = distance < 0 && row * this.#height < this.#seen / 2;
     const by = isAtBegin ? -heightMax : distance / this.#pace;
     (scroller ?? document.documentElement).scrollBy(0, by);
