@@ -62,9 +62,9 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_NAME conclave)
 set(CPACK_DEBIAN_CONCLAVE_DESCRIPTION
-    "A registry of services with health checks, keys and values, sessions and locks
-behind Consul's HTTP API and command line, replicated by Raft. Nothing runs after
-the installation until conclave-server or conclave-agent is started.")
+    "Service discovery with health checks, a key/value store, sessions and locks
+Compatible with Consul's HTTP API and command line, and replicated with Raft.
+No service runs until you start conclave-server or conclave-agent.")
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_DEPENDS passwd)
 set(CPACK_DEBIAN_CONCLAVE_PACKAGE_RECOMMENDS "systemd, ca-certificates")
@@ -74,7 +74,7 @@ set(CPACK_DEBIAN_CONCLAVE_PACKAGE_CONTROL_EXTRA
 
 set(CPACK_DEBIAN_CONSUL_PACKAGE_NAME conclave-consul)
 set(CPACK_DEBIAN_CONSUL_DESCRIPTION
-    "The command consul as another name of conclave, for scripts that call it.")
+    "Provides the consul command as an alias of conclave, for existing scripts.")
 set(CPACK_DEBIAN_CONSUL_PACKAGE_DEPENDS "conclave (= ${PROJECT_VERSION})")
 set(CPACK_DEBIAN_CONSUL_PACKAGE_CONFLICTS consul)
 set(CPACK_DEBIAN_CONSUL_PACKAGE_ARCHITECTURE all)

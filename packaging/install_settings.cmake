@@ -1,5 +1,6 @@
-# Installs the configuration and what systemd reads, for the prefix CMAKE_INSTALL_PREFIX. /usr has
-# /etc beside it; any other has etc/ in it, and the paths in the files are of that prefix.
+# Installs the configuration and the systemd files under CMAKE_INSTALL_PREFIX. With the prefix /usr,
+# the configuration goes to /etc. With any other prefix, it goes to <prefix>/etc and the paths
+# inside the systemd files are rewritten to match.
 set(installed "${CMAKE_INSTALL_PREFIX}")
 set(made "${CMAKE_CURRENT_LIST_DIR}")
 if(installed MATCHES "(^|/)usr/?$")
@@ -10,7 +11,7 @@ else()
   set(settings "${installed}/etc/conclave")
 endif()
 
-# What somebody changed in it stays.
+# Never overwrite an existing configuration file, which may have local edits.
 if(EXISTS "$ENV{DESTDIR}${settings}/conclave.hcl")
   message(STATUS "Kept: $ENV{DESTDIR}${settings}/conclave.hcl")
 else()

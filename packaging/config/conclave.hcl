@@ -1,41 +1,44 @@
-# Configuration of Conclave on this host. Every key is Consul's; what becomes of each is in
-# /usr/share/doc/conclave/configuration.md. All .hcl and .json files of this directory are read in the
-# order of their names, and later ones win. `conclave validate /etc/conclave` looks at them;
-# `systemctl reload conclave-server` (or conclave-agent) makes a running one read them again.
+# Conclave configuration for this host. The keys are the same as Consul's and are documented in
+# /usr/share/doc/conclave/configuration.md. All .hcl and .json files in this directory are read in
+# name order, and later files override earlier ones. Check them with
+# `conclave validate /etc/conclave`, and reload them with
+# `systemctl reload conclave-server` (or conclave-agent).
 #
-# Whether this host is a server is decided by the unit that is started, and by nothing in here:
+# The systemd unit, not this file, determines whether this host is a server:
 #
-#   systemctl enable --now conclave-server     one, three or five hosts of a cluster
-#   systemctl enable --now conclave-agent      all the others
+#   systemctl enable --now conclave-server     on one, three or five hosts
+#   systemctl enable --now conclave-agent      on all other hosts
 
 data_dir = "/var/lib/conclave"
 
-# A restart keeps this node and its services registered. `conclave leave` is for a host that goes.
+# Keep this node and its services registered across restarts. To remove a host permanently, run
+# `conclave leave`.
 leave_on_terminate = false
 
 # datacenter = "dc1"
 
-# What the others reach this host under. Has to be said where there are several addresses.
+# The address that other nodes use to reach this host. Required if it has several addresses.
 # advertise_addr = "{{ GetPrivateIP }}"
 
-# Who may use the HTTP API: this host only, unless said otherwise.
+# The address that the HTTP API listens on. By default, only local clients can connect.
 # client_addr = "127.0.0.1"
 
-# On servers only: how many of them found the cluster together. 1 for a single one.
+# Servers only: the number of servers to wait for before bootstrapping the cluster. Use 1 for a
+# single server.
 # bootstrap_expect = 3
 
-# Where the servers are, the same list on every host.
+# The server addresses. Use the same list on every host.
 # retry_join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
 
-# One key for all hosts of a cluster; `conclave keygen` makes it. Without one, whoever reaches port
-# 8300 can read along and take part.
+# The encryption key shared by all hosts in the cluster. Generate it with `conclave keygen`. Without
+# a key, any host that can reach port 8300 can read the traffic and join the cluster.
 # encrypt = ""
 
-# Script checks, those of files in this directory only. They need the drop-in that
-# /usr/share/doc/conclave/script-checks.conf shows.
+# Allow script checks, but only those defined in this directory. They need the systemd drop-in from
+# /usr/share/doc/conclave/script-checks.conf.
 # enable_local_script_checks = true
 
-# Redirects do not lead HTTP checks to other hosts.
+# Do not let HTTP checks follow redirects to other hosts.
 # check_redirects_same_host = true
 
 # log_level = "info"

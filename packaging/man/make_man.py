@@ -9,28 +9,28 @@ import subprocess
 import sys
 
 INTRODUCTION = """\
-Conclave keeps a registry of services with their health, keys and values, sessions and locks,
-behind an HTTP API with watches. It speaks Consul's API, configuration keys and command line. A
-cluster is one, three or five servers (\\fBconclave agent \\-server\\fR) and an agent on every other
-host; all other commands ask an agent. A flag may be written with one dash or two, its value after
-\\fB=\\fR or a space.
+Conclave provides service discovery, health checks, a key/value store, sessions and locks through
+an HTTP API with watches. It is compatible with Consul's API, configuration keys and command line. A
+cluster has one, three or five servers (\\fBconclave agent \\-server\\fR) and an agent on every other
+host. All other commands send requests to an agent. Flags take one or two dashes, and a value
+follows \\fB=\\fR or a space.
 """
 
 FILES = """\
 .SH FILES
 .TP
 .I /etc/conclave/*.hcl, /etc/conclave/*.json
-configuration, read in the order of the names
+configuration files, read in name order
 .TP
 .I /var/lib/conclave
-everything that must survive a restart
+persistent state
 .SH ENVIRONMENT
 .TP
 .B CONSUL_HTTP_ADDR
-address of the agent that commands ask [127.0.0.1:8500]
+address of the agent that commands connect to [127.0.0.1:8500]
 .SH SEE ALSO
 .I /usr/share/doc/conclave
-has the configuration keys, the HTTP API and the procedures of operation. \
+documents the configuration keys, the HTTP API and operating procedures. \
 .BR systemctl (1)
 starts
 .B conclave-server

@@ -1,6 +1,6 @@
-# Alerts for Prometheus: put this file where rule_files of prometheus.yml finds it. The job that
-# scrapes servers and agents is called "conclave", as in docs/metrics.md. What to do is in
-# docs/operations.md, under the name of each alert.
+# Prometheus alerting rules. Add this file to rule_files in prometheus.yml. The rules assume that
+# the job that scrapes servers and agents is named "conclave", as in docs/metrics.md. Each alert has
+# a runbook under its name in docs/operations.md.
 groups:
   - name: conclave
     rules:
@@ -9,34 +9,34 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: The cluster has no leader, so nothing can be written
+          summary: The cluster has no leader, so all writes fail
           runbook: docs/operations.md#conclavenoleader
       - alert: ConclaveNextFailureStopsWrites
         expr: max(consul_autopilot_failure_tolerance) == 0 and max(consul_raft_peers) >= 2
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: If one more server fails, nothing can be written
+          summary: One more server failure will stop all writes
           runbook: docs/operations.md#conclavenextfailurestopswrites
       - alert: ConclaveWritesRefused
         expr: increase(conclave_replica_refused_growth[5m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} refuses writes for lack of space"
+          summary: "{{ $labels.instance }} is rejecting writes for lack of space"
           runbook: docs/operations.md#conclavewritesrefused
       - alert: ConclaveServerUnhealthy
         expr: max(consul_autopilot_healthy) == 0
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: A server is dead, silent or far behind
+          summary: A server is down, unresponsive or lagging far behind the leader
           runbook: docs/operations.md#conclaveserverunhealthy
       - alert: ConclaveNodeDown
         expr: up{job="conclave"} == 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is unreachable"
           runbook: docs/operations.md#conclavenodedown
       - alert: ConclaveDiskNearlyFull
         expr: conclave_disk_free_bytes < 2e9
@@ -50,13 +50,13 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Some writes take {{ $value | humanize }} ms"
+          summary: "p99 write latency is {{ $value | humanize }} ms"
           runbook: docs/operations.md#conclavewritesslow
       - alert: ConclaveLeaderUnstable
         expr: sum(increase(consul_raft_state_leader[1h])) > 2
         labels: {severity: ticket}
         annotations:
-          summary: "The leader has changed {{ $value | humanize }} times within an hour"
+          summary: "The leader has changed {{ $value | humanize }} times in the last hour"
           runbook: docs/operations.md#conclaveleaderunstable
       - alert: ConclaveAuditLogFailing
         expr: conclave_audit_failing > 0
@@ -69,19 +69,19 @@ groups:
         expr: increase(conclave_checks_changes[15m]) > 5
         labels: {severity: ticket}
         annotations:
-          summary: "The check {{ $labels.check }} changes its status again and again"
+          summary: "Check {{ $labels.check }} is flapping"
           runbook: docs/operations.md#conclavecheckflaps
       - alert: ConclaveOnceMissed
         expr: max by (name) (conclave_once_missed_periods) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "The job {{ $labels.name }} has missed {{ $value }} of its periods"
+          summary: "Job {{ $labels.name }} has had no successful run for {{ $value }} periods"
           runbook: docs/operations.md#conclaveoncemissed
       - alert: ConclaveCertificateEnds
         expr: consul_agent_tls_cert_expiry < 43200
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "A certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "Certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/operations.md#conclavecertificateends
