@@ -1,6 +1,6 @@
 #pragma once
 
-/// The commands about who may do what: part of the log's schema like those in command.h.
+/// Access-control commands. Like those in command.h, they are part of the log's schema.
 
 #include <cstdint>
 #include <optional>
@@ -32,7 +32,7 @@ namespace conclave::daemon {
 
 struct AclRemoval {
   AclKind kind = AclKind::token;
-  std::string id;  ///< Of an auth method: its name.
+  std::string id;  ///< For an auth method: its name.
 
   friend bool operator==(const AclRemoval&, const AclRemoval&) = default;
   static constexpr auto fields() {
@@ -41,14 +41,14 @@ struct AclRemoval {
   }
 };
 
-/// A command writes or removes at most this many objects of access control.
+/// Maximum number of ACL objects that one command writes or removes.
 inline constexpr std::size_t acl_objects_max = 256;
 
-/// Writes objects of access control, then removes others: all or nothing. The proposer has found
-/// them to be valid. Outcome::done is false if that may not hold any more, because an object has
-/// not the ModifyIndex that it is written with (0: there is none yet), its name or secret is
-/// another's, or what it refers to is gone; then he looks again. Removing what is not there is no
-/// reason.
+/// Atomically writes some ACL objects and then removes others. The proposer has validated them.
+/// Outcome::done is false if that validation may be out of date: an object's ModifyIndex differs
+/// from the one in the command (0 = must not exist yet), its name or secret belongs to another
+/// object, or an object it refers to is gone. The proposer then validates again. Removing an object
+/// that does not exist is not a failure.
 struct WriteAcl {
   static constexpr std::uint32_t record_tag = 20;
   static constexpr CommandMetrics metrics = {};
@@ -57,9 +57,10 @@ struct WriteAcl {
 
   std::vector<api::AclObject> objects;
   std::vector<AclRemoval> removed;
-  /// Set: this is the bootstrap, done only if Meta::acl_bootstrap_index is still that.
+  /// If set, this is the ACL bootstrap: it applies only if Meta::acl_bootstrap_index has this
+  /// value.
   std::optional<std::uint64_t> bootstrap;
-  /// Forget the records of access control that a restore has kept: `objects` are made of them.
+  /// Drop the Consul ACL records that a restore preserved, because `objects` were built from them.
   bool replaces_consul_records = false;
 
   friend bool operator==(const WriteAcl&, const WriteAcl&) = default;
@@ -72,8 +73,8 @@ struct WriteAcl {
   }
 };
 
-/// How far the cluster is closed. Outcome::done is false if it was not last changed at
-/// `security.modify_index` (0: there is none yet).
+/// Writes the cluster's security state. Outcome::done is false unless the stored state has the
+/// ModifyIndex `security.modify_index` (0 = it does not exist yet).
 struct SetSecurity {
   static constexpr std::uint32_t record_tag = 21;
   static constexpr CommandMetrics metrics = {};

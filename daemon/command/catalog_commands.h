@@ -1,7 +1,7 @@
 #pragma once
 
-/// The commands of clients and agents about the catalog, sessions, prepared queries and events:
-/// part of the log's schema like those in command.h.
+/// Commands for the catalog, sessions, prepared queries and events. Like those in command.h, they
+/// are part of the log's schema.
 
 #include <cstdint>
 #include <optional>
@@ -18,7 +18,7 @@
 
 namespace conclave::daemon {
 
-/// A node, optionally one service and any number of checks, atomically.
+/// Atomically registers a node, optionally one service, and any number of checks.
 struct Register {
   static constexpr std::uint32_t record_tag = 5;
   static constexpr CommandMetrics metrics = {
@@ -40,7 +40,7 @@ struct Register {
   }
 };
 
-/// A service with its checks, one check, or (both empty) a whole node.
+/// Removes a service with its checks, one check, or (if both ids are empty) a whole node.
 struct Deregister {
   static constexpr std::uint32_t record_tag = 6;
   static constexpr CommandMetrics metrics = {
@@ -83,7 +83,7 @@ struct UpdateCoordinates {
 inline constexpr CommandMetrics session_metrics = {
     .decided = {"consul.session.apply", "Time to create or end a session"}};
 
-/// The proposer chose the ID. apply() looks whether node and checks exist.
+/// Creates a session. The proposer chooses the ID; apply() checks that the node and checks exist.
 struct SessionCreate {
   static constexpr std::uint32_t record_tag = 3;
   static constexpr CommandMetrics metrics = session_metrics;
@@ -97,7 +97,7 @@ struct SessionCreate {
   }
 };
 
-/// A session that a client destroyed or the leader let expire: the same to the state.
+/// Ends a session. The state treats a destroyed session and an expired one alike.
 struct SessionEnd {
   static constexpr std::uint32_t record_tag = 4;
   static constexpr CommandMetrics metrics = session_metrics;
@@ -122,8 +122,8 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::QueryOp
 
 namespace conclave::daemon {
 
-/// A prepared query. The proposer chose the ID of a new one; its indexes are set in apply. To
-/// remove one its ID is enough.
+/// Creates, updates or removes a prepared query. The proposer chooses the ID of a new query, and
+/// apply() sets its indexes. A removal needs only the ID.
 struct WriteQuery {
   static constexpr std::uint32_t record_tag = 17;
   static constexpr CommandMetrics metrics = {};

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The commands about the cluster itself, and those by which it keeps its state in order: part of
-/// the log's schema like those in command.h.
+/// Commands for cluster configuration and state maintenance. Like those in command.h, they are part
+/// of the log's schema.
 
 #include <cstdint>
 #include <string>
@@ -47,7 +47,7 @@ struct ReapTombstones {
   }
 };
 
-/// Goes on with a removal that was too large for one command (Outcome::job).
+/// Continues a removal that was too large for one command (Outcome::job).
 struct ContinueJob {
   static constexpr std::uint32_t record_tag = 9;
   static constexpr CommandMetrics metrics = {};
@@ -61,8 +61,8 @@ struct ContinueJob {
   }
 };
 
-/// Forgets lock-delays that ended before cluster time; proposed by the leader now and then.
-/// Outcome::done as above.
+/// Removes lock-delays that have expired in cluster time. The leader proposes it periodically.
+/// Outcome::done is false if some are left.
 struct ReapLockDelays {
   static constexpr std::uint32_t record_tag = 10;
   static constexpr CommandMetrics metrics = {};
@@ -105,7 +105,7 @@ struct SetAutopilot {
   }
 };
 
-/// Writes how much of the past is kept. `cas` and `index` as above.
+/// Writes the history retention settings. `cas` and `index` work as in SetAutopilot.
 struct SetHistory {
   static constexpr std::uint32_t record_tag = 26;
   static constexpr std::uint64_t feature_level = history_level;
@@ -116,7 +116,7 @@ struct SetHistory {
   bool cas = false;
   std::uint64_t index = 0;
 
-  /// Changes nothing, and needs the highest feature level: a leader that has to refuse it raises
+  /// A no-op command that needs the highest feature level. A leader that has to refuse it raises
   /// the level if it can. Leaders of 0.2.0 understand it too.
   static SetHistory demand() { return {.config = {}, .cas = true, .index = UINT64_MAX}; }
 
@@ -128,8 +128,8 @@ struct SetHistory {
   }
 };
 
-/// Removes the values of a key, or of all keys below a prefix, from the history. Who changed them
-/// and when stays.
+/// Removes the values of a key, or of all keys below a prefix, from the history. The author and
+/// time of each change are kept.
 struct PurgeHistory {
   static constexpr std::uint32_t record_tag = 34;
   static constexpr std::uint64_t feature_level = release_0_3_level;
@@ -146,8 +146,8 @@ struct PurgeHistory {
   }
 };
 
-/// Removes the changes that are too old, and so many bytes of the oldest besides. Proposed by the
-/// leader. Outcome::done is false if more may have to go.
+/// Removes changes that exceed the age limit, plus `bytes` of the oldest remaining ones. Proposed
+/// by the leader. Outcome::done is false if more may need trimming.
 struct TrimHistory {
   static constexpr std::uint32_t record_tag = 35;
   static constexpr std::uint64_t feature_level = release_0_3_level;
@@ -176,9 +176,9 @@ struct SetCaRoot {
   }
 };
 
-/// Puts the snapshot with that SHA-256 in the place of the state (daemon/state/restore.h). Alone in
-/// its entry, because it is not applied like the others: a server that lacks the file fetches it
-/// from another first, and nothing is applied meanwhile.
+/// Replaces the state with the snapshot that has this SHA-256 (daemon/state/restore.h). It is the
+/// only command in its log entry, because it is applied differently: a server that lacks the file
+/// first fetches it from another server, and applies nothing meanwhile.
 struct Restore {
   static constexpr std::uint32_t record_tag = 16;
   static constexpr CommandMetrics metrics = {};
@@ -186,7 +186,7 @@ struct Restore {
 
   std::string sha256;  ///< 64 lower-case hexadecimal digits.
   std::uint64_t size = 0;
-  /// The restored state's revision, if snapshot and present state are below it; 0 = none.
+  /// Minimum revision of the restored state; 0 = none.
   std::uint64_t revision_floor = 0;
 
   friend bool operator==(const Restore&, const Restore&) = default;

@@ -1,7 +1,6 @@
 #pragma once
 
-/// The commands about locks with a queue, which are part of the log's schema like those in
-/// command.h.
+/// Commands for queued locks. Like those in command.h, they are part of the log's schema.
 
 #include <cstdint>
 #include <optional>
@@ -14,11 +13,12 @@
 
 namespace conclave::daemon {
 
-/// A request for one or more locks, all or none: a claim. daemon/state/locks/lock.h says who gets
-/// them when.
+/// Requests one or more locks, all or none. daemon/state/locks/lock.h has the rules for granting
+/// them.
 ///
-/// Outcome::done: it holds them, under the token Outcome::fence. Not done: it waits in the queue
-/// under that number, or, if that is 0, was refused. Its stake has the number Outcome::revision.
+/// If Outcome::done, the request holds the locks, with the fencing token Outcome::fence. Otherwise
+/// it waits in the queue under that number, or was refused if the number is 0. Outcome::revision is
+/// the number of its hold.
 struct TakeLock {
   static constexpr std::uint32_t record_tag = 22;
   static constexpr CommandMetrics metrics = {};
@@ -26,22 +26,22 @@ struct TakeLock {
   bool adds_to_state() const { return true; }
 
   std::vector<std::string> locks;
-  /// So many may hold each of them at the same time, this one included; 0 = any number.
+  /// Maximum concurrent holders of each lock, including this one; 0 = unlimited.
   std::uint64_t limit = 1;
-  std::string owner;  ///< Who has locks already gets them again; "" = nobody who is known.
-  std::string text;   ///< What the holder says about himself.
-  // It lasts as long as this session, or for this time unless renewed, from when it is granted.
+  std::string owner;  ///< Locks are reentrant for the same owner; "" = anonymous.
+  std::string text;   ///< Free-form text that describes the holder.
+  // Once granted, the hold lasts as long as this session, or for this TTL unless renewed.
   std::string session;
   std::uint64_t ttl_ms = 0;
-  /// It waits if it has to, but no longer than this session lives; "" = it does not wait.
+  /// The request waits if necessary, but only while this session lives; "" = do not wait.
   std::string waits_by;
-  /// Instead of session or time: the lock is a token bucket, to which a place comes back so often.
+  /// Replaces session and TTL: the lock is a token bucket that refills one slot per this interval.
   /// Since buckets_level.
   std::uint64_t refill_us = 0;
   // Since release_0_3_level.
   std::string label;  ///< Names the holder like `owner`, and has no other effect.
-  /// If it has to wait, its stake ends with `waits_by` even after the grant, until RenewLock
-  /// confirms it. So a grant that no client has learnt of does not last.
+  /// If the request has to wait, its hold ends with the session `waits_by` even after the grant,
+  /// until RenewLock confirms it. So a grant that never reached the client does not last.
   bool is_provisional = false;
 
   friend bool operator==(const TakeLock&, const TakeLock&) = default;
@@ -60,19 +60,19 @@ struct TakeLock {
   }
 };
 
-/// Gives locks back, or leaves the queue. Outcome::done is false if there is no such claim or
-/// stake.
+/// Releases locks, or leaves the queue. Outcome::done is false if there is no such lock request or
+/// hold.
 struct ReleaseLock {
   static constexpr std::uint32_t record_tag = 23;
   static constexpr CommandMetrics metrics = {};
   static constexpr std::uint64_t feature_level = locks_level;
   bool adds_to_state() const { return false; }
 
-  std::string lock;  ///< One of the claim's.
+  std::string lock;  ///< Any one of the request's locks.
   std::uint64_t fence = 0;
-  std::uint64_t hold = 0;     ///< 0 = the newest; the locks are free when there is none left.
-  bool all = false;           ///< All stakes, whoever has them.
-  bool only_waiting = false;  ///< Not if it holds them by now.
+  std::uint64_t hold = 0;     ///< 0 = the newest. The locks are free when no hold is left.
+  bool all = false;           ///< Release all holds of the request.
+  bool only_waiting = false;  ///< Do nothing if the locks have been granted meanwhile.
 
   friend bool operator==(const ReleaseLock&, const ReleaseLock&) = default;
   static constexpr auto fields() {
@@ -84,19 +84,20 @@ struct ReleaseLock {
   }
 };
 
-/// Begins a holder's time anew, and may change his text. Outcome::done is false if he does not hold
-/// the lock any more.
+/// Restarts a holder's TTL, and may change its text. Outcome::done is false if it no longer holds
+/// the lock.
 struct RenewLock {
   static constexpr std::uint32_t record_tag = 24;
   static constexpr CommandMetrics metrics = {};
   static constexpr std::uint64_t feature_level = locks_level;
   bool adds_to_state() const { return false; }
 
-  std::string lock;  ///< As in ReleaseLock.
+  std::string lock;  ///< Any one of the request's locks.
   std::uint64_t fence = 0;
-  std::uint64_t ttl_ms = 0;         ///< 0 = as before.
-  std::optional<std::string> text;  ///< nullopt = as before.
-  std::uint64_t confirms = 0;  ///< The provisional stake with this number. Since release_0_3_level.
+  std::uint64_t ttl_ms = 0;         ///< 0 = unchanged.
+  std::optional<std::string> text;  ///< nullopt = unchanged.
+  /// Number of the provisional hold to confirm. Since release_0_3_level.
+  std::uint64_t confirms = 0;
 
   friend bool operator==(const RenewLock&, const RenewLock&) = default;
   static constexpr auto fields() {
@@ -107,9 +108,9 @@ struct RenewLock {
   }
 };
 
-/// Begins a carrier: the lease by which a node keeps the claims of its clients' connections alive
-/// (api/locks/connection_locks.h). TakeLock names it like a session, and the leader renews and ends
-/// it like one. No client can see, use or destroy it.
+/// Opens a connection lease, with which a node keeps alive the lock requests of its clients'
+/// connections (api/locks/connection_locks.h). TakeLock refers to it like a session, and the leader
+/// renews and expires it like one. No client can see, use or destroy it.
 struct OpenConnectionLease {
   static constexpr std::uint32_t record_tag = 30;
   static constexpr CommandMetrics metrics = {};
@@ -117,7 +118,7 @@ struct OpenConnectionLease {
   bool adds_to_state() const { return true; }
 
   std::string id;   ///< Begins with connection_lease_prefix (daemon/tables/locks.h).
-  std::string ttl;  ///< As that of a session.
+  std::string ttl;  ///< Same format as a session's TTL.
 
   friend bool operator==(const OpenConnectionLease&, const OpenConnectionLease&) = default;
   static constexpr auto fields() {
@@ -126,8 +127,8 @@ struct OpenConnectionLease {
   }
 };
 
-/// Ends stakes whose time is over, and whatever else has a deadline (daemon/state/overdue.h).
-/// Proposed by the leader when the first has come.
+/// Ends expired holds and handles all other deadlines that have passed (daemon/state/overdue.h).
+/// The leader proposes it when the earliest deadline is due.
 struct EndOverdue {
   static constexpr std::uint32_t record_tag = 25;
   static constexpr CommandMetrics metrics = {};

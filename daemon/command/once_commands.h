@@ -1,7 +1,7 @@
 #pragma once
 
-/// The commands about jobs that run once in each period, which are part of the log's schema like
-/// those in command.h. daemon/state/locks/once.h has their rules.
+/// Commands for jobs that run once per period. Like those in command.h, they are part of the log's
+/// schema. daemon/state/locks/once.h has the rules.
 
 #include <cstdint>
 #include <string>
@@ -12,9 +12,9 @@
 
 namespace conclave::daemon {
 
-/// Outcome::done: the caller may run the job, and holds the lock of its name with the token
-/// Outcome::fence. Otherwise Outcome::created is the state of the run that is in the way, or
-/// "busy" if only the lock is (api/model/once.h).
+/// If Outcome::done, the caller may run the job and holds the lock named after it, with the token
+/// Outcome::fence. Otherwise Outcome::created is the state of the run that blocks it, or "busy" if
+/// only the lock is taken (api/model/once.h).
 struct BeginRun {
   static constexpr std::uint32_t record_tag = 31;
   static constexpr CommandMetrics metrics = {};
@@ -25,8 +25,8 @@ struct BeginRun {
   std::uint64_t per_ms = 0;
   std::uint64_t period_ms = 0;  ///< Unix time at which the period begins.
   std::string host;
-  std::uint64_t ttl_ms = 0;  ///< Of the lock.
-  bool retries = false;      ///< A run of this period that failed or was lost is not in the way.
+  std::uint64_t ttl_ms = 0;  ///< TTL of the job's lock.
+  bool retries = false;      ///< Allow a new run if this period's run failed or was lost.
 
   friend bool operator==(const BeginRun&, const BeginRun&) = default;
   static constexpr auto fields() {
@@ -38,7 +38,7 @@ struct BeginRun {
   }
 };
 
-/// Records how a run ended, and releases its lock. Not done: there is no such run.
+/// Records how a run ended, and releases its lock. Outcome::done is false if the run is unknown.
 struct EndRun {
   static constexpr std::uint32_t record_tag = 32;
   static constexpr CommandMetrics metrics = {};
@@ -57,7 +57,7 @@ struct EndRun {
   }
 };
 
-/// Removes a job with its runs. Not done: there is none.
+/// Removes a job with its runs. Outcome::done is false if the job is unknown.
 struct ForgetRuns {
   static constexpr std::uint32_t record_tag = 33;
   static constexpr CommandMetrics metrics = {};

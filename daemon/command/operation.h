@@ -1,7 +1,7 @@
 #pragma once
 
-/// Transactions, and the operations on keys and on the catalog that they consist of. One on a key
-/// is also a command of its own (daemon/command/command.h).
+/// Transactions and their KV and catalog operations. A KV operation is also a command of its own
+/// (daemon/command/command.h).
 
 #include <algorithm>
 #include <cstdint>
@@ -18,14 +18,14 @@ namespace conclave::daemon {
 
 /// A histogram of durations.
 struct TimeMetric {
-  const char* name = nullptr;  ///< nullptr = there is none.
+  const char* name = nullptr;  ///< nullptr = no metric.
   const char* help = nullptr;
 };
 
-/// Under which metrics commands of one kind are timed. The names are those that Consul's dashboards
-/// read. Commands of the server's own upkeep are not timed.
+/// The metrics that time one kind of command. The names are those that Consul's dashboards read.
+/// Internal maintenance commands are not timed.
 struct CommandMetrics {
-  TimeMetric decided = {};  ///< From its acceptance to its outcome, where it was proposed.
+  TimeMetric decided = {};  ///< From acceptance to outcome, on the proposing server.
   TimeMetric applied = {};  ///< In the state machine alone, on every server.
 };
 
@@ -45,12 +45,11 @@ enum class KvVerb : std::uint8_t {
   remove_tree,
   remove_cas,
   // Since locks_level.
-  check_fence,  ///< Somebody holds the lock `key` with the token `index`
-                ///< (daemon/state/locks/lock.h).
-  add,          ///< Adds the number in `value` to the one in the key; a missing key has 0.
+  /// Checks that the lock `key` is held with the fencing token `index` (daemon/state/locks/lock.h).
+  check_fence,
+  add,  ///< Adds the number in `value` to the key's value; a missing key counts as 0.
   // Since queues_level.
-  touch,  ///< The key ends `index` ms from now, unless it is touched again; 0 = as it was told
-          ///< last.
+  touch,  ///< The key expires in `index` ms unless it is touched again; 0 = reuse the previous TTL.
 };
 
 }  // namespace conclave::daemon
@@ -60,7 +59,7 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::KvVerb>
 
 namespace conclave::daemon {
 
-/// The least level that knows the verb.
+/// The lowest feature level that supports the verb.
 constexpr std::uint64_t feature_level_of(KvVerb verb) {
   if (verb >= KvVerb::touch) return queues_level;
   return verb >= KvVerb::check_fence ? locks_level : first_feature_level;
@@ -69,7 +68,7 @@ constexpr std::uint64_t feature_level_of(KvVerb verb) {
 /// One KV operation, alone or inside a transaction.
 struct KvOp {
   static constexpr std::uint32_t record_tag = 1;
-  /// In the state machine each verb has a time of its own (daemon/replica/command_times.cc).
+  /// Apply time is measured per verb (daemon/replica/command_times.cc).
   static constexpr CommandMetrics metrics = {
       .decided = {"consul.kvs.apply", "Time to write a key"}};
   bool adds_to_state() const {
@@ -81,8 +80,9 @@ struct KvOp {
   std::string key;  ///< Or the prefix, for the tree verbs.
   api::Bytes value;
   std::uint64_t flags = 0;
-  std::uint64_t index = 0;  ///< ModifyIndex operand of cas, check_index, remove_cas; others above.
-  std::string session;      ///< Operand of lock, unlock, check_session.
+  /// ModifyIndex for cas, check_index and remove_cas; see KvVerb for other uses.
+  std::uint64_t index = 0;
+  std::string session;  ///< Operand of lock, unlock, check_session.
 
   friend bool operator==(const KvOp&, const KvOp&) = default;
   static constexpr auto fields() {
@@ -102,15 +102,15 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::Catalog
 
 namespace conclave::daemon {
 
-/// One operation of a transaction on the catalog: on the one object that is set, whose ModifyIndex
-/// is the operand of cas and remove_cas.
+/// One catalog operation of a transaction. Exactly one object is set; its ModifyIndex is the
+/// operand of cas and remove_cas.
 struct CatalogOp {
   bool adds_to_state() const { return verb == CatalogVerb::set || verb == CatalogVerb::cas; }
 
   CatalogVerb verb = CatalogVerb::get;
-  std::uint64_t at = 0;  ///< Its place among all operations of the transaction, ascending.
+  std::uint64_t at = 0;  ///< Position among all operations of the transaction, ascending.
   std::optional<api::Node> node;
-  std::string service_node;  ///< Where `service` is or comes to be.
+  std::string service_node;  ///< The node on which `service` is, or will be, registered.
   std::optional<api::NodeService> service;
   std::optional<api::HealthCheck> check;
 
@@ -124,8 +124,8 @@ struct CatalogOp {
   }
 };
 
-/// All or nothing; the outcome has every error and not only the first. KV operations take the
-/// places that those on the catalog leave free.
+/// An atomic transaction. The outcome lists every error, not only the first. KV operations fill the
+/// positions that catalog operations leave free.
 struct Txn {
   static constexpr std::uint32_t record_tag = 2;
   static constexpr CommandMetrics metrics = {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What became of a command. Kept with a request's id in the state, so its fields are a schema like
-/// those of commands.
+/// The outcome of a command. It is stored in the state under the request id, so its fields are a
+/// schema like those of commands.
 
 #include <cstdint>
 #include <optional>
@@ -26,9 +26,9 @@ struct TxnError {
   }
 };
 
-/// What an operation of a transaction on the catalog answers: the one object that is set.
+/// The result of a catalog operation in a transaction. Exactly one object is set.
 struct CatalogResult {
-  std::uint64_t at = 0;  ///< Its place among all results, ascending.
+  std::uint64_t at = 0;  ///< Position among all results, ascending.
   std::optional<api::Node> node;
   std::optional<api::NodeService> service;
   std::optional<api::HealthCheck> check;
@@ -42,22 +42,23 @@ struct CatalogResult {
   }
 };
 
-/// What became of a command. `error` not empty: the command was refused and changed nothing; the
-/// text is the body of the HTTP 500 answer. `done` false with no error: the condition did not hold
-/// (cas failed, lock held): the API's literal `false`.
+/// The result of a command. If `error` is not empty, the command was refused and changed nothing;
+/// the text is the body of the HTTP 500 response. If `done` is false without an error, the
+/// condition did not hold (cas failed, lock held), and the API returns `false`.
 struct Outcome {
   bool done = false;
   std::string error;
-  std::uint64_t revision = 0;  ///< Of the state after this command.
-  std::uint64_t fence = 0;     ///< Of a granted lock.
-  /// Not 0: the removal goes on in ContinueJob commands; the proposer's client is answered after
-  /// the last.
+  std::uint64_t revision = 0;  ///< Revision of the state after this command.
+  std::uint64_t fence = 0;     ///< Fencing token of a granted lock.
+  /// If not 0, the removal continues in ContinueJob commands, and the client gets its response
+  /// after the last one.
   std::uint64_t job = 0;
-  /// Of a transaction's KV operations; of one that adds to a key, also alone.
+  /// Results of a transaction's KV operations, or of a standalone KvVerb::add.
   std::vector<api::KvEntry> results;
   std::vector<TxnError> txn_errors;
-  std::string created;  ///< Id of the session, user event or prepared query that was made.
-  std::vector<CatalogResult> catalog_results;  ///< Of a transaction; the others go between.
+  std::string created;  ///< Id of the session, user event or prepared query that was created.
+  /// Results of a transaction's catalog operations; KV results fill the positions between them.
+  std::vector<CatalogResult> catalog_results;
   /// The error is about the present state of a lock, for example that Command::lock is not held.
   bool is_conflict = false;
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The commands about queues of tasks, which are part of the log's schema like those in command.h.
-/// daemon/state/locks/queue.h says what becomes of a task.
+/// Commands for task queues. Like those in command.h, they are part of the log's schema.
+/// daemon/state/locks/queue.h describes a task's life cycle.
 
 #include <cstdint>
 #include <string>
@@ -21,11 +21,12 @@ struct PutTask {
 
   std::string queue;
   api::Bytes body;
-  /// Tasks of one queue with the same order are done one after the other; "" = whenever they can.
+  /// Ordering key: tasks of a queue that share it run one after the other; "" = unordered.
   std::string order;
-  std::uint64_t delay_ms = 0;   ///< It is not given out earlier.
-  std::uint64_t attempts = 10;  ///< After so many that failed it is a dead letter; 0 = never.
-  /// After the first attempt that was given back; twice as long after each further one.
+  std::uint64_t delay_ms = 0;  ///< The task cannot be taken before this delay has passed.
+  /// Failed attempts after which the task is a dead letter; 0 = unlimited.
+  std::uint64_t attempts = 10;
+  /// Backoff after the first failed attempt; it doubles with each further failure.
   std::uint64_t pause_ms = 1000;
 
   friend bool operator==(const PutTask&, const PutTask&) = default;
@@ -38,20 +39,21 @@ struct PutTask {
   }
 };
 
-/// Takes the oldest task that is ready. Outcome::fence is its number, and Outcome::revision tells
-/// this attempt from all others. Not done: none is ready.
+/// Takes the oldest ready task. Outcome::fence is the task's number, and Outcome::revision
+/// identifies this attempt. Outcome::done is false if no task is ready.
 struct TakeTask {
   static constexpr std::uint32_t record_tag = 28;
   static constexpr CommandMetrics metrics = {};
   static constexpr std::uint64_t feature_level = queues_level;
-  /// A queue can be worked off when the disk is full.
+  /// A queue can still be drained when the disk is full.
   bool adds_to_state() const { return false; }
 
   std::string queue;
-  std::uint64_t lease_ms = 0;  ///< Afterwards it comes again, unless the lease is renewed.
-  std::string worker;          ///< Who takes it, for those who look.
-  /// One of the attempts of a request that waits. They share a request id, under which only a
-  /// success is kept. Since release_0_3_level.
+  /// The task is redelivered after this time, unless the lease is renewed.
+  std::uint64_t lease_ms = 0;
+  std::string worker;  ///< Name of the worker, for display only.
+  /// Marks one try of a blocking request. All its tries share a request id, under which only a
+  /// success is stored. Since release_0_3_level.
   bool is_waiting = false;
 
   friend bool operator==(const TakeTask&, const TakeTask&) = default;
@@ -64,14 +66,14 @@ struct TakeTask {
 };
 
 enum class TaskVerb : std::uint8_t {
-  finish = 0,   ///< It is done, or not wanted any more.
+  finish = 0,   ///< The task is done, or no longer wanted.
   give_back,    ///< The attempt has failed.
-  leave,        ///< As if it had never been taken.
-  renew,        ///< The lease begins anew.
-  revive,       ///< A dead letter is tried again.
-  revive_dead,  ///< All dead letters are.
-  drop_dead,    ///< All dead letters are removed.
-  drop_all,     ///< All tasks are.
+  leave,        ///< Returns the task without counting the attempt.
+  renew,        ///< Restarts the lease.
+  revive,       ///< Retries a dead letter.
+  revive_dead,  ///< Retries all dead letters.
+  drop_dead,    ///< Removes all dead letters.
+  drop_all,     ///< Removes all tasks.
 };
 
 }  // namespace conclave::daemon
@@ -81,8 +83,8 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::TaskVer
 
 namespace conclave::daemon {
 
-/// Outcome::done is false if somebody else has the task by now, or it is not in the state that the
-/// verb is for. Doing the same twice is done, too: the first answer may have been lost.
+/// Outcome::done is false if another worker has taken the task meanwhile, or if the task's state
+/// does not allow the verb. Repeating a command succeeds, because the first response may be lost.
 struct ChangeTask {
   static constexpr std::uint32_t record_tag = 29;
   static constexpr CommandMetrics metrics = {};
@@ -91,9 +93,9 @@ struct ChangeTask {
 
   TaskVerb verb = TaskVerb::finish;
   std::string queue;
-  std::uint64_t task = 0;   ///< Its number; not for the verbs about all.
-  std::uint64_t taken = 0;  ///< The attempt; finish: 0 = whoever has it.
-  /// renew: another lease; give_back: another pause. 0 = as before, or as the task says.
+  std::uint64_t task = 0;   ///< Task number; unused by the verbs that affect all tasks.
+  std::uint64_t taken = 0;  ///< Attempt number; for finish, 0 = any attempt.
+  /// For renew: a new lease. For give_back: a new pause. 0 = use the task's current setting.
   std::uint64_t time_ms = 0;
 
   friend bool operator==(const ChangeTask&, const ChangeTask&) = default;

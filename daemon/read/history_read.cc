@@ -38,16 +38,16 @@ void describe(api::KeyVersion& version, std::string_view kv_row) {
   version.session = entry.session;
 }
 
-/// The entries below a prefix, in order. Two scans cannot go side by side, so it reads some ahead.
+/// Iterates over the entries below a prefix. It reads ahead, because two scans cannot interleave.
 class EntryCursor {
  public:
   EntryCursor(const ReadRows& rows, std::string_view prefix) : rows_(rows), prefix_(prefix) {
     read_ahead("");
   }
 
-  /// nullptr: there are no more.
+  /// Returns nullptr at the end.
   const api::KvEntry* front() const { return entries_.empty() ? nullptr : &entries_.front(); }
-  /// The front, if it has that key.
+  /// Pops the next entry if it has this key.
   std::optional<api::KvEntry> take(const std::string& key) {
     if (entries_.empty() || entries_.front().key != key) return std::nullopt;
     api::KvEntry entry = std::move(entries_.front());
@@ -78,24 +78,24 @@ class EntryCursor {
 
 }  // namespace
 
-void visit_versions(const History& kept, std::uint64_t before,
+void visit_versions(const History& history, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit) {
-  const ReadRows& rows = kept.rows();
-  const std::string row_key = kv_key(kept.keys());
+  const ReadRows& rows = history.rows();
+  const std::string row_key = kv_key(history.keys());
   const std::vector<std::uint64_t> deletions = deletions_of(rows, row_key);
   const auto deletion_before = [&](std::uint64_t revision) -> std::uint64_t {
     const auto after = std::ranges::lower_bound(deletions, revision);
     return after == deletions.begin() ? 0 : *std::prev(after);
   };
   std::optional<std::string_view> row = rows.get(row_key);
-  std::optional<RowsAtRevision> past;
-  if (before != 0) row = past.emplace(kept, before - 1).get(row_key);
+  std::optional<RowsAtRevision> historical;
+  if (before != 0) row = historical.emplace(history, before - 1).get(row_key);
   const std::uint64_t end = before == 0 ? UINT64_MAX : before;
   std::uint64_t revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(end);
   std::uint32_t place = 0;
   while (revision != 0) {
     const auto change =
-        revision > kept.floor() ? last_change(rows, row_key, revision) : std::nullopt;
+        revision > history.floor() ? last_change(rows, row_key, revision) : std::nullopt;
     api::KeyVersion version{.revision = revision, .operation = row ? "put" : "delete"};
     if (!change) {
       if (row) describe(version, *row);
@@ -108,7 +108,7 @@ void visit_versions(const History& kept, std::uint64_t before,
     describe(version, change->row);
     if (!visit(version)) return;
     const auto first = first_change(rows, row_key, revision, place);
-    if (!first) return;  // The rows have ended early.
+    if (!first) return;  // The read was cut short.
     row = std::nullopt;
     if (!first->old_row.empty()) row = first->old_row;
     revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(revision);

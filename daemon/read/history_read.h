@@ -1,6 +1,6 @@
 #pragma once
 
-/// The past of keys: their versions, and what differs between two states.
+/// Reads of KV history: a key's versions, and the differences between two states.
 
 #include <cstdint>
 #include <string_view>
@@ -11,14 +11,14 @@
 
 namespace conclave::daemon {
 
-/// The versions of the key kept.keys(), newest first, that were made before revision `before` (0 =
-/// all), until the visitor returns false. The last one may be older than what is kept: then it is
-/// not known who made it and when. Requires: `before` is 0 or a revision that is kept.
-void visit_versions(const History& kept, std::uint64_t before,
+/// Visits the versions of the key history.keys() that were written before revision `before` (0 =
+/// all), newest first, until the visitor returns false. The last one may be older than the retained
+/// history; its author and time are then unknown. Requires: `before` is 0 or a retained revision.
+void visit_versions(const History& history, std::uint64_t before,
                     FunctionRef<bool(const api::KeyVersion&)> visit);
 
-/// The keys below `prefix` whose value or flags differ between two states, or that exist in one of
-/// them only, by name, until the visitor returns false. Takes little memory however many they are.
+/// Visits, in key order, the keys below `prefix` whose value or flags differ between two states or
+/// that exist in only one, until the visitor returns false. Memory use is bounded.
 void visit_differences(const ReadRows& from, const ReadRows& to, std::string_view prefix,
                        FunctionRef<bool(const api::KeyDifference&)> visit);
 

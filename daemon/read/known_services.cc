@@ -11,7 +11,7 @@ namespace conclave::daemon {
 
 namespace {
 
-/// `name`: as in row keys.
+/// `name` is encoded as in row keys.
 TagsByName names_of(const ReadRows& rows, std::string_view name) {
   TagsByName names;
   const std::string instances = table_key(Table::services_by_name).append(name);
@@ -53,7 +53,7 @@ ServiceNames KnownServices::list(const ReadRows& rows) {
   return names;
 }
 
-/// Not before they are many, because rows may have ended early.
+/// Evicts removed services only once there are many, because a scan may have been cut short.
 void KnownServices::forget_gone(std::size_t present) {
   if (services_.size() <= 2 * present) return;
   std::erase_if(services_, [&](const auto& entry) { return entry.second.listed != lists_; });

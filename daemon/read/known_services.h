@@ -1,8 +1,7 @@
 #pragma once
 
-/// The names of all services with their tags, without a look at every instance: what was found of a
-/// service is remembered together with its index (daemon/tables/topic_index.h), and counts for as
-/// long as that is the same.
+/// Lists all service names with their tags without reading every instance. Each service's tags are
+/// cached with its index (daemon/tables/topic_index.h) and stay valid until that index changes.
 
 #include <cstdint>
 #include <map>
@@ -17,15 +16,15 @@ namespace conclave::daemon {
 
 class KnownServices {
  public:
-  /// What list_services() finds without a filter. `rows` must show every instance. Any thread; if
-  /// another one is in here, nothing that is remembered is used.
+  /// Returns the same as list_services() without a filter. `rows` must show every instance. Any
+  /// thread; the cache is bypassed while another thread is using it.
   ServiceNames list(const ReadRows& rows);
 
  private:
   struct Known {
     std::uint64_t index = 0;
-    std::uint64_t listed = 0;  ///< By which list() last.
-    /// Mostly one: names that differ in case only have one index.
+    std::uint64_t listed = 0;  ///< Number of the last list() call that saw this service.
+    /// Usually one entry; names that differ only in case share one index.
     TagsByName tags;
   };
 
@@ -33,7 +32,8 @@ class KnownServices {
 
   std::mutex mutex_;
   std::uint64_t lists_ = 0;
-  std::map<std::string, Known, std::less<>> services_;  ///< By what follows the tag in row keys.
+  /// Keyed by the row key without its table tag.
+  std::map<std::string, Known, std::less<>> services_;
 };
 
 }  // namespace conclave::daemon

@@ -54,7 +54,7 @@ std::optional<std::uint64_t> place_of(const ReadRows& rows, std::string_view loc
   return lock_request->is_holder ? 0 : count_waiting_through(rows, lock, lock_request->fence);
 }
 
-/// "" if it has given none.
+/// The request's label or owner, in quotes; "" if it has neither.
 std::string quoted_name(const api::LockParticipant& lock_request) {
   const std::string& name = lock_request.label.empty() ? lock_request.owner : lock_request.label;
   return name.empty() ? "" : in_quotes(name);
@@ -70,20 +70,20 @@ std::string refusal_text(const ReadRows& rows, const std::vector<std::string>& l
     const api::LockParticipant holder = first_lock_requests(rows, name, true, 1).at(0);
     const std::string who = quoted_name(holder);
     const bool waits_itself = own != 0 && rows.get(lock_request_by_lock_key(name, false, own));
-    return "lock " + in_quotes(name) + " is held " + (who.empty() ? "" : "by " + who + " ") +
-           "since " + holder.since + ", and " +
-           std::to_string(lock->waiting - (waits_itself ? 1 : 0)) + " wait for it\n";
+    return "lock " + in_quotes(name) + " has been held " + (who.empty() ? "" : "by " + who + " ") +
+           "since " + holder.since + " (" + std::to_string(lock->waiting - (waits_itself ? 1 : 0)) +
+           " waiting)\n";
   }
   for (const std::string& name : locks) {
     const std::vector<api::LockParticipant> next = first_lock_requests(rows, name, false, 1);
     if (next.empty() || next.front().fence == own) continue;
     const std::string who = quoted_name(next.front());
-    return "lock " + in_quotes(name) + " is awaited first by " +
-           (who.empty() ? "another client" : who) + ", since " + next.front().since +
-           " with fence " + std::to_string(next.front().fence) + "\n";
+    return "lock " + in_quotes(name) +
+           " has an earlier waiter: " + (who.empty() ? "another client" : who) + ", since " +
+           next.front().since + " with fence " + std::to_string(next.front().fence) + "\n";
   }
-  // It has been freed meanwhile.
-  return "lock " + in_quotes(locks.front()) + " cannot be had now\n";
+  // The lock has been released meanwhile.
+  return "lock " + in_quotes(locks.front()) + " is not available right now\n";
 }
 
 LockRead read_lock(const ReadRows& rows, std::string_view lock, std::string_view owner) {

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Reads of queues of tasks.
+/// Reads of task queues.
 
 #include <array>
 #include <cstddef>
@@ -14,24 +14,24 @@
 
 namespace conclave::daemon {
 
-/// So many tasks of each state are shown; all are counted.
+/// Maximum number of tasks shown per state. The counts include all of them.
 inline constexpr std::size_t queue_tasks_shown_max = 100;
 
-/// By TaskState.
+/// Indexed by TaskState.
 inline constexpr std::array<std::string_view, 5> task_state_names = {"ready", "taken", "delayed",
                                                                      "behind", "dead"};
 static_assert(task_state_names.size() == api::enum_end<TaskState>);
 
 struct QueueRead {
   api::QueueInfo info;
-  std::uint64_t index = 0;  ///< Of the queue; of all queues if it is empty.
+  std::uint64_t index = 0;  ///< The queue's index, or the table's if the queue is empty.
 };
 
-/// Also of a queue that has never had a task. `state`: whose tasks are shown; nullopt = all.
+/// Also works for a queue that never had a task. Shows the tasks in `state`; nullopt = all states.
 QueueRead read_queue(const ReadRows& rows, std::string_view queue, std::optional<TaskState> state);
 
-/// All queues with tasks whose names begin with `prefix`, by name. Returns the index of the list,
-/// which is that of all queues: an empty one leaves nothing behind.
+/// Lists, by name, the non-empty queues below `prefix`. Returns the index of the whole queue table,
+/// because an empty queue leaves no row behind.
 std::uint64_t list_queues(const ReadRows& rows, std::string_view prefix,
                           FunctionRef<void(const api::QueueSummary&)> take);
 

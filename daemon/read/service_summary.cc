@@ -28,13 +28,13 @@ struct StatusCounts {
   }
 };
 
-/// Of one instance, or of the node itself.
+/// The checks of one instance, or of the node itself.
 struct Checks {
   StatusCounts counts;
-  std::vector<api::HealthCheck> all;  ///< Only for an expression: most requests have none.
+  std::vector<api::HealthCheck> all;  ///< Filled only if the request has a filter expression.
 };
 
-/// Of a node, by the id of the instance that they are for, in small letters; "": the node itself.
+/// A node's checks by lower-case instance id; "" = the node-level checks.
 using ChecksOfNode = std::map<std::string, Checks>;
 
 ChecksOfNode read_checks(const ReadRows& rows, std::string_view node, bool is_asked) {
@@ -72,18 +72,18 @@ void add_instance(ServiceSummary& summary, StoredRow<api::Node> node,
   instance.visit_texts<&api::NodeService::tags>([&](std::string_view tag) {
     if (std::ranges::find(summary.tags, tag) == summary.tags.end()) summary.tags.emplace_back(tag);
   });
-  // One node comes after the other.
+  // Instances arrive grouped by node.
   const std::string_view name = node.text<&api::Node::node>();
   if (summary.nodes.empty() || summary.nodes.back() != name) summary.nodes.emplace_back(name);
 }
 
 }  // namespace
 
-/// Node by node: so each table is read once, from its beginning to its end.
+/// Works node by node, so that each table is read once, sequentially.
 std::uint64_t summarize_services(const ReadRows& rows,
                                  const api::Filter<api::ServiceEntry>& expression,
                                  FunctionRef<void(const ServiceSummary&)> take) {
-  std::map<std::string, ServiceSummary> summaries;  // By name in small letters.
+  std::map<std::string, ServiceSummary> summaries;  // Keyed by lower-case service name.
   const auto add_node = [&](std::string_view, std::string_view row) {
     const StoredRow<api::Node> node(row);
     const std::string_view name = node.text<&api::Node::node>();

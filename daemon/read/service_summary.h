@@ -14,12 +14,12 @@
 
 namespace conclave::daemon {
 
-/// Has Consul's members; those that begin with Instances are ours.
+/// Has Consul's fields; those that begin with "Instances" are Conclave extensions.
 struct ServiceSummary {
   std::string name;
   std::string datacenter;
-  std::vector<std::string> tags;   ///< Of all instances, each once.
-  std::vector<std::string> nodes;  ///< Each once.
+  std::vector<std::string> tags;   ///< The distinct tags of all instances.
+  std::vector<std::string> nodes;  ///< Distinct node names.
   std::uint64_t instances = 0;
   /// Checks by status. Those of a node count for each of its instances.
   std::uint64_t checks_passing = 0;
@@ -53,7 +53,7 @@ struct ServiceSummary {
   }
 };
 
-/// By name; counts the instances that the expression accepts. Returns the index.
+/// Summarises the instances that match the expression, sorted by service name. Returns the index.
 std::uint64_t summarize_services(const ReadRows& rows,
                                  const api::Filter<api::ServiceEntry>& expression,
                                  FunctionRef<void(const ServiceSummary&)> take);

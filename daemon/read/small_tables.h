@@ -17,28 +17,28 @@ namespace conclave::daemon {
 
 struct SessionListing {
   std::vector<api::Session> sessions;
-  std::uint64_t index = 0;  ///< Of the table.
+  std::uint64_t index = 0;  ///< The table's index.
 };
 SessionListing list_sessions(const ReadRows& rows);
 SessionListing list_node_sessions(const ReadRows& rows, std::string_view node);
-/// None or one.
+/// Returns at most one session.
 SessionListing read_session(const ReadRows& rows, std::string_view id);
 
 struct CoordinateListing {
-  std::vector<api::NodeCoordinate> coordinates;  ///< By node.
-  std::uint64_t index = 0;                       ///< Of the table.
+  std::vector<api::NodeCoordinate> coordinates;  ///< Sorted by node.
+  std::uint64_t index = 0;                       ///< The table's index.
 };
 CoordinateListing list_coordinates(const ReadRows& rows);
-/// None or one.
+/// Returns at most one coordinate.
 CoordinateListing read_coordinate(const ReadRows& rows, std::string_view node);
 
 struct EventListing {
   std::vector<api::UserEvent> events;  ///< Oldest first.
-  std::uint64_t index = 1;             ///< event_index() of the last one; it has no order.
+  std::uint64_t index = 1;             ///< event_index() of the last event; not monotonic.
 };
 /// The events for `node`: its name matches the node filter, and it runs a service that matches the
 /// service filter, with a tag that matches the tag filter. An event without a filter matches.
-/// Consul asks when an event arrives; here it is asked when the event is read. `name` "" = any.
+/// Consul evaluates filters when an event arrives; here they run at read time. `name` "" = any.
 EventListing list_events(const ReadRows& rows, std::string_view node, std::string_view name);
 
 /// The error for an expression that cannot be compiled: `Invalid node filter: ...`.

@@ -14,7 +14,7 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Rows by table.
+/// Row counts, indexed by table tag.
 using TableCounts = std::array<std::uint64_t, 256>;
 
 std::uint64_t& count_of(TableCounts& counts, Table table) {
@@ -26,7 +26,7 @@ bool is_counted_already(std::string_view key) {
   return table != nullptr && table->count == RowCount::known;
 }
 
-/// "critical" of a key of checks_by_status.
+/// Extracts the status, such as "critical", from a key of checks_by_status.
 std::string_view status_in(std::string_view key) {
   key.remove_prefix(1);
   return key.substr(0, key.find('\0'));

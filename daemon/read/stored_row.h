@@ -1,7 +1,6 @@
 #pragma once
 
-/// A row that is decoded only if somebody has to look into it; most lists are written from the
-/// stored bytes.
+/// A row that is decoded lazily. Most lists are serialised directly from the stored bytes.
 
 #include <string>
 #include <string_view>
@@ -11,7 +10,7 @@
 
 namespace conclave::daemon {
 
-/// Lives as long as the row.
+/// Valid as long as the underlying row.
 template <class T>
 class StoredRow {
  public:

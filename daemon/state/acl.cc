@@ -23,7 +23,7 @@ void touch_acl(Step& step) {
   step.touch(TopicKind::acl);
 }
 
-/// Whether what is stored is what the proposer saw.
+/// Whether the stored object is the version that the proposer saw.
 template <class T>
 bool is_as_seen(const std::optional<T>& before, const T& object) {
   return (before ? before->modify_index : 0) == object.modify_index;
@@ -151,7 +151,7 @@ void remove(Step& step, const AclRemoval& removal) {
   touch_acl(step);
 }
 
-/// There are as many as objects in the command, about.
+/// The number of these records is about the number of objects in the command.
 void forget_consul_records(Step& step) {
   std::vector<std::string> keys;
   for (const std::uint8_t type : consul_access_control_types) {

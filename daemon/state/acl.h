@@ -1,15 +1,15 @@
 #pragma once
 
-/// Objects of access control, as parts of a command. Whether they are valid is the proposer's
-/// business (daemon/http); what is checked here is only that others have not changed it meanwhile.
+/// Writes ACL objects as part of a command. The proposer validates them (daemon/http); this code
+/// only checks for concurrent changes.
 
 #include "api/model/acl.h"
 #include "daemon/state/step.h"
 
 namespace conclave::daemon {
 
-/// Writes the object with its indexes; false, and then the command must be dropped, when it is not
-/// as WriteAcl says.
+/// Writes the object and its index rows. Returns false if a precondition of WriteAcl fails; the
+/// caller must then discard the command's changes.
 bool put_acl(Step& step, const api::AclObject& object);
 
 }  // namespace conclave::daemon

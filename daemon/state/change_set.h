@@ -26,7 +26,7 @@ enum class TopicKind : std::uint8_t {
   coordinates,  ///< Network coordinates.
   acl,          ///< Anything of access control: tokens may grant something else now.
   lock,         ///< A lock with a queue: who holds it, who waits; name is the lock's.
-  lock_request,  ///< One claim to such locks; name is its number.
+  lock_request,  ///< One lock request; name is its fence.
   locks,         ///< Any of them.
   queue,         ///< The tasks of a queue; name is the queue's.
   queues,        ///< Any queue.

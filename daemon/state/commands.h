@@ -1,8 +1,8 @@
 #pragma once
 
-/// How each kind of command is carried out: one overload of apply() for each, in the file that is
-/// named after what it changes. Everybody else calls the one in state_machine.h, which finds the
-/// overload by the command's type; a command without one does not compile.
+/// One overload of apply() per command type, each in the file named after the data it changes.
+/// Other code calls the apply() in state_machine.h, which dispatches on the command's type. A
+/// command without an overload does not compile.
 
 #include <optional>
 #include <string>
@@ -21,43 +21,43 @@ Outcome apply(const Txn& txn, const ApplyTime& time, Rows& rows, ChangeSet& chan
 Outcome apply(const SessionCreate& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const OpenConnectionLease& command, const ApplyTime& time, Rows& rows,
               ChangeSet& changes);
-/// True also for a session that does not exist.
+/// Succeeds even if the session does not exist.
 Outcome apply(const SessionEnd& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 // catalog.cc
 Outcome apply(const Register& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
-/// True also when nothing matches.
+/// Succeeds even if nothing matches.
 Outcome apply(const Deregister& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// Writes or removes a member; the same as before changes nothing. `since`, `since_time_ms` and
+/// Writes or removes a member; an identical write is a no-op. `since`, `since_time_ms` and
 /// `modify_index` of the command are ignored: they become this command's revision and time when the
 /// status, or anything, changed. member.cc
 Outcome apply(const MemberUpdate& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-// reap.cc: forgetting what has served its time. Both answer done = false when the row limit was
-// reached: propose the same again.
+// reap.cc: garbage collection. Both return done = false when they reach the row limit; the leader
+// then proposes the command again.
 Outcome apply(const ReapTombstones& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const ReapLockDelays& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// Done with job 0 once nothing is left, also for a job that does not exist (any more). job.cc
+/// Returns Outcome::job = 0 when the job is finished or does not exist. job.cc
 Outcome apply(const ContinueJob& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 /// state_machine.cc
 Outcome apply(const SetFeatureLevel& command, const ApplyTime& time, Rows& rows,
               ChangeSet& changes);
-/// Never called: a restore replaces all rows, and whoever applies log entries carries it out.
+/// Never called: a restore replaces all rows, so the log applier handles it itself.
 Outcome apply(const Restore& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// Replaces the configuration; the same as before changes nothing. With `cas`, Outcome::done is
-/// false unless it was last changed at `index` (0: there is none). autopilot.cc
+/// Replaces the configuration; an identical write is a no-op. With `cas`, Outcome::done is false
+/// unless it was last changed at `index` (0 = it does not exist yet). autopilot.cc
 Outcome apply(const SetAutopilot& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// The same for how much of the past is kept. history.cc
+/// Like SetAutopilot, but for the history retention settings. history.cc
 Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const PurgeHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const TrimHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// Keeps the newest events, for whoever lists or waits for them. event.cc
+/// Stores the event; only the newest events are kept for listing and watching. event.cc
 Outcome apply(const FireEvent& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 /// prepared_query.cc
@@ -73,7 +73,7 @@ Outcome apply(const SetCaRoot& command, const ApplyTime& time, Rows& rows, Chang
 /// security.cc
 Outcome apply(const SetSecurity& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// All or nothing: Outcome::done is false when something is not as the proposer saw it. acl.cc
+/// Atomic. Outcome::done is false if an object has changed since the proposer read it. acl.cc
 Outcome apply(const WriteAcl& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 // lock.cc: locks with a queue, by the rules in lock.h.
@@ -94,11 +94,11 @@ Outcome apply(const ChangeTask& command, const ApplyTime& time, Rows& rows, Chan
 /// overdue.cc
 Outcome apply(const EndOverdue& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-// request.cc: outcomes kept under request ids, so that a command that arrives again is answered and
-// not applied again.
+// request.cc: outcomes stored by request id, so that a retried command gets its original outcome
+// and is not applied twice.
 std::optional<Outcome> stored_outcome(const ReadRows& rows, const std::string& request_id);
-/// Keeps an outcome and forgets the oldest. Changes no revision: nothing that a client sees has
-/// changed.
+/// Stores an outcome and evicts the oldest. The revision stays the same, because no client-visible
+/// data changes.
 void store_outcome(Rows& rows, const std::string& request_id, const Outcome& outcome,
                    const ApplyTime& time);
 

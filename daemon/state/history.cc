@@ -27,7 +27,7 @@ bool concerns(const Removal& removal, const ChangeRow& change) {
                                                         : change.name == removal.name;
 }
 
-/// Keeps the byte counts right. The row may also have grown, by the mark that it has no values.
+/// Updates the byte counts too. The row may even grow, because of its `without_values` flag.
 void put_purged(Step& step, const Purged& change, bool is_retained) {
   step.put(change.key, change.row);
   if (!is_retained) {
@@ -81,7 +81,7 @@ Outcome apply(const TrimHistory& command, const ApplyTime& time, Rows& rows, Cha
   return step.finish({.done = step.trim_history(command.bytes)}, changes);
 }
 
-/// Goes through the changes table first: what leaves it meanwhile arrives on the shelves.
+/// Scans the changes table first, because changes trimmed meanwhile move to the retained prefixes.
 void purge_values(Step& step, Removal removal) {
   const std::string moved = table_key(Table::retained_changes);
   const bool is_at_retained = removal.cursor >= moved;
@@ -89,7 +89,7 @@ void purge_values(Step& step, Removal removal) {
   std::string next = is_at_retained ? "" : moved;
   std::vector<Purged> purged;
   std::size_t visited = 0;
-  const auto look = [&](std::string_view key, std::string_view row) {
+  const auto collect = [&](std::string_view key, std::string_view row) {
     if (visited == command_rows_max || purged.size() == removal_slice) {
       next = key;
       return false;
@@ -103,7 +103,7 @@ void purge_values(Step& step, Removal removal) {
     purged.push_back({std::string(key), without_values(change), row.size()});
     return true;
   };
-  step.rows().scan_prefix_from(table, std::max(table, removal.cursor), look);
+  step.rows().scan_prefix_from(table, std::max(table, removal.cursor), collect);
   step.note_read(visited);
   for (const Purged& one : purged) put_purged(step, one, is_at_retained);
   if (next.empty()) return;

@@ -7,7 +7,7 @@
 
 namespace conclave::daemon {
 
-/// A piece of a removal of the kinds historical_values and history_of_key (removal.h).
+/// Runs one slice of a historical_values or history_of_key removal (removal.h).
 void purge_values(Step& step, Removal removal);
 
 }  // namespace conclave::daemon

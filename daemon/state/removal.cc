@@ -187,7 +187,7 @@ void remove_node(Step& step, Removal removal) {
 }
 
 /// One piece of work on locks and tasks. What is left of it goes on top of what that has caused:
-/// all stakes end before anybody is served.
+/// all holds end before any waiter is granted a lock.
 void go_on(Step& step, Removal removal, bool has_more) {
   if (has_more) step.pending().push_back(std::move(removal));
 }

@@ -10,8 +10,8 @@
 /// the index floor stands for them; changes are gone, and whoever resumes at an older revision is
 /// told of the gap.
 ///
-/// The snapshot's locks are dropped. The present holders are still at work, so their claims stay as
-/// revoked ones until their time is over.
+/// The snapshot's locks are dropped. The present holders are still at work, so their lock requests
+/// remain, marked as revoked, until they expire.
 
 #include <cstdint>
 #include <optional>

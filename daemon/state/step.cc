@@ -207,7 +207,7 @@ void Step::keep_job(Outcome& outcome) {
 Outcome Step::finish(Outcome outcome, ChangeSet& changes) {
   keep_job(outcome);
   if (versions_added_ != 0) {
-    // A restore drops it, with all of the past.
+    // A restore drops it, with the whole history.
     VersionsSummary summary = read_versions_summary(rows_).value_or(VersionsSummary{});
     summary.count += versions_added_;
     put_record(versions_summary_key(), summary);

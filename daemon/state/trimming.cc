@@ -17,23 +17,23 @@
 namespace conclave::daemon {
 namespace {
 
-/// Changes are trimmed this many at a time, so that the front is looked up once for all of them.
-/// Ages are looked at once in so many revisions.
+/// Changes are trimmed in batches of this size, so that one seek serves the whole batch. Age limits
+/// are checked once per this many revisions.
 constexpr std::uint64_t trim_slack = 64;
-/// And no more than this beyond what the command itself added.
+/// Maximum number of changes that a command trims beyond the number it added.
 constexpr std::uint64_t trim_extra_max = 256;
-/// So many versions of the catalog are looked at for each of its changes that is trimmed. Most
-/// leave two, and none more than four, so the sweep keeps ahead.
+/// Catalog versions swept per trimmed catalog change. Most changes leave two versions and none more
+/// than four, so the sweep keeps up.
 constexpr std::uint64_t sweep_per_change = 8;
 
-/// What the changes table and each shelf keep when the quota is nearly used up.
+/// Bytes that the changes table and each retained prefix keep when the quota is nearly used up.
 constexpr std::uint64_t kept_bytes_min = api::HistoryConfig::bytes_min;
 
 bool is_older(const ChangeRow& change, Nanos age, Nanos now) {
   return age != Nanos{} && change.time_ms < to_unix_ms(now - age);
 }
 
-/// Of the changes whose keys begin with `below`.
+/// Whether the oldest change whose key begins with `below` is older than `age`.
 bool has_older(const ReadRows& rows, std::string_view below, Nanos age, Nanos now) {
   bool found = false;
   if (age == Nanos{}) return false;
@@ -57,17 +57,16 @@ class Trimming {
     const bool is_full = is_over(trim_slack, bytes_max() / 64);
     const bool is_configured = meta_.history_index != 0;
     const bool is_demanded = occasion_.demanded_bytes.has_value();
-    const bool looks_at_ages =
-        is_configured && (is_demanded || occasion_.revision % trim_slack == 0);
-    if (!is_full && !looks_at_ages && !is_demanded) return 0;
+    const bool checks_ages = is_configured && (is_demanded || occasion_.revision % trim_slack == 0);
+    if (!is_full && !checks_ages && !is_demanded) return 0;
     if (is_configured) open_retained_prefixes();
-    const bool has_old = looks_at_ages && has_older(rows_, table_key(Table::changes), config_.age,
-                                                    occasion_.wall_time);
+    const bool has_old = checks_ages && has_older(rows_, table_key(Table::changes), config_.age,
+                                                  occasion_.wall_time);
     if (is_full || has_old || is_demanded) trim_table(has_old);
     for (RetainedPrefix& retained : retained_prefixes_) trim_retained(retained);
     sweep_versions();
     for (const std::string& key : dropped_) rows_.erase(key);
-    return trimmed_ + unshelved_;
+    return trimmed_ + trimmed_retained_;
   }
 
  private:
@@ -77,10 +76,11 @@ class Trimming {
     return (!keeps_history() && meta_.changes_count > changes_count_max + slack_count) ||
            meta_.changes_bytes > bytes_max() + slack_bytes;
   }
-  /// Whether a table or shelf of that size has to give way to the present.
+  /// Whether a changes table or retained prefix of this size must shrink to make room for live
+  /// data.
   bool gives_way(std::uint64_t bytes) const { return surplus_ > 0 && bytes > kept_bytes_min; }
 
-  /// A new one begins where the changes table does, before that loses anything.
+  /// A new retained prefix starts at the changes table's compact revision, before this trim.
   void open_retained_prefixes() {
     retained_prefixes_ = read_retained_prefixes(rows_);
     for (const api::PrefixHistory& wanted : config_.prefixes) {
@@ -93,7 +93,7 @@ class Trimming {
            .floor_ms = oldest_ms.value_or(to_unix_ms(occasion_.wall_time))});
     }
   }
-  /// nullptr: it is not wanted any more.
+  /// Returns nullptr if the prefix is no longer configured.
   const api::PrefixHistory* limits_of(const RetainedPrefix& retained) const {
     const auto found =
         std::ranges::find(config_.prefixes, retained.prefix, &api::PrefixHistory::prefix);
@@ -145,14 +145,14 @@ class Trimming {
   void trim_retained(RetainedPrefix& retained) {
     const api::PrefixHistory* const limits = limits_of(retained);
     if (limits == nullptr) {
-      // It has missed what was trimmed just now, should it be wanted again.
+      // If the prefix is configured again later, it lacks the changes that were just trimmed.
       retained.floor = meta_.changes_floor;
       retained.floor_ms = to_unix_ms(occasion_.wall_time);
     }
     const std::string below = retained_changes_below(retained.prefix);
     rows_.scan_prefix(below, [&](std::string_view stored_key, std::string_view row) {
       const std::uint64_t demanded = occasion_.demanded_bytes ? occasion_.added : 0;
-      if (unshelved_ == moved_ + demanded + trim_extra_max) return false;
+      if (trimmed_retained_ == moved_ + demanded + trim_extra_max) return false;
       const std::string_view key = stored_key.substr(below.size());
       const std::uint64_t revision = change_revision(key);
       const auto change = decode_row<ChangeRow>(row);
@@ -162,7 +162,7 @@ class Trimming {
         retained.floor = revision;
         retained.floor_ms = change.time_ms;
       }
-      ++unshelved_;
+      ++trimmed_retained_;
       surplus_ -= std::min<std::uint64_t>(surplus_, row.size());
       --retained.count;
       retained.bytes -= key.size() + row.size();
@@ -175,8 +175,8 @@ class Trimming {
     rows_.put(retained_prefix_key(retained.prefix), api::encode_record(retained));
   }
 
-  /// Goes round and round the versions of the catalog. To erase each with its change would touch
-  /// another page every time, which writers would feel.
+  /// Sweeps the catalog versions in a cycle. Erasing each version with its change would touch a
+  /// different page every time and slow down writes.
   void sweep_versions() {
     auto summary = sweep_due_ == 0 ? std::nullopt : read_versions_summary(rows_);
     if (!summary) return;
@@ -206,12 +206,12 @@ class Trimming {
   Meta& meta_;
   const api::HistoryConfig& config_;
   const TrimOccasion& occasion_;
-  std::uint64_t surplus_;      ///< Of the bytes that were demanded, those that are still to go.
-  std::uint64_t trimmed_ = 0;  ///< Changes that have left the table.
+  std::uint64_t surplus_;      ///< Requested bytes that are still to be freed.
+  std::uint64_t trimmed_ = 0;  ///< Changes removed from the changes table.
   std::vector<RetainedPrefix> retained_prefixes_;
-  std::vector<std::string> dropped_;  ///< Keys of rows; nothing is erased during a scan.
-  std::uint64_t moved_ = 0;           ///< Changes that have come to shelves, and gone from them.
-  std::uint64_t unshelved_ = 0;
+  std::vector<std::string> dropped_;  ///< Row keys to erase once the scans are finished.
+  std::uint64_t moved_ = 0;           ///< Changes moved to retained prefixes.
+  std::uint64_t trimmed_retained_ = 0;
   std::uint64_t sweep_due_ = 0;
 };
 

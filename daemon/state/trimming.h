@@ -1,9 +1,9 @@
 #pragma once
 
-/// Keeps the past within its limits, a little with each command: the oldest changes go from the
-/// changes table, or move to the shelf of their prefix (daemon/tables/history/retention.h), and the
-/// oldest of each shelf go by its own limits. The shelf of a prefix that is not configured any more
-/// is emptied in the same way. Versions of the catalog follow their changes.
+/// Keeps the history within its limits, a little with each command. The oldest changes are deleted
+/// from the changes table or moved to their retained prefix (daemon/tables/history/retention.h),
+/// which is trimmed by its own limits. A prefix that is no longer configured is emptied in the same
+/// way. Catalog versions are removed after their changes.
 
 #include <cstdint>
 #include <optional>
@@ -16,12 +16,13 @@
 
 namespace conclave::daemon {
 
-/// The command that is ending.
+/// Describes the command that triggers the trimming.
 struct TrimOccasion {
-  std::uint64_t revision = 0;  ///< Its changes stay.
-  std::uint64_t added = 0;     ///< How many they are: a few hundred more may go.
+  std::uint64_t revision = 0;  ///< Changes of this revision are never trimmed.
+  /// Changes that the command added; up to a few hundred more are trimmed.
+  std::uint64_t added = 0;
   Nanos wall_time{};
-  /// Set by TrimHistory: ages are looked at now, and so many bytes go besides.
+  /// Set by TrimHistory: check the age limits now, and free this many bytes in addition.
   std::optional<std::uint64_t> demanded_bytes = std::nullopt;
 };
 
@@ -29,8 +30,8 @@ struct TrimOccasion {
 std::uint64_t trim_changes(Rows& rows, Meta& meta, const api::HistoryConfig& config,
                            const TrimOccasion& occasion);
 
-/// What the leader has to propose now, if anything: changes are older than their limit, or the
-/// state takes more than three quarters of its quota (0 = none) and the history can give way.
+/// Returns the TrimHistory that the leader should propose now, if changes exceed their age limit,
+/// or if the state uses over three quarters of its quota (0 = none) and the history can shrink.
 std::optional<TrimHistory> trimming_due(const ReadRows& rows, Nanos wall_time,
                                         std::uint64_t state_bytes, std::uint64_t quota_bytes);
 

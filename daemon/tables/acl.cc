@@ -14,8 +14,8 @@
 namespace conclave::daemon {
 namespace {
 
-/// Begins what token_reference() makes.
-constexpr std::string_view kept_mark = "sha256:";
+/// Prefix of the strings that token_reference() returns.
+constexpr std::string_view token_reference_prefix = "sha256:";
 
 std::optional<api::AclToken> find_by_hash(const ReadRows& rows, std::string_view secret_hash) {
   const auto ref = read_row<AclTokenRef>(rows, acl_secret_key(secret_hash));
@@ -89,14 +89,14 @@ std::optional<api::AclToken> find_acl_token_by_secret(const ReadRows& rows,
 }
 
 std::string token_reference(std::string_view secret) {
-  return std::string(kept_mark) + encode_base64(hash_of_secret(secret));
+  return std::string(token_reference_prefix) + encode_base64(hash_of_secret(secret));
 }
 
-bool is_token_reference(std::string_view text) { return text.starts_with(kept_mark); }
+bool is_token_reference(std::string_view text) { return text.starts_with(token_reference_prefix); }
 
 std::optional<api::AclToken> find_referenced_token(const ReadRows& rows, std::string_view text) {
   if (!is_token_reference(text)) return find_acl_token_by_secret(rows, text);
-  const auto hash = decode_base64(text.substr(kept_mark.size()));
+  const auto hash = decode_base64(text.substr(token_reference_prefix.size()));
   return hash ? find_by_hash(rows, *hash) : std::nullopt;
 }
 

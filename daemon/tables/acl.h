@@ -1,7 +1,6 @@
 #pragma once
 
-/// The tables of access control: objects by id (auth methods by name), and indexes by name, by
-/// secret and by end.
+/// The ACL tables: objects by id (auth methods by name), and indexes by name, secret and expiry.
 
 #include <cstdint>
 #include <optional>
@@ -15,12 +14,12 @@
 
 namespace conclave::daemon {
 
-/// What an index row holds: the id of the policy or role with that name.
+/// Index row: the id of the policy or role with a given name.
 struct AclNameRef {
   std::string id;
   static constexpr auto fields() { return api::FieldTable{api::field(1, "ID", &AclNameRef::id)}; }
 };
-/// The AccessorID of the token with that secret, or that ends then.
+/// Index row: the AccessorID of the token with a given secret or expiry time.
 struct AclTokenRef {
   std::string id;
   static constexpr auto fields() { return api::FieldTable{api::field(1, "ID", &AclTokenRef::id)}; }
@@ -38,8 +37,8 @@ std::string acl_role_name_key(std::string_view name);
 std::string acl_binding_rule_key(std::string_view id);
 std::string acl_auth_method_key(std::string_view name);
 
-/// How a secret is stored, so that whoever reads the state cannot use it. Secrets are random, so
-/// their hash needs no salt.
+/// Secrets are stored as hashes, so that reading the state does not reveal them. They are random,
+/// so the hash needs no salt.
 std::string hash_of_secret(std::string_view secret);
 
 /// The AccessorID of a node's token, the same at every leader.
@@ -52,11 +51,11 @@ std::optional<api::AclToken> find_acl_token(const ReadRows& rows, std::string_vi
 std::optional<api::AclToken> find_acl_token_by_secret(const ReadRows& rows,
                                                       std::string_view secret);
 
-/// How an object names a token whose rights it uses, as prepared queries do: who reads the state
-/// must not find the secret. Before this there was the secret itself.
+/// A reference to a token that does not reveal its secret, for objects such as prepared queries
+/// that use the token's permissions. Older versions stored the secret itself.
 std::string token_reference(std::string_view secret);
 bool is_token_reference(std::string_view text);
-/// The token that such a text names, or whose secret it is.
+/// Finds a token by reference or by secret.
 std::optional<api::AclToken> find_referenced_token(const ReadRows& rows, std::string_view text);
 
 std::optional<api::AclPolicy> find_acl_policy(const ReadRows& rows, std::string_view id);
@@ -66,11 +65,11 @@ std::optional<api::AclRole> find_acl_role_by_name(const ReadRows& rows, std::str
 std::optional<api::AclBindingRule> find_acl_binding_rule(const ReadRows& rows, std::string_view id);
 std::optional<api::AclAuthMethod> find_acl_auth_method(const ReadRows& rows, std::string_view name);
 
-/// Puts the present names into the links of a token or role, and drops links to what was removed.
+/// Fills in the current names in a token's or role's links, and drops dangling links.
 void complete_links(const ReadRows& rows, api::AclToken& token);
 void complete_links(const ReadRows& rows, api::AclRole& role);
 
-// All of a kind, by id or name.
+// Each visits all objects of one kind, ordered by id or name.
 void visit_acl_tokens(const ReadRows& rows, FunctionRef<bool(const api::AclToken&)> visit);
 void visit_acl_policies(const ReadRows& rows, FunctionRef<bool(const api::AclPolicy&)> visit);
 void visit_acl_roles(const ReadRows& rows, FunctionRef<bool(const api::AclRole&)> visit);
@@ -78,7 +77,7 @@ void visit_acl_binding_rules(const ReadRows& rows,
                              FunctionRef<bool(const api::AclBindingRule&)> visit);
 void visit_acl_auth_methods(const ReadRows& rows,
                             FunctionRef<bool(const api::AclAuthMethod&)> visit);
-/// Tokens that end, those that end first at the beginning.
+/// Visits the tokens that have an expiry time, earliest first.
 void visit_acl_token_ends(const ReadRows& rows,
                           FunctionRef<bool(Nanos expires_at, const AclTokenRef&)> visit);
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The changes table: what each revision changed, in order. Resumable streams and the past stand on
-/// it. It is trimmed from the front, by bytes and age (api::HistoryConfig): whoever resumes at a
+/// The changes table: what each revision changed, in order. Resumable streams and history reads use
+/// it. It is trimmed from the front, by bytes and age (api::HistoryConfig): a watcher resuming at a
 /// revision below Meta::changes_floor has missed changes.
 ///
 /// Since history_level a change also says what was there before it. An old row holds the revision
@@ -93,8 +93,8 @@ std::string change_key(std::uint64_t revision, std::uint32_t sub_index);
 std::uint64_t change_revision(std::string_view change_key);
 
 /// An index of the changes of KV keys, by key and revision: of every deletion, so that deleted keys
-/// are found again, and of every eighth version of a key, whose trail leads to the seven before it
-/// (version_chain.h). It costs writers little, because most changes have no row in it.
+/// are found again, and of every eighth version of a key, whose version chain leads to the seven
+/// before it (version_chain.h). It costs writers little, because most changes have no row in it.
 struct KeyVersionRow {
   std::uint64_t sub_index = 0;          ///< Of the change at that revision.
   std::string_view version_chain = {};  ///< Of the row that it wrote.

@@ -1,8 +1,7 @@
 #pragma once
 
-/// What ends or begins by itself at a cluster time. Stakes in locks have a table of their own
-/// (locks.h), because a restore leaves them out; leases and delays of tasks, and keys that end, are
-/// here.
+/// Deadlines in cluster time for task leases, task delays and keys with a TTL. Lock holds have
+/// their own deadline table (locks.h), because a restore drops them.
 
 #include <cstdint>
 #include <optional>
@@ -14,7 +13,7 @@
 
 namespace conclave::daemon {
 
-/// One of both.
+/// Exactly one of `task` and `key` is set.
 struct Deadline {
   std::uint64_t task = 0;
   std::string key;
@@ -27,14 +26,14 @@ struct Deadline {
 std::string task_deadline_key(std::uint64_t at_ms, std::uint64_t task);
 std::string key_deadline_key(std::uint64_t at_ms, std::string_view key);
 
-/// The earliest that is no stake.
+/// The earliest deadline, not counting lock holds.
 struct FirstDeadline {
   std::uint64_t at_ms = 0;
   Deadline what;
 };
 std::optional<FirstDeadline> first_deadline(const ReadRows& rows);
 
-/// The cluster time at which anything ends or begins, stakes included.
+/// The earliest deadline in cluster time, including lock holds.
 std::optional<std::uint64_t> next_deadline_ms(const ReadRows& rows);
 
 }  // namespace conclave::daemon

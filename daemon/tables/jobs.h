@@ -18,7 +18,7 @@ enum class RemovalKind : std::uint8_t {
   service = 4,          ///< The instance `second` on node `name`, with its checks.
   node = 5,             ///< The node `name` with all it has.
   session_queries = 6,  ///< Prepared queries of the ended session `name`.
-  session_holds = 7,    ///< Stakes in locks of the ended session `name`.
+  session_holds = 7,    ///< Lock holds of the ended session `name`.
   overdue = 8,          ///< What has its deadline at `until_ms` or earlier.
   lock_queue = 9,       ///< Waiters of the lock `name` who may hold it now: they leave the queue.
   dead_tasks = 10,      ///< Dead letters of the queue `name`.

@@ -52,7 +52,7 @@ class Bucket {
     bool wants_more = true;
     for (const std::string& key : keys_) {
       const auto view = find_kv(rows_, key);
-      // Rows of the past do not find it again if those below them have ended early.
+      // A historical read may not find the key again if the underlying read was cut short.
       wants_more = view && visit_(*view);
       if (!wants_more) break;
     }

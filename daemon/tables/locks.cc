@@ -10,7 +10,8 @@
 namespace conclave::daemon {
 namespace {
 
-/// Names may be long and contain anything, and a part of a key must not be mistaken for another.
+/// Names are hashed, because they can be long and contain any byte, which would make keys
+/// ambiguous.
 std::string hashed_key(Table table, std::string_view lock) {
   return table_key(table) + hash128(lock);
 }
@@ -133,7 +134,7 @@ void visit_lock_requests(const ReadRows& rows, std::string_view lock, bool is_ho
                          FunctionRef<bool(const LockRequest&)> visit) {
   visit_rows<LockRequestRef>(rows, queue_key(lock, is_holder), [&](const LockRequestRef& ref) {
     const auto lock_request = find_lock_request(rows, ref.fence);
-    // Somebody who may not see all locks of a claim does not see it.
+    // A lock request is hidden from a caller that may not read all of its locks.
     return !lock_request || visit(*lock_request);
   });
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The tables of locks with a queue. daemon/state/locks/lock.h says what claims and stakes are, and
-/// by which rules they change.
+/// The tables of queued locks. daemon/state/locks/lock.h defines lock requests and holds, and the
+/// rules for them.
 
 #include <algorithm>
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace conclave::daemon {
 
-/// The holders of a lock who allow the same number of them.
+/// The holders of a lock that have the same holder limit.
 struct HolderGroup {
   std::uint64_t limit = 0;  ///< 0 = any number.
   std::uint64_t count = 0;
@@ -28,15 +28,15 @@ struct HolderGroup {
   }
 };
 
-/// A lock that somebody holds or waits for. A free one has no row.
+/// A lock that has holders or waiters. A free lock has no row.
 struct LockRow {
   std::string name;
   std::vector<HolderGroup> holders;
   std::uint64_t waiting = 0;
   std::uint64_t modify_index = 0;
-  std::uint64_t full_at_us = 0;  ///< Of a bucket: cluster time at which all places are back.
-  /// How many held it when the last shared claim was granted: a barrier stays open while its
-  /// parties leave. Since release_0_3_level.
+  std::uint64_t full_at_us = 0;  ///< For a token bucket: cluster time at which it is full again.
+  /// Number of holders when the last shared request was granted, so that a barrier stays open while
+  /// its parties leave. Since release_0_3_level.
   std::uint64_t gathered = 0;
 
   std::uint64_t holder_count() const {
@@ -49,7 +49,7 @@ struct LockRow {
     if (group == holders.end()) return holders.push_back({.limit = limit, .count = 1});
     ++group->count;
   }
-  /// Whether one more may hold it, that allows so many.
+  /// Whether the lock has a free slot for a request that allows `limit` holders.
   bool has_place(std::uint64_t limit) const {
     const auto allows_more = [count = holder_count()](std::uint64_t most) {
       return most == 0 || count < most;
@@ -67,14 +67,14 @@ struct LockRow {
   }
 };
 
-/// What keeps a claim alive.
+/// A session or TTL that keeps a lock request alive.
 struct Hold {
-  std::uint64_t number = 0;     ///< The revision of the command that made it.
-  std::string session;          ///< Ends with this session; "" = by time.
-  std::uint64_t ttl_ms = 0;     ///< 0 = not by time.
-  std::uint64_t end_ms = 0;     ///< Cluster time; 0 = it has not begun, because the claim waits.
-  std::string waits_by;         ///< While the claim waits, ends with this session, too.
-  bool is_provisional = false;  ///< As in TakeLock: `waits_by` counts until it is confirmed.
+  std::uint64_t number = 0;     ///< The revision of the command that created the hold.
+  std::string session;          ///< The hold ends with this session; "" = it uses a TTL.
+  std::uint64_t ttl_ms = 0;     ///< 0 = no TTL.
+  std::uint64_t end_ms = 0;     ///< Expiry in cluster time; 0 while the request waits.
+  std::string waits_by;         ///< While the request waits, the hold also ends with this session.
+  bool is_provisional = false;  ///< `waits_by` applies until the hold is confirmed (see TakeLock).
 
   friend bool operator==(const Hold&, const Hold&) = default;
   static constexpr auto fields() {
@@ -86,28 +86,28 @@ struct Hold {
   }
 };
 
-/// Somebody who holds locks or waits for them.
+/// A holder of, or waiter for, one or more locks.
 struct LockRequest {
-  std::uint64_t fence = 0;         ///< The revision at which it arrived: its place, and its token.
-  std::vector<std::string> locks;  ///< Ascending, no two the same.
-  std::uint64_t limit = 1;         ///< As in TakeLock.
+  std::uint64_t fence = 0;         ///< Revision of its arrival: its queue order and fencing token.
+  std::vector<std::string> locks;  ///< Sorted, without duplicates.
+  std::uint64_t limit = 1;         ///< See TakeLock::limit.
   bool is_holder = false;
   std::string owner;
   std::string text;
-  Nanos since{};  ///< Unix time since when it holds them, or waits.
+  Nanos since{};  ///< Unix time at which it was granted, or began to wait.
   std::vector<Hold> holds;
-  /// As in TakeLock. Then it has one lock, and one stake with an end.
+  /// See TakeLock::refill_us. If set, the request has one lock and one hold with an expiry.
   std::uint64_t refill_us = 0;
   std::string label;
-  /// A restore has ended it. It keeps others out until its time is over, and is of no other use.
+  /// Revoked by a restore. The request only blocks others until it expires.
   bool is_revoked = false;
 
-  /// How often it has to be released.
+  /// How many times the request must be released.
   std::uint64_t times() const {
     const auto count = std::ranges::count(holds, false, &Hold::is_provisional);
     return std::max<std::uint64_t>(static_cast<std::uint64_t>(count), 1);
   }
-  /// nullptr: it has none with that number.
+  /// Returns nullptr if there is no hold with that number.
   const Hold* hold(std::uint64_t number) const {
     const auto found = std::ranges::find(holds, number, &Hold::number);
     return found == holds.end() ? nullptr : &*found;
@@ -127,7 +127,7 @@ struct LockRequest {
   }
 };
 
-/// As in OpenConnectionLease.
+/// A connection lease, as created by OpenConnectionLease.
 struct ConnectionLeaseRow {
   std::string id;
   std::string ttl;
@@ -137,13 +137,13 @@ struct ConnectionLeaseRow {
   }
 };
 
-/// No session's id begins with it.
+/// Prefix of connection lease ids. No session id begins with it.
 inline constexpr std::string_view connection_lease_prefix = "carrier-";
 inline bool is_connection_lease(std::string_view id) {
   return id.starts_with(connection_lease_prefix);
 }
 
-/// What an index row holds.
+/// Index row that points to a lock request.
 struct LockRequestRef {
   std::uint64_t fence = 0;
   static constexpr auto fields() {
@@ -162,7 +162,7 @@ struct HoldRef {
 std::string lock_key(std::string_view lock);
 std::string connection_lease_key(std::string_view id);
 std::string lock_request_key(std::uint64_t fence);
-/// First those who hold the lock, then those who wait; both in the order in which they arrived.
+/// Sorts holders before waiters, each in order of arrival.
 std::string lock_request_by_lock_key(std::string_view lock, bool is_holder, std::uint64_t fence);
 std::string lock_request_by_owner_key(std::string_view lock, std::string_view owner);
 std::string hold_by_session_key(std::string_view session, std::uint64_t hold);
@@ -170,31 +170,31 @@ std::string hold_by_end_key(std::uint64_t end_ms, std::uint64_t hold);
 
 std::optional<LockRow> find_lock(const ReadRows& rows, std::string_view lock);
 std::optional<LockRequest> find_lock_request(const ReadRows& rows, std::uint64_t fence);
-/// Whether the session or carrier that a stake names is there.
+/// Whether the session or connection lease with this id exists.
 bool can_keep_holds(const ReadRows& rows, std::string_view id);
-/// The claim that holds the lock with that token, unless it is revoked.
+/// The request that holds the lock with that fencing token, unless it is revoked.
 std::optional<LockRequest> find_holder(const ReadRows& rows, std::string_view lock,
                                        std::uint64_t fence);
-/// What a client is told if there is none.
+/// The error message for when find_holder() finds nothing.
 std::string not_held_text(std::string_view lock, std::uint64_t fence);
-/// Who has waited longest.
+/// The lock's oldest waiter.
 std::optional<LockRequestRef> first_waiting(const ReadRows& rows, std::string_view lock);
-/// His place in the queue who waits under that number; 1 = he is next.
+/// The queue position of the waiter with this fence; 1 = next.
 std::uint64_t count_waiting_through(const ReadRows& rows, std::string_view lock,
                                     std::uint64_t fence);
 std::optional<HoldRef> first_hold_of_session(const ReadRows& rows, std::string_view session);
 
-/// The stake that ends first, and when.
+/// The hold that expires first, and its expiry time.
 struct HoldEnd {
   std::uint64_t end_ms = 0;
   HoldRef hold;
 };
 std::optional<HoldEnd> first_hold_end(const ReadRows& rows);
 
-/// All locks whose names begin with `prefix`, except that very long names are in another order.
+/// Visits the locks below `prefix` in name order. Very long names may be out of order.
 void visit_locks(const ReadRows& rows, std::string_view prefix,
                  FunctionRef<bool(const LockRow&)> visit);
-/// Those who hold the lock, or those who wait, in the order in which they arrived.
+/// Visits the lock's holders, or its waiters, in order of arrival.
 void visit_lock_requests(const ReadRows& rows, std::string_view lock, bool is_holder,
                          FunctionRef<bool(const LockRequest&)> visit);
 

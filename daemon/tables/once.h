@@ -16,10 +16,10 @@
 namespace conclave::daemon {
 
 struct RunRow {
-  std::uint64_t fence = 0;      ///< Of its claim to the lock with the job's name.
-  std::uint64_t period_ms = 0;  ///< As in BeginRun.
+  std::uint64_t fence = 0;      ///< Fencing token of the run's hold on the job's lock.
+  std::uint64_t period_ms = 0;  ///< Unix time at which the run's period begins.
   std::string host;
-  Nanos began{};  ///< Unix time by the leader's clock, like the next.
+  Nanos began{};  ///< This and `ended` are Unix times by the leader's clock.
   Nanos ended{};
   std::optional<std::uint64_t> exit_code;  ///< nullopt: no end was reported.
 
@@ -35,13 +35,13 @@ struct RunRow {
 
 struct OnceRow {
   std::string name;
-  std::uint64_t per_ms = 0;  ///< As its latest run said.
+  std::uint64_t per_ms = 0;  ///< Period length, as given by the latest run.
   /// Unix time at which the first period after the last success begins; without any success, the
   /// period of the first run.
   std::uint64_t due_ms = 0;
   std::vector<RunRow> runs;  ///< The latest ones, oldest first; never empty.
 
-  /// The periods in a row that are over at this Unix time and had no successful run.
+  /// The number of consecutive periods without a successful run that have ended by `now_ms`.
   std::uint64_t missed(std::uint64_t now_ms) const {
     return now_ms < due_ms ? 0 : (now_ms - due_ms) / per_ms;
   }
@@ -56,7 +56,7 @@ struct OnceRow {
 
 std::string once_key(std::string_view job);
 std::optional<OnceRow> find_once_job(const ReadRows& rows, std::string_view job);
-/// By name, except that very long names are in another order.
+/// Visits all jobs in name order. Very long names may be out of order.
 void visit_once_jobs(const ReadRows& rows, FunctionRef<bool(const OnceRow&)> visit);
 /// One of api::run_states.
 std::string_view state_of(const ReadRows& rows, const OnceRow& job, const RunRow& run);

@@ -8,7 +8,7 @@
 namespace conclave::daemon {
 namespace {
 
-// Names may be long and contain anything, and a part of a key must not be mistaken for another.
+// Names are hashed, because they can be long and contain any byte, which would make keys ambiguous.
 
 std::string state_prefix(std::string_view queue, TaskState state) {
   std::string key = table_key(Table::tasks_by_state) + hash128(queue);
@@ -106,7 +106,7 @@ void visit_tasks(const ReadRows& rows, std::string_view queue, TaskState state,
                  FunctionRef<bool(const QueuedTask&)> visit) {
   visit_rows<TaskRef>(rows, state_prefix(queue, state), [&](const TaskRef& ref) {
     const auto task = find_task(rows, ref.number);
-    // Rows may end too early (daemon/access/metered_rows.h).
+    // The read may have been cut short (daemon/access/metered_rows.h).
     return !task || visit(*task);
   });
 }

@@ -1,7 +1,6 @@
 #pragma once
 
-/// The tables of queues of tasks. daemon/state/locks/queue.h says how a task goes from state to
-/// state.
+/// The tables of task queues. daemon/state/locks/queue.h describes a task's state transitions.
 
 #include <cstdint>
 #include <optional>
@@ -15,10 +14,10 @@
 namespace conclave::daemon {
 
 enum class TaskState : std::uint8_t {
-  ready = 0,  ///< Whoever comes next gets it.
-  taken,      ///< Until its lease ends.
-  delayed,    ///< Until its time comes.
-  behind,     ///< Another one of its order is before it.
+  ready = 0,  ///< Available to the next worker.
+  taken,      ///< Held by a worker until its lease expires.
+  delayed,    ///< Waiting for its delay to pass.
+  behind,     ///< Blocked by an earlier task with the same order key.
   dead,       ///< A dead letter: all its attempts have failed.
 };
 
@@ -29,7 +28,7 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::TaskSta
 
 namespace conclave::daemon {
 
-/// A queue that has tasks, and how many in each state. An empty one has no row.
+/// A queue's task counts by state. An empty queue has no row.
 struct QueueRow {
   std::string name;
   std::uint64_t ready = 0;
@@ -55,18 +54,17 @@ struct QueueRow {
   }
 };
 
-/// A task without its body, which is written once and would make every step of its life as
-/// expensive as itself.
+/// A task without its body. The body is stored separately, so that state changes do not rewrite it.
 struct QueuedTask {
-  std::uint64_t number = 0;  ///< The revision at which it was put.
+  std::uint64_t number = 0;  ///< The revision at which the task was enqueued.
   std::string queue;
-  std::string order;  ///< As in PutTask, here and below.
+  std::string order;  ///< This field and the next two are copied from PutTask.
   std::uint64_t attempts = 0;
   std::uint64_t pause_ms = 0;
-  Nanos since{};  ///< Unix time at which it was put.
+  Nanos since{};  ///< Unix time at which the task was enqueued.
   TaskState state = TaskState::ready;
-  /// Cluster time. taken: when the lease ends; delayed: when it is ready; behind: before which it
-  /// is not ready, 0 = none.
+  /// Cluster time. For `taken`: lease expiry. For `delayed`: when the task becomes ready. For
+  /// `behind`: the earliest time it may become ready, or 0.
   std::uint64_t until_ms = 0;
   std::uint64_t taken = 0;  ///< The revision at which it was taken last; 0 = never.
   std::uint64_t lease_ms = 0;
@@ -93,7 +91,7 @@ struct TaskBody {
   static constexpr auto fields() { return api::FieldTable{api::field(1, "Data", &TaskBody::data)}; }
 };
 
-/// Which attempt finished a task that had others before, so that their workers can be told.
+/// Records which attempt finished a retried task, so that workers of other attempts can find out.
 struct FinishedTask {
   std::uint64_t attempt = 0;
   std::uint64_t at_ms = 0;  ///< Cluster time.
@@ -103,7 +101,7 @@ struct FinishedTask {
   }
 };
 
-/// What an index row holds.
+/// Index row that points to a task.
 struct TaskRef {
   std::uint64_t number = 0;
   static constexpr auto fields() {
@@ -120,18 +118,18 @@ std::string task_by_order_key(std::string_view queue, std::string_view order, st
 
 std::optional<QueueRow> find_queue(const ReadRows& rows, std::string_view queue);
 std::optional<QueuedTask> find_task(const ReadRows& rows, std::uint64_t number);
-/// "" if there is none.
+/// Returns "" if the task does not exist.
 std::string read_task_body(const ReadRows& rows, std::uint64_t number);
-/// The oldest in that state.
+/// The queue's oldest task in that state.
 std::optional<TaskRef> first_task(const ReadRows& rows, std::string_view queue, TaskState state);
-/// The oldest of that order which is not dead.
+/// The oldest task with that order key, ignoring dead letters.
 std::optional<TaskRef> first_of_order(const ReadRows& rows, std::string_view queue,
                                       std::string_view order);
 
-/// All queues whose names begin with `prefix`, except that very long names are in another order.
+/// Visits the queues below `prefix` in name order. Very long names may be out of order.
 void visit_queues(const ReadRows& rows, std::string_view prefix,
                   FunctionRef<bool(const QueueRow&)> visit);
-/// Those in that state, the oldest first.
+/// Visits the queue's tasks in that state, oldest first.
 void visit_tasks(const ReadRows& rows, std::string_view queue, TaskState state,
                  FunctionRef<bool(const QueuedTask&)> visit);
 

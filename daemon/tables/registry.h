@@ -1,7 +1,7 @@
 #pragma once
 
-/// Every table of the state, one row each. Whatever treats tables differently reads it here, so
-/// that a new table is a new row and no other list can forget it. Their keys are in
+/// The registry of all state tables, one line each. All per-table behaviour is read from here, so a
+/// new table needs one new line and cannot be missed in another list. The key layouts are in
 /// docs/internals/formats.md 4.3.
 
 #include <algorithm>
@@ -19,10 +19,10 @@ namespace conclave::daemon {
 ///   type     what `conclave snapshot inspect` counts its rows as: Consul's name for such a record,
 ///            if there is one; "" = the next byte of the key is the type in Consul's snapshots
 ///   count    how many rows there are: found by a scan, or known without one
-///   restore  what becomes of a snapshot's rows when it takes the place of the state: stamped with
-///            the new revision, kept as they are, or dropped; or the present state's stay, because
-///            they describe this cluster (daemon/state/restore.cc)
-///   row      the struct whose record a row is
+///   restore  what a restore does with the snapshot's rows: stamp them with the new revision, keep
+///            them, or drop them; `present` keeps the current state's rows instead, because they
+///            describe this cluster (daemon/state/restore.cc)
+///   row      the struct that each row encodes
 #define CONCLAVE_TABLES(TABLE)                                                                    \
   /*    tag  name                 type                     count  restore  row */                 \
   TABLE(0x01, meta,                "Meta",                  scan,  stamped, Meta)                 \
@@ -100,8 +100,8 @@ enum class Table : std::uint8_t {
 #undef CONCLAVE_TABLE_TAG
 };
 
-/// `known`: Meta or another row keeps the number, or (kv) it is what the other tables leave of all
-/// rows.
+/// `known`: Meta or another row stores the count, or (for kv) it is the total minus the rows of all
+/// other tables.
 enum class RowCount : std::uint8_t { scan, known };
 enum class AtRestore : std::uint8_t { stamped, kept, dropped, present };
 
@@ -119,7 +119,7 @@ inline constexpr TableInfo tables[] = {
 #undef CONCLAVE_TABLE_INFO
 };
 
-/// The table of the row with this key; nullptr: this version does not know it.
+/// The table of the row with this key; nullptr if this version does not know the table.
 constexpr const TableInfo* table_of(std::string_view key) {
   const auto* found = std::ranges::find(tables, static_cast<Table>(key.front()), &TableInfo::table);
   return found == std::end(tables) ? nullptr : found;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Tables of one row, whose key is the tag alone. They are empty until somebody writes the row.
+/// Single-row tables, whose key is just the table tag. They are empty until the row is written.
 
 #include <optional>
 #include <string>
@@ -17,15 +17,15 @@ namespace conclave::daemon {
 std::string autopilot_key();
 std::optional<api::AutopilotConfig> read_autopilot(const ReadRows& rows);
 
-/// The root certificate of a service mesh; nullopt until somebody has asked for it.
+/// The service mesh's root certificate; nullopt until it is first requested.
 std::string ca_root_key();
 std::optional<api::CaRoot> read_ca_root(const ReadRows& rows);
 
-/// How far the cluster is closed; nullopt: nobody has begun to.
+/// The cluster's security state; nullopt if securing the cluster was never started.
 std::string security_key();
 std::optional<api::ClusterSecurity> read_security(const ReadRows& rows);
 
-/// How much of the past is kept; nullopt: as much as HistoryConfig says by itself.
+/// The history retention settings; nullopt = the defaults of HistoryConfig.
 std::string history_key();
 std::optional<api::HistoryConfig> read_history(const ReadRows& rows);
 

@@ -16,9 +16,9 @@
 namespace conclave::daemon {
 namespace {
 
-// --- places
+// --- slots
 
-/// In a bucket this decides when the claim ends.
+/// For a token bucket, this also sets when the lock request expires.
 void add_holder(Step& step, LockRow& lock, LockRequest& lock_request) {
   lock.add_holder(lock_request.limit);
   if (step.meta().feature_level >= release_0_3_level) {
@@ -26,7 +26,7 @@ void add_holder(Step& step, LockRow& lock, LockRequest& lock_request) {
   }
   if (lock_request.refill_us == 0) return;
   const std::uint64_t now_us = step.now_ms() * 1000;
-  // Places that were released need not be waited for.
+  // Slots that were released early need no refill time.
   const std::uint64_t latest_us = now_us + (lock.holder_count() - 1) * lock_request.refill_us;
   lock.full_at_us = std::clamp(lock.full_at_us, now_us, latest_us) + lock_request.refill_us;
   lock_request.holds.front().end_ms = (lock.full_at_us + 999) / 1000;
@@ -60,7 +60,7 @@ void put_lock_request(Step& step, const LockRequest& lock_request) {
   step.touch(TopicKind::lock_request, name);
 }
 
-/// For those who read the holder's text.
+/// Updates the holder's text and notifies the watchers of its locks.
 void put_text(Step& step, LockRequest& lock_request, const std::string& text) {
   if (lock_request.text == text) return;
   lock_request.text = text;
@@ -68,8 +68,8 @@ void put_text(Step& step, LockRequest& lock_request, const std::string& text) {
   put_lock_request(step, lock_request);
 }
 
-/// Whoever waits for the lock may have it now.
-void owe(Step& step, const LockRow& lock) {
+/// Schedules a pass over the lock's queue, since a waiter may be able to get the lock now.
+void schedule_grants(Step& step, const LockRow& lock) {
   const auto is_it = [&](const Removal& one) {
     return one.kind == RemovalKind::lock_queue && one.name == lock.name;
   };
@@ -77,7 +77,7 @@ void owe(Step& step, const LockRow& lock) {
   step.pending().push_back({.kind = RemovalKind::lock_queue, .name = lock.name});
 }
 
-/// The index rows of a stake, and its time if that runs.
+/// Writes the index rows of a hold, including its deadline if the TTL is running.
 void put_hold(Step& step, const LockRequest& lock_request, const Hold& hold) {
   const HoldRef ref{.fence = lock_request.fence, .hold = hold.number};
   for (const std::string& session : {hold.session, hold.waits_by}) {
@@ -95,7 +95,7 @@ void erase_hold(Step& step, const Hold& hold) {
   if (hold.end_ms != 0) step.erase(hold_by_end_key(hold.end_ms, hold.number));
 }
 
-/// Its claim holds the locks from now on.
+/// Starts a hold once its lock request has been granted.
 void begin_hold(Step& step, Hold& hold) {
   if (!hold.is_provisional) hold.waits_by.clear();
   if (hold.ttl_ms != 0) hold.end_ms = step.now_ms() + hold.ttl_ms;
@@ -113,7 +113,7 @@ void end_lock_request(Step& step, const LockRequest& lock_request) {
     } else {
       --lock->waiting;
     }
-    owe(step, *lock);
+    schedule_grants(step, *lock);
     put_lock(step, std::move(*lock));
   }
   for (const Hold& hold : lock_request.holds) erase_hold(step, hold);
@@ -122,7 +122,7 @@ void end_lock_request(Step& step, const LockRequest& lock_request) {
   step.touch(TopicKind::lock_request, name);
 }
 
-/// False: it has no such stake.
+/// Returns false if the lock request has no such hold.
 bool end_hold(Step& step, LockRequest lock_request, std::uint64_t number) {
   const auto hold = std::ranges::find(lock_request.holds, number, &Hold::number);
   if (hold == lock_request.holds.end()) return false;
@@ -136,7 +136,7 @@ bool end_hold(Step& step, LockRequest lock_request, std::uint64_t number) {
   return true;
 }
 
-/// Nobody who arrived before it waits for one of its locks, and all of them have a place.
+/// Whether all locks of the request have a free slot and no earlier waiter.
 bool can_hold(const ReadRows& rows, const LockRequest& lock_request) {
   return std::ranges::all_of(lock_request.locks, [&](const std::string& name) {
     const auto lock = find_lock(rows, name);
@@ -148,7 +148,7 @@ bool can_hold(const ReadRows& rows, const LockRequest& lock_request) {
 
 // --- taking
 
-/// The claims of an owner to any of these locks.
+/// The fences of the owner's requests for any of these locks.
 std::set<std::uint64_t> lock_requests_of_owner(const Step& step,
                                                const std::vector<std::string>& locks,
                                                const std::string& owner) {
@@ -169,12 +169,12 @@ Hold make_hold(const Step& step, const TakeLock& command, bool is_holder) {
           .is_provisional = command.is_provisional && !is_holder};
 }
 
-/// An error that another request at another time would not get.
+/// An error caused by the current lock state rather than by an invalid request.
 Outcome conflict(Step& step, std::string error) {
   return {.error = std::move(error), .is_conflict = step.meta().feature_level >= release_0_3_level};
 }
 
-/// Another stake in what the owner has already.
+/// Adds another hold to the owner's existing lock request (reentrancy).
 Outcome join(Step& step, const TakeLock& command, LockRequest lock_request,
              const std::vector<std::string>& locks) {
   const bool is_same =
@@ -302,7 +302,7 @@ Outcome apply(const RenewLock& command, const ApplyTime& time, Rows& rows, Chang
     if (command.ttl_ms != 0) hold.ttl_ms = command.ttl_ms;
     begin_hold(step, hold);
     put_hold(step, *lock_request, hold);
-    // Nothing that others are told of.
+    // A renewal does not notify watchers.
     step.put_record(lock_request_key(lock_request->fence), *lock_request);
   }
   if (command.text) put_text(step, *lock_request, *command.text);
@@ -341,8 +341,8 @@ bool serve_queue(Step& step, const std::string& lock) {
                     LockRequestRef{lock_request->fence});
     --row.waiting;
     add_holder(step, row, *lock_request);
-    // Who is next there now may have waited for this one only.
-    if (name != lock) owe(step, row);
+    // The next waiter for that lock may have been blocked only by this request.
+    if (name != lock) schedule_grants(step, row);
     put_lock(step, std::move(row));
   }
   for (Hold& hold : lock_request->holds) {
@@ -355,7 +355,7 @@ bool serve_queue(Step& step, const std::string& lock) {
 
 bool hands_lock_over(const Command& command, const ReadRows& rows) {
   const auto* release = body_as<ReleaseLock>(command.body);
-  // A lock that nobody holds has no row.
+  // A free lock has no row.
   return release != nullptr && find_lock(rows, release->lock).has_value();
 }
 

@@ -1,4 +1,4 @@
-// What is wrong with a command about locks, whatever their state is.
+// Validation of lock commands that does not depend on the state of the locks.
 
 #include <string>
 

@@ -13,7 +13,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// A job is read with the index of the locks, and wakes those who wait for its lock.
+/// Reads of a job use the lock table's index, so a job change wakes the watchers of its lock.
 void touch_job(Step& step, const std::string& name) {
   step.meta().locks_index = step.revision();
   step.touch(TopicKind::locks);
@@ -27,7 +27,7 @@ bool has_room_for_job(const ReadRows& rows) {
   return count < once_jobs_max;
 }
 
-/// The state of the run that keeps this one from beginning; "" = there is none.
+/// The state of the run that blocks this one; "" if none does.
 std::string_view run_in_the_way(const ReadRows& rows, const OnceRow& job, const BeginRun& command) {
   const RunRow& last = job.runs.back();
   if (last.period_ms < command.period_ms) return {};
@@ -65,7 +65,7 @@ Outcome begin_run(Step& step, const BeginRun& command) {
   return taken;
 }
 
-/// The first report counts; a repeated one is done too.
+/// Idempotent: the first report is recorded, and a repeated one also succeeds.
 bool end_run(Step& step, const EndRun& command) {
   release_lock(step, {.lock = command.job, .fence = command.fence, .all = true});
   auto job = find_once_job(step.rows(), command.job);

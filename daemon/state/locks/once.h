@@ -1,13 +1,13 @@
 #pragma once
 
-/// Jobs that run once in each period of the clock, on whichever host asks first.
+/// Jobs that run once per wall-clock period, on the first host that asks.
 ///
 ///   periods  The caller says which period it is, by its own clock. Hosts whose timers fire at the
 ///            same time of day then agree on the period, although their clocks differ.
 ///   once     A run begins only if neither its period nor a later one has a run. With
 ///            BeginRun::retries, one of the same period that failed or was lost does not count.
 ///   alone    A run holds the lock with the job's name (lock.h), so runs never overlap, and the
-///            lock ends if the host dies. Such a run is lost.
+///            lock expires if the host dies. Such a run counts as lost.
 ///
 /// A restore keeps the present row of a job: its runs have happened, whatever the snapshot says.
 
@@ -16,9 +16,9 @@
 
 namespace conclave::daemon {
 
-/// Each is a series of a metric.
+/// Maximum number of jobs. Each job is a time series of a metric.
 inline constexpr std::size_t once_jobs_max = 1000;
-/// Runs that are kept of each job.
+/// Number of runs retained per job.
 inline constexpr std::size_t once_runs_max = 20;
 inline constexpr std::size_t once_host_bytes_max = 256;
 inline constexpr std::uint64_t once_per_ms_min = 1000;

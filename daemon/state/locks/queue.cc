@@ -17,10 +17,10 @@
 namespace conclave::daemon {
 namespace {
 
-/// Tasks that one piece of a removal takes: with those behind them they touch ten rows each.
+/// Tasks per removal slice. Each touches up to ten rows, counting the task ordered behind it.
 constexpr std::size_t tasks_slice = removal_slice / 2;
 
-/// With its deadline, if it has one.
+/// Writes the task, and its deadline if it has one.
 void put_task(Step& step, const QueuedTask& task) {
   step.put_record(task_key(task.number), task);
   if (!task.has_deadline()) return;
@@ -35,7 +35,7 @@ class OpenQueue {
   OpenQueue(Step& step, const std::string& name)
       : step_(step), row_(find_queue(step.rows(), name).value_or(QueueRow{.name = name})) {}
 
-  /// A new task. It is not ready before `until_ms`, nor while another one of its order is there.
+  /// Adds a task. It is not ready before `until_ms`, nor while an earlier task has its order key.
   void arrive(QueuedTask task, std::uint64_t until_ms) {
     if (!task.order.empty()) {
       const bool is_first = !first_of_order(step_.rows(), row_.name, task.order);
@@ -53,13 +53,13 @@ class OpenQueue {
     enter(std::move(task), TaskState::taken, step_.now_ms() + command.lease_ms);
   }
 
-  /// Ready again, or when the time has come.
+  /// Makes the task ready again, immediately or at `until_ms`.
   void release(QueuedTask task, std::uint64_t until_ms) {
     leave(task);
     admit(std::move(task), until_ms);
   }
 
-  /// Comes again after the pause, unless that was the last attempt.
+  /// Schedules a retry after the pause, or dead-letters the task if that was its last attempt.
   void fail_attempt(QueuedTask task, std::uint64_t pause_ms) {
     ++task.failures;
     const bool is_last = task.attempts != 0 && task.failures >= task.attempts;
@@ -116,7 +116,7 @@ class OpenQueue {
     if (task.has_deadline()) step_.erase(task_deadline_key(task.until_ms, task.number));
   }
 
-  /// The task, which is still in its state, is out of the way of those behind it.
+  /// Unblocks the next task with the same order key. `task` must still have its old state.
   void let_next(const QueuedTask& task) {
     if (task.order.empty() || task.state == TaskState::dead) return;
     step_.erase(task_by_order_key(row_.name, task.order, task.number));
@@ -137,8 +137,8 @@ std::string long_name(const char* what, std::size_t size) {
          std::to_string(queue_name_bytes_max) + " bytes)";
 }
 
-/// Why the request is wrong; "" = it is not.
-std::string objection(const PutTask& command) {
+/// Returns the command's validation error, or "" if it is valid.
+std::string queue_command_error(const PutTask& command) {
   if (command.queue.empty()) return "Must name a queue";
   if (command.queue.size() > queue_name_bytes_max) {
     return long_name("The name of the queue", command.queue.size());
@@ -157,21 +157,21 @@ std::string lease_error(std::uint64_t lease_ms) {
   return "A lease must be between 1 second and 366 days";
 }
 
-std::string objection(const TakeTask& command) {
+std::string queue_command_error(const TakeTask& command) {
   if (command.worker.size() > queue_name_bytes_max) {
     return long_name("The worker's name", command.worker.size());
   }
   return lease_error(command.lease_ms);
 }
 
-/// Before the next attempt, when one more has failed.
+/// The backoff before the next attempt, after one more failure.
 std::uint64_t pause_after(const QueuedTask& task) {
   std::uint64_t pause = task.pause_ms;
   for (std::uint64_t i = 0; i < task.failures && pause < task_pause_ms_max; ++i) pause *= 2;
   return std::max(task.pause_ms, std::min(pause, task_pause_ms_max));
 }
 
-/// Nobody else is told of it.
+/// A lease renewal does not notify watchers.
 void renew_lease(Step& step, QueuedTask task, std::uint64_t lease_ms) {
   step.erase(task_deadline_key(task.until_ms, task.number));
   if (lease_ms != 0) task.lease_ms = lease_ms;
@@ -179,7 +179,7 @@ void renew_lease(Step& step, QueuedTask task, std::uint64_t lease_ms) {
   put_task(step, task);
 }
 
-/// Remembers the attempt that finishes a task after others, and forgets up to two old ones.
+/// Records which attempt finished a retried task, and evicts up to two expired records.
 void note_finisher(Step& step, const QueuedTask& task) {
   if (task.failures == 0 || step.meta().feature_level < release_0_3_level) return;
   std::vector<std::string> old;
@@ -193,20 +193,22 @@ void note_finisher(Step& step, const QueuedTask& task) {
   step.put_record(finished_task_key(task.number), FinishedTask{task.taken, step.now_ms()});
 }
 
-/// Of a task that is gone: perhaps this request has finished it, and its answer was lost.
+/// Whether this request may itself have finished the now missing task, and lost its response.
 bool may_have_finished(const Step& step, const ChangeTask& command) {
   const auto finished = read_row<FinishedTask>(step.rows(), finished_task_key(command.task));
   const bool was_another = finished && command.taken != 0 && finished->attempt != command.taken;
   return command.task < step.revision() && !was_another;
 }
 
-/// What is asked of one task. Returns Outcome::done.
+/// Applies a verb to a single task. Returns Outcome::done.
 bool change_one(Step& step, const ChangeTask& command) {
   const auto task = find_task(step.rows(), command.task);
   const bool is_finish = command.verb == TaskVerb::finish;
   if (!task) return is_finish && may_have_finished(step, command);
-  const bool is_anybodys = command.verb == TaskVerb::revive || (is_finish && command.taken == 0);
-  if (task->queue != command.queue || (!is_anybodys && task->taken != command.taken)) return false;
+  const bool ignores_attempt =
+      command.verb == TaskVerb::revive || (is_finish && command.taken == 0);
+  if (task->queue != command.queue || (!ignores_attempt && task->taken != command.taken))
+    return false;
 
   const bool is_taken = task->state == TaskState::taken;
   if (command.verb == TaskVerb::renew) {
@@ -218,11 +220,11 @@ bool change_one(Step& step, const ChangeTask& command) {
     note_finisher(step, *task);
     queue.remove(*task);
   } else if (command.verb == TaskVerb::revive) {
-    // If it is none, it was revived before.
+    // If the task is not dead, it has already been revived.
     if (task->state != TaskState::dead) return true;
     queue.revive(*task);
   } else {
-    // If it is not taken any more, it was given back before, or its lease has ended.
+    // If the task is no longer taken, it was already given back or its lease has expired.
     if (!is_taken) return true;
     if (command.verb == TaskVerb::leave) {
       queue.release(*task, 0);
@@ -234,7 +236,7 @@ bool change_one(Step& step, const ChangeTask& command) {
   return true;
 }
 
-/// Up to a slice of those in any of the states, no newer than `begun`.
+/// Returns up to one slice of the tasks in these states that are no newer than `begun`.
 std::vector<std::uint64_t> old_tasks(const Step& step, const std::string& queue,
                                      std::initializer_list<TaskState> states, std::uint64_t begun) {
   std::vector<std::uint64_t> numbers;
@@ -252,7 +254,7 @@ std::vector<std::uint64_t> old_tasks(const Step& step, const std::string& queue,
 
 Outcome apply(const PutTask& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  if (std::string error = objection(command); !error.empty()) {
+  if (std::string error = queue_command_error(command); !error.empty()) {
     return step.finish({.error = std::move(error)}, changes);
   }
   const std::uint64_t number = step.revision();
@@ -271,7 +273,7 @@ Outcome apply(const PutTask& command, const ApplyTime& time, Rows& rows, ChangeS
 
 Outcome apply(const TakeTask& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
-  if (std::string error = objection(command); !error.empty()) {
+  if (std::string error = queue_command_error(command); !error.empty()) {
     return step.finish({.error = std::move(error)}, changes);
   }
   const auto first = first_task(step.rows(), command.queue, TaskState::ready);
@@ -317,7 +319,7 @@ void end_task_time(Step& step, std::uint64_t number) {
   CONCLAVE_ASSERT_WHY(task.has_value(), "a deadline leads to a task");
   OpenQueue queue(step, task->queue);
   if (task->state == TaskState::taken) {
-    // The lease was pause enough.
+    // No backoff: the expired lease was delay enough.
     queue.fail_attempt(*task, 0);
   } else {
     queue.release(*task, 0);

@@ -1,20 +1,20 @@
 #pragma once
 
-/// Queues of tasks. A task is put once, and given out until somebody says that it is done.
+/// Task queues. A task is enqueued once, and redelivered until a worker reports that it is done.
 ///
-///            ┌──────── its time has come ──────── delayed ◄─┐
+///            ┌──────── its delay is over ──────── delayed ◄─┐
 ///            ▼                                              │ after a pause
 ///   put ─► ready ── TakeTask ─► taken ── finish ─► gone     │
 ///     │      ▲                    ├── give_back ────────────┤
-///     │      └── its lease ends ──┘                         └─► dead, after its last attempt
-///     └─► behind, while another one of its order is not gone or dead
+///     │      └── lease expires ───┘                         └─► dead, after its last attempt
+///     └─► behind, until the earlier tasks with its order key are gone or dead
 ///
-/// Whoever takes a task gets the oldest that is ready. His attempt has the revision of his TakeTask
-/// as its number, and what he says about the task counts only while nobody else has taken it since:
-/// so at most one attempt finishes it. Of those with the same `order` exactly one is not behind.
+/// A worker gets the oldest ready task. Its attempt is numbered with the revision of its TakeTask,
+/// and its reports count only until another worker takes the task. So at most one attempt finishes
+/// a task. Among tasks with the same `order`, exactly one is not in state `behind`.
 ///
-/// Leases and delays are in cluster time, and the leader ends them (overdue.h). A restore keeps
-/// tasks: they are their owner's data.
+/// Leases and delays are in cluster time, and the leader expires them (overdue.h). A restore keeps
+/// tasks, because they are user data.
 
 #include <cstddef>
 #include <cstdint>
@@ -25,23 +25,23 @@
 
 namespace conclave::daemon {
 
-/// Names of queues, orders and workers, in bytes.
+/// Maximum bytes in a queue name, order key or worker name.
 inline constexpr std::size_t queue_name_bytes_max = 1024;
-/// Shorter than this a client could not renew in time.
+/// With a shorter lease, a client could not renew in time.
 inline constexpr std::uint64_t task_lease_ms_min = 1000;
-/// Of leases, delays and pauses.
+/// Maximum length of a lease, delay or pause.
 inline constexpr std::uint64_t task_time_ms_max = 366ull * 24 * 3600 * 1000;
-/// A pause is doubled until it is as long.
+/// Upper limit of the exponential backoff.
 inline constexpr std::uint64_t task_pause_ms_max = 3600ull * 1000;
 
-/// For so long a worker that reports too late learns that another one has finished its task.
+/// How long a late worker can still learn that another worker finished its task.
 inline constexpr std::uint64_t finisher_age_ms_max = 24ull * 3600 * 1000;
 
-/// The lease or the delay of a task is over.
+/// Handles the expiry of a task's lease or delay.
 void end_task_time(Step& step, std::uint64_t number);
 
-// Parts of removals (removal.h). Each does one piece of the work; false: there is nothing left.
-// They leave alone what was put after the revision `begun`.
+// Steps of removals (removal.h). Each does one unit of work and returns false if none is left. They
+// skip tasks enqueued after the revision `begun`.
 bool drop_tasks(Step& step, const std::string& queue, bool only_dead, std::uint64_t begun);
 bool revive_tasks(Step& step, const std::string& queue, std::uint64_t begun);
 

@@ -11,7 +11,7 @@ std::optional<std::string_view> CatalogAtRevision::get(std::string_view key) con
   if (!is_catalog_object(key)) return ended_by(ChangeOp::erase, key);
   if (const auto replaced = ended_by(ChangeOp::put, key)) return replaced;
   if (const auto erased = ended_by(ChangeOp::erase, key)) return erased;
-  // What a row of an index has promised must be there, even if it cannot be found any more.
+  // A row that an index refers to must exist, so return an empty one if the read was cut short.
   return have_ended(rows_) ? std::optional(std::string_view()) : std::nullopt;
 }
 
@@ -19,29 +19,29 @@ void CatalogAtRevision::scan_prefix_from(std::string_view prefix, std::string_vi
                                          Visitor visit) const {
   const OwnedRows erased = erased_since(prefix, from);
   auto next = erased.begin();
-  bool goes_on = true;
+  bool wants_more = true;
   rows_.scan_prefix_from(prefix, from, [&](std::string_view key, std::string_view now) {
-    for (; goes_on && next != erased.end() && next->first <= key; ++next) {
-      goes_on = visit(next->first, next->second);
+    for (; wants_more && next != erased.end() && next->first <= key; ++next) {
+      wants_more = visit(next->first, next->second);
     }
-    if (!goes_on) return false;
-    if (written_at(key, now) <= revision_) return goes_on = visit(key, now);
+    if (!wants_more) return false;
+    if (written_at(key, now) <= revision_) return wants_more = visit(key, now);
     const bool was_visited = next != erased.begin() && std::prev(next)->first == key;
     if (was_visited || !is_catalog_object(key)) return true;
     const auto replaced = ended_by(ChangeOp::put, key);
-    return goes_on = !replaced || visit(key, *replaced);
+    return wants_more = !replaced || visit(key, *replaced);
   });
-  for (; goes_on && next != erased.end(); ++next) goes_on = visit(next->first, next->second);
+  for (; wants_more && next != erased.end(); ++next) wants_more = visit(next->first, next->second);
 }
 
-/// The row of then, if it has ended in that way: only the first that did so since can be it.
+/// The row as of revision_, if it was later ended by `end`. Only the first such version can match.
 std::optional<std::string_view> CatalogAtRevision::ended_by(ChangeOp end,
                                                             std::string_view key) const {
   const std::string from = catalog_version_key(end, key, revision_ + 1);
   const std::string_view of_key(from.data(), from.size() - sizeof revision_);
   std::optional<std::string_view> then;
   rows_.scan_prefix_from(of_key, from, [&](std::string_view version_key, std::string_view row) {
-    // What a scan shows does not live on.
+    // Rows passed to a scan's visitor are valid only during the call.
     if (!is_catalog_object(key)) row = rows_.get(version_key).value_or("");
     then = row_of(decode_row<CatalogVersion>(row), parse_catalog_version_key(version_key).ended_at);
     return false;
@@ -49,7 +49,7 @@ std::optional<std::string_view> CatalogAtRevision::ended_by(ChangeOp end,
   return then;
 }
 
-/// nullopt: it was written after then.
+/// Returns nullopt if the version was written after revision_.
 std::optional<std::string_view> CatalogAtRevision::row_of(const CatalogVersion& version,
                                                           std::uint64_t ended_at) const {
   if (version.written_at > revision_) return std::nullopt;
@@ -60,14 +60,14 @@ std::optional<std::string_view> CatalogAtRevision::row_of(const CatalogVersion& 
   return change->old_row;
 }
 
-/// The rows of then whose keys have been erased since, in order. Some may be there again.
+/// The rows as of revision_ that were erased later, in key order. Some may have been recreated.
 CatalogAtRevision::OwnedRows CatalogAtRevision::erased_since(std::string_view prefix,
                                                              std::string_view from) const {
   const std::string below = catalog_versions_below(ChangeOp::erase, prefix);
   OwnedRows erased;
-  std::string last;      // Key of the version before the one at hand.
-  bool is_done = false;  // With that key.
-  // Steps from version to version, and jumps where a key has several.
+  std::string last;      // Key of the previous version.
+  bool is_done = false;  // Whether the key `last` is already resolved.
+  // Scans version by version, and seeks ahead when a key has several.
   for (std::string jump = catalog_versions_below(ChangeOp::erase, from); !jump.empty();) {
     const std::string position = std::exchange(jump, {});
     bool has_stepped = false;

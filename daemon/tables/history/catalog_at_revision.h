@@ -1,7 +1,7 @@
 #pragma once
 
-/// Nodes, services, checks and their indexes as they were at a revision: for each row the present
-/// one or one of its earlier versions (catalog_versions.h). Only these tables may be asked for.
+/// Nodes, services, checks and their indexes as of a revision. Each row is either the current one
+/// or an earlier version (catalog_versions.h). Only these tables may be queried.
 
 #include <cstdint>
 #include <optional>

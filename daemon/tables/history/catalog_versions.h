@@ -1,8 +1,8 @@
 #pragma once
 
-/// Earlier versions of the rows of the catalog, by key and revision: since catalog_versions_level a
-/// row that is replaced or erased leaves one. A new row leaves none, for every row says when it was
-/// written. Versions that ended up to Meta::changes_floor are swept away by and by.
+/// Earlier versions of catalog rows, by key and revision. Since catalog_versions_level, replacing
+/// or erasing a row stores a version. Creating a row does not, because each row records when it was
+/// written. Versions that ended at or before Meta::changes_floor are swept gradually.
 
 #include <cstdint>
 #include <optional>
@@ -17,15 +17,16 @@ namespace conclave::daemon {
 
 /// Whether the row is a node, service or check.
 bool is_catalog_object(std::string_view key);
-/// The same, or a row of one of their indexes.
+/// Whether the row is a node, service or check, or belongs to one of their indexes.
 bool is_of_catalog(std::string_view key);
-/// Of such a row: its revision. 0 for index rows from before catalog_versions_level.
+/// The revision that wrote a catalog row; 0 for index rows from before catalog_versions_level.
 std::uint64_t written_at(std::string_view key, std::string_view row);
 
 struct CatalogVersion {
   std::uint64_t written_at = 0;
-  std::uint64_t sub_index = 0;      ///< Of an object: the change that ended it, and has its row.
-  std::string_view index_row = {};  ///< Otherwise the row itself.
+  /// For an object: the change that ended this version and holds its row.
+  std::uint64_t sub_index = 0;
+  std::string_view index_row = {};  ///< For an index row: the row itself.
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "WrittenAt", &CatalogVersion::written_at),
                            api::field(2, "SubIndex", &CatalogVersion::sub_index),
@@ -33,10 +34,10 @@ struct CatalogVersion {
   }
 };
 
-/// [how it ended][row key][revision BE at which it did]. Rows of indexes always count as erased.
-/// Erased rows are apart, because scans have to look at all of them.
+/// Layout: [how it ended][row key][end revision, big-endian]. Index rows always count as erased.
+/// Erased rows are stored separately, because scans must read all of them.
 std::string catalog_version_key(ChangeOp end, std::string_view key, std::uint64_t revision);
-/// What these begin with for the row keys that begin with `prefix`.
+/// The common prefix of the version keys of all rows below `prefix`.
 std::string catalog_versions_below(ChangeOp end, std::string_view prefix);
 
 struct VersionPlace {
@@ -45,11 +46,11 @@ struct VersionPlace {
 };
 VersionPlace parse_catalog_version_key(std::string_view version_key);
 
-/// The one row about all versions. It is missing until there may be any.
+/// The single summary row for all catalog versions. It is absent before catalog_versions_level.
 struct VersionsSummary {
-  std::uint64_t since = 0;  ///< Every row that ends after this revision leaves one.
+  std::uint64_t since = 0;  ///< Every row that ends after this revision has a version.
   std::uint64_t count = 0;
-  std::string sweep_from = {};  ///< The key at which trimming goes on.
+  std::string sweep_from = {};  ///< The key at which the sweep continues.
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Since", &VersionsSummary::since),
                            api::field(2, "Count", &VersionsSummary::count),

@@ -15,7 +15,7 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t revision_bytes = 8;
-/// Behind all rows.
+/// Sorts after all row keys.
 constexpr std::string_view no_position = "\xff";
 
 Table table_of_key(std::string_view key) { return static_cast<Table>(key.front()); }
@@ -38,7 +38,7 @@ std::optional<Row> first_row(const ReadRows& rows, std::string_view from, std::s
   return first;
 }
 
-/// The first change of a KV entry at a revision, if it has this place among those of the revision.
+/// The first change of a KV entry at a revision, if it has the sub-index `place`.
 std::optional<ChangeRow> change_at(const ReadRows& rows, std::string_view kv_key,
                                    std::uint64_t revision, std::uint32_t place) {
   const auto row = rows.get(change_key(revision, place));
@@ -53,7 +53,7 @@ std::optional<ChangeRow> change_at(const ReadRows& rows, std::string_view kv_key
 
 enum class Which : std::uint8_t { first, last };
 
-/// One of a KV entry's changes at a revision, and its place.
+/// Finds the first or last change of a KV entry at a revision, and sets `place` to its sub-index.
 std::optional<ChangeRow> search_change(const ReadRows& rows, std::string_view kv_key,
                                        std::uint64_t revision, Which which, std::uint32_t& place) {
   std::optional<std::uint32_t> found;
@@ -67,7 +67,7 @@ std::optional<ChangeRow> search_change(const ReadRows& rows, std::string_view kv
   });
   if (!found) return std::nullopt;
   place = *found;
-  // Once more, because what a scan shows does not live on.
+  // Read the row again, because rows passed to a scan's visitor are valid only during the call.
   const auto row = rows.get(change_key(revision, place));
   return row ? std::optional(decode_row<ChangeRow>(*row)) : std::nullopt;
 }
@@ -116,7 +116,7 @@ Result<std::uint64_t> History::revision_at(std::uint64_t unix_ms) const {
                 "the state of that time is not kept: the oldest revision that can be read is " +
                     std::to_string(floor_));
   }
-  // The first revision that is later lies in [low, high].
+  // The first revision after `unix_ms` lies in [low, high].
   std::uint64_t low = floor_ + 1;
   std::uint64_t high = meta_.revision + 1;
   while (low < high) {
@@ -183,7 +183,7 @@ const ReadRows& RowsAtRevision::catalog() const {
   return *catalog_;
 }
 
-/// `now`: its present row, "" = there is none.
+/// The entry as of revision_. `now` is its current row, or "" if it has none.
 std::optional<std::string_view> RowsAtRevision::entry_then(std::string_view key,
                                                            std::string_view now) const {
   if (!now.empty()) {
@@ -194,13 +194,14 @@ std::optional<std::string_view> RowsAtRevision::entry_then(std::string_view key,
       return entry_before(key, nearest_change(key, entry));
     }
   }
-  // What there was then has been deleted since.
+  // If the key existed at revision_, it has been deleted since.
   const auto deletion = next_indexed(ChangeOp::erase, key);
   return deletion ? entry_before(key, *deletion) : std::nullopt;
 }
 
-/// Keys that were written together are mostly read together, and in the same order. So if the last
-/// key was changed in a transaction, the change behind that one may save a search in the index.
+/// Keys that were written together are usually read together, in the same order. So if the previous
+/// key was changed in a transaction, trying that transaction's next change may save an index
+/// search.
 std::optional<std::string_view> RowsAtRevision::entry_beside_last(std::string_view key) const {
   if (last_found_.sub_index == 0 || guesses_left_ == 0) return std::nullopt;
   ++last_found_.sub_index;
@@ -212,7 +213,7 @@ std::optional<std::string_view> RowsAtRevision::entry_beside_last(std::string_vi
   return is_it ? std::optional(change->old_row) : std::nullopt;
 }
 
-/// Goes back from a change after then. Requires: no deletion between the two.
+/// Walks back from a change after revision_. Requires: no deletion between the two.
 std::optional<std::string_view> RowsAtRevision::entry_before(std::string_view key,
                                                              ChangePlace change) const {
   while (true) {
@@ -221,23 +222,24 @@ std::optional<std::string_view> RowsAtRevision::entry_before(std::string_view ke
     const auto before = decode_row<KvView>(first->old_row);
     if (before.create_index > revision_) return std::nullopt;
     if (before.modify_index <= revision_) {
-      // A scan may look beyond the keys that were asked for.
+      // A scan may read beyond the requested keys.
       lacks_values_ |= first->without_values && before.key.starts_with(keys_);
       last_found_ = change;
       return first->old_row;
     }
-    // Of such a key, the first changes at this revision may have been trimmed.
+    // For a key outside the requested prefix, the first changes at this revision may be trimmed.
     if (before.modify_index >= change.revision) return std::nullopt;
     if (first->op == ChangeOp::erase) {
       change = nearest_change(key, before);
     } else {
-      change.revision = before.modify_index;  // Without a trail; probably by a like command.
+      change.revision = before.modify_index;  // No version chain: guess the same sub-index.
     }
   }
 }
 
-/// Of an entry that was there then and has changed since: the earliest of these changes that is
-/// known without reading any. If the key had a trail all the time, that is the first one.
+/// For an entry that existed at revision_ and has changed since: the earliest later change that can
+/// be located without reading changes. If the key always had a version chain, that is the first
+/// one.
 ChangePlace RowsAtRevision::nearest_change(std::string_view key, const KvView& entry) const {
   const VersionChain version_chain(entry.version_chain);
   const ChangePlace known =
@@ -247,7 +249,7 @@ ChangePlace RowsAtRevision::nearest_change(std::string_view key, const KvView& e
   return indexed && indexed->revision <= known.revision ? *indexed : known;
 }
 
-/// The key's first change after then that the index knows.
+/// The key's first indexed change after revision_.
 std::optional<ChangePlace> RowsAtRevision::next_indexed(ChangeOp op, std::string_view key) const {
   const std::string from = key_version_key(op, key, revision_ + 1);
   const std::string_view key_part(from.data(), from.size() - revision_bytes);
@@ -268,7 +270,7 @@ void RowsAtRevision::scan_entries(std::string_view from, Visitor visit) const {
   const std::string_view wanted = keys_.substr(0, tail_bytes_max);
   Entries deleted;
   bool stopped = false;
-  // Those before `end` that do not exist any more; "" = all.
+  // Visits the deleted keys before `end`; "" = all.
   const auto visit_deleted = [&](std::string_view end) {
     while (!stopped) {
       if (deleted.empty()) deleted = next_deleted(position, end);
@@ -288,9 +290,9 @@ void RowsAtRevision::scan_entries(std::string_view from, Visitor visit) const {
   visit_deleted("");
 }
 
-/// The next of its keys in the index of deletions, from `position` on, that existed then and does
-/// not now; `position` moves behind it. It looks no further than at `end`, unless that is "". Long
-/// keys that begin alike come together, because the index does not have them in order.
+/// Finds the next key in the deletion index, from `position` on, that existed at revision_ and no
+/// longer does, and advances `position` past it. Stops at `end`, unless that is "". Long keys with
+/// a common prefix are returned together, because the index does not keep them in order.
 RowsAtRevision::Entries RowsAtRevision::next_deleted(std::string& position,
                                                      std::string_view end) const {
   if (position == no_position) return {};

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The rows as they were at an earlier revision, made of the present ones and the changes since
-/// (changes.h). What reads keys or the registry reads the past of them with the same code.
+/// Reconstructs the rows as of an earlier revision from the current rows and the changes since
+/// (changes.h). The code that reads keys or the catalog thus also serves historical reads.
 
 #include <chrono>
 #include <cstdint>
@@ -20,64 +20,64 @@
 
 namespace conclave::daemon {
 
-/// What is known of the past of the keys that begin with `keys`; with "", of everything.
+/// The retained history of the keys that begin with `keys`; with "", of the whole state.
 class History {
  public:
   /// Both arguments outlive this object.
   explicit History(const ReadRows& rows, std::string_view keys = {});
 
-  /// The present ones, with all changes that are kept of these keys.
+  /// The current rows, including all retained changes of these keys.
   const ReadRows& rows() const { return with_retained_ ? *with_retained_ : rows_; }
   const Meta& meta() const { return meta_; }
   std::string_view keys() const { return keys_; }
-  /// Of this revision and earlier ones, changes may be missing.
+  /// The compact revision: changes at or before it may be missing.
   std::uint64_t floor() const { return floor_; }
 
-  /// Whether they are still known as of that revision; the error says which is the oldest.
+  /// Checks that the keys can still be read at `revision`. The error names the oldest that can.
   Result<void> check(std::uint64_t revision) const;
-  /// A revision at which they were as at that time.
+  /// A revision at which the keys had the state that they had at `unix_ms`.
   Result<std::uint64_t> revision_at(std::uint64_t unix_ms) const;
 
  private:
   const ReadRows& rows_;
   const std::string_view keys_;
   const Meta meta_;
-  std::uint64_t floor_;  ///< Like the next as in Shelf.
+  std::uint64_t floor_;  ///< This and floor_ms_ mean the same as in RetainedPrefix.
   std::uint64_t floor_ms_ = UINT64_MAX;
   std::optional<RetainedRows> with_retained_;
 };
 
-/// When the first change was made from that revision on, as Unix time.
+/// The Unix time of the first change at or after `revision`.
 std::optional<std::uint64_t> next_change_ms(const ReadRows& rows, std::uint64_t revision);
-/// When a revision was made, as Unix time; nullopt: that is not known any more.
+/// The Unix time of a revision; nullopt if it is no longer known.
 std::optional<std::chrono::milliseconds> time_of_revision(const ReadRows& rows,
                                                           std::uint64_t revision);
 
-/// What a KV entry's first change at a revision was; nullopt: there was none. `kv_key` is its row
-/// key. `place` is that of the change among those of the revision: where it probably is, and then
-/// where it was.
+/// A KV entry's first change at a revision; nullopt if there was none. `kv_key` is its row key.
+/// `place` is the change's sub-index: a hint on input, the actual value on output.
 std::optional<ChangeRow> first_change(const ReadRows& rows, std::string_view kv_key,
                                       std::uint64_t revision, std::uint32_t& place);
-/// The same for its last change at that revision.
+/// Like first_change(), but returns the last change at that revision.
 std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_key,
                                      std::uint64_t revision);
 
-/// Keys, nodes, services and checks are those of then, with their indexes. Everything else is as it
-/// is now. A scan ends with the table that it begins in. Views that get() returns live as long as
-/// this object and those of the rows below. These may end too early
-/// (daemon/access/metered_rows.h): then what is found is of no use, but still fits together.
+/// Shows keys, nodes, services, checks and their indexes as of a revision, and all other tables in
+/// their current state. A scan stays within one table. Views returned by get() live as long as this
+/// object and the underlying rows. If the underlying read is cut short
+/// (daemon/access/metered_rows.h), results are meaningless but still structurally consistent.
 class RowsAtRevision final : public ReadRows {
  public:
-  /// Requires: History::check(). Only its keys may be asked for. `kept` outlives this object.
-  RowsAtRevision(const History& kept, std::uint64_t revision)
-      : rows_(kept.rows()), keys_(kept.keys()), revision_(revision) {}
+  /// Requires: History::check(). Only the history's keys may be read. `history` must outlive this
+  /// object.
+  RowsAtRevision(const History& history, std::uint64_t revision)
+      : rows_(history.rows()), keys_(history.keys()), revision_(revision) {}
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override;
   void scan_prefix_from(std::string_view prefix, std::string_view from,
                         Visitor visit) const override;
 
-  /// True: a key was read whose value of then was not kept; it is shown empty.
+  /// Whether a key was read whose historical value was not retained; it is shown as empty.
   bool lacks_values() const { return lacks_values_; }
 
  private:
@@ -97,9 +97,10 @@ class RowsAtRevision final : public ReadRows {
   const std::string_view keys_;
   const std::uint64_t revision_;
   mutable bool lacks_values_ = false;
-  mutable ChangePlace last_found_;  ///< The change that had the last entry of then.
-  mutable int guesses_left_ = 8;    ///< For entry_beside_last(): one more for each that was right.
-  mutable std::unique_ptr<const ReadRows> catalog_;  ///< Made when it is first needed.
+  mutable ChangePlace last_found_;  ///< The change that held the most recently found entry.
+  /// Misses that entry_beside_last() may still have; each hit adds one.
+  mutable int guesses_left_ = 8;
+  mutable std::unique_ptr<const ReadRows> catalog_;  ///< Created on first use.
 };
 
 }  // namespace conclave::daemon

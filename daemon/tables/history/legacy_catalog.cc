@@ -18,7 +18,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// What leads to an object: the index rows of a node, service or check.
+/// The index rows of a node, service or check.
 std::vector<std::pair<std::string, std::string>> index_rows(std::string_view key,
                                                             std::string_view row,
                                                             std::optional<std::string_view> node) {
@@ -82,14 +82,14 @@ void LegacyCatalog::scan(std::string_view from, Visitor visit) const {
   visit_changed("");
 }
 
-/// Goes back from change to change; the oldest has the last word.
+/// Undoes changes from newest to oldest, so the oldest change of each row wins.
 void LegacyCatalog::undo_objects(std::uint64_t then) {
-  constexpr int changes_between_looks = 64;
+  constexpr int changes_between_checks = 64;
   const Meta meta = read_meta(rows_);
   std::uint64_t revision = std::max({meta.nodes_index, meta.services_index, meta.checks_index});
   for (int i = 1; revision > then; ++i) {
-    if (i % changes_between_looks == 0 && have_ended(rows_)) break;
-    Changed at_once;  // Of several changes at one revision the first knows what was there before.
+    if (i % changes_between_checks == 0 && have_ended(rows_)) break;
+    Changed at_once;  // Within one revision, a row's first change has its previous value.
     std::uint64_t before = 0;
     for (std::uint32_t sub_index = 0;; ++sub_index) {
       const auto row = rows_.get(change_key(revision, sub_index));
@@ -106,7 +106,7 @@ void LegacyCatalog::undo_objects(std::uint64_t then) {
   }
 }
 
-/// The index rows of the objects as they are now go, and those of the objects of then come.
+/// Removes the index rows of the current objects and adds those of the historical ones.
 void LegacyCatalog::undo_indexes() {
   Changed indexes;
   for (const auto& [key, then] : changed_) {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What CatalogAtRevision shows, for revisions before catalog_versions_level, whose rows have left
-/// no versions: every change of the catalog since then is taken back, about a million a second.
+/// Like CatalogAtRevision, but for revisions before catalog_versions_level, which have no stored
+/// versions. It undoes every later catalog change, at about a million per second.
 
 #include <cstdint>
 #include <map>

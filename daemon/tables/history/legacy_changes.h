@@ -10,7 +10,7 @@
 
 namespace conclave::daemon {
 
-/// ChangeRow::catalog_before of the next command: the revision of the last change of the catalog.
+/// ChangeRow::catalog_before for the next command: the revision of the last catalog change.
 inline std::uint64_t legacy_catalog_before(const Meta& meta) {
   return std::max({meta.nodes_index, meta.services_index, meta.checks_index});
 }

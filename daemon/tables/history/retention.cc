@@ -37,15 +37,15 @@ std::optional<std::string_view> RetainedRows::get(std::string_view key) const {
 }
 
 void RetainedRows::scan(std::string_view from, Visitor visit) const {
-  bool goes_on = true;
+  bool wants_more = true;
   if (is_among_changes(from)) {
     rows_.scan(below_ + std::string(from), [&](std::string_view key, std::string_view row) {
       if (!key.starts_with(below_)) return false;
-      goes_on = visit(key.substr(below_.size()), row);
-      return goes_on;
+      wants_more = visit(key.substr(below_.size()), row);
+      return wants_more;
     });
   }
-  if (goes_on) rows_.scan(from, visit);
+  if (wants_more) rows_.scan(from, visit);
 }
 
 }  // namespace conclave::daemon

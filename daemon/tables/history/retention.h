@@ -1,9 +1,9 @@
 #pragma once
 
-/// A longer past for some keys (api::HistoryConfig::prefixes). When the changes table is trimmed,
-/// changes below such a prefix move to its *shelf*, where they keep their order, their bytes and
-/// their rows in the index of keys. So a write costs nothing more, and all that a shelf has is
-/// older than the changes table. daemon/state/trimming.h fills and trims them.
+/// Longer retention for some key prefixes (api::HistoryConfig::prefixes). When the changes table is
+/// trimmed, changes below such a *retained prefix* move to a separate table and keep their order,
+/// their bytes and their rows in the key index. So writes cost nothing extra, and all retained
+/// changes are older than the changes table. daemon/state/trimming.h moves and trims them.
 
 #include <cstdint>
 #include <optional>
@@ -18,10 +18,10 @@ namespace conclave::daemon {
 
 struct RetainedPrefix {
   std::string prefix;
-  /// The keys below the prefix are known from this revision on, and from this Unix time on.
+  /// The oldest revision, and the oldest Unix time, at which keys below the prefix can be read.
   std::uint64_t floor = 0;
   std::uint64_t floor_ms = 0;
-  std::uint64_t bytes = 0;  ///< Of its rows, counted like Meta::changes_bytes.
+  std::uint64_t bytes = 0;  ///< Size of its changes, counted like Meta::changes_bytes.
   std::uint64_t count = 0;
 
   friend bool operator==(const RetainedPrefix&, const RetainedPrefix&) = default;
@@ -36,10 +36,10 @@ struct RetainedPrefix {
 
 std::string retained_prefix_key(std::string_view prefix);
 std::vector<RetainedPrefix> read_retained_prefixes(const ReadRows& rows);
-/// What the keys of a shelf's changes begin with. The key that each had before follows.
+/// The row key prefix of a retained prefix's changes. Each change's original key follows it.
 std::string retained_changes_below(std::string_view prefix);
 
-/// The rows as if the changes of one shelf had never left the changes table.
+/// Shows the changes of one retained prefix as if they were still in the changes table.
 class RetainedRows final : public ReadRows {
  public:
   /// `rows` outlive this object.

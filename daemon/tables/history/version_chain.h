@@ -1,9 +1,9 @@
 #pragma once
 
-/// The trail of a key: where its latest changes are in the changes table. Its row carries it, and
-/// each write adds to it. A full trail also goes into the index of changes (changes.h), and the
-/// next write begins a new one. So any version of a key is one search in the index and one change
-/// away.
+/// A key's version chain lists where its latest changes are in the changes table. It is stored in
+/// the key's row, and each write appends to it. A full chain is also written to the change index
+/// (changes.h), and the next write starts a new one. So reading any version of a key takes one
+/// index search and one change lookup.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace conclave::daemon {
 
-/// Where a change is.
+/// The position of a change in the changes table.
 struct ChangePlace {
   std::uint64_t revision = 0;
   std::uint32_t sub_index = 0;
@@ -21,18 +21,18 @@ struct ChangePlace {
 
 class VersionChain {
  public:
-  /// Longer ones make rows larger, shorter ones the index.
+  /// Longer chains make rows larger; shorter chains make the index larger.
   static constexpr std::size_t length_max = 8;
 
-  /// `bytes`: for each change, oldest first, two varints: how much later than the one before its
-  /// revision is, and its sub-index.
+  /// `bytes`: two varints per change, oldest first: the revision delta from the previous change,
+  /// and the sub-index.
   explicit VersionChain(std::string_view bytes) : bytes_(bytes) {}
 
   bool is_full() const;
-  /// Whether it has every change that came after that revision.
+  /// Whether the chain contains every change after `revision`.
   bool reaches_back_to(std::uint64_t revision) const;
   std::optional<ChangePlace> first_after(std::uint64_t revision) const;
-  /// The bytes of the trail after one more change.
+  /// Returns the encoded chain with one more change appended.
   std::string with(ChangePlace change) const;
 
  private:
