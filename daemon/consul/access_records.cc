@@ -17,7 +17,7 @@
 namespace conclave::daemon {
 namespace {
 
-// A time as Go writes it: version, seconds since the year 1, nanoseconds, minutes east of UTC.
+// Go's binary time format: version, seconds since the year 1, nanoseconds, minutes east of UTC.
 constexpr std::uint8_t go_time_version = 1;
 constexpr std::size_t go_time_bytes = 15;
 constexpr std::int64_t year_1_to_1970 = 62'135'596'800;
@@ -27,7 +27,7 @@ Nanos read_go_time(std::string_view bytes) {
   reader.u8();
   const auto seconds = static_cast<std::int64_t>(reader.u64_be()) - year_1_to_1970;
   const std::uint32_t nanoseconds = reader.u32_be();
-  // Go's zero time is before all others.
+  // Go's zero time is before 1970.
   if (!reader.ok() || seconds < 0) return {};
   return std::chrono::seconds(seconds) + Nanos(nanoseconds);
 }
@@ -58,8 +58,8 @@ Result<api::AclObject> decode_object(std::string_view value) {
   return object;
 }
 
-/// A token of the kind before Consul 1.4 comes without an AccessorID, and `description` names it.
-/// A Type alone does not tell: Consul gives its first token one, beside its policy.
+/// A legacy token (before Consul 1.4) is returned without an AccessorID; `description` names it.
+/// Type alone does not identify one: Consul sets it on its first token, which also has a policy.
 Result<api::AclObject> read_token(std::string_view value, Seal& seal) {
   CONCLAVE_TRY_ASSIGN(ConsulToken token, decode<ConsulToken>(value));
   const bool has_links = !token.policies.empty() || !token.roles.empty() ||
@@ -85,7 +85,7 @@ Result<api::AclObject> read_token(std::string_view value, Seal& seal) {
                        .templated_policies = std::move(token.templated_policies)};
 }
 
-/// What lets us ask other servers.
+/// Auth method settings that hold credentials for other servers.
 constexpr std::array<std::string_view, 2> secret_settings = {"ServiceAccountJWT",
                                                              "OIDCClientSecret"};
 constexpr std::string_view hidden = "<hidden>";
@@ -130,19 +130,19 @@ Result<api::AclObject> read_access_record(ConsulType type, std::string_view valu
     case ConsulType::acl_auth_method:
       return read_auth_method(value, seal);
     default:
-      return refuse("it is no part of access control");
+      return refuse("it is not an ACL record");
   }
 }
 
 Result<std::string> seal_config(std::string_view config, Seal& seal) {
   CONCLAVE_TRY_ASSIGN(api::JsonValue json, api::parse_json(config));
-  auto* members = json.if_object();
-  if (members == nullptr) return std::string(config);
-  for (auto& [name, value] : *members) {
+  auto* fields = json.if_object();
+  if (fields == nullptr) return std::string(config);
+  for (auto& [name, value] : *fields) {
     const auto is_name = [&](std::string_view known) { return equal_ignoring_case(known, name); };
     const std::string* secret = value.if_string();
     if (secret == nullptr || std::ranges::none_of(secret_settings, is_name)) continue;
-    if (*secret == hidden) return refuse(name + " is hidden: write the secret itself");
+    if (*secret == hidden) return refuse(name + " is hidden: provide the actual secret");
     CONCLAVE_TRY_ASSIGN(std::string sealed, seal.close_text(*secret));
     value = api::JsonValue(std::move(sealed));
   }
@@ -151,9 +151,9 @@ Result<std::string> seal_config(std::string_view config, Seal& seal) {
 
 std::string reveal_config(const std::string& config, const Seal* seal) {
   auto json = api::parse_json(config);
-  auto* members = json ? json->if_object() : nullptr;
-  if (members == nullptr) return config;
-  for (auto& [name, value] : *members) {
+  auto* fields = json ? json->if_object() : nullptr;
+  if (fields == nullptr) return config;
+  for (auto& [name, value] : *fields) {
     const auto is_name = [&](std::string_view known) { return equal_ignoring_case(known, name); };
     const std::string* text = value.if_string();
     if (text == nullptr || std::ranges::none_of(secret_settings, is_name)) continue;
@@ -164,7 +164,7 @@ std::string reveal_config(const std::string& config, const Seal* seal) {
 }
 
 void arrange_access(std::vector<api::AclObject>& objects) {
-  // Policies, roles, auth methods, binding rules, tokens, by their places in AclObject.
+  // Order: policies, roles, auth methods, binding rules, tokens (as AclObject variant indexes).
   std::vector<api::AclObject> arranged;
   for (const std::size_t kind : {1u, 2u, 4u, 3u, 0u}) {
     for (api::AclObject& object : objects) {
@@ -214,9 +214,9 @@ void write_access_record(std::string& out, const ReadRows&, const api::AclBindin
 void write_access_record(std::string& out, const ReadRows&, const api::AclAuthMethod& method) {
   std::string others;
   api::write_msgpack(others, method);
-  constexpr std::size_t members = 9;  // Few enough for a head of one byte.
+  constexpr std::size_t fields = 9;  // Few enough for a one-byte map header.
   append_u8(out, static_cast<std::uint8_t>(ConsulType::acl_auth_method));
-  api::append_msgpack_map(out, members);
+  api::append_msgpack_map(out, fields);
   api::append_msgpack(out, std::string_view("Config"));
   api::write_msgpack_json(out, api::parse_json(method.config).value_or(api::JsonValue()));
   out.append(others, 1);

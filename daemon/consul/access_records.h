@@ -1,6 +1,6 @@
 #pragma once
 
-/// What access control consists of, as Consul's snapshots have it and as the state here does.
+/// Converts ACL objects between Consul's snapshot records and this state's format.
 
 #include <string>
 #include <string_view>
@@ -14,26 +14,26 @@
 
 namespace conclave::daemon {
 
-/// The object in a record of one of these types, without a ModifyIndex: nobody has seen it here.
-/// Errors `bad_request`, as for all records.
+/// Decodes an ACL record. The object has no ModifyIndex, because it is new to this cluster. Fails
+/// with `bad_request`, like all record decoding.
 Result<api::AclObject> read_access_record(ConsulType type, std::string_view value, Seal& seal);
 
-/// The Config of an auth method with its secrets sealed, as it is stored. Errors if one is hidden.
+/// Seals the secrets in an auth method's Config for storage. Fails if a secret is `<hidden>`.
 Result<std::string> seal_config(std::string_view config, Seal& seal);
-/// With `<hidden>` for those that no key here opens; nullptr: for all.
+/// Unseals the secrets in a Config. A secret becomes `<hidden>` if no key opens it or `seal` is
+/// nullptr.
 std::string reveal_config(const std::string& config, const Seal* seal);
 
-/// Puts objects in an order in which each finds what it refers to, and drops what does not fit
-/// together: links that lead nowhere, which Consul forgets late, and tokens of access control
-/// before Consul 1.4, which grant nothing since 1.11.
+/// Sorts objects so that each comes after those it refers to. Drops dangling links, which Consul
+/// cleans up lazily, and legacy tokens (before Consul 1.4), which grant nothing since 1.11.
 void arrange_access(std::vector<api::AclObject>& objects);
 
-// The records, the byte for their type included. `rows`: for the names in links.
+// Each appends one record, including its type byte. `rows` supplies the names in links.
 void write_access_record(std::string& out, const ReadRows& rows, api::AclRole role);
 void write_access_record(std::string& out, const ReadRows& rows, const api::AclPolicy& policy);
 void write_access_record(std::string& out, const ReadRows& rows, const api::AclBindingRule& rule);
 void write_access_record(std::string& out, const ReadRows& rows, const api::AclAuthMethod& method);
-/// False, and nothing is written: its secret cannot be opened here, and Consul needs it.
+/// Returns false and writes nothing if the token's secret, which Consul needs, cannot be unsealed.
 bool write_access_record(std::string& out, const ReadRows& rows, api::AclToken token,
                          const Seal& seal);
 

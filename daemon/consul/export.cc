@@ -42,11 +42,11 @@ ConsulRegistration registration_of(const api::Node& node) {
   return registration;
 }
 
-/// Kept records come in these places, whatever else there is at the end.
-constexpr std::array<std::uint8_t, 2> kept_before_nodes = {32, 33};
-constexpr std::array<std::uint8_t, 1> kept_after_nodes = {0};
-constexpr std::array<std::uint8_t, 6> kept_after_sessions = {4, 17, 19, 23, 25, 27};
-constexpr std::array<std::uint8_t, 8> kept_after_autopilot = {11, 12, 13, 14, 15, 22, 30, 31};
+/// Where records preserved by an import go in the output. All other types go at the end.
+constexpr std::array<std::uint8_t, 2> preserved_before_nodes = {32, 33};
+constexpr std::array<std::uint8_t, 1> preserved_after_nodes = {0};
+constexpr std::array<std::uint8_t, 6> preserved_after_sessions = {4, 17, 19, 23, 25, 27};
+constexpr std::array<std::uint8_t, 8> preserved_after_autopilot = {11, 12, 13, 14, 15, 22, 30, 31};
 
 }  // namespace
 
@@ -72,21 +72,21 @@ ConsulExport::ConsulExport(std::string path, Descriptor file, GenerationStore::F
 std::vector<ConsulExport::Section> ConsulExport::sections() {
   std::vector<Section> all;
   std::set<std::uint8_t> placed = {static_cast<std::uint8_t>(ConsulType::index)};
-  const auto kept = [&](const auto& types) {
+  const auto add_preserved = [&](const auto& types) {
     for (const std::uint8_t type : types) {
-      all.push_back({consul_records_key(type), &ConsulExport::write_kept});
+      all.push_back({consul_records_key(type), &ConsulExport::write_preserved});
       placed.insert(type);
     }
   };
   const auto table = [&](Table which, void (ConsulExport::*write)(std::string_view)) {
     all.push_back({table_key(which), write});
   };
-  kept(kept_before_nodes);
+  add_preserved(preserved_before_nodes);
   table(Table::nodes, &ConsulExport::write_node);
-  kept(kept_after_nodes);
+  add_preserved(preserved_after_nodes);
   table(Table::coordinates, &ConsulExport::write_coordinate);
   table(Table::sessions, &ConsulExport::write_record<api::Session, ConsulType::session>);
-  kept(kept_after_sessions);
+  add_preserved(preserved_after_sessions);
   table(Table::acl_tokens, &ConsulExport::write_token);
   table(Table::acl_policies, &ConsulExport::write_access<api::AclPolicy>);
   table(Table::acl_roles, &ConsulExport::write_access<api::AclRole>);
@@ -96,11 +96,11 @@ std::vector<ConsulExport::Section> ConsulExport::sections() {
   table(Table::tombstones, &ConsulExport::write_tombstone);
   table(Table::queries, &ConsulExport::write_query);
   table(Table::autopilot, &ConsulExport::write_record<api::AutopilotConfig, ConsulType::autopilot>);
-  kept(kept_after_autopilot);
+  add_preserved(preserved_after_autopilot);
   all.push_back({{}, nullptr});  // Indexes.
   for (unsigned type = 0; type < 256; ++type) {
     const auto byte = static_cast<std::uint8_t>(type);
-    if (!placed.contains(byte)) kept(std::array{byte});
+    if (!placed.contains(byte)) add_preserved(std::array{byte});
   }
   return all;
 }
@@ -130,7 +130,7 @@ Result<bool> ConsulExport::step() {
   return done;
 }
 
-/// False when the piece is full before the section's end.
+/// Returns false if the output buffer fills up before the end of the section.
 bool ConsulExport::write_rows(const Section& section) {
   bool full = false;
   const std::string from = last_key_.empty() ? section.prefix : last_key_;
@@ -186,7 +186,7 @@ void ConsulExport::write_tombstone(std::string_view row) {
   put(ConsulType::tombstone, api::KvEntry{.key = stone.key, .modify_index = stone.revision});
 }
 
-void ConsulExport::write_kept(std::string_view row) {
+void ConsulExport::write_preserved(std::string_view row) {
   const auto record = decode_row<ConsulRecordRow>(row);
   append_u8(out_, static_cast<std::uint8_t>(record.type));
   out_ += record.value;
@@ -198,7 +198,7 @@ void ConsulExport::write_token(std::string_view row) {
   if (!written) ++tokens_left_out_;
 }
 
-/// With a token that cannot be opened here it finds nothing.
+/// If its token cannot be unsealed here, the exported query finds nothing.
 void ConsulExport::write_query(std::string_view row) {
   auto query = decode_row<api::PreparedQuery>(row);
   if (is_token_reference(query.token)) {
@@ -221,7 +221,7 @@ void ConsulExport::write_access(std::string_view row) {
   write_access_record(out_, rows(), decode_row<T>(row));
 }
 
-/// In the order of their names.
+/// Writes the index records, sorted by name.
 void ConsulExport::write_indexes() {
   const Meta meta = read_meta(rows());
   std::map<std::string, std::uint64_t> indexes = {

@@ -1,11 +1,11 @@
 #pragma once
 
-/// Writes a state as the one in a Consul snapshot (state.bin), a piece at a time: the records and
-/// their order as Consul 1.12 has them, those that an import kept in their places. Blocking; one
+/// Exports the state in Consul's snapshot format (state.bin), one chunk at a time. Records and
+/// their order follow Consul 1.12, including the records that an import preserved. Blocking; one
 /// thread at a time.
 ///
-/// What Consul has no place for is left out: fences, lock-delays, kept requests, user events,
-/// changes, members.
+/// Data that Consul cannot represent is left out: fences, lock-delays, stored request outcomes,
+/// user events, changes and members.
 
 #include <cstdint>
 #include <map>
@@ -26,21 +26,21 @@ namespace conclave::daemon {
 
 class ConsulExport {
  public:
-  /// Begins `path`. `seal`: for the secrets of tokens; nullptr: there is no access control here.
+  /// Creates the file `path`. `seal` opens token secrets; nullptr if access control is off.
   static Result<std::unique_ptr<ConsulExport>> begin(std::string path,
                                                      GenerationStore::Frozen state,
                                                      std::shared_ptr<const Seal> seal = nullptr);
-  /// About a MiB more; true when that was all. The file needs to survive no crash.
+  /// Writes about one more MiB; returns true when finished. The file need not survive a crash.
   Result<bool> step();
 
   std::uint64_t size() const { return size_; }
   /// No object has a larger index.
   std::uint64_t last_index() const { return last_index_; }
-  /// Left out, because their secrets cannot be opened here.
+  /// Number of tokens left out because their secrets cannot be unsealed here.
   std::uint64_t tokens_left_out() const { return tokens_left_out_; }
 
  private:
-  /// Rows below a prefix, each of which becomes a record, or more.
+  /// The rows below a prefix. Each row becomes one or more records.
   struct Section {
     std::string prefix;
     void (ConsulExport::*write)(std::string_view row);
@@ -59,7 +59,7 @@ class ConsulExport {
   void write_node(std::string_view row);
   void write_coordinate(std::string_view row);
   void write_tombstone(std::string_view row);
-  void write_kept(std::string_view row);
+  void write_preserved(std::string_view row);
   void write_token(std::string_view row);
   void write_query(std::string_view row);
   void write_auth_method(std::string_view row);
@@ -74,7 +74,7 @@ class ConsulExport {
   const std::uint64_t last_index_;
   std::vector<Section> sections_;
   std::size_t section_ = 0;
-  std::string last_key_;                         ///< Rows of the section up to there are written.
+  std::string last_key_;                         ///< Last row of the section that was written.
   std::set<std::string, std::less<>> services_;  ///< Names, lower-case.
   std::string out_;
   std::uint64_t size_ = 0;

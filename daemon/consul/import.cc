@@ -31,12 +31,12 @@
 namespace conclave::daemon {
 namespace {
 
-/// What an element of a set takes besides its text, about.
+/// Approximate memory overhead of a set element, on top of its text.
 constexpr std::uint64_t name_overhead = 64;
-/// When access control was bootstrapped; the other indexes of its tables are anew.
+/// The index of the ACL bootstrap. The other ACL table indexes are recomputed.
 constexpr std::string_view bootstrap_index = "acl-token-bootstrap";
 
-/// What the holder of a lock gets; a restore makes a real one of it.
+/// Placeholder fence for a lock holder; the restore replaces it with a real one.
 constexpr std::uint64_t any_fence = 1;
 
 template <class T>
@@ -47,7 +47,7 @@ Result<T> decode(const ConsulRecord& record) {
   return value;
 }
 
-/// Consul keeps what clients send under the old name beside NodeChecks.
+/// Consul stores checks that clients send under the legacy field name separately from NodeChecks.
 struct SessionChecks {
   std::vector<std::string> checks;
   static constexpr auto fields() {
@@ -145,7 +145,7 @@ Result<void> ConsulImport::take_registration(const ConsulRecord& record) {
     unused_["Register of a peer"] += 1;
     return keep(record);
   }
-  if (registration.node.empty()) return refuse("it names no node");
+  if (registration.node.empty()) return refuse("it has no node name");
   if (!equal_ignoring_case(registration.node, node_)) {
     CONCLAVE_TRY(end_node());
     node_ = registration.node;
@@ -176,7 +176,7 @@ Result<void> ConsulImport::take_registration(const ConsulRecord& record) {
 Result<void> ConsulImport::take_kv(const ConsulRecord& record) {
   CONCLAVE_TRY_ASSIGN(auto entry, decode<api::KvEntry>(record));
   if (entry.key.empty() || entry.key.size() > kv_key_bytes_max) {
-    return refuse(fmt::format("a key has 1 to {} bytes", kv_key_bytes_max));
+    return refuse(fmt::format("a key must be 1 to {} bytes long", kv_key_bytes_max));
   }
   if (!sessions_.contains(entry.session)) entry.session.clear();
   if (!entry.session.empty()) {
@@ -256,7 +256,7 @@ Result<void> ConsulImport::write_access() {
         std::visit([](const auto& one) { return one.create_index; }, object);
     CONCLAVE_TRY(write(rows, revision, [&](Step& step) {
       return put_acl(step, object) ? std::string()
-                                   : std::string("two objects of access control have one name");
+                                   : std::string("two ACL objects have the same name");
     }));
   }
   access_.clear();
@@ -280,7 +280,8 @@ Result<void> ConsulImport::write(MemoryRows& rows, std::uint64_t revision,
   return error.empty() ? Result<void>{} : refuse(std::move(error));
 }
 
-/// Rows that stand for more than one record wait for the end; changes are not for snapshots.
+/// Moves rows to the sorter. Service index rows, which several records share, are written at the
+/// end. Change rows do not belong in snapshots.
 Result<void> ConsulImport::hand_over(const MemoryRows& rows) {
   Result<void> result;
   rows.scan({}, [&](std::string_view key, std::string_view row) {
@@ -310,7 +311,7 @@ Result<void> ConsulImport::remember(Names& names, std::string_view name) {
 Result<void> ConsulImport::account_for(std::uint64_t bytes) {
   names_bytes_ += bytes;
   if (names_bytes_ <= limits_.names_bytes_max) return {};
-  return refuse("there are too many sessions, names of services and tokens in it");
+  return refuse("the snapshot has too many sessions, service names and tokens");
 }
 
 Result<void> ConsulImport::begin_snapshot() {
@@ -339,7 +340,7 @@ Result<bool> ConsulImport::step() {
   for (;;) {
     CONCLAVE_TRY_ASSIGN(const bool more, rows_->next());
     if (!more) {
-      rows_.reset();  // And the disk space that they took.
+      rows_.reset();  // Also frees the sorter's disk space.
       CONCLAVE_TRY(output_->finish());
       return true;
     }

@@ -1,11 +1,12 @@
 #pragma once
 
-/// Makes a snapshot of ours out of a Consul's, while that arrives: what a restore then puts in
-/// place like any other. Blocking; one thread at a time.
+/// Converts a Consul snapshot to a Conclave snapshot as it streams in; the result is then restored
+/// like any other. Blocking; one thread at a time.
 ///
-/// The state's own functions write the catalog, so that every index is as if a client had
-/// registered it. What this version has no use for is kept (daemon/tables/consul_records.h), and
-/// without access control also what that consists of; tombstones and half-sent writes are not.
+/// The state machine's own functions write the catalog, so every index is the same as after a
+/// client's registration. Records that this version does not use are preserved
+/// (daemon/tables/consul_records.h), including ACL records while access control is off. Tombstones
+/// and partial chunked writes are dropped.
 
 #include <cstdint>
 #include <map>
@@ -26,34 +27,34 @@
 
 namespace conclave::daemon {
 
-/// Of what is held in memory, so that no state takes more, however large or hostile it is.
+/// Limits on the import's memory use, however large or hostile the snapshot is.
 struct ConsulImportLimits {
   std::uint64_t node_bytes_max = 256 << 20;  ///< Records of one node.
-  /// Ids of sessions, names of services, and what access control consists of.
+  /// Total size of session ids, service names and ACL objects.
   std::uint64_t names_bytes_max = 256 << 20;
 };
 
 class ConsulImport {
  public:
-  /// Everything is written at `path`: first what has to be sorted, then the snapshot.
-  /// `seal`: for the secrets of tokens; nullptr: there is no access control here.
+  /// `path` is used first for sorting and then for the snapshot. `seal` encrypts token secrets;
+  /// nullptr if access control is off.
   explicit ConsulImport(std::string path, ConsulImportLimits limits = {},
                         std::shared_ptr<Seal> seal = nullptr);
   ConsulImport(const ConsulImport&) = delete;
   ConsulImport& operator=(const ConsulImport&) = delete;
 
-  /// The next bytes of the state. Errors `bad_request` name the record.
+  /// Consumes the next bytes of the state. A `bad_request` error names the faulty record.
   Result<void> feed(std::string_view bytes) { return records_.feed(bytes); }
-  /// After the last of them, and once the archive was found whole.
+  /// Call after the last feed(), once the archive has been verified.
   Result<void> begin_snapshot();
-  /// About a MiB more of it; true when the file is whole and durable.
+  /// Writes about one more MiB; returns true when the file is complete and durable.
   Result<bool> step();
 
-  const std::string& id() const { return output_->id(); }  ///< After the last step.
+  const std::string& id() const { return output_->id(); }  ///< Valid after the last step().
   std::uint64_t size() const { return output_->size(); }
-  /// How many records there are that nothing here uses, by Consul's name of their type.
+  /// Number of records that this version does not use, by Consul's type name.
   const std::map<std::string, std::uint64_t>& unused() const { return unused_; }
-  /// Tokens with rules of their own, as before Consul 1.4.
+  /// Legacy tokens with inline rules (before Consul 1.4), which were dropped.
   const std::vector<std::string>& dropped_tokens() const { return dropped_tokens_; }
 
  private:
@@ -69,7 +70,7 @@ class ConsulImport {
   Result<void> write_access();
   Result<void> keep(const ConsulRecord& record);
 
-  /// Runs `change` as a command of that revision would; it returns why not, or "".
+  /// Runs `change` like a command at that revision. `change` returns an error text, or "".
   Result<void> write(MemoryRows& rows, std::uint64_t revision,
                      FunctionRef<std::string(Step&)> change);
   Result<void> hand_over(const MemoryRows& rows);
@@ -84,12 +85,13 @@ class ConsulImport {
   ConsulRecordStream records_;
   RowSorter sorter_;
   Meta meta_;
-  std::string node_;                    ///< Whose records arrive.
-  MemoryRows node_rows_;                ///< What they have become.
-  std::uint64_t node_bytes_ = 0;        ///< Of them, as they arrived.
-  Names sessions_;                      ///< Ids.
-  Names service_keys_;                  ///< Of index rows, one for each name.
-  std::vector<api::AclObject> access_;  ///< In any order: tokens come before what they link to.
+  std::string node_;              ///< The node whose records are being read.
+  MemoryRows node_rows_;          ///< The rows built from that node's records.
+  std::uint64_t node_bytes_ = 0;  ///< Input size of that node's records.
+  Names sessions_;                ///< Session ids.
+  Names service_keys_;            ///< Index row keys, one per service name.
+  /// Unordered: tokens arrive before the objects they link to.
+  std::vector<api::AclObject> access_;
   std::uint64_t names_bytes_ = 0;
   std::map<std::string, std::uint64_t> unused_;
   std::vector<std::string> dropped_tokens_;
@@ -97,7 +99,7 @@ class ConsulImport {
   std::unique_ptr<SnapshotOutput> output_;
 };
 
-/// Indexes that our own state has; the others in a snapshot are kept.
+/// Whether the state maintains this index itself. Other indexes in a snapshot are preserved.
 bool is_own_consul_index(std::string_view key);
 
 }  // namespace conclave::daemon

@@ -1,9 +1,8 @@
 #pragma once
 
-/// The records of Consul's snapshots as tables: the names and their order are those of Consul 1.12,
-/// which sorts them. Constants are what we have no use for; they are written as Consul writes them
-/// for whoever does not use them either, and passed over on reading. Members of later versions are
-/// left out when empty.
+/// Field tables for the records in Consul's snapshots. Names and order (sorted) follow Consul 1.12.
+/// Unused fields are constants: they are written with Consul's default values and skipped on
+/// reading. Fields from later versions are omitted when empty.
 
 #include <cstdint>
 #include <optional>
@@ -21,7 +20,7 @@
 
 namespace conclave::daemon {
 
-/// The first value of a state.
+/// The first value in state.bin.
 struct ConsulHeader {
   std::uint64_t last_index = 0;
   static constexpr auto fields() {
@@ -39,7 +38,7 @@ struct ConsulRegistration {
   std::uint64_t modify_index = 0;
   std::string node;
   api::StringMap node_meta;
-  std::string peer_name;  ///< Not empty: what another cluster shares with this one.
+  std::string peer_name;  ///< Not empty if the record was imported from a peered cluster.
   std::optional<api::NodeService> service;
   api::StringMap tagged_addresses;
 
@@ -80,7 +79,7 @@ struct ConsulToken {
   std::string accessor_id;
   std::string auth_method;
   std::uint64_t create_index = 0;
-  api::Bytes create_time;  ///< As Go writes a time.
+  api::Bytes create_time;  ///< In Go's binary time format.
   std::string description;
   api::Bytes expiration_time;
   api::Bytes hash;
@@ -92,7 +91,7 @@ struct ConsulToken {
   std::string secret_id;
   std::vector<api::AclServiceIdentity> service_identities;
   std::vector<api::AclTemplatedPolicy> templated_policies;
-  std::string type;  ///< Not empty: of access control before Consul 1.4.
+  std::string type;  ///< Not empty for a legacy token (before Consul 1.4).
 
   static constexpr auto fields() {
     using api::Constant;
@@ -400,7 +399,7 @@ struct MsgpackTable<AclBindingRule> {
   }
 };
 
-/// Its Config, which is any map, is written and read beside (access_records.cc).
+/// The auth method's Config is a free-form map, so access_records.cc reads and writes it.
 template <>
 struct MsgpackTable<AclAuthMethod> {
   static constexpr auto fields() {

@@ -11,13 +11,13 @@
 namespace conclave::daemon {
 namespace {
 
-/// Values of Consul's keys have 512 KiB unless somebody allowed more. One record has to fit into a
-/// block of our own snapshots.
+/// Consul limits KV values to 512 KiB by default. One record must fit into a block of a Conclave
+/// snapshot.
 constexpr std::size_t value_bytes_max = 8 << 20;
-/// Revisions are exact in JSON's doubles, with room for many restores.
+/// Keeps revisions exact as JSON doubles, with room for many restores.
 constexpr std::uint64_t last_index_max = 1ull << 52;
 
-/// By number; "" = not used in snapshots.
+/// Record type names, indexed by type number; "" = not used in snapshots.
 constexpr std::array<std::string_view, 44> names = {"Register",
                                                     "Deregister",
                                                     "KVS",
@@ -137,7 +137,7 @@ Result<void> ConsulRecordStream::hand_over(std::string_view value) {
 }
 
 Result<void> ConsulRecordStream::finish() const {
-  if (!saw_header_ || in_value_) return refused("the state ends within it");
+  if (!saw_header_ || in_value_) return refused("it is truncated");
   return {};
 }
 

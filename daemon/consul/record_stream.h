@@ -1,7 +1,7 @@
 #pragma once
 
-/// The state in a Consul snapshot (state.bin): a header, then records, each a byte that says what
-/// it is and one MessagePack value. Taken apart as it arrives, one record in memory at a time.
+/// Streaming parser for the state in a Consul snapshot (state.bin): a header, then records, each a
+/// type byte and one MessagePack value. Only one record is in memory at a time.
 
 #include <cstdint>
 #include <functional>
@@ -13,8 +13,8 @@
 
 namespace conclave::daemon {
 
-/// The first byte of a record, under Consul's names and numbers. Those without a name here are kept
-/// as they are, like most of the others (import.h).
+/// The type byte of a record, with Consul's names and numbers. Records of types not listed here are
+/// preserved unchanged (import.h).
 enum class ConsulType : std::uint8_t {
   registration = 0,
   kv = 2,
@@ -32,13 +32,13 @@ enum class ConsulType : std::uint8_t {
   chunking = 29,
 };
 
-/// As `consul snapshot inspect` calls it.
+/// The type's name as `consul snapshot inspect` prints it.
 std::string consul_type_name(ConsulType type);
-/// True for what access control consists of.
+/// Whether records of this type hold ACL objects.
 bool is_access_control(ConsulType type);
 
 struct ConsulRecord {
-  std::uint64_t number = 0;  ///< From 1.
+  std::uint64_t number = 0;  ///< Counts from 1.
   ConsulType type{};
   std::string_view value;  ///< MessagePack.
 };
@@ -54,9 +54,10 @@ class ConsulRecordStream {
 
   explicit ConsulRecordStream(Take take) : take_(std::move(take)) {}
 
-  /// Errors `bad_request` name the record; so do those of `take`. After one it takes nothing more.
+  /// A `bad_request` error, including one from `take`, names the record. Do not feed after an
+  /// error.
   Result<void> feed(std::string_view bytes);
-  /// After the last bytes: the state ends with a whole record.
+  /// Call after the last feed(). Fails if the input ends inside a record.
   Result<void> finish() const;
   /// Largest index in the state; known before the first record.
   std::uint64_t last_index() const { return last_index_; }
@@ -69,8 +70,8 @@ class ConsulRecordStream {
 
   const Take take_;
   api::MsgpackScanner scanner_;
-  bool in_value_ = true;  ///< False: a type comes next.
-  std::string value_;     ///< What has arrived of a value that came in pieces.
+  bool in_value_ = true;  ///< False if the next byte is a record type.
+  std::string value_;     ///< Buffers a value that spans several feed() calls.
   ConsulType type_{};
   bool saw_header_ = false;
   std::uint64_t last_index_ = 0;

@@ -10,9 +10,9 @@
 namespace conclave::daemon {
 namespace {
 
-/// A proposal that failed is made again after this.
+/// Delay before a failed proposal is retried.
 constexpr Nanos overdue_retry_after = std::chrono::seconds(1);
-constexpr std::uint64_t look_again_ms = 60'000;
+constexpr std::uint64_t recheck_interval_ms = 60'000;
 
 }  // namespace
 
@@ -49,13 +49,14 @@ Task<void> DeadlineTimer::keep_time() {
     const std::uint64_t now_ms = replica_.cluster_time_ms();
     if (leading_ && due_ms_ <= now_ms) due_ms_ = next_deadline_().value_or(never);
     if (!leading_ || due_ms_ > now_ms) {
-      const std::uint64_t left_ms = leading_ ? due_ms_ - now_ms : look_again_ms;
-      co_await changed_.wait_for(std::chrono::milliseconds(std::min(left_ms, look_again_ms)));
+      const std::uint64_t left_ms = leading_ ? due_ms_ - now_ms : recheck_interval_ms;
+      co_await changed_.wait_for(std::chrono::milliseconds(std::min(left_ms, recheck_interval_ms)));
       continue;
     }
     const auto outcome = co_await replica_.propose_as_leader(Command{.body = EndOverdue{}});
     if (outcome) continue;
-    log_warn("leases", "What is overdue could not be ended yet: {}", outcome.error().message);
+    log_warn("leases", "Failed to expire overdue locks, tasks and keys, will retry: {}",
+             outcome.error().message);
     co_await sleep_for(main_, overdue_retry_after);
   }
 }

@@ -1,9 +1,9 @@
 #pragma once
 
-/// Ends what has a deadline (daemon/state/overdue.h): stakes in locks, leases and delays of tasks,
-/// keys with a time of their own. Deadlines are part of the state, in cluster time, so a new leader
-/// goes on where the last one was. The leader waits for the earliest and proposes EndOverdue, which
-/// apply() judges by the time of its log entry. Main thread.
+/// Handles deadlines (daemon/state/overdue.h): lock holds, task leases and delays, and keys with a
+/// TTL. Deadlines are stored in the state, in cluster time, so a new leader continues where the
+/// previous one stopped. The leader waits for the earliest deadline and proposes EndOverdue, which
+/// apply() evaluates at the time of its log entry. Main thread.
 
 #include <cstdint>
 #include <functional>
@@ -18,14 +18,15 @@ namespace conclave::daemon {
 
 class DeadlineTimer {
  public:
-  /// Registers with the replica, so before its start(). `next_deadline` reads the earliest one
-  /// off this server's state (daemon/tables/deadlines.h). All references outlive this object.
+  /// Registers with the replica, so construct it before the replica starts. `next_deadline` reads
+  /// the earliest deadline from this server's state (daemon/tables/deadlines.h). All references
+  /// must outlive this object.
   DeadlineTimer(Loop& main, Replica& replica,
                 std::function<std::optional<std::uint64_t>()> next_deadline);
 
   void start();
   void stop();
-  /// One look at the clock; what the timer does, public for tests.
+  /// Wakes the timer so that it checks the clock. Public for tests.
   void look() { changed_.notify_all(); }
 
  private:
@@ -39,7 +40,7 @@ class DeadlineTimer {
   Replica& replica_;
   std::function<std::optional<std::uint64_t>()> next_deadline_;
   Condition changed_;
-  /// Nothing is due earlier. It may have been renewed since.
+  /// Lower bound of the next deadline, which may have been extended since.
   std::uint64_t due_ms_ = never;
   bool leading_ = false;
   bool stopped_ = false;

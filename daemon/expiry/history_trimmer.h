@@ -1,6 +1,6 @@
 #pragma once
 
-/// Trims the history when no write does: changes that have become too old, and the oldest ones
+/// Trims the history in the background: changes that exceed the age limit, and the oldest changes
 /// while the state is near its quota (daemon/state/trimming.h). Main thread; only the leader acts.
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace conclave::daemon {
 
-/// Runs as long as the loop. All pointers outlive it. `quota_bytes`: 0 = none.
+/// Runs until the loop stops, and all pointers must outlive it. `quota_bytes`: 0 = no quota.
 Task<void> keep_history_trimmed(Loop* main, const Clock* clock, Replica* replica,
                                 const Store* store, Reader* reader, std::uint64_t quota_bytes);
 

@@ -16,7 +16,7 @@ Result<RenewAnswers> read_answers(const Result<std::string>& reply, std::size_t 
   if (!reply) return std::unexpected(reply.error());
   Result<RenewAnswers> answers = api::decode_record<RenewAnswers>(*reply);
   if (answers && answers->answers.size() == expected) return answers;
-  return fail(ErrorCode::failed, "the leader's answer about sessions cannot be read");
+  return fail(ErrorCode::failed, "cannot decode the leader's response to session renewals");
 }
 
 }  // namespace
@@ -24,14 +24,14 @@ Result<RenewAnswers> read_answers(const Result<std::string>& reply, std::size_t 
 LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics)
     : main_(main),
       calls_(metrics.counter("conclave.leases.renew_calls",
-                             "Calls that passed session renewals on to the leader")),
+                             "RPCs that forwarded session renewals to the leader")),
       sessions_(metrics.counter("conclave.leases.forwarded",
-                                "Session renewals passed on to the leader")) {}
+                                "Session renewals forwarded to the leader")) {}
 
 Task<Result<bool>> LeaderRenewals::renew(std::string address, std::string session_id,
                                          Nanos timeout) {
   if (waiting_ >= waiting_max) {
-    co_return fail(ErrorCode::too_many, "too many renewals wait for the leader; try again");
+    co_return fail(ErrorCode::too_many, "too many renewals are waiting for the leader; try again");
   }
   ++waiting_;
   const auto batch = join(address, session_id, timeout);

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Renewals on their way to the leader, from a server that does not lead: what one turn of main
-/// brings together is one call. Main thread.
+/// Renewals on their way to the leader, from a server that does not lead: the renewals of one loop
+/// iteration share one call. Main thread.
 
 #include <cstdint>
 #include <memory>

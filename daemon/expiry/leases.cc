@@ -142,7 +142,7 @@ Task<void> Leases::expire(std::string session_id, std::uint64_t leadership) {
       outcomes_.notify_all();
       co_return;
     }
-    log_warn("leases", "Session {} has expired and could not be ended yet: {}", session_id,
+    log_warn("leases", "Session {} has expired but could not be invalidated yet: {}", session_id,
              outcome.error().message);
     co_await sleep_for(main_, retry_after);
   }
@@ -242,7 +242,7 @@ void Leases::connect(api::Rpc& rpc, api::RpcHandlers& handlers) {
 Task<Result<std::string>> Leases::answer_renewals(std::string body) {
   const auto call = api::decode_record<RenewCall>(body);
   if (!call || call->sessions.empty() || (call->hold && call->sessions.size() != 1)) {
-    co_return fail(ErrorCode::bad_request, "the call names no sessions");
+    co_return fail(ErrorCode::bad_request, "the request contains no sessions");
   }
   RenewAnswers answers;
   if (call->hold) {

@@ -5,7 +5,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Room for the numbers of one leadership.
+/// Each term gets a range of 2^40 sequence numbers.
 constexpr unsigned term_shift = 40;
 
 }  // namespace

@@ -1,12 +1,12 @@
 #pragma once
 
-/// One order for all that an agent says about its node, kept by the leader: what comes after a
-/// later word of the same agent, because it lay in a server that stood still, is refused before it
-/// gets into the log. So nothing of this is in log or state, and every version applies the same.
+/// Orders each agent's writes about its node, on the leader. A write that arrives after a later one
+/// from the same agent, because it was stuck in a stalled server, is rejected before it reaches the
+/// log. The ordering is in neither log nor state, so every version applies the same entries.
 ///
-/// An agent numbers its writes. A number counts if it is a little above the latest one; an agent
-/// that has none of this leadership yet is refused once and told where to go on. Numbers of
-/// different leaderships are far apart. Main thread.
+/// An agent numbers its writes. A number is accepted if it is slightly above the latest one. An
+/// agent that has no number for this term yet is rejected once, and the reply says where to
+/// continue. The numbers of different terms are far apart. Main thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,20 +23,20 @@ class AgentOrder {
  public:
   /// More writes than an agent can have sent since the last one that arrived.
   static constexpr std::uint64_t window = 1024;
-  /// So many agents are remembered; then all are told anew.
+  /// Maximum number of tracked agents. Beyond it the table is reset, and all agents resynchronise.
   static constexpr std::size_t nodes_max = 100'000;
 
-  /// nullopt: it is in its place, and the latest now. Else the number after which its agent has to
-  /// go on. `term`: of this leadership.
+  /// Returns nullopt if the write is in order, and records it as the latest. Otherwise returns the
+  /// number after which the agent must continue. `term`: the leader's current term.
   std::optional<std::uint64_t> judge(raft::Term term, const AgentWrite& write);
-  /// It has gone: nothing that it said before counts any more.
+  /// Forgets a node that has left, and invalidates its earlier writes.
   void forget(const std::string& node_id);
 
  private:
   std::uint64_t latest_of(const std::string& node_id) const;
 
   raft::Term term_;
-  std::uint64_t floor_ = 0;                                ///< For those that are not in the table.
+  std::uint64_t floor_ = 0;                                ///< Default for agents not in latest_.
   std::unordered_map<std::string, std::uint64_t> latest_;  ///< By node id.
 };
 

@@ -25,19 +25,18 @@ EntryPayload decode_or_die(const raft::Entry& entry) {
                     entry.index.value, entry.term.value, payload.error().message));
   }
   if (payload->feature_level > supported_feature_level) {
-    die("raft",
-        fmt::format("log entry {} needs feature level {} and this version knows {}: install "
-                    "the version that the other servers run",
-                    entry.index.value, payload->feature_level, supported_feature_level));
+    die("raft", fmt::format("log entry {} needs feature level {} but this version supports only "
+                            "{}: install the version that the other servers run",
+                            entry.index.value, payload->feature_level, supported_feature_level));
   }
   return std::move(*payload);
 }
 
-/// Followers learn at once of a commit that changes so much: beside the work of applying it, one
-/// more message costs them little.
+/// Followers are notified immediately of a commit that changes this many topics: one more message
+/// costs little compared with applying it.
 constexpr std::size_t many_topics = 16;
 
-/// An entry that holds a restore, which is alone in it, is smaller.
+/// Upper bound on the size of a restore entry, which holds no other command.
 constexpr std::size_t restore_entry_bytes_max = 256;
 
 std::optional<EntryPayload> restore_in(const raft::Entry& entry) {
@@ -45,7 +44,7 @@ std::optional<EntryPayload> restore_in(const raft::Entry& entry) {
     return std::nullopt;
   }
   auto payload = api::decode_record<EntryPayload>(entry.payload);
-  // One that cannot be decoded is apply()'s to judge.
+  // apply() handles entries that cannot be decoded.
   if (!payload || payload->commands.size() != 1) return std::nullopt;
   if (!std::holds_alternative<Restore>(payload->commands.front().body)) return std::nullopt;
   return std::move(*payload);
@@ -83,7 +82,7 @@ void Applier::apply(std::span<const raft::Entry> entries) {
   const Nanos ended = context_.clock.boot_now();
   context_.metrics.apply_time.observe(ended - began);
 
-  if (changes->revision != 0) tell(changes);
+  if (changes->revision != 0) notify_listeners(changes);
   for (auto& [of_entry, outcomes] : decided) {
     for (std::size_t i = 0; i < of_entry.size(); ++i) {
       times_.observe(of_entry[i].command, ended - of_entry[i].accepted);
@@ -110,7 +109,7 @@ void Applier::apply_entry(const raft::Entry& entry, Rows& rows, ChangeSet& chang
   }
 }
 
-/// The commands are still here as they were before they were encoded.
+/// Applies an entry that this server proposed; its commands are in memory and need no decoding.
 void Applier::apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
                         std::vector<Decided>& decided) {
   context_.metrics.commit_time.observe(context_.clock.boot_now() - entry.proposed_at);
@@ -124,7 +123,7 @@ void Applier::apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
   context_.metrics.applied_commands.add(outcomes.size());
   const auto hands_over = [&](const Proposal& one) { return hands_lock_over(one.command, rows); };
   if (changes.topics.size() >= many_topics || std::ranges::any_of(entry.proposals, hands_over)) {
-    // Who waits for it may do so at another server.
+    // A client may be waiting for this change on another server.
     context_.main.at_end_of_iteration([&context = context_] {
       if (!context.stopped) context.host->share_commit();
     });
@@ -137,7 +136,7 @@ void Applier::apply_foreign(const raft::Entry& entry, Rows& rows, ChangeSet& cha
   const ApplyTime time{payload.cluster_time_ms, payload.wall_time};
   note_time(time);
   for (const Command& command : payload.commands) {
-    // Whoever proposed it has the outcome; a job it left is continued by the leader.
+    // The proposing server reports the outcome; the leader continues any remaining job.
     (void)apply_command(command, time, rows, changes);
   }
   context_.metrics.applied_commands.add(payload.commands.size());
@@ -166,14 +165,14 @@ std::size_t Applier::may_apply(std::span<const raft::Entry> entries) {
   return entries.size();
 }
 
-/// True once it is done.
+/// Returns true once the restore is complete.
 bool Applier::begin_restore(const raft::Entry& entry, const EntryPayload& payload) {
   if (restored_ == entry.index) return true;
   if (restoring_ == entry.index) return false;
   CONCLAVE_ASSERT_WHY(restoring_ == raft::Index{}, "one restore at a time");
   if (restorer_ == nullptr) {
     die("raft",
-        fmt::format("log entry {} restores a snapshot, and this server has no place for one",
+        fmt::format("log entry {} restores a snapshot, but this server has no snapshot storage",
                     entry.index.value));
   }
   restoring_ = entry.index;
@@ -181,7 +180,7 @@ bool Applier::begin_restore(const raft::Entry& entry, const EntryPayload& payloa
   log_info("server", "restoring the snapshot {} of {} bytes", what.sha256, what.size);
   restorer_->restore(what, {entry.index.value, entry.term.value}, payload.cluster_time_ms,
                      [this, index = entry.index] {
-                       // A snapshot of a later index may have come before it.
+                       // A snapshot with a later index may have been installed meanwhile.
                        if (context_.stopped || restoring_ != index) return;
                        restored_ = std::exchange(restoring_, {});
                        context_.host->apply_rest();
@@ -193,7 +192,7 @@ bool Applier::is_restored(std::span<const raft::Entry> entries) const {
   return entries.size() == 1 && entries.front().index == restored_;
 }
 
-/// The store has applied the entry already; what is left is to tell everybody.
+/// The store has already applied the entry; only callers and listeners remain to be notified.
 void Applier::apply_restored(const raft::Entry& entry) {
   CONCLAVE_ASSERT(context_.applied().value == entry.index.value);
   restored_ = {};
@@ -212,13 +211,13 @@ void Applier::apply_restored(const raft::Entry& entry) {
   if (context_.leading) proposer_.resume_jobs();
 }
 
-void Applier::tell(const std::shared_ptr<const ChangeSet>& changes) {
+void Applier::notify_listeners(const std::shared_ptr<const ChangeSet>& changes) {
   context_.feature_level = changes->feature_level;
   for (const Listener& listener : listeners_) listener(changes);
 }
 
 void Applier::state_replaced() {
-  log_info("raft", "snapshot installed: the state is that of index {}", context_.applied().value);
+  log_info("raft", "snapshot installed at index {}", context_.applied().value);
   restoring_ = restored_ = {};
   const auto changes = std::make_shared<ChangeSet>();
   changes->topics.push_back({TopicKind::restore, ""});
@@ -230,7 +229,7 @@ void Applier::state_replaced() {
     context_.cluster_clock.applied(stored_cluster_time_ms(snapshot.rows()));
   }
   context_.metrics.applied_index.set(static_cast<double>(context_.applied().value));
-  tell(changes);
+  notify_listeners(changes);
   reads_.applied();
   context_.answers.deliver();
 }

@@ -1,10 +1,10 @@
 #pragma once
 
-/// Applies committed entries to the state, all that became committed together in one transaction;
-/// then tells listeners and answers callers, so that whoever reads next sees what it wrote.
+/// Applies committed entries to the state, one transaction per committed batch. Then it notifies
+/// listeners and responds to callers, so that a caller's next read sees its write.
 ///
-/// A restore takes long and must not hold up main: the entry is handed to the restorer first, and
-/// applied once the restored state is in place. Reads of the state before it go on meanwhile. Main
+/// A restore is slow and must not block the main loop: its entry goes to the restorer first, and is
+/// applied once the restored state is in place. Reads of the old state continue meanwhile. Main
 /// thread.
 
 #include <functional>
@@ -35,11 +35,11 @@ class Applier {
   /// How many of these committed entries may be applied now: a restore waits until it is done.
   std::size_t may_apply(std::span<const raft::Entry> entries);
   void apply(std::span<const raft::Entry> entries);
-  /// Another state is in the place of the one that was: whoever waits for a change looks again.
+  /// Called after the whole state was replaced. Wakes all watchers.
   void state_replaced();
 
  private:
-  /// Of one entry: as many of one as of the other.
+  /// The proposals of one entry, with one outcome each.
   struct Decided {
     std::vector<Proposal> proposals;
     std::vector<Outcome> outcomes;
@@ -53,7 +53,7 @@ class Applier {
   Outcome apply_command(const Command& command, const ApplyTime& time, Rows& rows,
                         ChangeSet& changes);
   void note_time(const ApplyTime& time);
-  void tell(const std::shared_ptr<const ChangeSet>& changes);
+  void notify_listeners(const std::shared_ptr<const ChangeSet>& changes);
 
   bool begin_restore(const raft::Entry& entry, const EntryPayload& payload);
   bool is_restored(std::span<const raft::Entry> entries) const;
@@ -67,8 +67,8 @@ class Applier {
   /// Time of the entries in the batch being applied; stored once with its end.
   std::optional<ApplyTime> batch_time_;
   Restorer* restorer_ = nullptr;
-  raft::Index restoring_;  ///< The entry that the restorer has; 0 = none.
-  raft::Index restored_;   ///< The one that it is done with, and that is to be applied next.
+  raft::Index restoring_;  ///< The entry being restored; 0 = none.
+  raft::Index restored_;   ///< The entry whose restore is complete; it is applied next.
 };
 
 }  // namespace conclave::daemon

@@ -18,8 +18,8 @@ struct Caller {
   std::move_only_function<void(Result<T>)> resume;
 };
 
-/// Answers collected over one turn of main and handed over with one wake-up per loop, however many
-/// they are.
+/// Answers collected during one loop iteration and delivered with one wake-up per loop, however
+/// many there are.
 class Answers {
  public:
   template <class T>

@@ -36,7 +36,7 @@ CommandTimes::CommandTimes(Metrics& metrics)
       }(std::type_identity<CommandVariant>{})) {
   for (const auto& [verb, name] : written_keys) {
     kvs_applied_[verb] = &metrics.histogram(
-        "consul.fsm.kvs", "Time of a write of keys in the state machine", {{"op", name}});
+        "consul.fsm.kvs", "Time to apply a KV write in the state machine", {{"op", name}});
   }
 }
 

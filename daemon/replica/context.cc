@@ -7,8 +7,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// A state whose first checkpoint came before its first entry is at index 0 and has been
-/// initialised.
+/// A state that was checkpointed before its first entry is at index 0 although it is initialised.
 void initialise_if_empty(Store& store) {
   if (store.applied().index != 0) return;
   const auto batch = store.begin();
@@ -35,21 +34,21 @@ ReplicaMetrics::ReplicaMetrics(Metrics& metrics)
       refused_full(metrics.counter("conclave.replica.refused_full",
                                    "Commands refused because too many were waiting")),
       forwarded(metrics.counter("conclave.replica.forwarded",
-                                "Commands sent on to the leader, each time counted")),
+                                "Commands forwarded to the leader, including retries")),
       forward_calls(metrics.counter("conclave.replica.forward_calls",
-                                    "Calls that carried commands to the leader")),
-      forward_failed(metrics.counter("conclave.replica.forward_failed",
-                                     "Commands whose call to the leader, or whose log entry, gave "
-                                     "no outcome")),
+                                    "RPCs that forwarded commands to the leader")),
+      forward_failed(
+          metrics.counter("conclave.replica.forward_failed",
+                          "Commands that got no outcome from the leader or from their log entry")),
       read_index_calls(metrics.counter("conclave.replica.read_index_calls",
                                        "Calls that asked the leader for a read index")),
       read_index_reads(metrics.counter("conclave.replica.read_index_reads",
-                                       "Reads that waited for these calls")),
+                                       "Reads that waited for a read index from the leader")),
       commit_time(metrics.histogram("consul.raft.commitTime",
-                                    "Time from proposing an entry to its being committed")),
+                                    "Time from proposing an entry until it is committed")),
       apply_time(metrics.histogram("consul.raft.fsm.apply",
                                    "Time to apply a batch of committed entries to the state")),
-      is_leader(metrics.gauge("consul.server.isLeader", "1 while this server leads")),
+      is_leader(metrics.gauge("consul.server.isLeader", "1 while this server is the leader")),
       last_index(metrics.gauge("consul.raft.lastIndex", "Index of the last log entry")),
       applied_index(metrics.gauge("consul.raft.appliedIndex", "Index of the last applied entry")),
       commit_index(

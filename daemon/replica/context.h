@@ -1,7 +1,7 @@
 #pragma once
 
-/// What the parts of the replica (raft_replica.h) share: the raft host, the state, its clock, the
-/// way to the leader, and the answers for those who wait. Main thread.
+/// State shared by the parts of the replica (raft_replica.h): the Raft host, the store, the cluster
+/// clock, the leader contact, and pending responses. Main thread.
 
 #include <atomic>
 #include <cstdint>
@@ -42,21 +42,21 @@ struct ReplicaMetrics {
   Gauge& proposals;
 };
 
-inline Error not_leading() { return {ErrorCode::no_leader, "this server does not lead"}; }
+inline Error not_leading() { return {ErrorCode::no_leader, "this server is not the leader"}; }
 
 class ReplicaContext {
  public:
-  /// References outlive it. Initialises an empty store.
+  /// All references must outlive this object. Initialises an empty store.
   ReplicaContext(Loop& in_loop, const Clock& by_clock, Metrics& in_metrics, Store& in_store,
                  const ReplicaOptions& with_options);
 
-  /// Also before the first entry of its term is applied, when `leading` is still false.
+  /// True even before the first entry of its term is applied, while `leading` is still false.
   bool is_leader() const;
-  /// The present term, once there is a host.
+  /// The current term. Requires `host`.
   raft::Term term() const { return host->node().current_term(); }
   raft::Index applied() const { return {store.applied().index}; }
   bool may_ask_leader() const;
-  /// Hands over the collected answers when this turn of the loop ends.
+  /// Delivers the collected responses at the end of this loop iteration.
   void deliver_at_end_of_iteration();
 
   Loop& main;
@@ -67,11 +67,11 @@ class ReplicaContext {
   ClusterClock cluster_clock;
   LeaderContact leader;
   Answers answers;
-  api::LastingRpc* rpc = nullptr;  ///< nullptr = this server answers as leader only.
+  api::LastingRpc* rpc = nullptr;  ///< nullptr = never forward to another server.
   raft::Host* host = nullptr;      ///< nullptr = this server has no cluster yet.
-  bool leading = false;            ///< It has announced its leadership, and not yet its end.
+  bool leading = false;            ///< True between the leadership-gained and -lost notifications.
   bool stopped = false;
-  /// Of the state. It never falls, except when another state is put in its place. Any thread.
+  /// The state's feature level. It decreases only when the state is replaced. Any thread.
   std::atomic<std::uint64_t> feature_level;
 
  private:

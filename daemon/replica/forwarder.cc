@@ -10,7 +10,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// May leave a job that takes many entries: it goes alone, so that nobody waits for it.
+/// Whether the command may start a multi-entry job. It is then sent alone, to not delay others.
 bool may_take_long(const Command& command) {
   if (const auto* op = std::get_if<KvOp>(&command.body)) return op->verb == KvVerb::remove_tree;
   if (const auto* node = std::get_if<Deregister>(&command.body)) {
@@ -19,12 +19,12 @@ bool may_take_long(const Command& command) {
   return std::holds_alternative<ContinueJob>(command.body);
 }
 
-/// Nothing was carried out, and the next leader may do it.
-bool may_be_offered_again(ErrorCode code) {
+/// Whether the error guarantees that nothing was applied, so that a retry is safe.
+bool may_be_retried(ErrorCode code) {
   return code == ErrorCode::no_leader || code == ErrorCode::io;
 }
 
-/// Whatever came of it, another time does no harm.
+/// Whether the proposal is idempotent, so that a retry is safe whatever its outcome was.
 bool may_be_repeated(const Proposal& proposal) {
   return !proposal.command.request_id.empty() ||
          std::holds_alternative<ContinueJob>(proposal.command.body);
@@ -32,7 +32,7 @@ bool may_be_repeated(const Proposal& proposal) {
 
 Error never_answered() {
   return {ErrorCode::unknown_outcome,
-          "the leader was lost before it answered; whether the write was made is not known"};
+          "the leader was lost before it responded; the write may or may not have been applied"};
 }
 
 Error error_in(const ProposeAnswer& answer) {
@@ -48,9 +48,9 @@ Result<ProposeAnswers> read_answers(const Result<std::string>& reply, std::size_
     Result<ProposeAnswers> answers = api::decode_record<ProposeAnswers>(*reply);
     if (answers && answers->answers.size() == expected) return answers;
   }
-  // It was sent, and who answers so may have done anything.
+  // The call was sent, so an unreadable reply leaves the outcome unknown.
   return fail(ErrorCode::unknown_outcome,
-              "the leader's answer cannot be read; whether the write was made is not known");
+              "cannot decode the leader's response; the write may or may not have been applied");
 }
 
 }  // namespace
@@ -58,7 +58,7 @@ Result<ProposeAnswers> read_answers(const Result<std::string>& reply, std::size_
 bool Forwarder::may_forward() const {
   const LeaderContact& leader = context_.leader;
   const std::size_t calls_max = leader.refuses() ? 1 : context_.options.forward_calls_max;
-  // Calls to an earlier leader may take until their connections end.
+  // Ignore calls to an earlier leader, which may hang until their connections close.
   return context_.may_ask_leader() && proposals_.calls_since(leader.first_call()) < calls_max;
 }
 
@@ -84,19 +84,19 @@ void Forwarder::forward_queued() {
     const std::uint64_t number = context_.leader.next_call();
     proposals_.with_leader(number, std::move(batch));
     context_.main.spawn("forward to the leader",
-                        carry(number, context_.leader.address(), api::encode_record(call)));
+                        send_call(number, context_.leader.address(), api::encode_record(call)));
   }
 }
 
-Task<void> Forwarder::carry(std::uint64_t call, std::string address, std::string body) {
+Task<void> Forwarder::send_call(std::uint64_t call, std::string address, std::string body) {
   auto reply = co_await context_.rpc->call(std::move(address), api::RpcMethod::propose,
                                            std::move(body), context_.options.forward_timeout);
-  carried(call, std::move(reply));
+  on_reply(call, std::move(reply));
 }
 
-void Forwarder::carried(std::uint64_t call, Result<std::string> reply) {
+void Forwarder::on_reply(std::uint64_t call, Result<std::string> reply) {
   std::vector<Proposal> batch = proposals_.answered(call);
-  if (batch.empty()) return;  // stop() has answered everybody.
+  if (batch.empty()) return;  // stop() has already responded to all callers.
   const raft::Term term = batch.front().sent_in;
   if (!reply && reply.error().code == ErrorCode::bad_request && term != raft::Term{}) {
     earlier_version_in_ = term.value;
@@ -123,7 +123,7 @@ void Forwarder::carried(std::uint64_t call, Result<std::string> reply) {
 
 std::optional<Proposal> Forwarder::settle(Proposal proposal, Error error) {
   const bool unknown = error.code == ErrorCode::unknown_outcome;
-  const bool undone = may_be_offered_again(error.code);
+  const bool undone = may_be_retried(error.code);
   if (unknown || undone) context_.metrics.forward_failed.add();
   if (undone) return proposal;
   if (unknown && may_be_repeated(proposal)) {
@@ -147,11 +147,12 @@ void Forwarder::settle_doubts() {
   std::vector<Proposal> decided = proposals_.take_doubtful(
       [applied](const Proposal& proposal) { return proposal.sent_in < applied; });
   if (decided.empty()) return;
-  const auto made = made_since(std::ranges::min_element(decided, {}, &Proposal::sent_at)->sent_at,
-                               std::ranges::max_element(decided, {}, &Proposal::sent_in)->sent_in);
+  const auto committed =
+      applied_since(std::ranges::min_element(decided, {}, &Proposal::sent_at)->sent_at,
+                    std::ranges::max_element(decided, {}, &Proposal::sent_in)->sent_in);
   std::vector<Proposal> again;
   for (Proposal& proposal : decided) {
-    if (made && !made->contains(proposal.encoded)) {
+    if (committed && !committed->contains(proposal.encoded)) {
       again.push_back(std::move(proposal));
     } else {
       proposals_.forget(proposal);
@@ -172,18 +173,18 @@ void Forwarder::expire_doubts(Nanos now) {
 
 /// The commands applied after `index` in terms up to `last`, as records borrowed from the log;
 /// nullopt when some of it is not in memory any more.
-std::optional<std::unordered_set<std::string_view>> Forwarder::made_since(raft::Index index,
-                                                                          raft::Term last) {
-  std::unordered_set<std::string_view> made;
+std::optional<std::unordered_set<std::string_view>> Forwarder::applied_since(raft::Index index,
+                                                                             raft::Term last) {
+  std::unordered_set<std::string_view> committed;
   for (index = raft::next(index); index.value <= context_.applied().value;
        index = raft::next(index)) {
     const raft::Entry* const entry = context_.host->node().entry_at(index);
     if (entry == nullptr) return std::nullopt;
     if (entry->term > last) break;
     if (entry->kind != raft::EntryKind::command) continue;
-    for (const std::string_view command : commands_in(entry->payload)) made.insert(command);
+    for (const std::string_view command : commands_in(entry->payload)) committed.insert(command);
   }
-  return made;
+  return committed;
 }
 
 }  // namespace conclave::daemon

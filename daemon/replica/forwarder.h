@@ -1,8 +1,8 @@
 #pragma once
 
-/// Carries queued commands to a leader elsewhere, and settles what has no outcome afterwards: it is
-/// offered to the next leader if it was certainly not carried out, or if a second time does no
-/// harm; otherwise the log, which this server applies too, shows whether it was made. Main thread.
+/// Forwards queued commands to a remote leader, and resolves those that get no outcome. Such a
+/// command is retried with the next leader if it was certainly not applied or is idempotent.
+/// Otherwise this server's own copy of the log shows whether it was committed. Main thread.
 
 #include <cstdint>
 #include <optional>
@@ -24,20 +24,20 @@ class Forwarder {
 
   bool may_forward() const;
   void forward_queued();
-  /// What has no outcome: given back if it is to be offered to the next leader, else answered and
-  /// forgotten.
+  /// Handles a proposal that got no outcome. Returns it if it should be retried with the next
+  /// leader; otherwise takes care of its response.
   std::optional<Proposal> settle(Proposal proposal, Error error);
-  /// What a leader carried out before it was lost is in the log, and so here, once an entry of a
-  /// later term is applied. What is not there was not made, and the next leader may have it. Equal
-  /// commands of others cannot be told apart.
+  /// Resolves in-doubt proposals. Once an entry of a later term is applied, everything that the
+  /// lost leader committed is in the local log. A command that is missing there was not applied and
+  /// can be retried. Identical commands from other clients cannot be told apart.
   void settle_doubts();
   void expire_doubts(Nanos now);
 
  private:
-  Task<void> carry(std::uint64_t call, std::string address, std::string body);
-  void carried(std::uint64_t call, Result<std::string> reply);
-  std::optional<std::unordered_set<std::string_view>> made_since(raft::Index index,
-                                                                 raft::Term last);
+  Task<void> send_call(std::uint64_t call, std::string address, std::string body);
+  void on_reply(std::uint64_t call, Result<std::string> reply);
+  std::optional<std::unordered_set<std::string_view>> applied_since(raft::Index index,
+                                                                    raft::Term last);
 
   ReplicaContext& context_;
   Proposer& proposer_;

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The leader elsewhere, as somebody to ask: where it is, which calls went to it and not to an
-/// earlier one, and whether it answers. A leader that refused, or could not be reached, is asked
-/// again once a tick until it answers. Main thread; no I/O, no clock of its own.
+/// Tracks the remote leader: its address, which calls went to it rather than to an earlier leader,
+/// and whether it responds. A leader that refused a call or was unreachable is retried once per
+/// tick until it responds. Main thread; no I/O, no clock of its own.
 
 #include <cstdint>
 #include <optional>
@@ -21,7 +21,7 @@ class LeaderContact {
   const std::string& address() const { return address_; }
   std::uint64_t term() const { return term_; }
 
-  /// Another server leads, or the same one in another term: earlier calls do not count any more.
+  /// Call when the leader or its term changes. Earlier calls no longer count.
   void begin_anew() {
     refused_in_tick_.reset();
     first_call_ = last_call_ + 1;
@@ -30,12 +30,12 @@ class LeaderContact {
 
   /// The number of a new call.
   std::uint64_t next_call() { return ++last_call_; }
-  /// Of the first call to this leader, in this term.
+  /// The number of the first call to this leader in this term.
   std::uint64_t first_call() const { return first_call_; }
 
   void answered() { refused_in_tick_.reset(); }
   void refused() { refused_in_tick_ = ticks_; }
-  /// It refused, and has not answered since.
+  /// Whether the leader refused a call and has not responded since.
   bool refuses() const { return refused_in_tick_.has_value(); }
   bool is_worth_asking() const { return !address_.empty() && refused_in_tick_ != ticks_; }
 

@@ -10,7 +10,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Results that a transaction read are what may be large.
+/// Estimates an outcome's size. Only a transaction's read results can be large.
 std::size_t size_of(const Outcome& outcome) {
   std::size_t size = outcome.error.size();
   for (const api::KvEntry& entry : outcome.results) {
@@ -37,8 +37,7 @@ class PeerCalls::Batch {
         answer.outcome = std::move(*result);
       } else {
         answer.refusal = Refusal::too_large;
-        answer.message =
-            "the transaction was carried out, but its results are too large to be passed on";
+        answer.message = "the transaction was applied, but its results are too large to forward";
       }
     } else {
       answer.refusal = to_refusal(result.error().code);
@@ -70,7 +69,7 @@ void PeerCalls::connect(api::RpcHandlers& handlers) {
 Task<Result<std::string>> PeerCalls::answer_propose(std::string body) {
   Result<ProposeCall> call = api::decode_record<ProposeCall>(body);
   if (!call || call->commands.empty()) {
-    co_return fail(ErrorCode::bad_request, "the call holds no commands");
+    co_return fail(ErrorCode::bad_request, "the request contains no commands");
   }
   if (!context_.is_leader() || context_.stopped) co_return std::unexpected(not_leading());
   const bool is_outdated = call->term != 0 && call->term != context_.term().value;
@@ -110,7 +109,7 @@ void PeerCalls::accept(ProposeCall call, Caller<ProposeAnswers> caller) {
     } else {
       proposer_.refuse(
           std::move(proposal),
-          {ErrorCode::failed, "the leader cannot read this command: it runs an earlier version"});
+          {ErrorCode::failed, "the leader cannot decode this command: it runs an older version"});
     }
   }
 }
@@ -120,9 +119,9 @@ Task<Result<std::string>> PeerCalls::answer_read_index(std::string body) {
   if (!call) co_return fail(ErrorCode::bad_request, "the call cannot be decoded");
   if (!context_.is_leader() || context_.stopped) co_return std::unexpected(not_leading());
   ReadPermit permit;
-  // Followers are told of no commit that is not applied here, so nobody has seen more than this.
+  // Followers only learn of commits that are applied here, so no client has seen a later index.
   if (!call->consistent && reads_.permit_now(Consistency::standard, permit)) {
-    context_.host->share_commit();  // Who asks waits for it.
+    context_.host->share_commit();  // The calling follower waits for the commit index.
     co_return api::encode_record(ReadIndexAnswer{context_.host->node().applied_index().value});
   }
   const Executor executor = co_await boost::asio::this_coro::executor;

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The leader's side of what other servers ask: commands to propose, and how far they must have
-/// applied before they may answer their reads. Main thread.
+/// The leader's handlers for RPCs from other servers: forwarded commands and read-index requests.
+/// Main thread.
 
 #include <string>
 

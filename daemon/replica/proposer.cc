@@ -16,13 +16,13 @@
 namespace conclave::daemon {
 namespace {
 
-/// What an entry has around one command of the largest size.
+/// Encoding overhead of a log entry that holds one maximum-size command.
 constexpr std::size_t entry_overhead_bytes = 64;
 
 Error lost_in_log() {
   return {ErrorCode::unknown_outcome,
-          "leadership was lost while the write was being replicated; whether it was made is not "
-          "known"};
+          "leadership was lost while the write was being replicated; it may or may not have been "
+          "applied"};
 }
 
 std::uint64_t level_of(const ProposedEntry& entry) {
@@ -34,16 +34,16 @@ std::uint64_t level_of(const ProposedEntry& entry) {
   return level;
 }
 
-/// Of a proposal that leaves the queue: `text`, if it was certainly not carried out in any part.
+/// The error for a proposal dropped from the queue. Uses `text` only if nothing was applied.
 Error undone_error(const Proposal& proposal, const char* text) {
   if (proposal.first_outcome) {
     return {ErrorCode::unknown_outcome,
-            "leadership was lost during a removal in parts: the next leader completes it"};
+            "leadership was lost during a multi-step delete: the next leader will complete it"};
   }
   if (proposal.may_be_made) {
     return {ErrorCode::unknown_outcome,
-            "the leader was lost before it answered and no other was found in time; whether the "
-            "write was made is not known: ask again with the same request id"};
+            "the leader was lost before it responded and no new leader was found in time; the "
+            "write may or may not have been applied: retry with the same request id"};
   }
   return {ErrorCode::no_leader, text};
 }
@@ -59,7 +59,7 @@ Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader,
                                         std::unique_ptr<AgentWrite> place) {
   Proposal proposal;
   proposal.place = std::move(place);
-  // Earlier versions stop at a field that they do not know.
+  // Older versions stop when they find an unknown field in the log.
   if (context_.feature_level < history_level) command.by.clear();
   proposal.encoded = api::encode_record(command);
   proposal.command = std::move(command);
@@ -85,17 +85,17 @@ Task<Result<Outcome>> Proposer::decide(Proposal proposal, bool as_leader) {
       take_in(std::move(*handed));
     });
   };
-  // Deferred, and awaited at once: without a coroutine of its own in between.
+  // Deferred and awaited immediately, to avoid an intermediate coroutine.
   co_return co_await boost::asio::async_initiate<const boost::asio::deferred_t,
                                                  void(Result<Outcome>)>(
       std::move(initiate), boost::asio::deferred, std::move(proposal));
 }
 
-/// Limits first: what is not taken in has certainly not happened.
+/// Checks limits before queueing, so that a rejected command was certainly not applied.
 void Proposer::accept(Proposal&& proposal) {
   if (context_.stopped) {
     Error error{ErrorCode::unavailable, "the server is shutting down"};
-    if (proposal.from_peer) error = not_leading();  // The sender asks the next one.
+    if (proposal.from_peer) error = not_leading();  // The sender retries with the next leader.
     return refuse(std::move(proposal), std::move(error));
   }
   if (context_.is_leader()) {
@@ -108,15 +108,15 @@ void Proposer::accept(Proposal&& proposal) {
     context_.metrics.refused_full.add();
     return refuse(
         std::move(proposal),
-        {ErrorCode::too_many, fmt::format("{} writes of {} bytes are waiting already; try again",
+        {ErrorCode::too_many, fmt::format("{} writes ({} bytes) are already pending; try again",
                                           proposals_.count(), proposals_.bytes())});
   }
   if (context_.is_leader() && is_late(proposal)) return;
   enqueue(std::move(proposal));
 }
 
-/// Whether a later write of the same agent has overtaken it; then the agent was told so. What this
-/// server queues from here on is in the log in that order.
+/// Whether a later write of the same agent has overtaken this one; if so, responds to the agent.
+/// Proposals that pass this check reach the log in the order in which they are queued.
 bool Proposer::is_late(Proposal& proposal) {
   const raft::Term term = context_.term();
   if (!proposal.place || proposal.in_order_in == term) return false;
@@ -132,7 +132,7 @@ bool Proposer::is_late(Proposal& proposal) {
   return true;
 }
 
-/// Looks at this server's disk, for what it appends itself.
+/// Checks feature level, quota and disk space for a command that this server appends itself.
 Result<void> Proposer::admit(Proposal& proposal) {
   if (proposal.admitted) return {};
   CONCLAVE_TRY(admit_level(proposal.command.feature_level()));
@@ -142,13 +142,12 @@ Result<void> Proposer::admit(Proposal& proposal) {
   return admitted;
 }
 
-/// A server that does not know a command stops when it is in the log.
+/// Refuses commands above the feature level: an unknown command in the log stops a server.
 Result<void> Proposer::admit_level(std::uint64_t needed) const {
   if (context_.feature_level >= needed) return {};
   if (feature_wanted_) feature_wanted_(needed);
   return fail(ErrorCode::failed,
-              "write refused: not every server of this cluster is known to have a version that can "
-              "do this");
+              "write refused: some servers may run a version that does not support this operation");
 }
 
 void Proposer::enqueue(Proposal&& proposal) {
@@ -165,7 +164,7 @@ void Proposer::refuse(Proposal&& proposal, Error error) {
   context_.answers.deliver();
 }
 
-/// What one turn of the loop brings becomes one entry, or one call to the leader.
+/// Batches the proposals of one loop iteration into one entry, or one call to the leader.
 void Proposer::flush_at_end_of_iteration() {
   if (flush_scheduled_ || proposals_.queue_empty() || context_.host == nullptr) return;
   if (!context_.host->accepts_proposal() && !forwarder_.may_forward()) return;
@@ -185,8 +184,8 @@ void Proposer::flush() {
   }
 }
 
-/// Makes one entry of what is queued, unless a write is under way: then more gathers until
-/// ready_for_proposal(), which is group commit.
+/// Appends the queued proposals as one entry. While a log write is in progress, proposals
+/// accumulate until ready_for_proposal() (group commit).
 void Proposer::append_queued() {
   if (!context_.host->accepts_proposal() || proposals_.queue_empty()) return;
   const Nanos now = context_.clock.boot_now();
@@ -194,7 +193,7 @@ void Proposer::append_queued() {
   entry.proposals = proposals_.take(command_bytes_max - entry_overhead_bytes);
   auto end = entry.proposals.begin();
   for (Proposal& proposal : entry.proposals) {
-    // Some came before this server led.
+    // Some were queued before this server became the leader.
     if (const Result<void> admitted = admit(proposal); !admitted) {
       proposals_.forget(proposal);
       refuse(std::move(proposal), admitted.error());
@@ -213,20 +212,20 @@ void Proposer::append_queued() {
   entry.wall_time = context_.clock.wall_now();
   entry.proposed_at = now;
   std::string payload = encode_entry(level_of(entry), entry);
-  // Known before it is appended, because the host may apply it before propose() returns.
+  // Register the entry first, because the host may apply it before propose() returns.
   const raft::Index index = raft::next(context_.host->node().last_index());
   proposals_.in_log(index, std::move(entry));
   const Result<raft::LogPosition> position = context_.host->propose(std::move(payload));
   if (!position) {
-    // The log's own bound: nothing was appended, the next tick tries again.
+    // The log is at its own limit. Nothing was appended, and the next tick retries.
     proposals_.withdraw(index);
     return;
   }
   CONCLAVE_ASSERT(position->index == index);
 }
 
-/// A removal that left a job goes on here, whatever becomes of the client that began it; its answer
-/// waits for the last part.
+/// A removal that left a job is continued here, even if its client disconnects. The response is
+/// sent after the last part.
 void Proposer::finish(Proposal&& proposal, Outcome outcome) {
   proposals_.forget(proposal);
   if (outcome.job != 0 && outcome.error.empty()) {
@@ -235,7 +234,7 @@ void Proposer::finish(Proposal&& proposal, Outcome outcome) {
     further.encoded = api::encode_record(further.command);
     further.caller = std::move(proposal.caller);
     further.from_peer = proposal.from_peer;
-    // Without a client it is this leader's work; the next one begins it anew.
+    // A job without a client is tied to this term; the next leader resumes it.
     further.office = further.caller ? proposal.office : context_.term();
     further.first_outcome = proposal.first_outcome ? std::move(proposal.first_outcome)
                                                    : std::make_unique<Outcome>(std::move(outcome));
@@ -256,8 +255,8 @@ void Proposer::expire(Nanos now) {
   forwarder_.expire_doubts(now);
 }
 
-/// While somebody else leads or nobody does. What is in the log may yet be applied by a later
-/// leader; what is queued behind a leader that answers, however slowly, has one.
+/// Expires proposals while this server is not the leader. Entries in the log may still be applied
+/// by a later leader. Queued proposals do not expire while the leader responds, however slowly.
 void Proposer::expire_proposals(Nanos now) {
   if (context_.leading) return;
   const LeaderContact& leader = context_.leader;
@@ -283,7 +282,7 @@ void Proposer::refuse_outdated() {
     return proposal.office != raft::Term{} && (!leads || proposal.office != term);
   };
   for (Proposal& proposal : proposals_.remove_queued(outdated)) {
-    Error error = undone_error(proposal, "this server no longer leads");
+    Error error = undone_error(proposal, "this server is no longer the leader");
     refuse(std::move(proposal), std::move(error));
   }
 }
@@ -291,8 +290,8 @@ void Proposer::refuse_outdated() {
 void Proposer::settle_skipped(raft::Index applied_from) {
   std::vector<Proposal> again;
   for (Proposal& proposal : proposals_.take_below(applied_from)) {
-    if (auto kept = forwarder_.settle(std::move(proposal), lost_in_log()))
-      again.push_back(std::move(*kept));
+    if (auto retry = forwarder_.settle(std::move(proposal), lost_in_log()))
+      again.push_back(std::move(*retry));
   }
   proposals_.put_back(std::move(again));
 }
@@ -314,7 +313,7 @@ void Proposer::sample_usage(Nanos now) {
   next_usage_sample_ = now + context_.options.usage_period;
   if (!growth_.sample(context_.store.usage(), proposals_.bytes())) return;
   if (growth_.refusal()) {
-    log_error("server", "writes that add to the state are refused: {}", *growth_.refusal());
+    log_error("server", "writes that add data are refused: {}", *growth_.refusal());
   } else {
     log_info("server", "writes are accepted again");
   }
@@ -336,9 +335,9 @@ void Proposer::stop() {
     refuse(std::move(proposal), {code, "the server is shutting down"});
   }
   for (Proposal& proposal : proposals_.remove_all_sent()) {
-    refuse(std::move(proposal), {ErrorCode::unknown_outcome,
-                                 "the server is shutting down; whether the write was made is not "
-                                 "known"});
+    refuse(std::move(proposal),
+           {ErrorCode::unknown_outcome,
+            "the server is shutting down; the write may or may not have been applied"});
   }
 }
 

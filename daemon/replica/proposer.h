@@ -1,9 +1,9 @@
 #pragma once
 
-/// Takes commands in, and gets each to an outcome: on the leader through its own log, elsewhere
-/// through the leader (forwarder.h). What one turn of main brings, or arrives while the last write
-/// to the log runs, becomes one entry. raft_replica.h says what is promised when a leader is lost.
-/// Main thread, except propose().
+/// Accepts commands and drives each to an outcome: on the leader through its own log, elsewhere by
+/// forwarding (forwarder.h). Commands that arrive in one loop iteration, or during the previous log
+/// write, become one entry. raft_replica.h lists the guarantees when a leader is lost. Main thread,
+/// except propose().
 
 #include <cstdint>
 #include <functional>
@@ -24,8 +24,8 @@ class Proposer {
  public:
   explicit Proposer(ReplicaContext& context);
 
-  /// Any loop. `as_leader`: only in this server's present leadership. `place`: of a write of an
-  /// agent, or nullptr.
+  /// Any loop. `as_leader`: fail unless this server is, and stays, the leader of the current term.
+  /// `place`: the sequence number of an agent's write, or nullptr.
   Task<Result<Outcome>> propose(Command command, bool as_leader,
                                 std::unique_ptr<AgentWrite> place = {});
 
@@ -39,29 +39,29 @@ class Proposer {
 
   void flush_at_end_of_iteration();
   void flush();
-  /// What is past its deadline.
+  /// Fails the proposals that are past their deadline.
   void expire(Nanos now);
   void sample_usage(Nanos now);
-  /// Refuses what was queued in a leadership that has ended.
+  /// Refuses queued proposals that are tied to a leadership term that has ended.
   void refuse_outdated();
-  /// Goes on with the removals that an earlier leader did not complete.
+  /// Resumes the removals that an earlier leader did not complete.
   void resume_jobs();
-  /// What is under way waits for the next leader as if it had come now.
+  /// Restarts the timeouts of pending proposals, so that they wait for the next leader.
   void restart_deadlines();
   void stop();
 
-  // --- around the entries that are applied
+  // --- called while entries are applied
   std::size_t queued() const { return proposals_.queued(); }
-  /// The state goes on at this index: a snapshot may have taken the place of earlier entries that
-  /// this server had proposed.
+  /// Applying continues at this index. Resolves this server's earlier proposals whose entries were
+  /// skipped by a snapshot.
   void settle_skipped(raft::Index applied_from);
-  /// What this server proposed as that very entry.
+  /// Returns the proposals of the entry with this index and term, if this server proposed it.
   std::optional<ProposedEntry> applied(raft::Index index, raft::Term term) {
     return proposals_.applied(index, term);
   }
   void finish(Proposal&& proposal, Outcome outcome);
-  /// `queued`: before the entries were applied. If there is more now, other entries took the place
-  /// of proposals, which are queued again.
+  /// Handles proposals that were requeued because other entries overwrote theirs. `queued`: the
+  /// queue length before the entries were applied.
   void look_at_overwritten(std::size_t queued);
   void settle_doubts() { forwarder_.settle_doubts(); }
 

@@ -94,7 +94,7 @@ void RaftReplica::leadership_changed(raft::Role role, raft::Term term,
   if (is_replaced && context_.rpc != nullptr)
     context_.rpc->suspect(before, lost_leader_silence_max);
   log_debug("raft", "term {}: {}", term.value,
-            role == raft::Role::leader ? std::string("this server leads")
+            role == raft::Role::leader ? std::string("this server is the leader")
             : leader_id.value.empty()  ? std::string("no leader")
                                        : "leader is " + leader_id.value);
   // Lost, or won again in a later term: what was announced has ended either way.

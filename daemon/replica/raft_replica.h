@@ -16,7 +16,7 @@
 /// read_permit_now() and leader(), which any loop may call.
 ///
 /// On a server that does not lead, commands go to the leader, and reads ask it how far this server
-/// must have applied the log. Both are batched: what one turn of main brings together is one call.
+/// must have applied the log. Both are batched: the requests of one loop iteration share a call.
 ///   - A command is carried out by the leader that it is sent to, in its present term, or not at
 ///     all. A server that does not lead refuses it, and it is offered to the next leader. If the
 ///     answer gets lost, a command with a request id is offered again at once. One without is

@@ -10,7 +10,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// What one tick of the raft host takes.
+/// The duration of one Raft tick.
 Nanos tick_length(const raft::Node& node) {
   return std::chrono::milliseconds(node.options().tick_ms);
 }
@@ -61,8 +61,9 @@ Task<Result<ReadPermit>> ReadGate::permit(Consistency consistency) {
 
 void ReadGate::accept(Consistency consistency, Caller<ReadPermit> caller) {
   if (context_.stopped || reads_.size() >= context_.options.reads_max) {
-    Error error = context_.stopped ? Error{ErrorCode::unavailable, "the server is shutting down"}
-                                   : Error{ErrorCode::too_many, "too many reads wait for a leader"};
+    Error error = context_.stopped
+                      ? Error{ErrorCode::unavailable, "the server is shutting down"}
+                      : Error{ErrorCode::too_many, "too many reads are waiting for a leader"};
     context_.answers.add(std::move(caller), Result<ReadPermit>(std::unexpected(std::move(error))));
     return context_.answers.deliver();
   }
@@ -91,7 +92,7 @@ void ReadGate::ask() {
   if (context_.leading) return ask_quorum();
   if (!context_.may_ask_leader()) return;
   for (const Consistency consistency : {Consistency::standard, Consistency::consistent}) {
-    // One call at a time: the next gathers meanwhile, and confirms only what it has gathered.
+    // One call at a time. Reads that arrive meanwhile wait for the next call.
     Lane& lane = lane_of(consistency);
     if (lane.call != 0 || lane.waiting.empty()) continue;
     lane.call = context_.leader.next_call();
@@ -103,7 +104,7 @@ void ReadGate::ask() {
   }
 }
 
-/// As leader: one round for all.
+/// On the leader: one quorum round confirms all waiting reads.
 void ReadGate::ask_quorum() {
   std::vector<std::uint64_t> ids;
   for (Lane& lane : lanes_) {
@@ -112,7 +113,7 @@ void ReadGate::ask_quorum() {
   }
   if (ids.empty()) return;
   context_.host->request_read([this, ids = std::move(ids)](const Result<raft::Index>& index) {
-    if (index) publish();  // The round has given a lease, too.
+    if (index) publish();  // The quorum round has also renewed the lease.
     confirmed(ids, index);
   });
 }
@@ -128,7 +129,8 @@ Task<void> ReadGate::ask_leader(Consistency consistency, std::uint64_t call, std
 void ReadGate::leader_answered(Consistency consistency, std::uint64_t call,
                                Result<std::string> reply) {
   Lane& lane = lane_of(consistency);
-  if (context_.stopped || lane.call != call) return;  // Another leader is being asked meanwhile.
+  // A call to a newer leader has replaced this one.
+  if (context_.stopped || lane.call != call) return;
   lane.call = 0;
   Result<ReadIndexAnswer> answer =
       reply ? api::decode_record<ReadIndexAnswer>(*reply) : std::unexpected(reply.error());
@@ -145,9 +147,9 @@ void ReadGate::leader_answered(Consistency consistency, std::uint64_t call,
 void ReadGate::confirmed(const std::vector<std::uint64_t>& ids, const Result<raft::Index>& index) {
   for (const std::uint64_t id : ids) {
     const auto read = reads_.find(id);
-    if (read == reads_.end()) continue;  // Its time ran out.
+    if (read == reads_.end()) continue;  // The read has timed out.
     if (!index) {
-      // Asked again when there is a leader, until the deadline.
+      // Retried when there is a leader, until the deadline.
       lane_of(read->second.consistency).waiting.push_back(id);
     } else if (index->value > context_.applied().value) {
       to_apply_[*index].push_back(id);
@@ -215,7 +217,7 @@ void ReadGate::publish() {
   contact_ns_.store(contact.count(), std::memory_order_relaxed);
 }
 
-/// A round that begins now gives it.
+/// Starts a new quorum round to get the read index.
 void ReadGate::find_index(Caller<raft::Index> caller) {
   auto held = std::make_shared<Caller<raft::Index>>(std::move(caller));
   context_.host->request_read([this, held](Result<raft::Index> index) {

@@ -1,10 +1,9 @@
 #pragma once
 
-/// Says when a read may be answered from this server's state. A stale read may at once, and so may
-/// any read that consistency allows while this server leads with a valid lease. Otherwise the read
-/// waits until somebody says how far the state must have been applied, and until it has: a leader
-/// asks its quorum, every other server asks the leader. All reads that one turn of main brings are
-/// asked for together.
+/// Decides when a read may be served from this server's state. Stale reads are served immediately,
+/// and so are default reads on a leader with a valid lease. Other reads wait for a read index and
+/// then until it is applied: the leader gets it from a quorum, other servers from the leader. All
+/// reads of one loop iteration share one request.
 
 #include <array>
 #include <atomic>
@@ -26,22 +25,22 @@ class ReadGate {
 
   // Any loop.
   Task<Result<ReadPermit>> permit(Consistency consistency);
-  /// False = the read has to wait. No lock, no allocation, and for a cluster of one no look at the
-  /// clock either.
+  /// Returns false if the read has to wait. No lock, no allocation, and in a single-server cluster
+  /// no clock read either.
   bool permit_now(Consistency consistency, ReadPermit& permit) const;
 
-  // Main.
-  /// As leader: the index that a server must have applied before it answers reads that were asked
-  /// for before this call.
+  // Main thread.
+  /// On the leader: finds the index that a server must apply before it serves the reads that
+  /// arrived before this call.
   void find_index(Caller<raft::Index> caller);
   /// Tick number `tick` of the raft host fires at `now`.
   void ticked(std::uint64_t tick, Nanos now) { lease_clock_.ticked(tick, now); }
-  /// Tells the other loops where this server stands: after every change of leader, lease or role.
+  /// Publishes this server's status to the other loops, after each change of leader, lease or role.
   void publish();
   void ask_at_end_of_iteration();
-  /// Another leader, or none: whoever was asked is not waited for.
+  /// Call when the leader changes. Abandons pending read-index calls and requests again.
   void ask_again();
-  /// The state has gone on.
+  /// Call after entries were applied. Releases the reads that waited for them.
   void applied();
   void expire(Nanos now);
   void stop();
@@ -52,11 +51,11 @@ class ReadGate {
     Nanos deadline{};
     Caller<ReadPermit> caller;
   };
-  /// The reads of one consistency that have no index yet, by their ids.
+  /// Ids of the reads of one consistency mode that have no read index yet.
   struct Lane {
-    std::vector<std::uint64_t> waiting;  ///< Not asked for.
-    std::vector<std::uint64_t> asked;    ///< By the call to the leader that is under way.
-    std::uint64_t call = 0;              ///< Which; 0 = none.
+    std::vector<std::uint64_t> waiting;  ///< Not yet part of a call.
+    std::vector<std::uint64_t> asked;    ///< Part of the call in flight to the leader.
+    std::uint64_t call = 0;              ///< Number of the call in flight; 0 = none.
   };
 
   void accept(Consistency consistency, Caller<ReadPermit> caller);
@@ -74,12 +73,12 @@ class ReadGate {
   std::map<std::uint64_t, Waiting> reads_;
   std::array<Lane, 2> lanes_;  ///< Standard and consistent.
   bool ask_scheduled_ = false;
-  /// Confirmed at an index that is not applied here yet.
+  /// Reads whose read index is not applied here yet.
   std::map<raft::Index, std::vector<std::uint64_t>> to_apply_;
 
-  // What other loops see of the standing. Written on main, read anywhere; one word each, so no lock
-  // is needed on the read path.
-  /// Boot clock, ns: until then the leader's reads need no question; 0 = not at all.
+  // Status for the other loops. Written on the main thread, read anywhere; one word each, so the
+  // read path needs no lock.
+  /// End of the leader's read lease (boot clock, ns); 0 = no lease.
   std::atomic<std::int64_t> lease_until_ns_{0};
   std::atomic<bool> lease_is_endless_{false};
   std::atomic<bool> known_leader_{false};

@@ -110,7 +110,7 @@ Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul_on_main() 
   const Result<void> done = co_await write_whole<ConsulExport>(&main_, &snapshots_, output, begin);
   if (!done) co_return std::unexpected(done.error());
   if (const std::uint64_t left_out = (*output)->tokens_left_out(); left_out > 0) {
-    log_warn("snapshot", "tokens left out, because their secrets cannot be opened here: {}",
+    log_warn("snapshot", "tokens omitted because this server cannot decrypt their secrets: {}",
              left_out);
   }
   saved->id = fmt::format("{}-{}", saved->term, saved->index);

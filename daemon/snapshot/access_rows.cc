@@ -52,7 +52,8 @@ Result<SnapshotFile> replace_access_rows(const std::string& from, const MemoryRo
   SnapshotHeader header = file.header();
   header.feature_level = read_meta(after).feature_level;
   header.rows += after.size() - before.size();
-  header.state_hash += after.state_hash() - before.state_hash();  // It is a sum over the rows.
+  // The hash is a sum over the rows.
+  header.state_hash += after.state_hash() - before.state_hash();
   CONCLAVE_TRY_ASSIGN(const auto output, SnapshotOutput::begin(to, std::move(header)));
   const auto add = [&](std::string_view key, std::string_view row) {
     return output->add(key, row) ? Result<void>() : output->write_piece();

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The part of a snapshot that a restore may exchange: Meta and the tables of access control. They
-/// are small enough for memory. Blocking; one thread.
+/// The part of a snapshot that a restore may replace: Meta and the ACL tables. They are small
+/// enough to fit in memory. Blocking; one thread.
 
 #include <cstdint>
 #include <map>
@@ -13,7 +13,7 @@
 
 namespace conclave::daemon {
 
-/// A copy of those rows of a state.
+/// Copies Meta and the ACL tables of a state.
 MemoryRows access_rows_of(const ReadRows& state);
 
 struct SnapshotSurvey {
@@ -27,7 +27,7 @@ struct SnapshotFile {
   std::string id;  ///< SHA-256.
   std::uint64_t size = 0;
 };
-/// Writes the snapshot at `from`, whose access rows are `before`, to `to` with the rows `after`.
+/// Copies the snapshot `from` to `to`, replacing its ACL rows `before` with `after`.
 Result<SnapshotFile> replace_access_rows(const std::string& from, const MemoryRows& before,
                                          const MemoryRows& after, const std::string& to);
 

@@ -26,7 +26,7 @@ std::string meta_without_history(std::string_view row) {
   return api::encode_record(meta);
 }
 
-/// A transaction with a request id has left the values that it read.
+/// The stored outcome of a transaction may contain the values that it read; this removes them.
 std::string request_without_values(std::string_view row) {
   auto request = decode_row<RequestRow>(row);
   const auto outcome = decode_row<Outcome>(request.outcome);
@@ -53,7 +53,7 @@ std::optional<std::string_view> backup_row(std::string_view key, std::string_vie
 void count_as_backup(GenerationStore::Frozen& state) {
   std::string changed;
   const auto recount = [&](std::string_view key, std::string_view row) {
-    state.state_hash -= row_hash(key, row);  // It is a sum over the rows.
+    state.state_hash -= row_hash(key, row);  // The hash is a sum over the rows.
     if (const auto kept = backup_row(key, row, changed)) {
       state.state_hash += row_hash(key, *kept);
     } else {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What a backup has of the state: everything except the history, which no restore brings back and
-/// which holds deleted values.
+/// Selects the rows of a backup: everything except the history, which a restore discards and which
+/// holds deleted values.
 
 #include <optional>
 #include <string>
@@ -11,11 +11,11 @@
 
 namespace conclave::daemon {
 
-/// The row as a backup has it; nullopt: it has none. A changed row is put into `changed`.
+/// Returns the row as a backup stores it, or nullopt to omit it. `changed` backs a modified row.
 std::optional<std::string_view> backup_row(std::string_view key, std::string_view row,
                                            std::string& changed);
 
-/// Gives the state the number of rows and the hash that its backup has. Reads all of the history.
+/// Adjusts the state's row count and hash to match its backup. Reads the whole history.
 void count_as_backup(GenerationStore::Frozen& state);
 
 }  // namespace conclave::daemon

@@ -35,7 +35,7 @@ class RunReader {
   RunReader(int file, const std::string& path, SortedRun run)
       : file_(file), path_(path), run_(run) {}
 
-  /// False: that was all.
+  /// Returns false at the end of the run.
   Result<bool> next() {
     for (;;) {
       if (const auto row = take_row(rest_)) {
@@ -52,7 +52,7 @@ class RunReader {
   const SnapshotRow& row() const { return row_; }
 
  private:
-  /// As much again as there is, so that a long row is not looked at too often.
+  /// At least doubles the buffered data, so that a long row is not parsed too often.
   Result<void> read_more() {
     std::string bytes(rest_);
     const std::size_t kept = bytes.size();
@@ -61,7 +61,7 @@ class RunReader {
     const ssize_t got =
         ::pread(file_, bytes.data() + kept, bytes.size() - kept, static_cast<off_t>(run_.from));
     if (got < 0 && errno != EINTR) return fail_errno("read", path_, errno);
-    if (got == 0) return fail(ErrorCode::io, path_ + " has become shorter");
+    if (got == 0) return fail(ErrorCode::io, path_ + " was truncated");
     const auto count = static_cast<std::size_t>(std::max<ssize_t>(got, 0));
     bytes.resize(kept + count);
     run_.from += count;
@@ -98,7 +98,7 @@ class MergedRuns final : public RowSource {
     readers_.pop_back();
     if (key() != before) return true;
     return fail(ErrorCode::bad_request,
-                "the snapshot has two records of the same thing, row 0x" + encode_hex(before));
+                "the snapshot has duplicate records for row 0x" + encode_hex(before));
   }
   std::string_view key() const override { return current_->row().key; }
   std::string_view row() const override { return current_->row().row; }
@@ -117,7 +117,7 @@ class MergedRuns final : public RowSource {
 
   const Descriptor file_;
   const std::string path_;
-  std::vector<Run> readers_;  ///< A heap, the least key in front.
+  std::vector<Run> readers_;  ///< Min-heap by key.
   Run current_;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Rows in any order in, in ascending order of their keys out, however many there are: sorted in
-/// memory a run at a time, kept in one file, merged. Blocking; one thread at a time.
+/// External merge sort of rows by key: runs are sorted in memory, written to one file, and merged.
+/// Blocking; one thread at a time.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,16 +23,16 @@ struct SortedRun {
 
 class RowSorter {
  public:
-  /// The file has no name, from the first run on; `path` is where it is made.
+  /// The temporary file is created at `path` for the first run and unlinked immediately.
   explicit RowSorter(std::string path, std::size_t run_bytes = 16 << 20)
       : path_(std::move(path)), run_bytes_(run_bytes) {}
 
   Result<void> add(std::string_view key, std::string_view row);
   std::uint64_t rows() const { return count_; }
-  /// Order-free sum over all rows, as the store keeps it.
+  /// Order-independent sum of the row hashes, as the store computes it.
   std::uint64_t state_hash() const { return state_hash_; }
 
-  /// After the last add(). Two rows with one key are an error of the source.
+  /// Call after the last add(). The returned source fails on a duplicate key.
   Result<std::unique_ptr<RowSource>> sorted();
 
  private:
@@ -44,7 +44,7 @@ class RowSorter {
   std::uint64_t size_ = 0;
   std::vector<SortedRun> runs_;
   std::string bytes_;                 ///< Rows of the run in memory, as in the file.
-  std::vector<std::size_t> offsets_;  ///< Of each in bytes_.
+  std::vector<std::size_t> offsets_;  ///< Offset of each row in bytes_.
   std::uint64_t count_ = 0;
   std::uint64_t state_hash_ = 0;
 };

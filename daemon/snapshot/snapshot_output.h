@@ -1,7 +1,7 @@
 #pragma once
 
-/// A snapshot file on its way out: rows in ascending order of their keys go in, blocks with
-/// checksums are written. Blocking; one thread at a time.
+/// Writes a snapshot file: takes rows in ascending key order and writes checksummed blocks.
+/// Blocking; one thread at a time.
 
 #include <cstdint>
 #include <memory>
@@ -17,22 +17,22 @@ namespace conclave::daemon {
 
 class SnapshotOutput {
  public:
-  /// Begins `path`. The header says already how many rows there will be, and their hash.
+  /// Creates the file `path`. `header` must already contain the final row count and hash.
   static Result<std::unique_ptr<SnapshotOutput>> begin(std::string path, SnapshotHeader header);
   /// Removes the file unless all of it was written.
   ~SnapshotOutput();
   SnapshotOutput(const SnapshotOutput&) = delete;
   SnapshotOutput& operator=(const SnapshotOutput&) = delete;
 
-  /// False when this is enough for a piece.
+  /// Returns false when the buffer is full and write_piece() is due.
   bool add(std::string_view key, std::string_view row);
-  /// Writes what was added and hands it to the disk.
+  /// Writes the buffered blocks and starts their writeback to disk.
   Result<void> write_piece();
-  /// After the last row: the file is whole and durable.
+  /// Call after the last row. On success the file is complete and durable.
   Result<void> finish();
 
   const SnapshotHeader& header() const { return header_; }
-  const std::string& id() const { return id_; }  ///< After finish().
+  const std::string& id() const { return id_; }  ///< Valid after finish().
   std::uint64_t size() const { return size_; }
   std::size_t buffer_bytes() const { return out_.capacity() + block_.capacity(); }
 

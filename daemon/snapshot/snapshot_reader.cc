@@ -51,7 +51,7 @@ Result<bool> SnapshotReader::next() {
   }
   const std::optional<SnapshotRow> row = take_row(rest_);
   if (!row) return damaged("a row cannot be read");
-  if (row->key <= key_) return damaged("its keys do not ascend");
+  if (row->key <= key_) return damaged("its keys are out of order");
   current_ = *row;
   rows_ += 1;
   state_hash_ += row_hash(row->key, row->row);

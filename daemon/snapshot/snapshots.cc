@@ -26,8 +26,8 @@ Result<std::string> read_piece(const std::string& path, std::uint64_t offset, st
 }
 
 [[noreturn]] void die_of(const Error& error) {
-  die("snapshot", fmt::format("put a snapshot in place: {}; this server stops with its old state, "
-                              "and tries again when it is restarted",
+  die("snapshot", fmt::format("install a snapshot: {}; this server stops with its old state, and "
+                              "tries again when it is restarted",
                               error.message));
 }
 
@@ -63,8 +63,7 @@ Snapshots::Snapshots(const SnapshotOptions& options, Loop& main, Metrics& metric
       kept_(std::move(kept)),
       write_duration_(metrics.histogram("consul.raft.snapshot.create",
                                         "Time to write the state to a snapshot file")),
-      build_duration_(metrics.histogram("consul.raft.fsm.restore",
-                                        "Time to put a snapshot in the place of the state")),
+      build_duration_(metrics.histogram("consul.raft.fsm.restore", "Time to install a snapshot")),
       reception_(options.directory, partial_),
       thread_("snapshot", options.worker) {}
 
@@ -81,7 +80,7 @@ void Snapshots::to_main(std::function<void()> work) {
 
 void Snapshots::make(Made made) {
   if (building_) {
-    return made(fail(ErrorCode::unavailable, "a snapshot is being put in place of the state"));
+    return made(fail(ErrorCode::unavailable, "a snapshot is being installed"));
   }
   const bool is_made = newest_made_ && newest_made_->index.value == store_.applied().index;
   if (is_made) {
@@ -137,11 +136,11 @@ void Snapshots::write_some(Making making) {
 
 void Snapshots::finish_making(Result<raft::SnapshotMeta> made) {
   if (made) {
-    log_info("snapshot", "snapshot of {} bytes made at index {}", made->size, made->index.value);
+    log_info("snapshot", "snapshot of {} bytes created at index {}", made->size, made->index.value);
     newest_made_ = *made;
     added(made->id, made->index.value);
   } else {
-    log_warn("snapshot", "no snapshot could be made: {}", made.error().message);
+    log_warn("snapshot", "cannot create a snapshot: {}", made.error().message);
   }
   for (const Made& one : std::exchange(making_, {})) {
     if (made) hold(made->id);

@@ -61,7 +61,8 @@ Result<void> make_lock_file(const std::string& directory, const StoreOptions& op
       .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 1, .l_pid = 0};
   if (path_exists(path)) {
     CONCLAVE_TRY_ASSIGN(const Descriptor file, open_file(path, O_RDWR));
-    if (::fcntl(file.get(), F_GETLK, &others) != 0) return fail_errno("look who uses", path, errno);
+    if (::fcntl(file.get(), F_GETLK, &others) != 0)
+      return fail_errno("find the processes that use", path, errno);
     if (others.l_type == F_UNLCK || Environment::mutant.shares_lock_file) {
       const int error = ::posix_fallocate(file.get(), 0, static_cast<off_t>(size));
       return error == 0 ? Result<void>() : fail_errno("make room in", path, error);
@@ -116,12 +117,12 @@ Result<MetaPages> read_meta_pages(std::string_view pages) {
     }
     if (load_u32_le(page + version_at) != meta_version) {
       return fail(ErrorCode::failed,
-                  fmt::format("data.mdb has LMDB format version {}, this server knows {} only",
+                  fmt::format("data.mdb has LMDB format version {}, this server supports only {}",
                               load_u32_le(page + version_at), meta_version));
     }
     if (load_u32_le(page + page_size_at) != lmdb_page_bytes) {
       return fail(ErrorCode::failed,
-                  fmt::format("data.mdb has pages of {} bytes, this server knows {} only",
+                  fmt::format("data.mdb has pages of {} bytes, this server supports only {}",
                               load_u32_le(page + page_size_at), lmdb_page_bytes));
     }
     const std::uint64_t id = load_u64_le(page + transaction_id_at);

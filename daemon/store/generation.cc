@@ -25,8 +25,7 @@ namespace {
 
 constexpr std::string_view rebuild_advice =
     "this server's state must be rebuilt: stop it, move its data directory away, and start it "
-    "again with a snapshot or "
-    "with other servers to learn from";
+    "again with a snapshot or with other servers to replicate from";
 
 std::string crc_text(std::string_view text) { return fmt::format("{:08x}", crc32c(text)); }
 
@@ -151,8 +150,7 @@ Result<void> open_at_checkpoint(const StoreOptions& options, OpenGeneration& ope
   CONCLAVE_TRY(put_meta_pages_back(open.directory, checkpoint));
   if (choice.must_verify) {
     log_warn("store",
-             "one checkpoint file in {} cannot be read; reading all rows to see whether the other "
-             "one holds",
+             "one checkpoint file in {} cannot be read; reading all rows to verify the other one",
              open.directory);
     // Without LMDB, which trusts every page that it is led to.
     CONCLAVE_TRY(walk_pages(open.directory + "/data.mdb", checkpoint));

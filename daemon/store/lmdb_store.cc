@@ -328,7 +328,7 @@ void LmdbStore::adopt(OpenGeneration generation) {
   checkpointer_ = make_checkpointer(generation);
   checkpointer_->done = std::move(done);
   current_->replace(environment_);
-  log_info("store", "generation {} of {} rows takes over at index {}", generation.number,
+  log_info("store", "switching to state generation {} ({} rows) at index {}", generation.number,
            position_.rows, position_.applied.index);
   bury_retired();
 }

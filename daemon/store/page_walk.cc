@@ -62,7 +62,7 @@ struct Walk {
   Result<std::string_view> page_of_kind(std::uint64_t number) {
     CONCLAVE_TRY(claim(number));
     const std::string_view page = file.substr(number * lmdb_page_bytes, lmdb_page_bytes);
-    if (load_u64_le(page.data()) != number) return wrong(number, "carries another number");
+    if (load_u64_le(page.data()) != number) return wrong(number, "has the wrong page number");
     return page;
   }
 
@@ -72,7 +72,7 @@ struct Walk {
     CONCLAVE_TRY_ASSIGN(const std::string_view page, page_of_kind(root));
     const unsigned flags = load_u16_le(page.data() + 10);
     const unsigned pointers_end = load_u16_le(page.data() + 12);
-    if (flags != branch_page && flags != leaf_page) return wrong(root, "is no page of a tree");
+    if (flags != branch_page && flags != leaf_page) return wrong(root, "is not a B-tree page");
     if (pointers_end < page_head_bytes || pointers_end > page.size()) {
       return wrong(root, "has more entries than fit");
     }
@@ -112,7 +112,8 @@ struct Walk {
   Result<std::string_view> overflow(std::uint64_t first, std::uint64_t size) {
     const std::uint64_t count = (page_head_bytes + size + lmdb_page_bytes - 1) / lmdb_page_bytes;
     CONCLAVE_TRY_ASSIGN(const std::string_view page, page_of_kind(first));
-    if (load_u16_le(page.data() + 10) != overflow_page) return wrong(first, "holds no long value");
+    if (load_u16_le(page.data() + 10) != overflow_page)
+      return wrong(first, "is not an overflow page");
     for (std::uint64_t i = 1; i < count; ++i) CONCLAVE_TRY(claim(first + i));
     return file.substr(first * lmdb_page_bytes + page_head_bytes, size);
   }
