@@ -71,16 +71,16 @@ Result<void> Discovery::note(const Introduction& said) {
     if (!takes_part_) {
       return fail(ErrorCode::unavailable,
                   fmt::format("two processes run as server {} ({}), at {} and at {}, and neither "
-                              "takes part yet: start one of them with an empty data directory",
+                              "has joined yet: start one of them with an empty data directory",
                               parts_.card().node.node, card.node.id, parts_.card().rpc_address,
                               card.rpc_address));
     }
-    return fail(ErrorCode::exists,
-                fmt::format("two processes run as server {} ({}): the one at {} was here first and "
-                            "stays; the one at {} runs on a copy of its data directory: start that "
-                            "one with an empty one",
-                            parts_.card().node.node, card.node.id, parts_.card().rpc_address,
-                            card.rpc_address));
+    return fail(
+        ErrorCode::exists,
+        fmt::format(
+            "two processes run as server {} ({}): the one at {} is the original; the one at {} "
+            "runs on a copy of its data directory: restart the copy with an empty data directory",
+            parts_.card().node.node, card.node.id, parts_.card().rpc_address, card.rpc_address));
   }
   if (auto twin = name_conflict(parts_.card(), card)) say("name of " + card.node.id, *twin);
   CONCLAVE_TRY(check_same_cluster(parts_.card(), card));

@@ -1,6 +1,6 @@
-// A server that finds itself elsewhere than its own log says has been moved, or runs on a copy of a
-// data directory whose owner is alive. Before it says a word as a member it asks around: a copy
-// knows what it copied, not what was promised since, and must never vote.
+// If a server's address differs from the one in its own log, it has either been moved or runs on a
+// copy of a live server's data directory. It queries its peers before it acts as a member: a copy
+// lacks the Raft promises that the original has made since, so it must never vote.
 
 #include <fmt/format.h>
 
@@ -16,18 +16,18 @@
 namespace conclave::daemon {
 namespace {
 
-/// Longer than a restart, in which the other process would not answer.
+/// Longer than a restart, during which the original process would not respond.
 constexpr Nanos search_time = std::chrono::seconds(3);
 constexpr Nanos search_period = std::chrono::milliseconds(500);
-constexpr std::size_t sentence_bytes_max = 4096;
+constexpr std::size_t copy_reason_bytes_max = 4096;
 
 }  // namespace
 
-/// Found to be a copy at an earlier start.
+/// Fails if an earlier start found that this data directory is a copy.
 Result<void> Discovery::check_copy() const {
   const std::string& path = parts_.options.copy_path;
   if (path.empty() || !path_exists(path)) return {};
-  CONCLAVE_TRY_ASSIGN(const std::string why, read_file(path, sentence_bytes_max));
+  CONCLAVE_TRY_ASSIGN(const std::string why, read_file(path, copy_reason_bytes_max));
   return fail(ErrorCode::exists, fmt::format("{} (found at an earlier start: {})", why, path));
 }
 
@@ -35,25 +35,25 @@ void Discovery::begin_with_log() {
   if (!has_moved()) return take_part();
   search_end_ = parts_.clock.boot_now() + search_time;
   log_info("server",
-           "this server was at {} and is now at {}: it takes part when it is certain that no other "
-           "process runs as this server",
+           "this server's address changed from {} to {}: checking that no other process runs as "
+           "this server before rejoining",
            recorded_address(), parts_.card().rpc_address);
 }
 
-/// Alone it has nobody to disturb.
+/// Always false for a single-server cluster, where a copy cannot do harm.
 bool Discovery::has_moved() const {
   const std::string address = recorded_address();
   return !address.empty() && address != parts_.card().rpc_address &&
          !raft::is_alone(parts_.options.recorded, {parts_.card().node.id});
 }
 
-/// "" = its own log does not have it as a member.
+/// Returns "" if this server's own log does not list it as a member.
 std::string Discovery::recorded_address() const {
   const raft::Server* self = raft::find_server(parts_.options.recorded, {parts_.card().node.id});
   return self == nullptr ? "" : self->address;
 }
 
-/// Until search_end_, and at least once, however long that takes.
+/// Searches for a duplicate of this server until search_end_, and always completes one round.
 void Discovery::keep_looking_for_twin() {
   const Nanos now = parts_.clock.boot_now();
   if (seeking_) return;
@@ -76,7 +76,7 @@ Task<void> Discovery::look_for_twin() {
   if (!round.twin.empty() && may_have_twin() && !parts_.stopped) refuse_for_good(round.twin);
 }
 
-/// The next start might fall into a moment in which the other one does not answer.
+/// Persists the refusal, because the original server may be unreachable at the next start.
 void Discovery::refuse_for_good(const std::string& why) {
   paused_ = true;
   log_error("server", "{}", why);
@@ -92,10 +92,10 @@ void Discovery::take_part() {
   for (const auto& [id, known] : known_) tell_links(known.said.card);
 }
 
-/// The record may be out of date, and can only be mended once there is a leader.
-void Discovery::tell_links(const NodeInfo& card) const {
-  if (!takes_part_ || !card.is_initialised() || !parts_.callbacks.met) return;
-  parts_.callbacks.met(card.node.id, card.rpc_address);
+/// The recorded address may be stale, and can only be fixed once there is a leader.
+void Discovery::tell_links(const NodeInfo& info) const {
+  if (!takes_part_ || !info.is_initialised() || !parts_.callbacks.met) return;
+  parts_.callbacks.met(info.node.id, info.rpc_address);
 }
 
 }  // namespace conclave::daemon

@@ -2,18 +2,18 @@
 
 namespace conclave::daemon {
 
-Task<Result<AsyncMutex::Turn>> AsyncMutex::take() {
-  const Nanos deadline = clock_.boot_now() + patience_;
-  if (taken_ && waiter_.waiting() >= waiting_max_) {
-    co_return fail(ErrorCode::too_many, "too many changes of the members are waiting; try again");
+Task<Result<AsyncMutex::Guard>> AsyncMutex::take() {
+  const Nanos deadline = clock_.boot_now() + timeout_;
+  if (taken_ && released_.waiting() >= waiting_max_) {
+    co_return fail(ErrorCode::too_many, "too many membership changes are waiting; try again");
   }
   while (taken_) {
-    if (!co_await waiter_.wait_for(deadline - clock_.boot_now()) && taken_) {
+    if (!co_await released_.wait_for(deadline - clock_.boot_now()) && taken_) {
       co_return fail(ErrorCode::unavailable,
-                     "another change of the members is still under way; try again later");
+                     "another membership change is still in progress; try again later");
     }
   }
-  co_return Turn(*this);
+  co_return Guard(*this);
 }
 
 }  // namespace conclave::daemon

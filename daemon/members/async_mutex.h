@@ -1,7 +1,7 @@
 #pragma once
 
-/// A queue for work that is done one at a time: whoever holds a Turn works, and when it ends the
-/// next in the queue gets it.
+/// A mutex for coroutines. The holder of a Guard owns it; when the Guard is destroyed, the next
+/// waiter acquires it.
 
 #include <memory>
 #include <utility>
@@ -12,37 +12,39 @@
 
 namespace conclave::daemon {
 
-/// Owned by one loop. Turns that outlive it (frames that die with the loop) end without effect.
+/// Owned by one loop. A Guard that outlives it (in a frame destroyed with the loop) does nothing.
 class AsyncMutex {
  public:
-  /// At most `waiting_max` wait, each for at most `patience`; then too_many or unavailable.
-  AsyncMutex(Loop& loop, const Clock& clock, std::size_t waiting_max, Nanos patience)
-      : clock_(clock), waiting_max_(waiting_max), patience_(patience), waiter_(loop) {}
+  /// take() fails with too_many beyond `waiting_max` waiters, or with unavailable after `timeout`.
+  AsyncMutex(Loop& loop, const Clock& clock, std::size_t waiting_max, Nanos timeout)
+      : clock_(clock), waiting_max_(waiting_max), timeout_(timeout), released_(loop) {}
 
-  class Turn {
+  class Guard {
    public:
-    explicit Turn(AsyncMutex& owner) : owner_(&owner), alive_(owner.alive_) { owner.taken_ = true; }
-    ~Turn() {
+    explicit Guard(AsyncMutex& owner) : owner_(&owner), alive_(owner.alive_) {
+      owner.taken_ = true;
+    }
+    ~Guard() {
       if (owner_ == nullptr || alive_.expired()) return;
       owner_->taken_ = false;
-      owner_->waiter_.notify_one();
+      owner_->released_.notify_one();
     }
-    Turn(Turn&& other) noexcept
+    Guard(Guard&& other) noexcept
         : owner_(std::exchange(other.owner_, nullptr)), alive_(std::move(other.alive_)) {}
-    Turn& operator=(Turn&&) = delete;
+    Guard& operator=(Guard&&) = delete;
 
    private:
     AsyncMutex* owner_;
     std::weak_ptr<bool> alive_;
   };
 
-  Task<Result<Turn>> take();
+  Task<Result<Guard>> take();
 
  private:
   const Clock& clock_;
   const std::size_t waiting_max_;
-  const Nanos patience_;
-  Condition waiter_;
+  const Nanos timeout_;
+  Condition released_;
   bool taken_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

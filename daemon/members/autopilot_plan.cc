@@ -40,12 +40,13 @@ std::string objection(const AutopilotFacts& facts, std::size_t dead_voters) {
   const auto alive = static_cast<std::size_t>(std::ranges::count_if(
       facts.servers, [](const ServerFacts& s) { return s.is_voter() && is_alive(s); }));
   if (remaining < std::max<std::uint64_t>(facts.config.min_quorum, 1)) {
-    return fmt::format("dead servers stay: {} voters would remain and min_quorum is {}", remaining,
-                       facts.config.min_quorum);
+    return fmt::format("not removing dead servers: {} voters would remain and min_quorum is {}",
+                       remaining, facts.config.min_quorum);
   }
   if (alive < remaining / 2 + 1) {
-    return fmt::format("dead servers stay: only {} of the {} voters that would remain are alive",
-                       alive, remaining);
+    return fmt::format(
+        "not removing dead servers: only {} of the {} voters that would remain are alive", alive,
+        remaining);
   }
   return {};
 }

@@ -65,15 +65,16 @@ Result<void> judge_proposal(const NodeInfo& self, const std::optional<BootstrapP
     if (self.cluster_id == proposal.cluster_id) return {};
     return fail(
         ErrorCode::exists,
-        fmt::format("{} is already in cluster {}: join that cluster instead of founding another",
-                    self.node.node, id_text(self.cluster_id)));
+        fmt::format(
+            "{} is already in cluster {}: join that cluster instead of bootstrapping a new one",
+            self.node.node, id_text(self.cluster_id)));
   }
   if (accepted) {
     if (*accepted == proposal) return {};
     return fail(
         ErrorCode::exists,
-        fmt::format("{} has accepted to found cluster {} with {}, and accepts no other: start its "
-                    "missing servers, or, if that cluster was never founded, stop all of them and "
+        fmt::format("{} has already agreed to bootstrap cluster {} with {}: start its missing "
+                    "servers, or, if that cluster was never bootstrapped, stop all of them and "
                     "remove raft/bootstrap from their data directories",
                     self.node.node, id_text(accepted->cluster_id), member_names(*accepted)));
   }
@@ -120,8 +121,8 @@ std::optional<std::string> expectation_conflict(const NodeInfo& self, const Node
                          !other.is_initialised() && self.expect > 0 && other.expect > 0;
   if (!both_wait || self.expect == other.expect) return std::nullopt;
   return fmt::format(
-      "{} ({}) has bootstrap_expect = {} and {} ({}) has {}: they do not wait for each other "
-      "until both have the same number",
+      "{} ({}) has bootstrap_expect = {} and {} ({}) has {}: they cannot bootstrap together until "
+      "both have the same value",
       self.node.node, self.rpc_address, self.expect, other.node.node, other.rpc_address,
       other.expect);
 }

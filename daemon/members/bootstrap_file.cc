@@ -51,8 +51,8 @@ Result<std::optional<BootstrapPromise>> read_promise(const std::string& path) {
   if (!promise && promise.error().code != ErrorCode::corrupt) return fail(path, promise.error());
   if (!promise) {
     return fail(promise.error().code, path + " cannot be read, " + promise.error().message +
-                                          ": it may hold this server's promise to found a cluster; "
-                                          "start with an empty data directory instead");
+                                          ": it may hold this server's promise to bootstrap a "
+                                          "cluster; start with an empty data directory instead");
   }
   return std::optional(std::move(*promise));
 }

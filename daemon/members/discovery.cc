@@ -157,7 +157,7 @@ Task<Result<void>> Discovery::ask_at(std::string address) {
     if (reply->leader_address.empty()) co_return Result<void>();
     address = reply->leader_address;
   }
-  co_return fail(ErrorCode::no_leader, "the servers do not agree on who leads them");
+  co_return fail(ErrorCode::no_leader, "the servers do not agree on a leader");
 }
 
 Task<void> Discovery::run_list(JoinList* list, bool once) {

@@ -1,8 +1,7 @@
 #pragma once
 
-/// Raises the cluster's feature level when somebody wants what needs a higher one and every server
-/// has a version that knows it. Until then an earlier version can read everything that is written.
-/// Main thread of the leader.
+/// Raises the cluster's feature level when a request needs a higher one and every server supports
+/// it. Until then, older versions can read everything that is written. Main thread of the leader.
 
 #include <cstdint>
 
@@ -20,16 +19,16 @@ class FeatureDemand {
   FeatureDemand(Loop& main, api::Rpc& rpc, Replica& replica, RaftControl& raft)
       : main_(main), rpc_(rpc), replica_(replica), raft_(raft) {}
 
-  /// A command of that level was refused. Does nothing while it is looking already.
-  void want(std::uint64_t level) { look(level, 1); }
-  /// The cluster is new: it begins with that level if its founders know it. Some may not answer
-  /// yet.
-  void begin_with(std::uint64_t level) { look(level, founding_attempts); }
+  /// Called when a command that needs `level` was refused. Does nothing if a check is running.
+  void want(std::uint64_t level) { start_check(level, 1); }
+  /// Starts a new cluster at `level` if all its initial servers support it. Retries, because some
+  /// may not be reachable yet.
+  void begin_with(std::uint64_t level) { start_check(level, founding_attempts); }
 
  private:
-  static constexpr int founding_attempts = 30;  ///< One a second.
+  static constexpr int founding_attempts = 30;  ///< One attempt per second.
 
-  void look(std::uint64_t level, int attempts);
+  void start_check(std::uint64_t level, int attempts);
   Task<void> raise(std::uint64_t level, int attempts);
   Task<Result<void>> ask_servers(std::uint64_t level);
 
@@ -37,7 +36,7 @@ class FeatureDemand {
   api::Rpc& rpc_;
   Replica& replica_;
   RaftControl& raft_;
-  bool is_looking_ = false;
+  bool is_checking_ = false;
 };
 
 }  // namespace conclave::daemon

@@ -49,8 +49,8 @@ Task<void> Discovery::find_cluster() {
   if (promise_.accepted) {
     say("promise",
         fmt::format(
-            "{} belongs to cluster {}, but this server has accepted to found cluster {} with {}: "
-            "if that one was never founded, stop this server, remove {} and start it again",
+            "{} belongs to cluster {}, but this server has agreed to bootstrap cluster {} with {}: "
+            "if that one was never bootstrapped, stop this server, remove {} and start it again",
             cluster->node.node, id_text(cluster->cluster_id),
             id_text(promise_.accepted->cluster_id), member_names(*promise_.accepted),
             parts_.options.promise_path));
@@ -78,7 +78,7 @@ Task<void> Discovery::found(BootstrapProposal proposal) {
                                                    accept, proposal_timeout);
     if (!accepted) {
       say("founding",
-          fmt::format("{} ({}) has not accepted to found cluster {}: {}", member.name,
+          fmt::format("{} ({}) has not agreed to bootstrap cluster {}: {}", member.name,
                       member.address, id_text(proposal.cluster_id), accepted.error().message));
       co_return;
     }
@@ -106,7 +106,7 @@ Result<void> Discovery::promise(const BootstrapProposal& proposal) {
   CONCLAVE_TRY(write_promise(parts_.options.promise_path, next));
   promise_ = std::move(next);
   parts_.options.card.accepted = proposal.cluster_id;
-  log_info("server", "accepted to found cluster {} with {}", id_text(proposal.cluster_id),
+  log_info("server", "agreed to bootstrap cluster {} with {}", id_text(proposal.cluster_id),
            member_names(proposal));
   return {};
 }

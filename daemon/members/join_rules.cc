@@ -174,7 +174,7 @@ Result<JoinDecision> judge_join(const JoinRequest& request, const ClusterFacts& 
   }
   if (!cluster.twin.empty()) {
     return fail(ErrorCode::exists,
-                fmt::format("two processes run as node {}: the one at {} was here first and stays; "
+                fmt::format("two processes run as node {}: the one at {} joined first and is kept; "
                             "start {} at {} with an empty data directory and another node id",
                             card.node.id, cluster.twin, card.node.node, card.rpc_address));
   }
@@ -196,7 +196,7 @@ Result<void> check_speaker(const api::RpcPeer& peer, const std::string& id,
       equal_ignoring_case(id, peer.node_id) && equal_ignoring_case(name, peer.name);
   if (!peer.is_certified || peer.may_serve || is_itself) return {};
   return fail(ErrorCode::denied,
-              fmt::format("the certificate of {} is for itself, not for {}", peer.name, name));
+              fmt::format("the certificate of {} is not valid for {}", peer.name, name));
 }
 
 Result<bool> judge_departure(const raft::Configuration& configuration, const std::string& id,

@@ -1,4 +1,4 @@
-// Turns, changes of the configuration, and the leader's regular round.
+// Serialised membership changes, Raft configuration changes, and the leader's regular round.
 
 #include "daemon/members/leader_duties.h"
 
@@ -79,8 +79,8 @@ Task<void> LeaderDuties::run_autopilot() {
   if (plan.changes.empty()) co_return;
   auto turn = co_await turns_.take();
   if (!turn || !leading_ || !is_settled()) co_return;
-  // Whoever had the turn has changed what the plan was made of: a server that was let in again is a
-  // learner whose member has not left any more.
+  // The previous mutex holder may have changed the plan's inputs: a readmitted server is a
+  // learner whose member is no longer marked as left.
   plan = autopilot_plan(autopilot_facts());
   if (plan.changes.empty()) co_return;
   for (const raft::MembershipChange& change : plan.changes) {
@@ -92,7 +92,7 @@ Task<void> LeaderDuties::run_autopilot() {
   }
   const auto changed = co_await change(plan.changes);
   if (!changed) {
-    log_warn("autopilot", "the servers were not changed: {}", changed.error().message);
+    log_warn("autopilot", "cannot change the Raft configuration: {}", changed.error().message);
     co_return;
   }
   for (const api::Member& member : read_servers()) {
@@ -115,7 +115,7 @@ Task<Result<void>> LeaderDuties::change(Changes changes) {
            one.server.id.value == parts_.card().node.id;
   });
   bool asked = false;
-  Error last{ErrorCode::unavailable, "it was not asked yet"};
+  Error last{ErrorCode::unavailable, "it has not been contacted yet"};
   while (parts_.clock.boot_now() < deadline && !parts_.stopped) {
     if (!asked && !parts_.raft.is_leader()) {
       co_return fail(ErrorCode::no_leader, "No cluster leader");
@@ -138,7 +138,7 @@ Task<Result<void>> LeaderDuties::change(Changes changes) {
   if (!asked) co_return std::unexpected(last);
   co_return fail(
       ErrorCode::unknown_outcome,
-      "no majority confirmed the change of the servers in time; it may still take effect");
+      "no majority confirmed the Raft configuration change in time; it may still take effect");
 }
 
 Task<Result<void>> LeaderDuties::write(CommandBody body) {

@@ -49,12 +49,12 @@ class LeaderDuties {
  private:
   using Changes = std::vector<raft::MembershipChange>;
 
-  /// How many may wait for their turn, and how long.
+  /// Maximum number of waiters for the mutex, and their timeout.
   static constexpr std::size_t turns_max = 64;
   static constexpr Nanos turn_patience = std::chrono::seconds(10);
 
   Task<Result<void>> admit_in_turn(JoinRequest request);
-  /// Asks those whom the newcomer's card contradicts.
+  /// Queries the members that conflict with the joining node's NodeInfo.
   Task<ClusterFacts> look_around(NodeInfo card, ClusterFacts facts);
   Task<std::optional<NodeInfo>> who_answers_at(std::string address);
   Task<void> tell_namesake(NodeInfo newcomer);

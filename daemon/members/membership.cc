@@ -147,7 +147,7 @@ Result<void> Membership::check_leave(const api::RpcPeer& peer, const LeaveReques
   }
   if (!peer.is_certified) return {};
   return fail(ErrorCode::denied,
-              "only a server can send " + request.name + " away, so ask one of them");
+              "only a server can remove " + request.name + ": send the request to a server");
 }
 
 Task<Result<std::string>> Membership::on_leave(api::RpcPeer peer, std::string body) {

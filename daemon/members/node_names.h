@@ -1,6 +1,6 @@
 #pragma once
 
-/// By which names people know the nodes that the program knows by id. Main thread.
+/// Maps node ids to node names, for messages. Main thread.
 
 #include <map>
 #include <string>
@@ -13,14 +13,14 @@ class NodeNames {
  public:
   explicit NodeNames(Reader& reader) : reader_(reader) {}
 
-  /// As the member table has it, or else as it introduced itself; the id if neither is known.
+  /// The name from the member table, else the name that the node reported, else the id.
   std::string name_of(const std::string& id);
-  /// It says that this is its name.
+  /// Records the name that a node reported for itself.
   void meet(const std::string& id, const std::string& name);
 
  private:
   Reader& reader_;
-  /// What was met or looked up last: the table is in the order of names.
+  /// Cache of names by id, because the member table is keyed by name.
   std::map<std::string, std::string> known_;
 };
 

@@ -10,14 +10,14 @@
 
 namespace conclave::daemon {
 
-/// The number that this exchange has among RpcMethod's. A server that does not know it knows
-/// nothing of access control.
+/// The RpcMethod number of this exchange. A server that does not know it does not support access
+/// control.
 inline constexpr api::RpcMethod exchange_seal{14};
 
 /// Request and reply of exchange_seal. Fields are only ever added.
 struct SealExchange {
-  std::uint64_t feature_level = 0;  ///< The largest that this version can apply.
-  std::vector<api::Bytes> keys;     ///< Of the seal (base/run/seal.h).
+  std::uint64_t feature_level = 0;  ///< The highest level that the sender can apply.
+  std::vector<api::Bytes> keys;     ///< The seal's keys (base/run/seal.h).
 
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "FeatureLevel", &SealExchange::feature_level),

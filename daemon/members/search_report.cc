@@ -8,8 +8,8 @@
 namespace conclave::daemon {
 namespace {
 
-/// Of failures: a long join list is not repeated whole.
-constexpr std::size_t told_max = 8;
+/// Maximum number of failures to report, so that a long join list is not repeated in full.
+constexpr std::size_t failures_shown_max = 8;
 
 std::string found_text(const Search& search) {
   if (search.wanted < 2 && search.found.empty()) return "no other server found";
@@ -24,14 +24,14 @@ std::string found_text(const Search& search) {
 
 std::string describe(const Search& search) {
   std::string text = search.has_cluster  ? "No cluster leader: "
-                     : search.wanted > 1 ? "Waiting to found a cluster: "
+                     : search.wanted > 1 ? "Waiting to bootstrap a cluster: "
                                          : "Waiting to join a cluster: ";
   text += found_text(search);
   if (!search.missing.empty()) {
     text += fmt::format("; missing: {}", fmt::join(search.missing, ", "));
   }
   std::vector<std::string> tried = search.failures;
-  if (tried.size() > told_max) tried.resize(told_max);
+  if (tried.size() > failures_shown_max) tried.resize(failures_shown_max);
   if (!tried.empty()) text += fmt::format("; tried {}", fmt::join(tried, "; "));
   if (tried.size() < search.failures.size()) text += "; and others";
   return text;

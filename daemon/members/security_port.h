@@ -14,7 +14,7 @@ class SecurityPort {
  public:
   virtual ~SecurityPort() = default;
 
-  /// This server has become the leader, or has stopped being it.
+  /// Called when this server gains or loses leadership.
   virtual void set_leading(bool leading) = 0;
   /// Called several times a second.
   virtual void tick() = 0;

@@ -58,7 +58,7 @@ void LeaderDuties::guard_leases() {
         "no node is marked critical until they return; `force-leave` removes single ones",
         guard.late, guard.of);
   } else {
-    log_warn("server", "leases of agents expire again: {} of {} are late", guard.late, guard.of);
+    log_warn("server", "agent lease expiry has resumed: {} of {} are late", guard.late, guard.of);
   }
 }
 

@@ -16,15 +16,15 @@
 namespace conclave::daemon {
 namespace {
 
-SealExchange card_of(const Seal& seal) {
-  SealExchange card{.feature_level = supported_feature_level};
-  for (std::string& key : seal.keys()) card.keys.push_back({std::move(key)});
-  return card;
+SealExchange exchange_of(const Seal& seal) {
+  SealExchange exchange{.feature_level = supported_feature_level};
+  for (std::string& key : seal.keys()) exchange.keys.push_back({std::move(key)});
+  return exchange;
 }
 
-std::vector<std::string> keys_of(const SealExchange& card) {
+std::vector<std::string> keys_of(const SealExchange& exchange) {
   std::vector<std::string> keys;
-  for (const api::Bytes& key : card.keys) keys.push_back(key.data);
+  for (const api::Bytes& key : exchange.keys) keys.push_back(key.data);
   return keys;
 }
 
@@ -58,7 +58,7 @@ bool has_consul_records(const ReadRows& rows) {
   });
 }
 
-/// Whether the state has it already, under this id or under this name or secret.
+/// Whether the state already has an object with the same id, name or secret.
 bool is_there(const ReadRows& rows, const api::AclObject& object) {
   if (const auto* token = std::get_if<api::AclToken>(&object)) {
     return find_acl_token(rows, token->accessor_id) ||
@@ -80,7 +80,7 @@ bool is_there(const ReadRows& rows, const api::AclObject& object) {
 
 void AclReconciler::set_leading(bool leading) {
   leading_ = leading;
-  told_.clear();
+  server_keys_.clear();
   may_have_orphans_ = leading;
 }
 
@@ -91,96 +91,98 @@ bool AclReconciler::is_needed() {
 Task<void> AclReconciler::round() {
   if (in_round_ || !leading_ || parts_.stopped || !is_needed()) co_return;
   in_round_ = true;
-  co_await look();
+  co_await reconcile();
   in_round_ = false;
 }
 
-Task<void> AclReconciler::look() {
-  if (const auto kept = parts_.options.access.seal->ensure_key(); !kept) {
-    tell_failure("cannot keep the key for the secrets of tokens", kept.error());
+Task<void> AclReconciler::reconcile() {
+  if (const auto ensured = parts_.options.access.seal->ensure_key(); !ensured) {
+    log_failure("cannot store the key that encrypts token secrets", ensured.error());
     co_return;
   }
   const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
   const bool is_new = level < access_control_level;
-  if (is_new && !co_await tell_servers()) co_return;
+  if (is_new && !co_await share_keys()) co_return;
   if (!parts_.options.access.enabled) {
-    co_await tell_servers();
+    co_await share_keys();
     co_return;
   }
   using Duty = Task<Result<void>> (AclReconciler::*)();
   constexpr Duty duties[] = {&AclReconciler::raise_level, &AclReconciler::take_over_consul_records,
-                             &AclReconciler::write_what_is_missing, &AclReconciler::remove_ended,
+                             &AclReconciler::write_what_is_missing, &AclReconciler::remove_expired,
                              &AclReconciler::remove_orphans};
   for (const Duty duty : duties) {
     if (!leading_ || parts_.stopped) co_return;
     const auto done = co_await (this->*duty)();
     if (!done) {
-      tell_failure("cannot see to access control yet", done.error());
+      log_failure("cannot update ACL objects yet", done.error());
       co_return;
     }
   }
-  // Last, because one that is away is waited for.
-  if (!is_new) co_await tell_servers();
+  // This comes last, because an unreachable server delays it.
+  if (!is_new) co_await share_keys();
 }
 
 Task<Result<void>> AclReconciler::prepare(api::SecurityStep step) {
   if (step == api::SecurityStep::certified) {
-    if (auto kept = parts_.options.access.seal->ensure_key(); !kept) co_return kept;
-    if (auto told = co_await tell_servers(); !told) co_return told;
+    if (auto ensured = parts_.options.access.seal->ensure_key(); !ensured) co_return ensured;
+    if (auto shared = co_await share_keys(); !shared) co_return shared;
     co_return co_await raise_level();
   }
-  // So that the first token can be made as soon as the step is taken.
+  // Create the built-in objects now, so that the first token can be created right after the step.
   if (step == api::SecurityStep::known) co_return co_await write_what_is_missing();
   if (step == api::SecurityStep::closed) co_return co_await node_tokens_.complete();
   co_return Result<void>();
 }
 
-Task<Result<void>> AclReconciler::tell_servers() {
+Task<Result<void>> AclReconciler::share_keys() {
   Result<void> all;
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     const std::string& id = server.id.value;
     if (id == parts_.card().node.id) continue;
-    const auto told = told_.find(id);
-    if (told != told_.end() && told->second == parts_.options.access.seal->keys()) continue;
-    const auto done = co_await tell(server);
+    const auto shared = server_keys_.find(id);
+    if (shared != server_keys_.end() && shared->second == parts_.options.access.seal->keys())
+      continue;
+    const auto done = co_await share_keys_with(server);
     if (done) continue;
     const std::string what =
-        "server " + parts_.names.name_of(id) + " takes no part in access control yet";
-    tell_failure(what, done.error());
+        "server " + parts_.names.name_of(id) + " is not ready for access control yet";
+    log_failure(what, done.error());
     if (all) all = fail(what, done.error());
   }
   co_return all;
 }
 
-Task<Result<void>> AclReconciler::tell(raft::Server server) {
+Task<Result<void>> AclReconciler::share_keys_with(raft::Server server) {
   Seal& seal = *parts_.options.access.seal;
-  const auto reply = co_await parts_.rpc.call(
-      server.address, exchange_seal, api::encode_record(card_of(seal)), membership_call_timeout);
+  const auto reply =
+      co_await parts_.rpc.call(server.address, exchange_seal, api::encode_record(exchange_of(seal)),
+                               membership_call_timeout);
   if (!reply) co_return std::unexpected(reply.error());
-  const auto card = api::decode_record<SealExchange>(*reply);
-  if (!card) co_return std::unexpected(card.error());
-  if (card->feature_level < access_control_level) {
-    co_return fail(ErrorCode::failed, "it has an earlier version");
+  const auto exchange = api::decode_record<SealExchange>(*reply);
+  if (!exchange) co_return std::unexpected(exchange.error());
+  if (exchange->feature_level < access_control_level) {
+    co_return fail(ErrorCode::failed, "it runs an older version");
   }
-  const std::vector<std::string> keys = keys_of(*card);
+  const std::vector<std::string> keys = keys_of(*exchange);
   const auto adopted = seal.adopt(keys);
-  if (adopted) told_[server.id.value] = keys;
+  if (adopted) server_keys_[server.id.value] = keys;
   co_return adopted;
 }
 
 Task<Result<std::string>> AclReconciler::on_exchange(api::RpcPeer peer, std::string body) {
-  const auto card = api::decode_record<SealExchange>(body);
-  if (!card) co_return std::unexpected(card.error());
+  const auto exchange = api::decode_record<SealExchange>(body);
+  if (!exchange) co_return std::unexpected(exchange.error());
   if (parts_.replica.leader().leader_id != peer.node_id) {
-    co_return fail(ErrorCode::denied, "only the leader is told the keys of the seal");
+    co_return fail(ErrorCode::denied, "only the leader may exchange seal keys");
   }
   Seal* seal = parts_.options.access.seal.get();
   if (seal == nullptr) {
-    co_return fail(ErrorCode::failed, "this server keeps no keys");
+    co_return fail(ErrorCode::failed, "this server has no seal keys");
   }
-  const auto adopted = seal->adopt(keys_of(*card));
+  const auto adopted = seal->adopt(keys_of(*exchange));
   if (!adopted) co_return std::unexpected(adopted.error());
-  co_return api::encode_record(card_of(*seal));
+  co_return api::encode_record(exchange_of(*seal));
 }
 
 Task<Result<void>> AclReconciler::write(WriteAcl body) {
@@ -188,7 +190,7 @@ Task<Result<void>> AclReconciler::write(WriteAcl body) {
       co_await parts_.replica.propose_as_leader({.body = std::move(body), .request_id = {}});
   if (!outcome) co_return std::unexpected(outcome.error());
   if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
-  // Not done: somebody else was faster, and the next round looks again.
+  // If not done, a concurrent write won, and the next round checks again.
   co_return Result<void>();
 }
 
@@ -201,7 +203,7 @@ Task<Result<void>> AclReconciler::raise_level() {
   co_return Result<void>();
 }
 
-/// What a restore kept while there was no access control.
+/// Converts the Consul ACL records that a restore preserved while access control was off.
 Task<Result<void>> AclReconciler::take_over_consul_records() {
   std::vector<api::AclObject> objects;
   {
@@ -212,7 +214,7 @@ Task<Result<void>> AclReconciler::take_over_consul_records() {
     objects = std::move(*read);
     std::erase_if(objects, [&](const auto& object) { return is_there(snapshot.rows(), object); });
   }
-  log_info("server", "objects of access control taken over from a Consul: {}", objects.size());
+  log_info("server", "ACL objects imported from Consul: {}", objects.size());
   for (std::size_t begin = 0; begin < objects.size(); begin += acl_objects_max) {
     WriteAcl body;
     const std::size_t end = std::min(objects.size(), begin + acl_objects_max);
@@ -257,7 +259,7 @@ Task<Result<void>> AclReconciler::write_what_is_missing() {
   co_return co_await write(std::move(body));
 }
 
-Task<Result<void>> AclReconciler::remove_ended() {
+Task<Result<void>> AclReconciler::remove_expired() {
   for (;;) {
     const Nanos now = parts_.clock.wall_now();
     WriteAcl body;
@@ -272,7 +274,7 @@ Task<Result<void>> AclReconciler::remove_ended() {
   }
 }
 
-/// Tokens of an auth method that was removed by a server that did not live to remove them, too.
+/// Removes tokens whose auth method is gone, left behind by a server that crashed mid-removal.
 Task<Result<void>> AclReconciler::remove_orphans() {
   while (may_have_orphans_) {
     WriteAcl body;
@@ -293,9 +295,9 @@ Task<Result<void>> AclReconciler::remove_orphans() {
   co_return Result<void>();
 }
 
-void AclReconciler::tell_failure(const std::string& what, const Error& error) {
+void AclReconciler::log_failure(const std::string& what, const Error& error) {
   const std::string text = what + ": " + error.message;
-  if (said_.is_new(text, parts_.clock.boot_now())) log_warn("acl", "{}", text);
+  if (logged_.is_new(text, parts_.clock.boot_now())) log_warn("acl", "{}", text);
 }
 
 }  // namespace conclave::daemon

@@ -1,9 +1,9 @@
 #pragma once
 
-/// What a leader does for access control: it sees to it that every server can take part and has the
-/// keys of the seal, then that the built-in objects and the initial management token are there, and
-/// removes tokens whose time is over. In a cluster that is being closed (api/model/security.h) the
-/// key of its authority needs the seal, too. Main thread.
+/// The leader's periodic ACL work. It ensures that every server supports access control and has the
+/// seal's keys, creates the built-in objects and the initial management token, and removes expired
+/// tokens. A cluster that is being secured (api/model/security.h) also needs the seal for its CA
+/// key. Main thread.
 
 #include <cstdint>
 #include <map>
@@ -29,37 +29,37 @@ class AclReconciler {
   explicit AclReconciler(MembershipParts& parts) : parts_(parts), node_tokens_(parts) {}
 
   void set_leading(bool leading);
-  /// Once a second. Returns when the round is done; a second one at the same time returns at once.
+  /// Runs one round; called once a second. Returns immediately if a round is already running.
   Task<void> round();
-  /// What has to be there before the cluster takes that step. An error says what is in the way.
+  /// Establishes the preconditions of a security step. An error says what blocks the step.
   Task<Result<void>> prepare(api::SecurityStep step);
   NodeTokens& node_tokens() { return node_tokens_; }
-  /// From the leader: takes its keys, and answers with all that are here.
+  /// Handles the leader's seal exchange: adopts its keys and replies with all local keys.
   Task<Result<std::string>> on_exchange(api::RpcPeer peer, std::string body);
 
  private:
-  /// Access control is on, or the cluster has an authority.
+  /// Whether access control is on or the cluster has a CA.
   bool is_needed();
-  Task<void> look();
-  /// An error if one of them has not answered, or cannot take part.
-  Task<Result<void>> tell_servers();
-  Task<Result<void>> tell(raft::Server server);
+  Task<void> reconcile();
+  /// Fails if a server does not respond or does not support access control.
+  Task<Result<void>> share_keys();
+  Task<Result<void>> share_keys_with(raft::Server server);
   Task<Result<void>> raise_level();
   Task<Result<void>> take_over_consul_records();
   Task<Result<void>> write_what_is_missing();
-  Task<Result<void>> remove_ended();
+  Task<Result<void>> remove_expired();
   Task<Result<void>> remove_orphans();
   Task<Result<void>> write(WriteAcl body);
-  void tell_failure(const std::string& what, const Error& error);
+  void log_failure(const std::string& what, const Error& error);
 
   MembershipParts& parts_;
   NodeTokens node_tokens_;
-  /// Which keys each server has, by its id; since this server leads.
-  std::map<std::string, std::vector<std::string>> told_;
+  /// The seal keys that each server is known to have, by server id. Reset when leadership changes.
+  std::map<std::string, std::vector<std::string>> server_keys_;
   bool leading_ = false;
   bool in_round_ = false;
   bool may_have_orphans_ = false;
-  Repeats said_;
+  Repeats logged_;
 };
 
 }  // namespace conclave::daemon

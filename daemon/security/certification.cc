@@ -14,15 +14,15 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos ca_ttl = std::chrono::hours(24 * 3650);
-/// For nodes whose clocks are late. Certificates are good from half of their time ago, for the same
-/// reason, but no earlier than their authority.
+/// The CA is backdated for nodes whose clocks are behind. Node certificates are backdated by half
+/// their TTL for the same reason, but never to before the CA's start.
 constexpr Nanos ca_backdated = std::chrono::hours(24 * 365);
 /// Limits of X.509 and DNS.
 constexpr std::size_t common_name_max = 64;
 constexpr std::size_t label_max = 63;
 constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
 
-/// Other node names cannot be asked for in DNS, and '*' would stand for all nodes.
+/// Whether a node name is a valid DNS label. In particular, '*' would match all nodes.
 bool is_label(std::string_view name) {
   return !name.empty() && name.size() <= label_max &&
          std::ranges::all_of(name, [](char c) { return is_letter(c) || is_digit(c) || c == '-'; });
@@ -31,42 +31,43 @@ bool is_label(std::string_view name) {
 constexpr std::size_t name_max = 253;
 constexpr std::size_t more_names_max = 32;
 
-/// Adds what is not there yet, without names that it cannot have.
-void add_more(const NodeCertificate& wish, LeafRequest& leaf) {
+/// Adds the extra names and addresses that the node requested, except duplicates and forbidden
+/// names.
+void add_more(const NodeCertificate& request, LeafRequest& leaf) {
   const auto add = [](const std::string& one, std::vector<std::string>& list) {
     const bool has_room = list.size() < more_names_max;
     if (has_room && std::ranges::find(list, one) == list.end()) list.push_back(one);
   };
-  for (const std::string& name : wish.more.names) {
-    if (may_ask_for(name, wish.domain)) add(name, leaf.names);
+  for (const std::string& name : request.more.names) {
+    if (may_ask_for(name, request.domain)) add(name, leaf.names);
   }
-  for (const std::string& address : wish.more.addresses) add(address, leaf.addresses);
+  for (const std::string& address : request.more.addresses) add(address, leaf.addresses);
 }
 
-LeafRequest leaf_of(const NodeCertificate& wish, const api::ClusterSecurity& security) {
-  const api::Member& member = wish.member;
+LeafRequest leaf_of(const NodeCertificate& request, const api::ClusterSecurity& security) {
+  const api::Member& member = request.member;
   const auto tag = member.tags.find("dc");
   const std::string datacenter = tag == member.tags.end() ? "dc1" : tag->second;
   LeafRequest leaf{
       .common_name = member.name.size() <= common_name_max ? member.name : member.id,
       .names = {"localhost"},
       .addresses = {"127.0.0.1", "::1"},
-      .uri = node_uri({.name = member.name, .id = member.id, .revision = wish.revision}),
+      .uri = node_uri({.name = member.name, .id = member.id, .revision = request.revision}),
       .use = CertificateUse::server_and_client,
       .valid_for = security.certificate_ttl,
       .backdated = security.certificate_ttl / 2,
-      .public_key = wish.public_key};
-  if (is_server(member)) leaf.names.push_back(server_name(datacenter, wish.domain));
+      .public_key = request.public_key};
+  if (is_server(member)) leaf.names.push_back(server_name(datacenter, request.domain));
   if (is_label(member.name)) {
-    leaf.names.push_back(fmt::format("{}.node.{}.{}", member.name, datacenter, wish.domain));
+    leaf.names.push_back(fmt::format("{}.node.{}.{}", member.name, datacenter, request.domain));
   }
   const bool is_new = std::ranges::find(leaf.addresses, member.address) == leaf.addresses.end();
   if (is_new && !member.address.empty()) leaf.addresses.push_back(member.address);
-  add_more(wish, leaf);
+  add_more(request, leaf);
   return leaf;
 }
 
-/// The certificate is this member's, and none of those that were revoked.
+/// Whether the certificate belongs to this member and has not been revoked.
 bool is_of(const api::Member& member, const CertificateFacts& facts,
            const api::ClusterSecurity& security) {
   if (!facts.node || facts.node->name != member.name || facts.node->id != member.id) return false;
@@ -106,16 +107,16 @@ std::string server_name(const std::string& datacenter, const std::string& domain
   return fmt::format("server.{}.{}", datacenter, domain);
 }
 
-Result<std::string> certify(const NodeCertificate& wish, const std::string& present,
+Result<std::string> certify(const NodeCertificate& request, const std::string& present,
                             const api::ClusterSecurity& security, const Seal& seal,
                             Nanos unix_now) {
-  const LeafRequest leaf = leaf_of(wish, security);
+  const LeafRequest leaf = leaf_of(request, security);
   const std::string ca = security.ca_bundle.substr(
       0, security.ca_bundle.find(end_of_certificate) + end_of_certificate.size());
   if (const auto facts = read_certificate(present)) {
-    // One that is good for much longer was made before the lifetime was shortened.
+    // A certificate that is valid for much longer was issued before the TTL was reduced.
     const bool is_too_long = facts->until - unix_now > 2 * security.certificate_ttl;
-    const bool will_do = is_of(wish.member, *facts, security) && !is_too_long &&
+    const bool will_do = is_of(request.member, *facts, security) && !is_too_long &&
                          facts->node->revision >= security.rotated_at &&
                          renewal_due(present, security, unix_now) > Nanos{} &&
                          fulfils(present, leaf, ca);
@@ -124,8 +125,8 @@ Result<std::string> certify(const NodeCertificate& wish, const std::string& pres
   const auto key = seal.reveal(security.sealed_key.data);
   if (!key) {
     return fail(ErrorCode::unavailable,
-                "this server cannot open the key of the cluster's authority yet: the leader has to "
-                "share the seal's keys with it");
+                "this server cannot decrypt the cluster's CA key yet: it is waiting for the seal "
+                "keys from the leader");
   }
   CONCLAVE_TRY_ASSIGN(const CertifiedKey made,
                       make_certificate(leaf, {.certificate = ca, .key = *key}, unix_now));

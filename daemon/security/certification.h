@@ -1,7 +1,7 @@
 #pragma once
 
-/// The authority that a cluster has itself, and what it says in the certificates of nodes. Every
-/// server has its key, sealed in the state, so certificates are renewed without a leader, too.
+/// The cluster's built-in CA and the contents of node certificates. Every server has the CA key,
+/// sealed in the state, so certificates can be renewed without a leader.
 
 #include <string>
 #include <string_view>
@@ -16,42 +16,42 @@
 
 namespace conclave::daemon {
 
-/// So long after its end a certificate still gets its owner a new one, if it was not revoked: hosts
-/// may be off for days.
+/// Grace period in which an expired, unrevoked certificate can still be renewed: hosts may be off
+/// for days.
 inline constexpr Nanos return_max = std::chrono::hours(24 * 30);
 
-/// Adds a new authority, before those that are trusted already: it signs from now on.
+/// Creates a CA and puts it first in the trust bundle, which makes it the signing CA.
 Result<void> add_ca(api::ClusterSecurity& security, Seal& seal, const std::string& datacenter,
                     Nanos unix_now);
 
-/// What a node's certificate says.
+/// The contents of a node's certificate.
 struct NodeCertificate {
   const api::Member& member;
   const std::string& domain;  ///< "consul"
   std::string public_key;     ///< PEM
   std::uint64_t revision = 0;
-  /// What the node would like to be called besides.
+  /// Extra names and addresses that the node requests.
   CertificateNames more{};
 };
 
-/// Whether a node may have that name because it asks for it: a DNS name, or "*." and one, that is
-/// not below the cluster's own domain. The cluster gives those: one of them makes a server.
+/// Whether a node may request this name: a DNS name, optionally with a leading "*.", outside the
+/// cluster's domain. Only the cluster assigns names in its domain, as one of them marks a server.
 bool may_ask_for(std::string_view name, std::string_view domain);
 
-/// "server.dc1.consul": whose certificate has this name may act as a server.
+/// Returns e.g. "server.dc1.consul". A node with this name in its certificate may act as a server.
 std::string server_name(const std::string& datacenter, const std::string& domain);
 
-/// A certificate, followed by that of its authority; "" if `present` (PEM, or "") will do: it says
-/// the same and is in the first half of its time.
-Result<std::string> certify(const NodeCertificate& wish, const std::string& present,
+/// Issues a certificate, followed by its CA's. Returns "" if `present` (PEM, or "") is still fine:
+/// it has the same contents and is in the first half of its lifetime.
+Result<std::string> certify(const NodeCertificate& request, const std::string& present,
                             const api::ClusterSecurity& security, const Seal& seal, Nanos unix_now);
 
-/// When half of the time of such a certificate is over, counted from now; zero if it is already.
+/// Time left until the certificate reaches half of its lifetime; zero if it is past that.
 Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& security,
                   Nanos unix_now);
 
-/// True for a node whose certificates were revoked, and that shows no later one for its key. It
-/// gets another only by a join token. False while the cluster lets in nodes without a certificate.
+/// Whether the node's certificates were revoked and it presents no newer one for its key. It then
+/// needs a join token. Always false while the cluster admits nodes without a certificate.
 bool is_shut_out(const api::ClusterSecurity& security, const std::string& node,
                  const std::string& certificate, const std::string& public_key);
 

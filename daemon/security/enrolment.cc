@@ -19,40 +19,42 @@
 namespace conclave::daemon {
 namespace {
 
-/// Everybody who reaches the port can ask; others wait for their next attempt.
-constexpr std::size_t strangers_max = 32;
-/// Each fails only because another node was enrolled meanwhile.
+/// Maximum concurrent enrolments, since they are unauthenticated. Further callers must retry.
+constexpr std::size_t enrolments_max = 32;
+/// An attempt fails only if another node was enrolled concurrently.
 constexpr int attempts_max = 20;
 constexpr std::size_t name_bytes_max = 256;
 
-/// Says the same about a wrong id, a wrong secret and a pass whose time is over.
+/// The same error covers a wrong id, a wrong secret and an expired token.
 std::unexpected<Error> bad_join_token() {
-  return fail(ErrorCode::denied,
-              "the join token is not good (any more): make one with `conclave cluster join-token`");
+  return fail(
+      ErrorCode::denied,
+      "the join token is invalid or expired: create one with `conclave cluster join-token`");
 }
 
-/// Takes one use off the pass. Changes `security` only if there is something to write.
+/// Consumes one use of the join token. Changes `security` only if there is something to write.
 Result<void> use_join_token(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) {
-  const auto pass = std::ranges::find(security.join_tokens, call.pass, &api::JoinTokenRecord::id);
-  // Hashes: how long it takes says nothing about the secret.
-  const bool is_good = pass != security.join_tokens.end() && pass->expires_at > now &&
-                       pass->secret_hash.data == sha256(call.secret.data);
+  const auto record = std::ranges::find(security.join_tokens, call.pass, &api::JoinTokenRecord::id);
+  // Hashes are compared, so timing reveals nothing about the secret.
+  const bool is_good = record != security.join_tokens.end() && record->expires_at > now &&
+                       record->secret_hash.data == sha256(call.secret.data);
   if (!is_good) return bad_join_token();
-  if (call.server && !pass->for_servers) {
+  if (call.server && !record->for_servers) {
     return fail(ErrorCode::denied,
-                "this join token is not for servers: make one with `conclave cluster join-token "
+                "this join token is not for servers: create one with `conclave cluster join-token "
                 "-server`");
   }
-  if (pass->uses_left == 1) {
-    security.join_tokens.erase(pass);
-  } else if (pass->uses_left > 1) {
-    --pass->uses_left;
+  if (record->uses_left == 1) {
+    security.join_tokens.erase(record);
+  } else if (record->uses_left > 1) {
+    --record->uses_left;
   }
   return {};
 }
 
-/// Whether the certificate that the node had still speaks for it.
-Result<void> judge_former(const EnrolCall& call, const api::ClusterSecurity& security, Nanos now) {
+/// Checks whether the node's previous certificate still authenticates it.
+Result<void> authorize_former(const EnrolCall& call, const api::ClusterSecurity& security,
+                              Nanos now) {
   const auto facts = read_certificate(call.certificate);
   const bool is_its_own = call.is_proven && facts && facts->node &&
                           facts->node->name == call.name && facts->node->id == call.id &&
@@ -62,14 +64,15 @@ Result<void> judge_former(const EnrolCall& call, const api::ClusterSecurity& sec
         return equal_ignoring_case(one.node, call.name) && facts->node->revision < one.before;
       });
   if (is_its_own && !is_revoked && now < facts->until + return_max && !call.server) return {};
-  return fail(ErrorCode::denied,
-              fmt::format("{} needs a join token to come back: its certificate {}", call.name,
-                          is_revoked ? "was revoked" : "ended too long ago, or is not its own"));
+  return fail(
+      ErrorCode::denied,
+      fmt::format("{} needs a join token to rejoin: its certificate {}", call.name,
+                  is_revoked ? "was revoked" : "expired too long ago, or belongs to another node"));
 }
 
-/// Enrolling with a join token revokes the certificates of that name, so it must not be in use.
-/// `unavailable`: the living member has the caller's address. Then it is probably the caller's
-/// former self, and counts as failed soon.
+/// Enrolling with a join token revokes the certificates of that name, so the name must be unused.
+/// Returns `unavailable` if the live member has the caller's address: it is then probably the
+/// caller's previous process, and will soon be marked as failed.
 Result<void> check_place(const ReadRows& rows, const EnrolCall& call) {
   Result<void> free;
   visit_members(rows, [&](const api::Member& member) {
@@ -110,19 +113,20 @@ std::string enrolment_binding(const TlsStream& tls) {
 
 Task<Result<std::string>> Enrolment::on_unauthenticated(std::string details, std::string binding) {
   auto call = api::decode_record<EnrolCall>(details);
-  if (!call || !is_sound(*call)) co_return refuse("the question cannot be read");
-  if (strangers_ >= strangers_max) {
-    co_return fail(ErrorCode::too_many, "too many nodes want to be enrolled: try again");
+  if (!call || !is_sound(*call)) co_return refuse("invalid enrolment request");
+  if (in_progress_ >= enrolments_max) {
+    co_return fail(ErrorCode::too_many, "too many nodes are enrolling: try again");
   }
   call->is_proven = is_signed(call->public_key, binding, call->proof.data);
-  if (!call->is_proven) co_return fail(ErrorCode::denied, "the node does not have its own key");
-  ++strangers_;
+  if (!call->is_proven)
+    co_return fail(ErrorCode::denied, "the node did not prove possession of its private key");
+  ++in_progress_;
   auto reply = co_await enrol(std::move(*call));
-  --strangers_;
+  --in_progress_;
   co_return reply;
 }
 
-Task<Result<std::string>> Enrolment::on_pass(std::string body) {
+Task<Result<std::string>> Enrolment::on_forwarded(std::string body) {
   auto call = api::decode_record<EnrolCall>(body);
   if (!call) co_return std::unexpected(call.error());
   if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
@@ -137,9 +141,9 @@ Task<Result<std::string>> Enrolment::enrol(EnrolCall call) {
                                      api::encode_record(call), membership_call_timeout);
 }
 
-/// With `auto_encrypt` every agent gets one that may register itself. But a node that is there has
-/// its name and id for itself.
-Result<void> Enrolment::judge_agent(const EnrolCall& call) const {
+/// With `auto_encrypt`, any agent that may register its node gets a certificate, unless a live node
+/// has the same name or id.
+Result<void> Enrolment::authorize_agent(const EnrolCall& call) const {
   if (call.server) {
     return fail(ErrorCode::denied,
                 "auto_encrypt is for agents: a server needs a certificate of its own");
@@ -154,18 +158,18 @@ Result<void> Enrolment::judge_agent(const EnrolCall& call) const {
   });
   if (!owner.empty()) {
     return fail(ErrorCode::denied,
-                fmt::format("{} is alive, and only itself can renew its certificate", owner));
+                fmt::format("{} is alive, and only that node can renew its certificate", owner));
   }
   const auto& check = parts_.callbacks.check_writing;
   return check ? check(snapshot.rows(), call.token, api::Resource::node, call.name)
                : Result<void>();
 }
 
-Result<void> Enrolment::judge(const EnrolCall& call, api::ClusterSecurity& security,
-                              Nanos now) const {
+Result<void> Enrolment::authorize(const EnrolCall& call, api::ClusterSecurity& security,
+                                  Nanos now) const {
   if (!call.pass.empty()) return use_join_token(call, security, now);
-  auto former = judge_former(call, security, now);
-  return former || !parts_.options.certifies_agents ? former : judge_agent(call);
+  auto former = authorize_former(call, security, now);
+  return former || !parts_.options.certifies_agents ? former : authorize_agent(call);
 }
 
 Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
@@ -175,17 +179,17 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
     if (before.ca_bundle.empty()) {
       co_return fail(ErrorCode::failed,
                      parts_.options.certifies_agents
-                         ? "this cluster is making its authority: try again"
-                         : "this cluster is open: start the node with -retry-join instead");
+                         ? "this cluster is still creating its CA: try again"
+                         : "this cluster is not secured: start the node with -retry-join instead");
     }
     api::ClusterSecurity security = before;
-    const auto allowed = judge(call, security, now);
+    const auto allowed = authorize(call, security, now);
     if (!allowed) co_return std::unexpected(allowed.error());
     const auto known = find_member(parts_.reader.open().rows(), call.name);
     if (const auto free = check_place(parts_.reader.open().rows(), call); !free) {
       co_return std::unexpected(free.error());
     }
-    // Whoever had the name, or the key, before speaks for it no more.
+    // Revoke the certificates of the name's previous owner.
     if (known && !call.pass.empty()) security_.add_revoked(security, call.name);
     if (security == before) break;
     const auto written = co_await security_.write(std::move(security));

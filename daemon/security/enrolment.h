@@ -1,7 +1,7 @@
 #pragma once
 
-/// Certificates for nodes that cannot show one: new ones, which have a join token, those that were
-/// away until theirs had ended, and with `auto_encrypt` every agent that asks. Main thread.
+/// Issues certificates to nodes that have no valid one: new nodes with a join token, nodes whose
+/// certificate expired while they were down, and with `auto_encrypt` any agent. Main thread.
 
 #include <cstddef>
 #include <string>
@@ -14,7 +14,7 @@
 
 namespace conclave::daemon {
 
-/// What both ends of a connection sign or check as EnrolCall::proof.
+/// The TLS channel binding that the node signs as EnrolCall::proof and the server verifies.
 std::string enrolment_binding(const TlsStream& tls);
 
 class Enrolment {
@@ -22,21 +22,21 @@ class Enrolment {
   Enrolment(MembershipParts& parts, SecurityController& security)
       : parts_(parts), security_(security) {}
 
-  /// A stranger's hello, and the details of the answer. Errors are told to him.
+  /// Handles an unauthenticated peer's hello and returns the reply details. The peer sees errors.
   Task<Result<std::string>> on_unauthenticated(std::string details, std::string binding);
-  /// Passed on by another server.
-  Task<Result<std::string>> on_pass(std::string body);
+  /// Handles an enrolment that another server has forwarded.
+  Task<Result<std::string>> on_forwarded(std::string body);
 
  private:
   Task<Result<std::string>> enrol(EnrolCall call);
   Task<Result<std::string>> enrol_as_leader(EnrolCall call);
-  /// Whether the node gets one. Changes `security` only if there is something to write.
-  Result<void> judge(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) const;
-  Result<void> judge_agent(const EnrolCall& call) const;
+  /// Checks whether the node may get a certificate. Changes `security` only if a write is needed.
+  Result<void> authorize(const EnrolCall& call, api::ClusterSecurity& security, Nanos now) const;
+  Result<void> authorize_agent(const EnrolCall& call) const;
 
   MembershipParts& parts_;
   SecurityController& security_;
-  std::size_t strangers_ = 0;  ///< That are being answered.
+  std::size_t in_progress_ = 0;  ///< Enrolments in progress.
 };
 
 }  // namespace conclave::daemon

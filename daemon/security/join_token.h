@@ -1,7 +1,7 @@
 #pragma once
 
-/// What `conclave agent -join-token` needs to let a new node into a closed cluster: where its
-/// servers are, how to know them, and the secret of a pass (api/model/security.h). Pure.
+/// The token with which `conclave agent -join-token` joins a new node to a secured cluster: the
+/// servers' addresses, the CA's fingerprint and a secret (api/model/security.h). Pure.
 
 #include <string>
 #include <string_view>
@@ -14,8 +14,9 @@ namespace conclave::daemon {
 
 struct JoinToken {
   std::vector<std::string> servers;  ///< "ip:port" of RPC.
-  api::Bytes ca;   ///< SHA-256 of the certificate of who must have signed the servers'.
-  std::string id;  ///< Of the pass.
+  /// SHA-256 of the CA certificate that must have signed the servers' certificates.
+  api::Bytes ca;
+  std::string id;  ///< Id of the api::JoinTokenRecord.
   api::Bytes secret;
 
   friend bool operator==(const JoinToken&, const JoinToken&) = default;

@@ -1,4 +1,4 @@
-// Join tokens, as far as the leader makes and removes them.
+// Creation and removal of join tokens on the leader.
 
 #include <fmt/format.h>
 
@@ -23,19 +23,20 @@ constexpr std::size_t secret_bytes = 32;
 }  // namespace
 
 Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
-    api::JoinTokenRequest wish) {
+    api::JoinTokenRequest request) {
   if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
   api::ClusterSecurity security = read();
   if (security.step == api::SecurityStep::open) {
-    co_return fail(ErrorCode::failed,
-                   "an open cluster needs no join tokens: whoever reaches it joins");
+    co_return fail(
+        ErrorCode::failed,
+        "an unsecured cluster needs no join tokens: any node that can reach it may join");
   }
   if (security.join_tokens.size() >= join_tokens_max) {
     co_return fail(ErrorCode::too_many, "there are too many join tokens: remove some");
   }
   Nanos ttl = join_token_ttl;
-  if (!wish.ttl.empty()) {
-    const auto given = parse_duration(wish.ttl);
+  if (!request.ttl.empty()) {
+    const auto given = parse_duration(request.ttl);
     if (!given) co_return std::unexpected(given.error());
     if (*given <= Nanos{}) co_return refuse("the TTL of a join token must be positive");
     ttl = *given;
@@ -46,23 +47,24 @@ Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     token.servers.push_back(server.address);
   }
-  const api::JoinTokenRecord pass{.id = token.id,
-                                  .secret_hash = {sha256(token.secret.data)},
-                                  .description = std::move(wish.description),
-                                  .for_servers = wish.for_servers,
-                                  .uses_left = wish.uses,
-                                  .expires_at = parts_.clock.wall_now() + ttl};
-  security.join_tokens.push_back(pass);
+  const api::JoinTokenRecord record{.id = token.id,
+                                    .secret_hash = {sha256(token.secret.data)},
+                                    .description = std::move(request.description),
+                                    .for_servers = request.for_servers,
+                                    .uses_left = request.uses,
+                                    .expires_at = parts_.clock.wall_now() + ttl};
+  security.join_tokens.push_back(record);
   if (auto done = co_await write(std::move(security)); !done)
     co_return std::unexpected(done.error());
   co_return api::NewJoinToken{
-      .id = pass.id, .token = encode_join_token(token), .expires = format_utc(pass.expires_at)};
+      .id = record.id, .token = encode_join_token(token), .expires = format_utc(record.expires_at)};
 }
 
 Task<Result<void>> SecurityController::remove_join_token_on_main(std::string id) {
   if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
   api::ClusterSecurity security = read();
-  if (std::erase_if(security.join_tokens, [&](const auto& pass) { return pass.id == id; }) == 0) {
+  if (std::erase_if(security.join_tokens, [&](const auto& record) { return record.id == id; }) ==
+      0) {
     co_return fail(ErrorCode::not_found,
                    fmt::format("there is no join token with the ID \"{}\"", id));
   }

@@ -17,7 +17,7 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos exchange_timeout = std::chrono::seconds(5);
-/// How many changes may wait for their turn, and how long.
+/// Maximum number of changes waiting for the mutex, and their timeout.
 constexpr std::size_t turns_max = 16;
 constexpr Nanos turn_patience = std::chrono::seconds(20);
 
@@ -145,7 +145,7 @@ Task<Result<void>> KeyringChanges::change(KeyringWish wish, std::string key) {
   const KeyringHolders holders = holders_among(answers);
   if (wish == KeyringWish::install && holders.holders < holders.servers) {
     co_return fail(ErrorCode::failed,
-                   incomplete_text(holders) + ": the others get the key when they are back");
+                   incomplete_text(holders) + ": offline servers get the key when they return");
   }
   co_return Result<void>();
 }

@@ -36,9 +36,9 @@ Result<std::optional<api::KeyringRecord>> next_keyring(const api::KeyringRecord&
       if (!is_there) return fail(ErrorCode::failed, "Requested key is not in the keyring");
       if (at == next.keys.begin()) return none();
       if (holders.holders < holders.servers) {
-        return fail(ErrorCode::failed,
-                    incomplete_text(holders) +
-                        ": a key is used once all servers have it; they get it when they are back");
+        return fail(ErrorCode::failed, incomplete_text(holders) +
+                                           ": a key can be used only when all servers have it; "
+                                           "offline servers get it when they return");
       }
       std::rotate(next.keys.begin(), at, at + 1);
       break;
@@ -49,8 +49,8 @@ Result<std::optional<api::KeyringRecord>> next_keyring(const api::KeyringRecord&
       }
       if (holders.holders < holders.servers) {
         return fail(ErrorCode::failed, incomplete_text(holders) +
-                                           ": without this key a server that is away could not "
-                                           "come back; wait for it, or force-leave it");
+                                           ": without this key an offline server could not rejoin; "
+                                           "wait for it, or force-leave it");
       }
       if (holders.agents_may_lag) {
         return fail(ErrorCode::failed,

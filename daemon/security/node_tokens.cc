@@ -20,7 +20,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Each attempt fails only because somebody else has changed the same token.
+/// An attempt fails only if the same token was changed concurrently.
 constexpr int token_attempts_max = 10;
 
 /// The name becomes part of a rule, between quotes.
@@ -41,7 +41,7 @@ void add_services(const ReadRows& rows, std::string_view node, api::AclToken& to
   });
 }
 
-/// Afterwards services need tokens of their own.
+/// Whether the cluster is fully secured. From then on, new services need their own tokens.
 bool is_closed(const ReadRows& rows) {
   const auto security = read_security(rows);
   return security && security->step == api::SecurityStep::closed;
@@ -56,14 +56,15 @@ Result<std::string> give_secret(api::AclToken& token, Seal& seal) {
 }
 
 std::unexpected<Error> too_busy() {
-  return fail(ErrorCode::unavailable, "the tokens of nodes are being changed by somebody else");
+  return fail(ErrorCode::unavailable, "node tokens are being modified concurrently");
 }
 
 }  // namespace
 
 Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
   if (!fits_into_rule(node)) {
-    co_return fail(ErrorCode::failed, "the name of node " + node + " cannot be part of a rule");
+    co_return fail(ErrorCode::failed,
+                   "the name of node " + node + " cannot be used in an ACL rule");
   }
   Seal& seal = *parts_.options.access.seal;
   for (int attempt = 0; attempt < token_attempts_max; ++attempt) {
@@ -135,7 +136,7 @@ Task<Result<void>> NodeTokens::remove(std::string node) {
 }
 
 Task<Result<void>> NodeTokens::complete() {
-  // A member that is away has not asked for one. It will need it for the services that it has now.
+  // A failed member has not requested its token, but will need one for its current services.
   std::vector<std::string> absent;
   {
     const ReadSnapshot snapshot = parts_.reader.open();

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The tokens that a cluster gives its nodes while it is being closed (api/model/security.h), so
-/// that agents go on keeping the catalog up to date: each is for one node, and for the services
-/// that were on it before everybody needed a token. Of the leader. Main thread.
+/// The ACL tokens that a cluster issues to its nodes while it is being secured
+/// (api/model/security.h), so that agents can keep syncing the catalog. Each token covers one node
+/// and the services that it had before tokens became mandatory. Main thread of the leader.
 
 #include <optional>
 #include <string>
@@ -19,22 +19,22 @@ class NodeTokens {
  public:
   explicit NodeTokens(MembershipParts& parts) : parts_(parts) {}
 
-  /// The secret of the node's token, which is made if there is none. Needs the keys of the seal.
+  /// Returns the secret of the node's token, creating the token if needed. Needs the seal's keys.
   Task<Result<std::string>> secret_of(std::string node);
-  /// The node's token is good for nothing any more, if there is one.
+  /// Deletes the node's token, if it has one.
   Task<Result<void>> remove(std::string node);
-  /// False also for a token that a restore has left without a secret.
+  /// Whether the node has a token. False if a restore left the token without a secret.
   bool has(const std::string& node) const;
   /// nullopt: the node has no token, or this server cannot open its secret.
   std::optional<std::string> known_secret(const std::string& node) const;
-  /// Gives every node's token a new secret. The nodes get it with their next answer.
+  /// Gives every node token a new secret. Each node receives it in its next SecurityReply.
   Task<Result<void>> replace_secrets();
-  /// Adds the services that came since the tokens were made, for the last time before
+  /// Adds the services registered since the tokens were created. This is the last update before
   /// SecurityStep::closed.
   Task<Result<void>> complete();
 
  private:
-  /// False: somebody else was faster, so look again.
+  /// Returns false if a concurrent write won; the caller should read again and retry.
   Task<Result<bool>> write(std::vector<api::AclObject> tokens,
                            std::vector<AclRemoval> removed = {});
 

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::array<std::string_view, 3> phase_names = {"done", "trusted", "signing"};
 
-/// The first certificate, and the rest.
+/// Splits a PEM bundle into its first certificate and the rest.
 std::pair<std::string, std::string> split_cas(const std::string& pem) {
   const std::size_t second = pem.find("-----BEGIN ", 1);
   return {pem.substr(0, second), second == pem.npos ? "" : pem.substr(second)};
@@ -49,7 +49,7 @@ Result<void> advance_rotation(api::ClusterSecurity& security, Seal& seal,
     case api::RotationPhase::signing:
       security.ca_bundle = others + signer;
       security.sealed_key = std::exchange(security.next_sealed_key, {});
-      security.join_tokens.clear();  // A join token names the CA that signs.
+      security.join_tokens.clear();  // Join tokens pin the signing CA.
       break;
     case api::RotationPhase::done:
       security.ca_bundle = signer;
@@ -78,7 +78,7 @@ Task<Result<void>> SecurityController::rotate(std::string phase) {
   Seal& seal = *parts_.options.access.seal;
   Result<void> done;
   if (next == api::RotationPhase::trusted) {
-    // First a round with the present keys: a server that is away would cost a key at each attempt.
+    // Exchange the current keys first: otherwise each try with a server down would waste a key.
     done = co_await access_.prepare(api::SecurityStep::certified);
     if (done) done = seal.replace_key();
     if (done) done = co_await access_.prepare(api::SecurityStep::certified);
@@ -87,7 +87,7 @@ Task<Result<void>> SecurityController::rotate(std::string phase) {
   if (done)
     done = advance_rotation(security, seal, parts_.card().node.datacenter, parts_.clock.wall_now());
   if (done) done = co_await write(std::move(security));
-  if (done) log_info("server", "the replacement of the cluster's CA is in phase \"{}\"", phase);
+  if (done) log_info("server", "CA rotation is now in phase \"{}\"", phase);
   co_return done;
 }
 

@@ -1,9 +1,8 @@
 #pragma once
 
-/// Replacing the cluster's CA while it serves. In each of three phases every node renews its
-/// certificate, and gets the list of trusted CAs with it. The next phase begins only when all
-/// living nodes have shown their new certificate, so any two of them accept each other at all
-/// times.
+/// Online rotation of the cluster's CA. In each of three phases every node renews its certificate
+/// and receives the list of trusted CAs. The next phase begins only when all live nodes have
+/// presented their new certificate, so any two of them trust each other at all times.
 
 #include <string_view>
 
@@ -16,7 +15,7 @@ namespace conclave::daemon {
 std::string_view phase_text(api::RotationPhase phase);
 api::RotationPhase phase_after(api::RotationPhase phase);
 
-/// Takes `security` to the next phase. `seal` already has the key that is to seal the new CA.
+/// Advances `security` to the next phase. `seal` must already have the key for the new CA.
 Result<void> advance_rotation(api::ClusterSecurity& security, Seal& seal,
                               const std::string& datacenter, Nanos unix_now);
 

@@ -26,14 +26,14 @@ namespace {
 using Status = api::MemberStatus;
 
 constexpr Nanos statuses_timeout = std::chrono::seconds(3);
-/// Nodes renew their leases several times in this time, and are then with another server.
+/// A node that has not renewed its lease here for this long has moved to another server.
 constexpr Nanos forget_after = std::chrono::minutes(2);
 constexpr Nanos cleaning_period = std::chrono::seconds(10);
-/// A node that has nothing to renew asks again nevertheless.
+/// Maximum polling interval, even for a node that has nothing to renew.
 constexpr Nanos ask_again_max = std::chrono::hours(1);
 constexpr Nanos ask_again_min = std::chrono::milliseconds(100);
 constexpr Nanos certificate_ttl_min = std::chrono::seconds(5);
-/// More nodes than one server has agents.
+/// Maximum number of tracked nodes, well above the number of agents on one server.
 constexpr std::size_t heard_max = 131'072;
 constexpr std::size_t nodes_named_max = 10;
 
@@ -41,7 +41,7 @@ std::unexpected<Error> no_leader() { return fail(ErrorCode::no_leader, "No clust
 
 bool needs_token(api::SecurityStep step) { return step >= api::SecurityStep::known; }
 
-/// One up or one down.
+/// Whether `to` is exactly one step above or below `from`.
 bool is_next(api::SecurityStep from, api::SecurityStep to) {
   const int difference = static_cast<int>(to) - static_cast<int>(from);
   return difference == 1 || difference == -1;
@@ -50,12 +50,12 @@ bool is_next(api::SecurityStep from, api::SecurityStep to) {
 Result<api::SecurityStep> read_step(const std::string& text) {
   const auto step = api::parse_step(text);
   if (step) return *step;
-  return refuse(fmt::format("\"{}\" is not a step: there are {}", text,
+  return refuse(fmt::format("\"{}\" is not a security step: expected one of {}", text,
                             fmt::join(api::security_step_names, ", ")));
 }
 
-/// Why the cluster cannot take a step yet; "" = it can. Nodes that are at the next one are no
-/// hindrance: on the way back these are those that never took the present one.
+/// Explains why the cluster cannot move to step `next` yet; "" if it can. Nodes already at `next`
+/// do not block it: when stepping back, they are the nodes that never reached the current step.
 std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
   std::vector<std::string> behind;
   std::size_t count = 0;
@@ -64,12 +64,12 @@ std::string lag_of(const api::SecurityReport& report, api::SecurityStep next) {
     if (node.status != api::status_text(Status::alive) || is_ready) continue;
     if (++count > nodes_named_max) continue;
     std::string why = node.problem;
-    if (why.empty()) why = node.step.empty() ? "has an earlier version, or was not heard yet" : "";
-    behind.push_back(why.empty() ? fmt::format("{} (is {})", node.name, node.step)
+    if (why.empty()) why = node.step.empty() ? "older version, or no report received yet" : "";
+    behind.push_back(why.empty() ? fmt::format("{} (at step {})", node.name, node.step)
                                  : fmt::format("{} ({})", node.name, why));
   }
   if (count == 0) return {};
-  return fmt::format("{} of {} nodes have yet to become {}: {}{}", count, report.nodes.size(),
+  return fmt::format("{} of {} nodes have not reached step {}: {}{}", count, report.nodes.size(),
                      report.step, fmt::join(behind, ", "), count > behind.size() ? ", ..." : "");
 }
 
@@ -89,7 +89,7 @@ api::ClusterSecurity SecurityController::read() {
 
 void SecurityController::tick() {
   number_ = read().modify_index;
-  // A certificate names the address on record, which may change after this server got one.
+  // A certificate contains the member's recorded address, which may change after it is issued.
   const auto own = find_member(parts_.reader.open().rows(), parts_.card().node.node);
   const bool has_moved = own && std::exchange(own_address_, own->address) != own->address;
   if (parts_.callbacks.security_news) parts_.callbacks.security_news(has_moved ? 0 : number_);
@@ -100,8 +100,8 @@ void SecurityController::tick() {
   if (now < next_cleaning_) return;
   next_cleaning_ = now + cleaning_period;
   const std::string key = parts_.raft.is_leader() ? read().sealed_key.data : "";
-  if (!key.empty() && !parts_.options.access.seal->reveal(key) && said_.is_new("seal.key", now)) {
-    log_error("server", "seal.key does not open the CA's key: put back a copy of that file");
+  if (!key.empty() && !parts_.options.access.seal->reveal(key) && logged_.is_new("seal.key", now)) {
+    log_error("server", "seal.key cannot decrypt the CA key: restore that file from a backup");
   }
   std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > forget_after; });
 }
@@ -160,27 +160,27 @@ Result<SecurityReply> SecurityController::answer(const SecurityCall& call) {
   const Nanos due =
       renewal_due(reply.certificate.empty() ? call.certificate : reply.certificate, *security, now);
   reply.ask_again = std::clamp(due, ask_again_min, ask_again_max);
-  // Its next call shows that it has the new certificate, which a rotation waits for.
+  // Have the node call back soon, because a rotation waits for it to show the new certificate.
   if (security->rotated_at != 0 && !reply.certificate.empty()) reply.ask_again = ask_again_min;
   return reply;
 }
 
-/// Tokens are made by the leader, and a node must not become `known` without its own.
+/// Only the leader creates tokens, and a node must not reach step `known` without its token.
 Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
   note(call);
   auto reply = answer(call);
   if (!reply || !needs_token(reply->security.step)) co_return reply;
-  // With every answer, because the secret may have been replaced since the node got it.
+  // Send the secret in every reply, because it may have been replaced since the node got it.
   if (auto secret = access_.node_tokens().known_secret(call.name)) {
     reply->security.token = std::move(*secret);
     co_return reply;
   }
-  // A node that was sent away and is back has one that was removed.
+  // A node that was removed and has rejoined may still hold a token that was deleted.
   if (call.has_token && access_.node_tokens().has(call.name)) co_return reply;
   if (!parts_.raft.is_leader()) {
-    auto passed = co_await pass_on(std::move(call));
-    if (passed) co_return passed;
-    // It has its certificate meanwhile, whoever leads.
+    auto forwarded = co_await forward_to_leader(std::move(call));
+    if (forwarded) co_return forwarded;
+    // Return the certificate anyway, since it does not depend on a leader.
     reply->security = {};
     reply->ask_again = std::chrono::seconds(1);
     co_return reply;
@@ -191,7 +191,7 @@ Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
   co_return reply;
 }
 
-Task<Result<SecurityReply>> SecurityController::pass_on(SecurityCall call) {
+Task<Result<SecurityReply>> SecurityController::forward_to_leader(SecurityCall call) {
   std::string leader = parts_.replica.leader().leader_address;
   if (leader.empty()) co_return no_leader();
   const auto reply = co_await parts_.rpc.call(std::move(leader), api::RpcMethod::pass_security,
@@ -204,14 +204,14 @@ Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::st
   auto call = api::decode_record<SecurityCall>(body);
   if (!call) co_return std::unexpected(call.error());
   if (call->id != peer.node_id || call->name != peer.name) {
-    co_return fail(ErrorCode::denied, "a node asks for itself only");
+    co_return fail(ErrorCode::denied, "a node may only request its own certificate");
   }
-  // Servers have the authority's key themselves, so whoever asks as one is none.
+  // Servers have the CA key and never make this call, so a caller with a server's name is not one.
   const auto member = find_member(parts_.reader.open().rows(), call->name);
   if (member && is_server(*member)) {
-    co_return fail(ErrorCode::denied, call->name + " is a server, which certifies itself");
+    co_return fail(ErrorCode::denied, call->name + " is a server and issues its own certificate");
   }
-  // Its connection may be older than the revocation.
+  // The caller's connection may predate the revocation.
   if (is_shut_out(read(), call->name, call->certificate, call->public_key)) {
     co_return fail(ErrorCode::denied,
                    fmt::format("the certificate of {} was revoked: start it with a join token "
@@ -223,7 +223,7 @@ Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::st
   co_return api::encode_record(*reply);
 }
 
-Task<Result<std::string>> SecurityController::on_pass(std::string body) {
+Task<Result<std::string>> SecurityController::on_forwarded(std::string body) {
   auto call = api::decode_record<SecurityCall>(body);
   if (!call) co_return std::unexpected(call.error());
   if (!parts_.raft.is_leader()) co_return no_leader();
@@ -239,7 +239,7 @@ Task<void> SecurityController::round() {
   if (!is_due || !read().ca_bundle.empty()) co_return;
   in_round_ = true;
   if (auto done = co_await create_ca(); !done) {
-    if (said_.is_new(done.error().message, parts_.clock.boot_now())) {
+    if (logged_.is_new(done.error().message, parts_.clock.boot_now())) {
       log_warn("server", "agents cannot get certificates yet: {}", done.error().message);
     }
   }
@@ -270,15 +270,15 @@ Task<Result<std::string>> SecurityController::on_list() {
   co_return api::encode_record(NodeSecurityStatuses{statuses()});
 }
 
-/// What all servers have heard, by node; the latest counts, since nodes move.
+/// Collects node statuses from all servers. The newest wins, since nodes move between servers.
 Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers() {
   std::vector<NodeSecurityStatus> all = statuses();
   std::vector<raft::Server> others = parts_.raft.configuration().servers;
   std::erase_if(others,
                 [&](const raft::Server& one) { return one.id.value == parts_.card().node.id; });
-  std::vector<Task<Result<NodeSecurityStatuses>>> questions;
-  for (const raft::Server& server : others) questions.push_back(ask(server.address));
-  for (auto& list : co_await run_together(&parts_.main, "security", std::move(questions))) {
+  std::vector<Task<Result<NodeSecurityStatuses>>> calls;
+  for (const raft::Server& server : others) calls.push_back(ask(server.address));
+  for (auto& list : co_await run_together(&parts_.main, "security", std::move(calls))) {
     if (list) std::ranges::move(list->nodes, std::back_inserter(all));
   }
   std::map<std::string, NodeSecurityStatus> latest;
@@ -336,12 +336,12 @@ api::SecurityReport SecurityController::report_of(
     report.nodes.push_back(std::move(node));
     return true;
   });
-  for (const api::JoinTokenRecord& pass : security.join_tokens) {
-    report.join_tokens.push_back({.id = pass.id,
-                                  .description = pass.description,
-                                  .for_servers = pass.for_servers,
-                                  .uses_left = pass.uses_left,
-                                  .expires = format_utc(pass.expires_at)});
+  for (const api::JoinTokenRecord& record : security.join_tokens) {
+    report.join_tokens.push_back({.id = record.id,
+                                  .description = record.description,
+                                  .for_servers = record.for_servers,
+                                  .uses_left = record.uses_left,
+                                  .expires = format_utc(record.expires_at)});
   }
   for (const api::RevokedNode& one : security.revoked) report.revoked.push_back(one.node);
   return report;
@@ -363,36 +363,36 @@ Task<Result<void>> SecurityController::write(api::ClusterSecurity security) {
   if (!outcome) co_return std::unexpected(outcome.error());
   if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
   if (!outcome->done) {
-    co_return fail(
-        ErrorCode::unavailable,
-        "the security of the cluster was changed by somebody else meanwhile: look again");
+    co_return fail(ErrorCode::unavailable,
+                   "the cluster's security settings were changed concurrently: try again");
   }
   number_ = outcome->revision;
   co_return Result<void>();
 }
 
-Task<Result<void>> SecurityController::change_on_main(api::SecurityChange wish) {
+Task<Result<void>> SecurityController::change_on_main(api::SecurityChange request) {
   if (!parts_.raft.is_leader()) co_return no_leader();
-  if (!wish.rotation.empty()) {
-    if (wish.step.empty() && wish.certificate_ttl.empty()) co_return co_await rotate(wish.rotation);
-    co_return refuse("Rotation cannot be changed together with something else");
+  if (!request.rotation.empty()) {
+    if (request.step.empty() && request.certificate_ttl.empty())
+      co_return co_await rotate(request.rotation);
+    co_return refuse("Rotation cannot be changed together with other settings");
   }
   const api::ClusterSecurity before = read();
   api::ClusterSecurity security = before;
-  if (!wish.certificate_ttl.empty()) {
-    const auto ttl = parse_duration(wish.certificate_ttl);
+  if (!request.certificate_ttl.empty()) {
+    const auto ttl = parse_duration(request.certificate_ttl);
     if (!ttl) co_return std::unexpected(ttl.error());
     if (*ttl < certificate_ttl_min) {
-      co_return refuse("certificates must be good for 5 s or longer");
+      co_return refuse("the certificate TTL must be at least 5s");
     }
     security.certificate_ttl = *ttl;
   }
-  const auto step = wish.step.empty() ? security.step : read_step(wish.step);
+  const auto step = request.step.empty() ? security.step : read_step(request.step);
   if (!step) co_return std::unexpected(step.error());
   if (*step != security.step) {
     if (!is_next(security.step, *step)) {
-      co_return refuse(fmt::format("the cluster is {} and cannot become {} in one step",
-                                   api::step_text(security.step), wish.step));
+      co_return refuse(fmt::format("cannot move from security step {} directly to {}",
+                                   api::step_text(security.step), request.step));
     }
     const auto statuses = co_await ask_servers();
     if (std::string lag = lag_of(report_of(statuses), *step); !lag.empty()) {
@@ -410,7 +410,7 @@ Task<Result<void>> SecurityController::change_on_main(api::SecurityChange wish) 
   }
   if (security == before) co_return Result<void>();
   auto written = co_await write(std::move(security));
-  if (written) log_info("server", "the cluster becomes {}", api::step_text(*step));
+  if (written) log_info("server", "the cluster's security step is now {}", api::step_text(*step));
   co_return written;
 }
 
@@ -424,7 +424,7 @@ void SecurityController::add_revoked(api::ClusterSecurity& security,
 
 Task<Result<void>> SecurityController::revoke(std::string node) {
   api::ClusterSecurity security = read();
-  // With auto_encrypt whoever asks gets a new one.
+  // With auto_encrypt, revoking is pointless: any agent can request a new certificate.
   const bool is_in_vain = security.ca_bundle.empty() || parts_.options.certifies_agents;
   if (is_in_vain) co_return Result<void>();
   add_revoked(security, node);
@@ -435,11 +435,12 @@ Task<Result<void>> SecurityController::revoke(std::string node) {
 Task<Result<api::SecurityReport>> SecurityController::security_report() {
   return on_main(report_on_main());
 }
-Task<Result<void>> SecurityController::change_security(api::SecurityChange wish) {
-  return on_main(change_on_main(std::move(wish)));
+Task<Result<void>> SecurityController::change_security(api::SecurityChange request) {
+  return on_main(change_on_main(std::move(request)));
 }
-Task<Result<api::NewJoinToken>> SecurityController::create_join_token(api::JoinTokenRequest wish) {
-  return on_main(create_join_token_on_main(std::move(wish)));
+Task<Result<api::NewJoinToken>> SecurityController::create_join_token(
+    api::JoinTokenRequest request) {
+  return on_main(create_join_token_on_main(std::move(request)));
 }
 Task<Result<void>> SecurityController::remove_join_token(std::string id) {
   return on_main(remove_join_token_on_main(std::move(id)));

@@ -1,12 +1,12 @@
 #pragma once
 
-/// The security of the cluster on every server: it makes the certificates of nodes and tells them
-/// how far the cluster is closed; the leader leads it from step to step. Main thread, but for
+/// Runs on every server: issues node certificates and informs nodes of the cluster's security step.
+/// On the leader it also moves the cluster from step to step. Main thread, except for
 /// SecurityOperations.
 ///
-/// Nodes tell their server how far they are, when they have got somewhere and when the server says
-/// that there is something new (LeaseReply::security). The leader asks the servers for what they
-/// have heard, so that a new leader knows as much as the one before.
+/// A node reports its step to its server after each change, and when the server signals an update
+/// (LeaseReply::security). The leader collects these reports from the servers, so a new leader
+/// knows as much as the previous one.
 
 #include <cstdint>
 #include <map>
@@ -29,36 +29,36 @@ class SecurityController final : public SecurityOperations {
   SecurityController(MembershipParts& parts, AclReconciler& access)
       : parts_(parts), access_(access) {}
 
-  /// Several times a second.
+  /// Called several times a second.
   void tick();
   /// LeaseReply::security, for a node that has renewed its lease here.
   std::uint64_t version_for(const std::string& id);
 
-  // --- what nodes call, and this server for itself
+  // --- called by nodes, and by this server for itself
   Task<Result<SecurityReply>> tell(SecurityCall call);
   Task<Result<std::string>> on_tell(api::RpcPeer peer, std::string body);
-  Task<Result<std::string>> on_pass(std::string body);
+  Task<Result<std::string>> on_forwarded(std::string body);
   Task<Result<std::string>> on_list();
 
-  // --- the leader's
-  /// Once a second: makes the authority that `auto_encrypt` needs.
+  // --- leader only
+  /// Called once a second: creates the CA that `auto_encrypt` needs.
   Task<void> round();
-  /// The certificates that the node has are refused from now on, and so is its token.
+  /// Revokes the node's certificates and its token.
   Task<Result<void>> revoke(std::string node);
-  /// Whether a node can take no part in the cluster after that.
+  /// Whether revoke() would keep a node out of the cluster.
   bool revocation_shuts_out() {
     return read().step >= api::SecurityStep::enclosed && !parts_.options.certifies_agents;
   }
   void add_revoked(api::ClusterSecurity& security, const std::string& node) const;
-  /// As it is now; a new cluster's is open.
+  /// The current security state. A new cluster is at step `open`.
   api::ClusterSecurity read();
-  /// ErrorCode::unavailable if somebody else has changed it since it was read.
+  /// Fails with ErrorCode::unavailable if the state has changed since it was read.
   Task<Result<void>> write(api::ClusterSecurity security);
 
   // SecurityOperations
   Task<Result<api::SecurityReport>> security_report() override;
-  Task<Result<void>> change_security(api::SecurityChange wish) override;
-  Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest wish) override;
+  Task<Result<void>> change_security(api::SecurityChange request) override;
+  Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest request) override;
   Task<Result<void>> remove_join_token(std::string id) override;
 
  private:
@@ -71,7 +71,7 @@ class SecurityController final : public SecurityOperations {
   Task<T> on_main(Task<T> task);
   void note(const SecurityCall& call);
   Result<SecurityReply> answer(const SecurityCall& call);
-  Task<Result<SecurityReply>> pass_on(SecurityCall call);
+  Task<Result<SecurityReply>> forward_to_leader(SecurityCall call);
 
   Task<Result<void>> create_ca();
 
@@ -81,20 +81,20 @@ class SecurityController final : public SecurityOperations {
   api::SecurityReport report_of(const std::map<std::string, NodeSecurityStatus>& statuses);
 
   Task<Result<api::SecurityReport>> report_on_main();
-  Task<Result<void>> change_on_main(api::SecurityChange wish);
-  /// Takes the replacement of the CA to its next phase, which `phase` has to name.
+  Task<Result<void>> change_on_main(api::SecurityChange request);
+  /// Advances the CA rotation to its next phase, which must match `phase`.
   Task<Result<void>> rotate(std::string phase);
-  Task<Result<api::NewJoinToken>> create_join_token_on_main(api::JoinTokenRequest wish);
+  Task<Result<api::NewJoinToken>> create_join_token_on_main(api::JoinTokenRequest request);
   Task<Result<void>> remove_join_token_on_main(std::string id);
 
   MembershipParts& parts_;
   AclReconciler& access_;
-  std::uint64_t number_ = 0;            ///< ClusterSecurity::modify_index.
-  std::string own_address_;             ///< As the member table had it at the last tick.
-  std::map<std::string, Heard> heard_;  ///< By id: who has told this server something.
+  std::uint64_t number_ = 0;  ///< ClusterSecurity::modify_index.
+  std::string own_address_;   ///< This server's address in the member table at the last tick.
+  std::map<std::string, Heard> heard_;  ///< The latest report of each node, by node id.
   Nanos next_cleaning_{};
   bool in_round_ = false;
-  Repeats said_;
+  Repeats logged_;
 };
 
 }  // namespace conclave::daemon

@@ -1,8 +1,8 @@
 #pragma once
 
-/// What operators ask about the security of the cluster and have done to it: the port between
-/// daemon/http and SecurityController. Any loop may call and is resumed; the work is done on main.
-/// All of it is the leader's: ErrorCode::no_leader elsewhere. Errors are written for the operator.
+/// Operator requests that read or change cluster security: the interface between daemon/http and
+/// SecurityController. Callable from any loop; the work runs on the main thread. Leader only: other
+/// servers return ErrorCode::no_leader. Error messages are written for the operator.
 
 #include <string>
 
@@ -16,9 +16,9 @@ class SecurityOperations {
  public:
   virtual ~SecurityOperations() = default;
   virtual Task<Result<api::SecurityReport>> security_report() = 0;
-  /// A step is taken if every living node has carried out the present one.
-  virtual Task<Result<void>> change_security(api::SecurityChange wish) = 0;
-  virtual Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest wish) = 0;
+  /// The cluster moves to another step only if every live node has completed the current one.
+  virtual Task<Result<void>> change_security(api::SecurityChange request) = 0;
+  virtual Task<Result<api::NewJoinToken>> create_join_token(api::JoinTokenRequest request) = 0;
   virtual Task<Result<void>> remove_join_token(std::string id) = 0;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What nodes and servers say to each other about the security of the cluster
-/// (docs/internals/protocol.md 5). Records; fields are only ever added. Pure.
+/// The messages about cluster security between nodes and servers (docs/internals/protocol.md 5).
+/// Fields are only ever added. Pure.
 
 #include <cstdint>
 #include <string>
@@ -13,13 +13,13 @@
 
 namespace conclave::daemon {
 
-/// What a node is told besides its certificate.
+/// The security settings that a node receives along with its certificate.
 struct NodeSecurity {
-  /// ClusterSecurity::modify_index: of two, the higher one counts. 0: nothing was ever said.
+  /// ClusterSecurity::modify_index; the higher number wins. 0 = no settings received yet.
   std::uint64_t number = 0;
   api::SecurityStep step = api::SecurityStep::open;
-  std::vector<api::RevokedNode> revoked;  ///< `until` is not told.
-  std::string token;  ///< Secret of the token that the node has for itself; "" = none.
+  std::vector<api::RevokedNode> revoked;  ///< Sent without `until`.
+  std::string token;                      ///< Secret of the node's own ACL token; "" = none.
 
   friend bool operator==(const NodeSecurity&, const NodeSecurity&) = default;
   static constexpr auto fields() {
@@ -44,20 +44,20 @@ struct CertificateNames {
   }
 };
 
-/// Begins a SecurityCall::problem that is about the catalog. Servers of 0.2.0 would refuse a call
-/// with a field of its own for that, and show this one as it is.
+/// Prefix of a SecurityCall::problem about catalog sync. Servers of 0.2.0 would reject a new field,
+/// but display this text unchanged.
 inline constexpr std::string_view sync_problem_prefix = "cannot update the catalog: ";
 
-/// "This is how far I am, what is new?": the request of tell_security, and of pass_security.
+/// A node's status report and poll for updates: the request of tell_security and pass_security.
 struct SecurityCall {
   std::string id;
   std::string name;
-  api::SecurityStep step = api::SecurityStep::open;  ///< What it has carried out.
+  api::SecurityStep step = api::SecurityStep::open;  ///< The step that the node has completed.
   bool has_token = false;
-  std::string public_key;   ///< PEM; the private one stays with the node.
-  std::string certificate;  ///< PEM; "" = it has none.
+  std::string public_key;   ///< PEM; the private key stays on the node.
+  std::string certificate;  ///< PEM; "" = the node has none.
   std::string version;
-  std::string problem;  ///< Why it has not carried out more; "" = nothing.
+  std::string problem;  ///< Why the node cannot advance; "" = no problem.
   CertificateNames more;
 
   static constexpr auto fields() {
@@ -75,12 +75,12 @@ struct SecurityCall {
   }
 };
 
-/// Its reply.
+/// The reply to a SecurityCall.
 struct SecurityReply {
   NodeSecurity security;    ///< Without a token if the node has one.
-  std::string certificate;  ///< PEM, followed by its authority's; "" = the present one is good.
-  std::string ca_bundle;    ///< PEM of all that are to be trusted.
-  Nanos ask_again{};        ///< After so long at the latest: then there is a new certificate.
+  std::string certificate;  ///< PEM, followed by the CA's; "" = the current one is still fine.
+  std::string ca_bundle;    ///< PEM of all trusted CAs.
+  Nanos ask_again{};        ///< Maximum delay before the next call, when a renewal is due.
 
   static constexpr auto fields() {
     using api::field;
@@ -91,20 +91,21 @@ struct SecurityReply {
   }
 };
 
-/// The one question of a node without a certificate that is good: the details of Purpose::enrol.
-/// With a join token, with the certificate that it had until lately, or by `auto_encrypt`.
+/// The only request that a node without a valid certificate may send: the details of
+/// Purpose::enrol. It is authorised by a join token, a recently expired certificate, or
+/// `auto_encrypt`.
 struct EnrolCall {
   std::string id;
   std::string name;
-  std::string address;  ///< IP at which others reach it.
+  std::string address;  ///< The node's advertised IP address.
   bool server = false;
   std::string public_key;   ///< PEM
-  std::string pass;         ///< Id of a pass; "" = none.
-  api::Bytes secret;        ///< Of the pass.
-  std::string certificate;  ///< PEM, when there is no pass.
-  /// The public key's owner has signed what only the two ends of the connection know.
+  std::string pass;         ///< Id of the join token; "" = none.
+  api::Bytes secret;        ///< Secret of the join token.
+  std::string certificate;  ///< PEM; used when there is no join token.
+  /// Signature over the TLS channel binding, which proves possession of the private key.
   api::Bytes proof;
-  /// Set by the server that was called, when it passes this on to the leader.
+  /// Set by the receiving server after it has verified `proof`, before it forwards to the leader.
   bool is_proven = false;
   CertificateNames more;
   std::string token;  ///< Secret of the agent's token for access control; "" = none.
@@ -127,14 +128,14 @@ struct EnrolCall {
   }
 };
 
-/// The sentence of a refusal after which the node should ask again.
+/// The error message after which the node should retry. Clients match this text.
 inline constexpr std::string_view former_self_is_alive =
     "a node of this name and address still counts as alive: stop it, or choose another name with "
     "-node";
 
-/// Its answer. The node hears the rest when it tells a server how far it is.
+/// The reply to an EnrolCall. The node gets the remaining settings with its first SecurityCall.
 struct EnrolReply {
-  std::string certificate;  ///< PEM, followed by its authority's.
+  std::string certificate;  ///< PEM, followed by the CA's certificate.
   std::uint64_t number = 0;
   api::SecurityStep step = api::SecurityStep::open;
 
@@ -145,15 +146,16 @@ struct EnrolReply {
   }
 };
 
-/// How far a node is, as it has told a server.
+/// A node's security status, as last reported to a server.
 struct NodeSecurityStatus {
   std::string id;
   api::SecurityStep step = api::SecurityStep::open;
   std::string version;
   std::string problem;
-  Nanos certificate_ends{};  ///< Unix time; 0: it has none.
-  Nanos silent_for{};        ///< Since this server heard from it.
-  /// When its certificate was made. Only set once the CA was replaced: earlier releases refuse it.
+  Nanos certificate_ends{};  ///< Unix time; 0 = no certificate.
+  Nanos silent_for{};        ///< Time since this server last heard from the node.
+  /// Revision at which the certificate was issued. Set only after a CA rotation has begun, because
+  /// older releases reject this field.
   std::uint64_t certificate_revision = 0;
 
   static constexpr auto fields() {

@@ -15,12 +15,12 @@ ServerSecurity::ServerSecurity(MembershipParts& parts, api::RpcHandlers& handler
     return controller_.on_tell(std::move(peer), std::move(body));
   });
   handlers.add(RpcMethod::pass_security, [this](const api::RpcPeer&, std::string body) {
-    return controller_.on_pass(std::move(body));
+    return controller_.on_forwarded(std::move(body));
   });
   handlers.add(RpcMethod::list_security,
                [this](const api::RpcPeer&, const std::string&) { return controller_.on_list(); });
   handlers.add(RpcMethod::enrol, [this](const api::RpcPeer&, std::string body) {
-    return enrolment_.on_pass(std::move(body));
+    return enrolment_.on_forwarded(std::move(body));
   });
 }
 
