@@ -1,4 +1,4 @@
-// Tokens, but for those of logins (acl_login.cc).
+// Token endpoints. Login tokens are in acl_login.cc.
 
 #include <fmt/format.h>
 
@@ -47,7 +47,7 @@ Task<api::Response> write_token(ServerContext* context, Requester requester, api
       show_acl_token(context));
 }
 
-/// Which tokens a list is to have.
+/// The filter parameters of the token list.
 struct TokenFilter {
   std::string policy;
   std::string role;
@@ -104,7 +104,7 @@ std::string expanded_json(const AclView& view, api::AclToken token) {
   std::string json;
   api::JsonObject object(json);
   complete_links(view.rows, token);
-  add_token_members(object, token, secret_for(view, token));
+  add_token_fields(object, token, secret_for(view, token));
   const auto add = [&](std::string_view name, const auto& list) {
     if (list.empty()) {
       object.add_raw(name, "null");
