@@ -15,16 +15,16 @@
 
 namespace conclave::daemon {
 
-/// What a protocol says about one request. The texts are for the audit log.
+/// A protocol's description of one request. The strings are for the audit log.
 struct Operation {
   api::Urgency urgency = api::Urgency::read;
   bool writes = false;
-  std::string event_type;  ///< One for each protocol.
+  std::string event_type;  ///< One value per protocol.
   std::string name;        ///< "Put"
   std::string target;      ///< A key or a path; never a secret.
 };
 
-/// Whether this server answers for the requester's datacenter; else Reason::no_such_datacenter.
+/// Fails with Reason::no_such_datacenter unless this server serves the requester's datacenter.
 Result<void> route(const AccessContext& context, const Requester& requester);
 
 // The steps of admitted().

@@ -1,4 +1,4 @@
-// What the audit log says of commands.
+// Records in the audit log what each command changes.
 
 #include <array>
 #include <cstddef>
@@ -15,13 +15,13 @@ namespace conclave::daemon {
 
 namespace {
 
-/// By KvVerb; "" = it only reads, or is a sign of life.
+/// Audit actions, indexed by KvVerb. "" = a read or a heartbeat, which is not audited.
 constexpr std::array<std::string_view, 16> key_actions = {
     "kv.set", "kv.cas", "kv.lock",   "kv.unlock", "",          "", "",       "",
     "",       "",       "kv.delete", "kv.delete", "kv.delete", "", "kv.add", ""};
 static_assert(key_actions.size() == api::enum_end<KvVerb>);
 
-/// By TaskVerb, in the same way.
+/// Audit actions, indexed by TaskVerb. "" = not audited.
 constexpr std::array<std::string_view, 8> task_actions = {
     "queue.finish", "queue.return", "queue.return", "",
     "queue.retry",  "queue.retry",  "queue.clear",  "queue.clear"};
@@ -31,7 +31,7 @@ constexpr std::array<std::string_view, 3> query_actions = {"query.create", "quer
                                                            "query.delete"};
 static_assert(query_actions.size() == api::enum_end<QueryOp>);
 
-/// By AclKind.
+/// Audit actions for deletions, indexed by AclKind.
 constexpr std::array<std::string_view, 5> removals = {"acl.token.delete", "acl.policy.delete",
                                                       "acl.role.delete", "acl.binding-rule.delete",
                                                       "acl.auth-method.delete"};
@@ -40,7 +40,7 @@ static_assert(removals.size() == api::enum_end<AclKind>);
 /// "node/name".
 std::string on_node(const std::string& node, const std::string& name) { return node + "/" + name; }
 
-/// One overload for each kind of command. Without it a new command does not compile.
+/// Collects a command's changes. A new command type does not compile until it has an overload here.
 class Changes {
  public:
   explicit Changes(std::vector<api::AuditChange>& list) : list_(list) {}
@@ -48,7 +48,7 @@ class Changes {
   void note(const KvOp& op) {
     const std::string_view action = key_actions[static_cast<std::size_t>(op.verb)];
     if (action.empty()) return;
-    // All keys below.
+    // "*" stands for all keys under the prefix.
     add(action, op.verb == KvVerb::remove_tree ? op.key + "*" : op.key);
   }
   void note(const Txn& txn) {
@@ -112,7 +112,7 @@ class Changes {
     }
   }
 
-  /// Signs of life, and what servers propose by themselves.
+  /// Not audited: heartbeats, and commands that servers propose on their own.
   void note(const UpdateCoordinates&) {}
   void note(const MemberUpdate&) {}
   void note(const ReapTombstones&) {}
@@ -160,7 +160,7 @@ class Changes {
 
 void note_changes(const Requester& requester, const CommandBody& body) {
   if (requester.audit == nullptr) return;
-  // A command may be tried again.
+  // The command may be a retry.
   requester.audit->changes.clear();
   Changes changes(requester.audit->changes);
   visit_body([&](const auto& command) { changes.note(command); }, body);

@@ -1,10 +1,9 @@
 #pragma once
 
-/// Reads that may be answered from what was kept. Consul's agents keep answers and refresh them in
-/// the background; here the replicated state of this server is what is kept. The first time that
-/// something is asked it is read like everything else; from then on it is read from this server's
-/// state without asking the leader, and is as old as that: the time since the leader was last
-/// heard.
+/// Support for `?cached` reads. Consul's agents cache responses and refresh them in the background;
+/// here the server's replicated state acts as the cache. The first request for a query is a normal
+/// read. Later ones read the local state without contacting the leader, and their age is the time
+/// since the last contact with the leader.
 
 #include <cstddef>
 #include <optional>
@@ -16,20 +15,19 @@
 
 namespace conclave::daemon {
 
-/// How old an answer may be.
+/// Limits on the age of a cached response.
 struct CacheControl {
   bool must_revalidate = false;
   std::optional<Nanos> max_age;
-  Nanos stale_if_error{};  ///< And when no leader can be asked; 0 = not at all.
+  Nanos stale_if_error{};  ///< Maximum age if the leader is unreachable; 0 = fail instead.
 };
 
-/// The questions that were asked so, of one loop: at most `capacity`, the least recently asked are
-/// forgotten.
+/// A per-loop LRU set of the queries that were requested with `?cached`.
 class CachedReads {
  public:
   static constexpr std::size_t capacity = 1024;
 
-  /// True if the question was asked before; notes it.
+  /// Records the query, and returns true if it was seen before.
   bool note(const std::string& identity);
 
  private:

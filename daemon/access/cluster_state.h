@@ -20,7 +20,7 @@ std::uint64_t current_revision(const AccessContext& context);
 std::uint64_t current_feature_level(const AccessContext& context);
 
 bool has_ca_root(const AccessContext& context);
-/// PEM of the CAs that certify nodes, the signing one first; "" in an open cluster.
+/// PEM of the CAs that certify nodes, the signing one first; "" if the cluster is not secured.
 std::string node_ca_bundle(const AccessContext& context);
 
 // These need `operator:read`.
@@ -29,7 +29,7 @@ Result<api::AutopilotConfig> read_autopilot_config(AccessContext& context,
 Result<api::HistoryConfig> read_history_config(AccessContext& context, const Requester& requester);
 Result<UsageRead> read_cluster_usage(AccessContext& context, const Requester& requester);
 
-/// What a restore keeps of the present cluster. Needs `acl:write`.
+/// The parts of the current cluster that a restore preserves. Needs `acl:write`.
 Result<RestoreTarget> read_restore_target(AccessContext& context, const Requester& requester);
 
 }  // namespace conclave::daemon

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t contact_ms_max = 2'000;
 constexpr std::uint64_t cut_off_after_ms = 5'000;
-constexpr Nanos contact_look_period = std::chrono::milliseconds(500);
+constexpr Nanos contact_poll_interval = std::chrono::milliseconds(500);
 
 ReadPermit contact_of(Guarded<Replica> replica) {
   ReadPermit permit;
@@ -33,7 +33,7 @@ Error cut_off_error() { return {ErrorCode::no_leader, "No cluster leader", Reaso
 
 Task<void> end_waits_when_cut_off(AccessContext* context) {
   for (bool was_cut_off = false;;) {
-    co_await sleep_for(context->loop, contact_look_period);
+    co_await sleep_for(context->loop, contact_poll_interval);
     const bool is_now = is_cut_off(context->replica);
     if (!std::exchange(was_cut_off, is_now) && is_now) Guard::open(context->hub).end_waits();
   }

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Whether this server hears from a leader. One that does not may have missed changes, so it must
-/// not let clients wait as if nothing had happened.
+/// Whether this server is in contact with a leader. A server without contact may have missed
+/// changes, so it must not let clients keep waiting as if nothing had changed.
 
 #include "base/core/result.h"
 #include "base/run/loop.h"
@@ -9,15 +9,15 @@
 
 namespace conclave::daemon {
 
-/// It knows a leader, and has heard from it just now.
+/// True if this server knows a leader and has heard from it recently.
 bool is_in_contact(Guarded<Replica> replica);
-/// It has heard from none for longer than an election takes.
+/// True if this server has not heard from a leader for longer than an election takes.
 bool is_cut_off(Guarded<Replica> replica);
-/// What clients are told then.
+/// The error that clients get from a server that is cut off.
 Error cut_off_error();
 
-/// Ends all waits of the context's loop whenever the server becomes cut off: each subscriber then
-/// asks is_cut_off(). Runs as long as the loop.
+/// Wakes all subscribers on the context's loop whenever the server becomes cut off; each then
+/// checks is_cut_off(). Runs as long as the loop.
 Task<void> end_waits_when_cut_off(AccessContext* context);
 
 }  // namespace conclave::daemon

@@ -1,8 +1,8 @@
 #pragma once
 
-/// What every read and write of a server works with, whatever the protocol. One per loop, built by
-/// cli/run; a protocol adds to it what is its own (daemon/http/context.h). The state itself is
-/// guarded: read.h and write.h are the ways to it.
+/// The protocol-independent context of a server's reads and writes. cli/run builds one per loop,
+/// and a protocol extends it (daemon/http/context.h). The state is accessible only through read.h
+/// and write.h.
 
 #include <cstdint>
 #include <map>
@@ -31,24 +31,25 @@ namespace conclave::daemon {
 
 class KeyQuotas;
 
-/// Values that hold for everybody who asks; swapped whole on reload.
+/// Settings shared by all requests. A reload replaces the whole object.
 struct ServerSettings {
   std::string datacenter = "dc1";
-  std::string node_name;  ///< Of this server's own agent.
+  std::string node_name;  ///< The name of this server's own agent.
   std::uint64_t kv_value_bytes_max = 512 * 1024;
   std::uint64_t txn_bytes_max = 512 * 1024;
   std::uint64_t txn_ops_max = 128;
   Nanos session_ttl_min{std::chrono::seconds(10)};
   Nanos coordinate_update_period{std::chrono::seconds(5)};
   api::WaitLimits waits;
-  /// Reads of catalog and health that name no mode may be so old; zero: they are the leader's.
+  /// Maximum staleness of catalog and health reads that specify no consistency mode; zero = they
+  /// use the default mode.
   Nanos discovery_max_stale{};
-  bool coordinates = true;  ///< False: nobody may read or update them.
-  GrantSettings acl;        ///< Without its datacenter, which is that above.
-  /// What servers should have alike, by keys of the configuration; without secrets.
+  bool coordinates = true;  ///< False: coordinate reads and updates are disabled.
+  GrantSettings acl;        ///< Its datacenter is unset; use grant_settings().
+  /// The settings that should match on all servers, by configuration key. Contains no secrets.
   std::map<std::string, std::string> shared;
   std::string data_dir;                   ///< Where an operator puts acl-bootstrap-reset.
-  std::shared_ptr<KeyQuotas> key_quotas;  ///< What may be below prefixes; nullptr: anything.
+  std::shared_ptr<KeyQuotas> key_quotas;  ///< nullptr = no quotas.
   std::function<bool(std::string_view secret)> is_recovery_token;
 
   GrantSettings grant_settings() const {
@@ -67,18 +68,18 @@ struct AccessContext {
   const Clock& clock;
   Metrics& metrics;
   std::shared_ptr<const ServerSettings> settings;
-  /// Random bytes for ids and jitter, not for secrets that guard anything.
+  /// For IDs and jitter. Not cryptographically secure: never use it for secrets.
   Rng rng;
   Guarded<SessionRenewals> renewals;
-  std::shared_ptr<Seal> seal = nullptr;  ///< Not null with access control.
+  std::shared_ptr<Seal> seal = nullptr;  ///< Not null if ACLs are enabled.
   api::Admission admission = {};         ///< For protocols without a router: admitted.h.
   CachedReads cached_reads = {};
   TokenCache grants = {};
-  Counter& reads = metrics.counter("consul.rpc.query", "Reads of the state, answered or begun");
-  Counter& watches_begun =
-      metrics.counter("conclave.stream.begun", "Clients who began to follow changes.");
+  Counter& reads = metrics.counter("consul.rpc.query", "Read queries started.");
+  Counter& watches_begun = metrics.counter("conclave.stream.begun", "Change streams started.");
   Counter& watch_gaps =
-      metrics.counter("conclave.stream.gaps", "How often changes were lost to one of them.");
+      metrics.counter("conclave.stream.gaps",
+                      "Gaps in change streams: changes compacted before a watcher received them.");
   /// See service(). Last, so that they are destroyed first.
   std::map<std::type_index, std::shared_ptr<void>> services = {};
 

@@ -1,8 +1,8 @@
 #pragma once
 
-/// What a handler has at hand, but cannot use by itself: the ways to the state. read.h and write.h
-/// use them, with the rights of the requester that they are given. So a handler that forgets who
-/// asks does not compile.
+/// References to the state that a handler can hold but not use directly. read.h and write.h unwrap
+/// them and apply the requester's permissions, so a handler that skips authorization does not
+/// compile.
 
 #include "base/core/result.h"
 #include "base/run/loop.h"
@@ -20,7 +20,7 @@ class Guarded {
   T& guarded_;
 };
 
-/// The replica without the way to write.
+/// Exposes the replica's read operations only.
 template <>
 class Guarded<Replica> {
  public:

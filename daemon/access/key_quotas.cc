@@ -17,7 +17,7 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos count_interval = std::chrono::seconds(1);
-/// Between two pieces of a count others have the loop.
+/// Pause between two chunks of a count, so that other work on the loop can run.
 constexpr Nanos piece_interval = std::chrono::milliseconds(1);
 constexpr std::size_t piece_rows = 512;
 
@@ -25,7 +25,7 @@ std::uint64_t bytes_of(std::string_view key, std::string_view value) {
   return key.size() + value.size();
 }
 
-/// Counts on behind `after`, which it moves. False: that was all.
+/// Counts one chunk of the keys after `after`, and advances `after`. Returns false at the end.
 bool count_piece(const ReadRows& rows, const std::string& prefix, const api::Grant* writer,
                  std::string& after, KeyUsage& found) {
   std::size_t seen = 0;
@@ -44,7 +44,7 @@ bool count_piece(const ReadRows& rows, const std::string& prefix, const api::Gra
   return seen == piece_rows;
 }
 
-/// False: there is nothing to count any more.
+/// Returns false if the quotas no longer exist.
 Task<bool> count_all(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted) {
   if (counted == nullptr) co_return false;
   for (std::size_t n = 0; n < counted->quotas().size(); ++n) {
@@ -73,14 +73,14 @@ Result<void> check_usage(const api::KeyQuota& quota, const KeyUsage& used, const
   }
   if (!quota.token.empty()) {
     return fail(ErrorCode::failed, Reason::no_space,
-                fmt::format("the quota of this token is used up ({} that it may write): delete "
-                            "some, or raise storage.token_quotas",
+                fmt::format("quota exceeded for this token ({} that it may write): delete keys, or "
+                            "raise storage.token_quotas",
                             limits));
   }
-  return fail(ErrorCode::failed, Reason::no_space,
-              fmt::format("the quota of keys below {} is used up ({}): delete some, or raise "
-                          "storage.key_quotas",
-                          in_quotes(quota.prefix), limits));
+  return fail(
+      ErrorCode::failed, Reason::no_space,
+      fmt::format("quota exceeded for prefix {} ({}): delete keys, or raise storage.key_quotas",
+                  in_quotes(quota.prefix), limits));
 }
 
 }  // namespace
@@ -107,13 +107,13 @@ void KeyQuotas::add_growth(const ReadRows& rows, const KvOp& op, std::string_vie
                            Growth& growth) const {
   if (!op.adds_to_state()) return;
   std::optional<KvView> known;
-  bool has_looked = false;
+  bool is_looked_up = false;
   for (std::size_t n = 0; n < quotas_.size(); ++n) {
     const api::KeyQuota& quota = quotas_[n];
     const bool counts =
         quota.token.empty() ? op.key.starts_with(quota.prefix) : quota.token == token;
     if (!counts) continue;
-    if (!std::exchange(has_looked, true)) known = find_kv(rows, op.key);
+    if (!std::exchange(is_looked_up, true)) known = find_kv(rows, op.key);
     const std::uint64_t before = known ? bytes_of(known->key, known->value) : 0;
     const std::uint64_t after = bytes_of(op.key, op.value.data);
     growth.by_quota.resize(quotas_.size());

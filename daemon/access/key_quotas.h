@@ -1,11 +1,12 @@
 #pragma once
 
-/// Quotas of keys below prefixes, and of tokens. For a token count all keys that it may write,
-/// whoever wrote them: so the state says how many those are, without a note of each key's author,
-/// and every server finds the same, also after a restart. It refuses only that token's writes.
+/// Key quotas per prefix and per token. A token's usage is all keys that it may write, regardless
+/// of which client wrote them. Usage thus follows from the state without storing each key's author,
+/// and is the same on every server and after a restart. A token's quota rejects only that token's
+/// writes.
 ///
-/// Each server counts, again and again, what there is, and adds what it has admitted since; so what
-/// several servers admit at the same moment may exceed a quota a little. Removals always pass.
+/// Each server recounts periodically and adds what it has admitted since, so concurrent writes at
+/// several servers may exceed a quota slightly. Deletions are always allowed.
 
 #include <cstdint>
 #include <memory>
@@ -32,10 +33,10 @@ struct KeyUsage {
   friend bool operator==(const KeyUsage&, const KeyUsage&) = default;
 };
 
-/// Which keys count for a quota.
+/// The keys that count against a quota.
 struct QuotaArea {
-  std::vector<std::string> prefixes;  ///< None below another.
-  api::SharedGrant writer;            ///< Only those that it may write; nullptr: all.
+  std::vector<std::string> prefixes;  ///< The prefixes do not overlap.
+  api::SharedGrant writer;            ///< Count only keys it may write; nullptr = all.
 };
 
 class KeyQuotas {
@@ -44,19 +45,19 @@ class KeyQuotas {
 
   const std::vector<api::KeyQuota>& quotas() const { return quotas_; }
 
-  // Any thread.
-  /// ErrorCode::failed with a sentence that names the quota, for a command that would exceed one.
-  /// `rows`: the state as it is, which shows what the command would replace. `token`: AccessorID of
-  /// whose command it is; "" = no access control.
+  // The following methods are thread-safe.
+  /// Fails with ErrorCode::failed, naming the quota, if the command would exceed one. `rows`: the
+  /// current state, for the sizes of replaced values. `token`: the requester's AccessorID; "" if
+  /// ACLs are disabled.
   Result<void> admit(const ReadRows& rows, const CommandBody& body, std::string_view token = {});
-  /// Of quotas()[n], by the rules that there are now. `now` is Unix time.
+  /// The keys that count against quotas()[n] under the current ACL rules. `now` is Unix time.
   QuotaArea area_of(std::size_t n, const ReadRows& rows, Nanos now) const;
-  /// Begins a count of what is below quotas()[n]: from now on growth is added to it.
+  /// Starts a recount of quotas()[n]. Writes admitted from now on are added to its result.
   void begin_count(std::size_t n);
   void end_count(std::size_t n, KeyUsage found);
 
  private:
-  /// One key may be below several prefixes.
+  /// One key can count against several quotas.
   struct Growth {
     std::vector<KeyUsage> by_quota;
   };
@@ -67,13 +68,13 @@ class KeyQuotas {
   const std::string datacenter_;
   GrantSettings acl_;  ///< Refers to datacenter_.
   std::mutex mutex_;
-  // Guarded by mutex_, by quota:
-  std::vector<KeyUsage> used_;   ///< As of the last count, with what was admitted since it began.
-  std::vector<KeyUsage> grown_;  ///< Since the present count began.
+  // Guarded by mutex_, indexed like quotas_:
+  std::vector<KeyUsage> used_;   ///< The last count, plus writes admitted since it began.
+  std::vector<KeyUsage> grown_;  ///< Writes admitted since the current count began.
 };
 
-/// Counts every second, until nobody else has the quotas any more. On `main`, whose reader it is,
-/// in pieces that hold up nobody. Both outlive the task.
+/// Recounts every second until the quotas are destroyed. Runs on `main` in small chunks, so it does
+/// not block the loop. `reader` belongs to `main`, and both must outlive the task.
 Task<void> keep_counting(Loop* main, Reader* reader, std::weak_ptr<KeyQuotas> quotas);
 
 }  // namespace conclave::daemon

@@ -13,9 +13,10 @@ LargeReads::LargeReads(LargeReadOptions options, Metrics& metrics, StepThread::H
     : options_(std::move(options)),
       spool_(options_.spool),
       rendered_(metrics.counter("consul.lists.rendered",
-                                "Answers too large for the loops, made on their own thread.")),
-      refused_(metrics.counter("consul.lists.refused",
-                               "Large answers refused for lack of time, space or places.")),
+                                "Large responses rendered on the background thread.")),
+      refused_(metrics.counter(
+          "consul.lists.refused",
+          "Large responses refused because of a timeout, lack of disk space or a full queue.")),
       thread_("lists", std::move(hand)) {}
 
 void LargeReads::submit(Job job) {
@@ -30,9 +31,9 @@ void LargeReads::stop() {
 void LargeReads::take(SharedJob job) {
   if (!busy_) return begin(std::move(job));
   if (waiting_.size() < options_.waiting_max) return waiting_.push_back(std::move(job));
-  Evaluation refusal = refuse(
-      ErrorCode::unavailable,
-      fmt::format("{} large lists wait to be read already: try again later", waiting_.size()));
+  Evaluation refusal =
+      refuse(ErrorCode::unavailable,
+             fmt::format("{} large reads are already queued: try again later", waiting_.size()));
   Loop& home = job->home;
   home.post([job, refusal = std::move(refusal)] {
     if (!*job->abandoned) job->done(refusal);
@@ -51,7 +52,7 @@ void LargeReads::begin(SharedJob job) {
 void LargeReads::run(const SharedJob& job, std::shared_ptr<std::optional<ReadSnapshot>> snapshot) {
   if (snapshot->has_value()) {
     Evaluation result = evaluate(*job, (*snapshot)->rows());
-    // A snapshot goes back to the reader of the loop that opened it.
+    // A snapshot must be released on the loop that opened it.
     job->home.post([job, snapshot = std::move(snapshot), result = std::move(result)] {
       snapshot->reset();
       if (!*job->abandoned) job->done(result);
@@ -69,18 +70,18 @@ void LargeReads::begin_next() {
 }
 
 Evaluation LargeReads::evaluate(const Job& job, const ReadRows& rows) {
-  const MeteredRows::Patience patience{std::chrono::steady_clock::now() + options_.time_max,
-                                       stopping_, *job.abandoned};
+  const MeteredRows::Limits limits{std::chrono::steady_clock::now() + options_.time_max, stopping_,
+                                   *job.abandoned};
   ListOutput output(&spool_);
-  const MeteredRows metered(rows, output, patience);
+  const MeteredRows metered(rows, output, limits);
   Evaluation result = job.evaluate(metered, output);
   Result<ListBody> body = output.finish();
   if (!body) return refuse(body.error().code, body.error().message);
   if (metered.are_spent()) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(options_.time_max);
     return refuse(ErrorCode::unavailable,
-                  fmt::format("This list takes longer than {} s to read: ask for less at a time, "
-                              "as by a longer prefix",
+                  fmt::format("This list takes longer than {} s to read: request less data, for "
+                              "example with a longer prefix",
                               seconds.count()));
   }
   rendered_.add();

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The thread on which answers are made that are too large for a loop that serves others: one at a
-/// time, each from a snapshot that is opened when its turn has come and closed as soon as the body
-/// is rendered, long before it is sent. One for all loops.
+/// A thread, shared by all loops, that renders responses too large for an event loop. It runs one
+/// job at a time. The job's snapshot is opened when the job starts, and closed as soon as the body
+/// is rendered, long before it is sent.
 
 #include <atomic>
 #include <cstddef>
@@ -25,9 +25,9 @@ namespace conclave::daemon {
 
 struct LargeReadOptions {
   SpoolOptions spool;
-  /// How long one evaluation may take. Beyond: unavailable (503).
+  /// Timeout for one evaluation; exceeding it fails with unavailable (503).
   Nanos time_max{std::chrono::seconds(10)};
-  /// Evaluations that may wait for their turn. Beyond: unavailable (503).
+  /// Maximum number of queued evaluations; further ones fail with unavailable (503).
   std::size_t waiting_max = 1024;
 };
 
@@ -35,28 +35,28 @@ class LargeReads {
  public:
   struct Job {
     Loop& home;
-    /// On `home` when its turn has come; nullopt: nobody wants it any more.
+    /// Called on `home` when the job starts. Returns nullopt if the job is no longer needed.
     std::function<std::optional<ReadSnapshot>()> open;
     Evaluate evaluate;
-    /// On `home`, unless abandoned. With Evaluation::error if it was refused or failed.
+    /// Called on `home` unless the job was abandoned. Evaluation::error reports a failure.
     std::function<void(Evaluation)> done;
-    /// Set by `home`: nobody wants it any more.
+    /// Set by `home` to cancel the job.
     std::shared_ptr<std::atomic<bool>> abandoned;
   };
 
-  /// `hand`: where the steps go instead of a thread, for tests.
+  /// `hand`: an executor that tests pass in place of the thread.
   LargeReads(LargeReadOptions options, Metrics& metrics, StepThread::Hand hand = {});
   ~LargeReads() { stop(); }
 
-  /// Any thread.
+  /// Thread-safe.
   void submit(Job job);
-  /// Ends what is under way, and the thread; what waits is left. While the loops that submitted
-  /// jobs still exist.
+  /// Aborts the running job and stops the thread; queued jobs are dropped. Call it while the loops
+  /// that submitted jobs still exist.
   void stop();
 
  private:
   using SharedJob = std::shared_ptr<Job>;
-  // On the thread.
+  // These run on the worker thread.
   void take(SharedJob job);
   void begin(SharedJob job);
   void run(const SharedJob& job, std::shared_ptr<std::optional<ReadSnapshot>> snapshot);
@@ -71,7 +71,7 @@ class LargeReads {
   bool busy_ = false;
   Counter& rendered_;
   Counter& refused_;
-  StepThread thread_;  ///< Last: it ends before what it works on.
+  StepThread thread_;  ///< Last, so that it stops before other members are destroyed.
 };
 
 }  // namespace conclave::daemon

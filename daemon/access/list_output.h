@@ -1,8 +1,8 @@
 #pragma once
 
-/// Where a query writes the body of its answer. On a loop that serves, it is a text that is full
-/// when it passes a limit, and the query is evaluated again by LargeReads; there what passes the
-/// limit goes on into a spool file, so that no body takes more memory than that.
+/// The buffer to which a query writes its response body. On an event loop it has a size limit, and
+/// a query that exceeds the limit is evaluated again by LargeReads. There the excess spills to a
+/// spool file, which bounds the memory per body.
 ///
 /// Used by one thread at a time.
 
@@ -19,35 +19,36 @@ namespace conclave::daemon {
 /// A finished body: in memory, or in a file.
 struct ListBody {
   std::shared_ptr<const std::string> text;
-  std::shared_ptr<const SpoolFile> spooled;  ///< Set: the body, instead of `text`.
+  std::shared_ptr<const SpoolFile> spooled;  ///< If set, replaces `text`.
 };
 
 class ListOutput {
  public:
   /// Larger bodies are spooled.
   static constexpr std::size_t text_bytes_max = 1 << 20;
-  /// So much is written to the file at once.
+  /// Size of each write to the spool file.
   static constexpr std::size_t piece_bytes = 256 << 10;
 
-  /// `spool` = nullptr: there is no file to go on in.
+  /// `spool` = nullptr: the body never spills to a file.
   explicit ListOutput(Spool* spool = nullptr) : spool_(spool) {}
 
-  /// To append to. What stands in it may be moved to the file by settle().
+  /// The buffer to append to. settle() may move its content to the spool file.
   std::string& text() { return text_; }
-  /// Between two elements of a list.
+  /// Spills the buffer if it is large. Call it between two list elements.
   void settle() {
     if (spool_ != nullptr && text_.size() >= (file_ ? piece_bytes : text_bytes_max)) spill();
   }
-  /// Drops what was written, also to the file.
+  /// Discards everything written so far, including the spool file.
   void clear() {
     text_.clear();
     file_.reset();
   }
-  /// Nothing more is of use: over the limit without a file, or the file could not be written.
+  /// Whether further output is pointless: the limit is exceeded without a spool, or spooling
+  /// failed.
   bool is_full() const {
     return error_.has_value() || (spool_ == nullptr && text_.size() > text_bytes_max);
   }
-  /// The whole, once; or why it could not be kept.
+  /// Returns the complete body, or the spooling error. Call it once.
   Result<ListBody> finish();
 
  private:

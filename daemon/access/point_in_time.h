@@ -1,6 +1,6 @@
 #pragma once
 
-/// Which earlier state a read asks for.
+/// The point in history that a read requests.
 
 #include <cstdint>
 #include <optional>
@@ -10,12 +10,12 @@
 
 namespace conclave::daemon {
 
-/// A revision, or a time by which to find it.
+/// A revision, or a time that resolves to one.
 struct PointInTime {
   std::uint64_t revision = 0;
   std::optional<std::uint64_t> unix_ms = std::nullopt;
 
-  /// A revision that the history has; else Reason::compacted or Reason::future_revision.
+  /// Resolves to a readable revision, or fails with Reason::compacted or Reason::future_revision.
   Result<std::uint64_t> find(const History& history) const;
 };
 

@@ -15,7 +15,7 @@ namespace conclave::daemon {
 
 struct ResolvedQuery {
   std::optional<api::PreparedQuery> query;  ///< With its template filled in; nullopt: not found.
-  std::uint64_t index = 0;                  ///< Of all prepared queries.
+  std::uint64_t index = 0;                  ///< The index of the prepared query table.
 };
 /// The result holds the query's token: show it only after a permission check.
 Result<ResolvedQuery> resolve_prepared_query(const AccessContext& context,

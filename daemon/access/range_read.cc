@@ -22,7 +22,7 @@ RangeResult collect_range(const PermittedRows& rows, const RangeRequest& request
     if (!result.has_more) result.entries.push_back(to_entry(entry));
     return !result.has_more;
   };
-  // visit_kv() begins behind a key, so the first key is looked up by itself.
+  // visit_kv() starts after a key, so the first key is looked up separately.
   if (const auto first = find_kv(rows, range.begin); first && !add(*first)) return result;
   visit_kv(rows, range.prefix(), add, range.begin);
   return result;
@@ -37,7 +37,7 @@ Result<RangeResult> evaluate_range(const PermittedRows& rows, const RangeRequest
   const History history(rows.all(), request.range.prefix());
   CONCLAVE_TRY(PointInTime{.revision = request.revision}.find(history));
   const RowsAtRevision then(history, request.revision);
-  RangeResult result = rows.ask_of(
+  RangeResult result = rows.evaluate_on(
       then, [&](const PermittedRows& permitted) { return collect_range(permitted, request); });
   if (then.lacks_values()) {
     return fail(ErrorCode::bad_request, Reason::compacted,

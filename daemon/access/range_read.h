@@ -23,7 +23,7 @@ struct RangeRequest {
 
 struct RangeResult {
   std::vector<api::KvEntry> entries;  ///< Ascending; only those that the requester may read.
-  std::uint64_t revision = 0;         ///< Of the state that was read.
+  std::uint64_t revision = 0;         ///< The revision that was read.
   bool has_more = false;
 
   static constexpr auto fields() {

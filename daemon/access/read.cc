@@ -19,12 +19,12 @@ bool is_too_stale(const ReadBarrier& barrier) {
          std::chrono::milliseconds(barrier.permit.last_contact_ms) > *barrier.options.max_stale;
 }
 
-/// The same question of another token is another one.
+/// Makes the identity unique per token, because tokens can see different results.
 void add_token(std::string& identity, std::string_view token) {
   identity.append(1, '\0').append(token);
 }
 
-/// More than the hub is early by.
+/// Longer than the hub's deadline slack, so that the token has expired when the subscriber wakes.
 constexpr Nanos after_the_end = std::chrono::milliseconds(5);
 
 }  // namespace
@@ -66,9 +66,9 @@ Evaluation evaluate_as(AccessContext& context, const Requester& requester, const
                        FunctionRef<Evaluation(const PermittedRows&)> ask) {
   if (!context.settings->acl.enabled) return ask(PermittedRows(rows));
   const Nanos now = context.clock.wall_now();
-  auto kept = grant_at(context, requester, now);
-  if (!kept.has_value()) return Evaluation::refused(std::move(kept).error());
-  const PermittedRows permitted(rows, *kept->grant, context.settings->grant_settings(), now);
+  auto cached = grant_at(context, requester, now);
+  if (!cached.has_value()) return Evaluation::refused(std::move(cached).error());
+  const PermittedRows permitted(rows, *cached->grant, context.settings->grant_settings(), now);
   return evaluate_permitted(permitted, !requester.token.empty(), ask);
 }
 
@@ -79,45 +79,45 @@ Evaluation evaluate_as(AccessContext& context, const Requester& requester,
 
 CacheLookup look_up_response(AccessContext& context, const Requester& requester,
                              std::string identity) {
-  CacheLookup question;
+  CacheLookup lookup;
   RegistryView view;
   if (context.settings->acl.enabled) {
-    const auto kept = grant_now(context, requester);
-    if (!kept.has_value()) return question;  // The evaluation says why.
-    view = kept->view;
+    const auto cached = grant_now(context, requester);
+    if (!cached.has_value()) return lookup;  // The evaluation will report the error.
+    view = cached->view;
   }
-  question.key = {std::move(identity), std::move(view), !requester.token.empty()};
-  question.revision = read_meta(whole_state(context).rows()).revision;
-  question.answer = Guard::open(context.hub).answers().find(question.key, question.revision);
-  if (question.answer != nullptr) context.reads.add();
-  return question;
+  lookup.key = {std::move(identity), std::move(view), !requester.token.empty()};
+  lookup.revision = read_meta(whole_state(context).rows()).revision;
+  lookup.result = Guard::open(context.hub).response_cache().find(lookup.key, lookup.revision);
+  if (lookup.result != nullptr) context.reads.add();
+  return lookup;
 }
 
-void cache_response(AccessContext& context, const CacheLookup& question, Interest interest,
-                    std::shared_ptr<const Evaluation> answer) {
+void cache_response(AccessContext& context, const CacheLookup& lookup, Interest interest,
+                    std::shared_ptr<const Evaluation> result) {
   Guard::open(context.hub)
-      .answers()
-      .keep(question.key, std::move(interest), std::move(answer), question.revision);
+      .response_cache()
+      .keep(lookup.key, std::move(interest), std::move(result), lookup.revision);
 }
 
-void subscribe(AccessContext& context, Subscriber& subscriber, Question question, Known known,
-               bool is_large) {
-  PermittedQuery& query = question.query;
+void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery subscription,
+               WakeCondition known, bool is_large) {
+  PermittedQuery& query = subscription.query;
   std::optional<Nanos> token_end;
-  if (query.is_judged_) {
+  if (query.has_acl_) {
     token_end = Nanos::max();
-    add_token(question.identity, query.token_);
-    question.interest.topics.push_back({TopicKind::acl, ""});
+    add_token(subscription.identity, query.token_);
+    subscription.interest.topics.push_back({TopicKind::acl, ""});
     if (query.expires_at_ != Nanos::max()) {
       const Nanos left = query.expires_at_ - context.clock.wall_now();
       token_end = context.clock.boot_now() + left;
       known.deadline = std::min(known.deadline, *token_end + after_the_end);
     }
   }
-  WatchedQuery watched{.identity = std::move(question.identity),
-                       .interest = std::move(question.interest),
+  WatchedQuery watched{.identity = std::move(subscription.identity),
+                       .interest = std::move(subscription.interest),
                        .evaluate = std::move(query.evaluate_),
-                       .cache_key = std::move(question.cache_key),
+                       .cache_key = std::move(subscription.cache_key),
                        .token_end = token_end};
   WatchHub& hub = Guard::open(context.hub);
   if (is_large) {
@@ -146,20 +146,20 @@ Task<std::shared_ptr<const Evaluation>> evaluate_anywhere(AccessContext* context
 
 Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester, const Txn& txn) {
   context.reads.add();
-  // It came by a PUT, but changes nothing.
+  // The request is a PUT, but changes nothing.
   if (requester.audit != nullptr) requester.audit->is_decision = false;
   if (!context.settings->acl.enabled) {
     return TxnRead{.outcome = read_txn(txn, whole_state(context).rows())};
   }
-  CONCLAVE_TRY_ASSIGN(const CachedGrant kept, grant_now(context, requester));
-  TxnRead read{.outcome = {.txn_errors = permission_errors(context, *kept.grant, txn)}};
+  CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
+  TxnRead read{.outcome = {.txn_errors = permission_errors(context, *cached.grant, txn)}};
   read.is_refused = !read.outcome.txn_errors.empty();
   if (read.is_refused) {
     note_refusal(requester);
     return read;
   }
   read.outcome = read_txn(txn, whole_state(context).rows());
-  read.is_filtered = hide_results(*kept.grant, read.outcome) && !requester.token.empty();
+  read.is_filtered = hide_results(*cached.grant, read.outcome) && !requester.token.empty();
   return read;
 }
 

@@ -1,13 +1,13 @@
 #pragma once
 
-/// How a read begins, whatever the protocol: wait for the turn to read, then evaluate at once.
+/// The protocol-independent read path: wait for the read barrier, then evaluate immediately.
 ///
-///   auto turn = co_await await_barrier(context, &requester, options);
+///   auto barrier = co_await await_barrier(context, &requester, options);
 ///   ListOutput output;
 ///   const auto found = evaluate_now(*context, requester, query, output);
 ///
-/// Whoever wants to be told of changes calls subscribe() next, without suspending in between. All
-/// of them find what the requester may see, and nothing else.
+/// To be notified of changes, call subscribe() next, without suspending in between. All these
+/// functions return only what the requester may read.
 
 #include <cstdint>
 #include <functional>
@@ -33,34 +33,35 @@
 
 namespace conclave::daemon {
 
-/// Permission to read now, and how it was come by.
+/// Proof that the local state is current enough for a read.
 struct ReadBarrier {
-  /// As asked, but a stale answer that would have been older than max_stale became a standard one.
+  /// The requested options, except that a stale read older than max_stale becomes a standard read.
   api::ReadOptions options;
   ReadPermit permit;
-  /// Set: answered from what this server has, which is so old (cached_read.h).
+  /// For a `?cached` hit, the age of the local state (cached_read.h).
   std::optional<Nanos> hit_age = std::nullopt;
 };
 
-/// The turn if it is at hand, which it nearly always is.
+/// Passes the barrier without waiting, which is nearly always possible. Returns false otherwise.
 bool try_barrier(AccessContext& context, const Requester& requester, ReadBarrier& barrier);
 Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* requester,
                                         api::ReadOptions options);
-/// The same for a read that may be answered from what was kept. `identity`: what is asked.
+/// Like await_barrier(), for a `?cached` read. `identity` identifies the query.
 Task<Result<ReadBarrier>> await_cached_barrier(AccessContext* context, const Requester* requester,
                                                std::string identity, CacheControl control,
                                                api::ReadOptions options);
 
-/// What `ask` finds in those of the rows that the requester may see.
+/// Runs `ask` on `rows`, filtered by the requester's permissions.
 Evaluation evaluate_as(AccessContext& context, const Requester& requester, const ReadRows& rows,
                        FunctionRef<Evaluation(const PermittedRows&)> ask);
 
-/// The same in the current state, however many rows it reads: for small look-ups.
+/// Runs `ask` on the filtered current state, with no read budget. For small lookups only.
 Evaluation evaluate_as(AccessContext& context, const Requester& requester,
                        FunctionRef<Evaluation(const PermittedRows&)> ask);
 
-/// What a query, called like an Evaluate with PermittedRows, finds now; its body is in `output`.
-/// nullopt: it looked at more than it may on a loop that serves others.
+/// Evaluates a query against the current state and writes its body to `output`. The query is called
+/// like an Evaluate, with PermittedRows. Returns nullopt if it exceeds the event loop's read
+/// budget.
 template <class Query>
 std::optional<Evaluation> evaluate_now(AccessContext& context, const Requester& requester,
                                        const Query& query, ListOutput& output) {
@@ -78,47 +79,47 @@ std::optional<Evaluation> evaluate_now(AccessContext& context, const Requester& 
   return found;
 }
 
-/// A question about the registry whose answer may be kept.
+/// The result of looking up a catalog or health query in the response cache.
 struct CacheLookup {
   ResponseKey key;
-  std::uint64_t revision = 0;                ///< Of the state as it is now.
-  std::shared_ptr<const Evaluation> answer;  ///< nullptr: it has to be made.
+  std::uint64_t revision = 0;                ///< The current revision.
+  std::shared_ptr<const Evaluation> result;  ///< nullptr on a cache miss.
 };
-/// The answer that evaluate_now() would find, if it was found before. `identity`: what is asked;
-/// the query must look at rows only, and among them at those of nodes, services and checks.
+/// Looks up the cached result of evaluate_now() for the query `identity`. The query must depend
+/// only on the rows of nodes, services and checks.
 CacheLookup look_up_response(AccessContext& context, const Requester& requester,
                              std::string identity);
-/// Keeps the answer, which evaluate_now() has found without suspending since the question was
-/// asked. `interest`: all that can change it.
-void cache_response(AccessContext& context, const CacheLookup& question, Interest interest,
-                    std::shared_ptr<const Evaluation> answer);
+/// Caches a result of evaluate_now(). The caller must not have suspended since look_up_response().
+/// `interest` must cover everything that can change the result.
+void cache_response(AccessContext& context, const CacheLookup& lookup, Interest interest,
+                    std::shared_ptr<const Evaluation> result);
 
-/// What a subscriber waits for.
-struct Question {
-  std::string identity;  ///< Equal ones of the same token share an evaluation.
+/// The query that a subscriber watches.
+struct SubscriptionQuery {
+  std::string identity;  ///< Equal identities with the same token share an evaluation.
   Interest interest;
   PermittedQuery query;
-  /// Set: its answers are kept, and nothing but `interest` can change them.
+  /// If set, results are cached under this key. Only `interest` may change them.
   ResponseKey cache_key = {};
 };
 
-/// Tells the subscriber what is news to him. `is_large`: evaluate_now() found nothing.
-void subscribe(AccessContext& context, Subscriber& subscriber, Question question, Known known,
-               bool is_large);
+/// Notifies the subscriber when the result changes. `is_large`: evaluate_now() returned nullopt.
+void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery subscription,
+               WakeCondition known, bool is_large);
 
-/// What a query finds, for a handler that goes on with it: here, or on the thread of LargeReads if
-/// it is too much for this loop. Its body is a text, unless the query calls ListOutput::settle().
-/// `identity`: what is asked.
+/// Evaluates a query for a handler that needs the result itself: on this loop, or on the LargeReads
+/// thread if it exceeds the loop's budget. The body is in memory unless the query calls
+/// ListOutput::settle(). `identity` identifies the query.
 using AnyQuery = std::function<Evaluation(const PermittedRows& rows, ListOutput& output)>;
 Task<std::shared_ptr<const Evaluation>> evaluate_anywhere(AccessContext* context,
                                                           const Requester* requester,
                                                           std::string identity, AnyQuery query);
 
-/// What a transaction that only reads finds.
+/// The result of a read-only transaction.
 struct TxnRead {
   Outcome outcome;
-  bool is_refused = false;   ///< It was not carried out: `outcome` says why.
-  bool is_filtered = false;  ///< As in Evaluation.
+  bool is_refused = false;   ///< Not executed; `outcome` has the errors.
+  bool is_filtered = false;  ///< See Evaluation::is_filtered.
 };
 Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester, const Txn& txn);
 

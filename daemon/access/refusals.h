@@ -1,7 +1,7 @@
 #pragma once
 
-/// The log and the node protocol carry a refusal as text, and released versions fix those texts.
-/// This is the one place that recognises them.
+/// Maps error texts to Reasons. The Raft log and the node protocol carry errors as text, and
+/// released versions depend on the exact wording. This is the only place that matches on it.
 
 #include <string_view>
 

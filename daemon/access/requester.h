@@ -1,8 +1,7 @@
 #pragma once
 
-/// Who asks a server for something. Every read and every write takes a Requester, whatever the
-/// protocol it came by: his token decides what he sees (permitted_rows.h) and what he may write
-/// (command_permissions.h).
+/// The client behind a request. Every read and write takes a Requester, whatever the protocol. Its
+/// token decides what it may read (permitted_rows.h) and write (command_permissions.h).
 
 #include <string>
 
@@ -13,16 +12,16 @@ struct AuditEntry;  ///< api/audit/entry.h
 namespace conclave::daemon {
 
 struct Requester {
-  /// The node whose agent was asked: this server's own, or that of the agent that passed it on.
+  /// The node that received the request: this server, or the agent that forwarded it.
   std::string node;
-  std::string node_id;  ///< Of an agent that passed it on, else "".
-  std::string address;  ///< IP of the client, as its connection says.
+  std::string node_id;  ///< ID of the forwarding agent, or "".
+  std::string address;  ///< The client's IP address, from its connection.
   std::string token;    ///< The secret; "" = none.
-  /// Subject of the certificate that the client has shown over HTTPS; "" = none.
+  /// Subject of the client's TLS certificate; "" = none.
   std::string certificate = {};
   /// The datacenter that the request is for; "" = this one. See route() in admitted.h.
   std::string datacenter = {};
-  /// Of his request, while it is answered; nullptr: there is no audit log.
+  /// The request's audit entry, valid while the request is served; nullptr = no audit log.
   api::AuditEntry* audit = nullptr;
 };
 

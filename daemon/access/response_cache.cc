@@ -11,48 +11,48 @@
 
 namespace conclave::daemon {
 
-ResponseKey::ResponseKey(std::string question, RegistryView of_view, bool has_token)
-    : text(std::move(question)), view(std::move(of_view)) {
+ResponseKey::ResponseKey(std::string identity, RegistryView of_view, bool has_token)
+    : text(std::move(identity)), view(std::move(of_view)) {
   if (view == nullptr) return;
-  // NUL ends each part of a question.
+  // NUL separates the parts of a query identity.
   text.append(1, '\0').append(
       fmt::format("{}{}", fmt::ptr(view.get()), has_token ? "" : " anonymous"));
 }
 
 std::size_t ResponseCache::bytes_of(const Entry& entry) {
-  constexpr std::size_t entry_bytes = 1024;  // Nodes of list, map and index; no less than there is.
-  return entry_bytes + entry.first.size() + entry.second.answer->body.text->size();
+  constexpr std::size_t entry_bytes = 1024;  // Upper bound for the list, map and index nodes.
+  return entry_bytes + entry.first.size() + entry.second.result->body.text->size();
 }
 
 Gauge& ResponseCache::memory(Metrics& metrics) {
-  return metrics.gauge("conclave.answers.kept_bytes",
-                       "Memory of answers that are kept because nothing has changed them.");
+  return metrics.gauge("conclave.answers.kept_bytes", "Memory used by cached responses, in bytes.");
 }
 
 ResponseCache::ResponseCache(std::uint64_t revision, Metrics& metrics)
-    : told_(revision),
+    : published_revision_(revision),
       memory_(memory(metrics)),
-      reused_(metrics.counter("conclave.answers.reused", "Reads answered with a kept answer.")) {}
+      reused_(metrics.counter("conclave.answers.reused", "Reads served from the response cache.")) {
+}
 
 std::shared_ptr<const Evaluation> ResponseCache::find(const ResponseKey& key,
                                                       std::uint64_t revision) {
-  if (revision > told_) return nullptr;
+  if (revision > published_revision_) return nullptr;
   const Entry* const entry = entries_.use(key.text);
   if (entry == nullptr) return nullptr;
   reused_.add();
-  return entry->second.answer;
+  return entry->second.result;
 }
 
 void ResponseCache::keep(ResponseKey key, Interest interest,
-                         std::shared_ptr<const Evaluation> answer, std::uint64_t revision) {
-  const bool is_whole = !answer->error && answer->body.text != nullptr;
-  if (key.text.empty() || revision > told_ || !is_whole) return;
-  // A revision that is yet to come will come without a change that is of interest.
-  if (answer->form == Form::gone_text || answer->body.text->size() < body_bytes_min) return;
+                         std::shared_ptr<const Evaluation> result, std::uint64_t revision) {
+  const bool is_whole = !result->error && result->body.text != nullptr;
+  if (key.text.empty() || revision > published_revision_ || !is_whole) return;
+  // Errors about a future revision become outdated without any change that would invalidate them.
+  if (result->form == Form::gone_text || result->body.text->size() < body_bytes_min) return;
   if (Entry* const old = entries_.peek(key.text)) drop(*old);
   Entry& entry = entries_.insert(
       std::move(key.text),
-      {.view = std::move(key.view), .interest = std::move(interest), .answer = std::move(answer)});
+      {.view = std::move(key.view), .interest = std::move(interest), .result = std::move(result)});
   topics_.add(&entry, entry.second.interest);
   bytes_ += bytes_of(entry);
   while (bytes_ > bytes_max) drop(entries_.oldest());
@@ -60,7 +60,7 @@ void ResponseCache::keep(ResponseKey key, Interest interest,
 }
 
 void ResponseCache::changed(const ChangeSet& changes) {
-  told_ = std::max(told_, changes.revision);
+  published_revision_ = std::max(published_revision_, changes.revision);
   if (entries_.empty()) return;
   std::vector<Entry*> outdated;
   for (const Topic& topic : changes.topics) {

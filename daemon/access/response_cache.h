@@ -1,11 +1,10 @@
 #pragma once
 
-/// Answers about the registry that nothing has changed since they were made, so that they are not
-/// made again. Each loop has its own, and tells it of every change, as it tells those who wait: the
-/// topics that would wake them drop the answer.
+/// A per-loop cache of catalog and health responses. The hub reports every change to it, and the
+/// topics that would wake a blocking query invalidate the query's entry.
 ///
-/// Snapshots show a commit a moment before this loop is told of it. Until then nothing that is kept
-/// counts. So nobody is given an older answer than the newest snapshot has.
+/// A commit shows in snapshots shortly before this loop is notified of it. Every lookup misses
+/// during that window, so a cached response is never older than the newest snapshot.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,44 +22,46 @@
 
 namespace conclave::daemon {
 
-/// What an answer is kept as: the question, and what of the registry the one who asks may see.
+/// A cache key: the query's identity, and the requester's permissions on nodes and services.
 struct ResponseKey {
-  /// It is not kept.
+  /// An empty key: the response is not cached.
   ResponseKey() = default;
-  /// `has_token`: as for evaluate_permitted().
-  ResponseKey(std::string question, RegistryView view, bool has_token);
+  /// `has_token`: see evaluate_permitted().
+  ResponseKey(std::string identity, RegistryView view, bool has_token);
 
   std::string text;
-  RegistryView view;  ///< Held, because `text` has its address.
+  RegistryView view;  ///< Kept alive because `text` contains its address.
 };
 
 class ResponseCache {
  public:
-  /// Together, with what it takes to find them. The least recently asked for are dropped first.
+  /// Total size limit, including overhead. The least recently used entries are evicted first.
   static constexpr std::size_t bytes_max = 64 << 20;
-  /// Smaller ones are made as quickly. Among them are all about what does not exist: their index
-  /// moves with changes of something else.
+  /// Smaller responses are as cheap to render as to look up. This also excludes all "not found"
+  /// responses, whose index moves with unrelated changes.
   static constexpr std::size_t body_bytes_min = 256;
 
-  /// All memory for answers, in whatever form, of all loops. Each call returns a cell of its own.
+  /// The gauge for the memory of all cached responses, in any encoding and on all loops. Each call
+  /// returns a separate cell.
   static Gauge& memory(Metrics& metrics);
 
-  /// `revision`: of the state whose next change is the first that this object is told of.
+  /// `revision`: changed() will be called for every change after this revision.
   ResponseCache(std::uint64_t revision, Metrics& metrics);
 
-  /// nullptr: it has to be made. `revision`: of a snapshot that the caller may answer from.
+  /// Returns nullptr on a miss. `revision`: that of a snapshot that is current enough for the
+  /// caller.
   std::shared_ptr<const Evaluation> find(const ResponseKey& key, std::uint64_t revision);
-  /// `revision`: of the snapshot that it was made from, or of an earlier one. `interest`: all that
-  /// can change it.
-  void keep(ResponseKey key, Interest interest, std::shared_ptr<const Evaluation> answer,
+  /// `revision`: that of the evaluated snapshot, or an earlier one. `interest` must cover
+  /// everything that can change the response.
+  void keep(ResponseKey key, Interest interest, std::shared_ptr<const Evaluation> result,
             std::uint64_t revision);
   void changed(const ChangeSet& changes);
 
  private:
   struct Cached {
-    RegistryView view;  ///< As in ResponseKey.
+    RegistryView view;  ///< See ResponseKey::view.
     Interest interest;
-    std::shared_ptr<const Evaluation> answer;
+    std::shared_ptr<const Evaluation> result;
     bool is_outdated = false;
   };
   using Entry = LruCache<std::string, Cached>::Entry;
@@ -69,7 +70,7 @@ class ResponseCache {
   void drop(Entry& entry);
   void clear();
 
-  std::uint64_t told_;  ///< All changes up to this revision.
+  std::uint64_t published_revision_;  ///< changed() has been called up to this revision.
   std::size_t bytes_ = 0;
   LruCache<std::string, Cached> entries_;
   TopicIndex<Entry> topics_;

@@ -15,7 +15,7 @@ namespace conclave::daemon {
 Result<void> check_session_permission(AccessContext& context, const Requester& requester,
                                       const std::string& id);
 
-/// Restarts the session's TTL and returns the session. Reason::session_not_found if it has ended.
+/// Restarts the session's TTL and returns the session. Reason::session_not_found if it is gone.
 Task<Result<api::Session>> renew_session(AccessContext* context, const Requester* requester,
                                          std::string id);
 

@@ -22,16 +22,16 @@ Result<void> SpoolFile::append(std::string_view bytes) {
   size_ += bytes.size();
   if (others + bytes.size() > options_.bytes_max) {
     return fail(ErrorCode::unavailable,
-                fmt::format("The large lists that are being sent fill the {} MiB that there are "
-                            "for them: try again later, or ask for less at a time",
+                fmt::format("The {} MiB of spool space for large responses is full: try again "
+                            "later, or request less data",
                             options_.bytes_max >> 20));
   }
   CONCLAVE_TRY_ASSIGN(const std::uint64_t free_bytes, free_disk_bytes(options_.directory));
   if (free_bytes < options_.free_bytes_min + bytes.size()) {
-    return fail(ErrorCode::unavailable,
-                fmt::format("{} has too little free disk space for a list of this size: ask for "
-                            "less at a time",
-                            options_.directory));
+    return fail(
+        ErrorCode::unavailable,
+        fmt::format("{} has too little free disk space for a list of this size: request less data",
+                    options_.directory));
   }
   return write_all(file_.get(), bytes, options_.directory);
 }

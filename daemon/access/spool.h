@@ -1,8 +1,8 @@
 #pragma once
 
-/// Files for bodies that are too large for memory: without a name, so that nothing is left of them
-/// whatever happens, and bounded in total. A file belongs to those who send it, and goes with the
-/// last of them.
+/// Temporary files for response bodies that are too large for memory. They are unlinked at
+/// creation, so a crash leaves nothing behind, and their total size is bounded. The responses that
+/// send a file share ownership of it.
 
 #include <atomic>
 #include <cstddef>
@@ -18,10 +18,10 @@
 namespace conclave::daemon {
 
 struct SpoolOptions {
-  std::string directory;  ///< Exists.
-  /// All files together. Beyond: unavailable (503).
+  std::string directory;  ///< Must exist.
+  /// Limit on the total size of all files; exceeding it fails with unavailable (503).
   std::uint64_t bytes_max = 4ull << 30;
-  /// Nothing is written while the file system has less than this free: it is the log's.
+  /// Free disk space reserved for the Raft log. Spooling fails if less would remain.
   std::uint64_t free_bytes_min = 256 << 20;
 };
 
@@ -36,24 +36,24 @@ class SpoolFile {
 
   Result<void> append(std::string_view bytes);
   std::uint64_t size() const { return size_; }
-  /// Up to `bytes_max` bytes from `offset` on; fewer at the end only.
+  /// Reads `bytes_max` bytes at `offset`, or fewer at the end of the file.
   Result<std::string> read(std::uint64_t offset, std::size_t bytes_max) const;
 
  private:
   Descriptor file_;
   const SpoolOptions options_;
-  /// Of all files.
+  /// Total bytes in all spool files.
   std::shared_ptr<std::atomic<std::uint64_t>> used_;
   std::uint64_t size_ = 0;
 };
 
-/// Makes the files. create() belongs to one thread.
+/// Creates spool files. Call create() from one thread only.
 class Spool {
  public:
   explicit Spool(SpoolOptions options) : options_(std::move(options)) {}
 
   Result<std::shared_ptr<SpoolFile>> create();
-  /// Bytes in all files that are there. Any thread.
+  /// Total bytes in all existing files. Thread-safe.
   std::uint64_t used_bytes() const { return used_->load(std::memory_order_relaxed); }
 
  private:

@@ -20,25 +20,26 @@ namespace conclave::daemon {
 
 namespace {
 
-/// No client's id contains it.
+/// A client's request ID cannot contain this character.
 constexpr char request_id_separator = '\n';
 constexpr Nanos feature_wait_max = std::chrono::seconds(5);
-constexpr Nanos feature_look_interval = std::chrono::milliseconds(50);
+constexpr Nanos feature_poll_interval = std::chrono::milliseconds(50);
 
-/// Whether it needs one of the levels that are raised on demand, and the cluster is not there yet.
+/// Whether the command needs an on-demand feature level that the cluster has not reached.
 bool is_too_new(AccessContext& context, const Command& command) {
   const std::uint64_t needed = command.feature_level();
   return needed >= locks_level && feature_level(whole_state(context).rows()) < needed;
 }
 
-/// The leader refuses it at first, and finds out meanwhile whether all servers can do it.
+/// Retries while the leader, which rejects the command at first, checks that all servers support
+/// it.
 Task<Result<Outcome>> propose_new(AccessContext* context, Command command) {
   const Nanos give_up = context->clock.boot_now() + feature_wait_max;
   for (;;) {
     const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
     auto outcome = co_await Guard::open(context->replica).propose(command);
     if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
-    co_await sleep_for(context->loop, feature_look_interval);
+    co_await sleep_for(context->loop, feature_poll_interval);
   }
 }
 
@@ -56,7 +57,7 @@ Result<Outcome> refusal_or(Result<Outcome> outcome) {
   return outcome;
 }
 
-/// The answer to a requester who may not do it, or for whom there is no room.
+/// Checks permissions and quotas. Returns the rejection, or nullopt if the command may proceed.
 std::optional<Result<Outcome>> judge(AccessContext& context, const Requester& requester,
                                      const Command& command) {
   const CommandBody& body = command.body;
@@ -68,22 +69,23 @@ std::optional<Result<Outcome>> judge(AccessContext& context, const Requester& re
   }
   KeyQuotas* const quotas = context.settings->key_quotas.get();
   if (quotas == nullptr) return std::nullopt;
-  const auto kept = context.settings->acl.enabled ? grant_now(context, requester) : CachedGrant{};
-  const std::string token = kept && kept->grant ? kept->grant->accessor_id : "";
+  const auto cached = context.settings->acl.enabled ? grant_now(context, requester) : CachedGrant{};
+  const std::string token = cached && cached->grant ? cached->grant->accessor_id : "";
   auto admitted = quotas->admit(whole_state(context).rows(), body, token);
   if (!admitted) return std::unexpected(std::move(admitted).error());
   return std::nullopt;
 }
 
-/// Whom the history names.
+/// The author that the history records for a command.
 std::string author(AccessContext& context, const Requester& requester) {
   if (!context.settings->acl.enabled) return requester.address;
-  const auto kept = grant_now(context, requester);
-  return kept && kept->grant ? kept->grant->accessor_id : requester.address;
+  const auto cached = grant_now(context, requester);
+  return cached && cached->grant ? cached->grant->accessor_id : requester.address;
 }
 
-/// Two tokens that use one id must not get each other's outcomes. Below that level some servers may
-/// still use ids as they are, and a retry there would be carried out twice.
+/// Prefixes the request ID with its author, so that two tokens with the same ID do not get each
+/// other's outcomes. Skipped below release_0_3_level: older servers use IDs unprefixed, so a retry
+/// through one of them would be applied twice.
 void scope_request_id(AccessContext& context, Command& command) {
   if (command.request_id.empty() || command.request_id.contains(request_id_separator)) return;
   if (!context.settings->acl.enabled) return;
@@ -91,15 +93,15 @@ void scope_request_id(AccessContext& context, Command& command) {
   command.request_id = command.by + request_id_separator + command.request_id;
 }
 
-/// A transaction shows what it has read.
+/// Audits the outcome, and removes the transaction results that the requester may not read.
 Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
                          Result<Outcome> outcome) {
   note_outcome(requester, outcome);
   outcome = refusal_or(std::move(outcome));
   if (!outcome.has_value() || !context.settings->acl.enabled) return outcome;
   if (outcome->results.empty() && outcome->catalog_results.empty()) return outcome;
-  if (const auto kept = grant_now(context, requester)) {
-    hide_results(*kept->grant, *outcome);
+  if (const auto cached = grant_now(context, requester)) {
+    hide_results(*cached->grant, *outcome);
   } else {
     outcome->results.clear();
     outcome->catalog_results.clear();
@@ -167,11 +169,11 @@ Task<Result<void>> raise_feature_level(AccessContext* context) {
     if (feature_level(whole_state(*context).rows()) >= supported_feature_level) {
       co_return Result<void>();
     }
-    co_await sleep_for(context->loop, feature_look_interval);
+    co_await sleep_for(context->loop, feature_poll_interval);
   }
   co_return fail(ErrorCode::failed,
-                 "the feature level cannot rise: a server has an earlier version or does not "
-                 "answer. `conclave doctor` names it");
+                 "cannot raise the feature level: a server runs an older version or is "
+                 "unreachable. Run `conclave doctor` to find it");
 }
 
 Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) {
@@ -180,16 +182,16 @@ Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) 
 
 Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
                                 std::string name, std::string id) {
-  std::string objection;
-  // A second look at what the leader has by now: the name may just have become this node's.
+  std::string conflict;
+  // Check again after a read barrier: the name may just have passed to this node.
   for (const bool is_last : {false, true}) {
     if (is_last && !co_await await_barrier(context, requester, api::ReadOptions{})) break;
     const auto holder = find_node(whole_state(*context).rows(), name);
     if (!holder || holder->id.empty() || equal_ignoring_case(holder->id, id)) co_return "";
-    objection = "Node name " + name + " is reserved by node " + holder->id + " with name " +
-                holder->node + " (" + holder->address + "): node " + id + " needs another one";
+    conflict = "Node name " + name + " is reserved by node " + holder->id + " with name " +
+               holder->node + " (" + holder->address + "): node " + id + " needs another one";
   }
-  co_return objection;
+  co_return conflict;
 }
 
 }  // namespace conclave::daemon

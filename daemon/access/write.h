@@ -1,6 +1,6 @@
 #pragma once
 
-/// How a write is committed for a requester, whatever the protocol.
+/// The protocol-independent write path.
 
 #include <string>
 
@@ -13,38 +13,40 @@
 
 namespace conclave::daemon {
 
-/// Commits the command, if the requester may do all of it (command_permissions.h; else
-/// ErrorCode::denied), and returns its outcome. What the state machine refuses is an Error with
-/// ErrorCode::failed and its text, or ErrorCode::conflict if Command::lock is lost; a condition
-/// that did not hold is an Outcome with done == false. What needs a higher feature level than the
-/// cluster has waits a few seconds for it. A command over a limit is ErrorCode::too_large
-/// (size_limits.h). Otherwise as Replica::propose().
+/// Commits the command and returns its outcome. A failed condition is not an error but an Outcome
+/// with done == false. A command that needs a higher feature level waits a few seconds for it.
+/// Errors, besides those of Replica::propose():
+///
+///   - denied: the requester lacks a permission (command_permissions.h);
+///   - too_large: the command exceeds a limit (size_limits.h);
+///   - conflict: the lock in Command::lock is lost;
+///   - failed: the state machine rejected the command; the error has its message.
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command);
 
-/// The same without the limits of size_limits.h, for an undo: its values were stored before.
+/// Like commit(), but without the size limits. For undo, whose values were stored before.
 Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
                                       Command command);
-/// The same for what an agent says about its node, in the order in which it said it.
+/// Like commit(), for an agent's writes about its own node, which must apply in the order sent.
 Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
                                       Command command, AgentWrite place);
 
-/// For what the requester may do as others have found out (daemon/acl/acl_view.h).
+/// Commits a command that the caller has already authorized (daemon/acl/acl_view.h).
 Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* requester,
                                      Command command);
 
-/// For what this server decides, whoever's request was the occasion.
+/// Commits a command on the server's own behalf, without authorization.
 Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command);
 
-/// Why the agent with that node id may say nothing about the node of that name, or "": the catalog
-/// has another node under it. An agent that was away does not know yet that its name is taken.
+/// Returns an error message if the catalog has this node name under another node ID, else "". An
+/// agent that was offline may not know yet that its name has been taken.
 Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
                                 std::string name, std::string id);
 
-/// A request id for a command that the server itself may have to repeat without the requester.
+/// A request ID for a command that the server may have to retry on its own.
 std::string server_request_id();
 
-/// Raises the cluster to the highest feature level, for good. The caller has checked that the
-/// requester may do that.
+/// Irreversibly raises the cluster to the highest feature level. The caller must have checked the
+/// requester's permission.
 Task<Result<void>> raise_feature_level(AccessContext* context);
 
 }  // namespace conclave::daemon

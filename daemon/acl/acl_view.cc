@@ -16,7 +16,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// A change is made anew so often when others are faster.
+/// Maximum attempts for an ACL change that conflicts with concurrent changes.
 constexpr int change_tries = 32;
 
 Result<api::SharedGrant> caller_of(const AccessContext& context, const Requester& requester,
@@ -40,7 +40,7 @@ Result<WriteAcl> prepare(const AccessContext& context, const Requester& requeste
   return body;
 }
 
-/// Makes the objects look as a read would return them.
+/// Fills in indexes and link names, so that the objects match what a read would return.
 void complete_written(const ReadRows& rows, WriteAcl& written, std::uint64_t revision) {
   for (api::AclObject& object : written.objects) {
     std::visit(
@@ -77,7 +77,7 @@ Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* reque
     auto body = prepare(*context, *requester, need, change);
     if (!body) co_return std::unexpected(body.error());
     if (body->objects.empty() && body->removed.empty()) co_return std::move(*body);
-    // Who may do it was decided above: logins and the bootstrap are for those without a right.
+    // Already authorized by prepare(): logins and bootstrap must work without acl:write.
     const auto outcome =
         co_await commit_decided(context, requester, {.body = *body, .request_id = {}});
     if (!outcome) co_return std::unexpected(outcome.error());
@@ -86,7 +86,7 @@ Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* reque
     co_return std::move(*body);
   }
   co_return fail(ErrorCode::unavailable,
-                 "others change access control at the same time; nothing was done: try again");
+                 "too many concurrent ACL changes; nothing was changed: try again");
 }
 
 std::string reveal_secret(const AccessContext& context, const api::AclToken& token) {

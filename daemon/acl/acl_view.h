@@ -25,26 +25,25 @@ struct AclView {
   Nanos now;  ///< Unix time.
 };
 
-/// What a request needs. `nothing`: any token, or none.
+/// The ACL permission that a request needs. `nothing`: any token, or none.
 enum class AclNeed : std::uint8_t { nothing, read, write };
 
 /// Checks the requester's permission, then calls `read`. The caller has passed a read barrier.
 Result<void> read_acl(const AccessContext& context, const Requester& requester, AclNeed need,
                       FunctionRef<void(const AclView&)> read);
 
-/// Makes the command that is asked for of what is there now. It is asked again if somebody else was
-/// faster.
+/// Builds the command from the current state. Called again if a concurrent change conflicts.
 using AclChange = std::function<Result<WriteAcl>(const AclView& view)>;
 /// Returns what was written, with its indexes and the names in its links.
 Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* requester, AclNeed need,
                                   AclChange change);
 
-/// In place of a secret for those who may not see it, or when it cannot be opened here.
+/// Replaces a secret that the caller may not see, or that this cluster cannot decrypt.
 inline constexpr std::string_view hidden_secret = "<hidden>";
 
-/// What is in a token's seal, or hidden_secret.
+/// Decrypts the token's secret; returns hidden_secret if that fails.
 std::string reveal_secret(const AccessContext& context, const api::AclToken& token);
-/// The same for a caller who may see it; hidden_secret for others.
+/// Like reveal_secret(), but returns hidden_secret unless the caller has acl:write.
 std::string secret_for(const AclView& view, const api::AclToken& token);
 
 /// Stores the secret's hash and its sealed form in the token.

@@ -33,10 +33,10 @@ struct MethodBody {
   }
 };
 
-/// `is_update`: the path names it, and it must be there.
+/// `is_update`: the method is named in the path and must exist.
 Result<WriteAcl> put_method(const AclView& view, MethodBody body, bool is_update);
 
-/// Only for a caller that may write it: no other may make the server call a URL.
+/// Tests the method's URLs. Checks acl:write first, so that other clients cannot trigger requests.
 Task<Result<void>> try_method(AccessContext* context, const Requester* requester, MethodBody body,
                               bool is_update);
 

@@ -38,7 +38,7 @@ Result<api::BindVariables> check_oidc(const JsonValue& json) {
   return api::variables_of(config);
 }
 
-/// `since`: the boot time from which a fetch counts; nullopt: the cache will do.
+/// `since`: require a fetch that began at this boot time or later; nullopt allows a cached copy.
 Task<Result<JsonValue>> read_document(AccessContext* context, std::string url, std::string ca,
                                       std::optional<Nanos> since) {
   AuthServers& servers = auth_servers(*context);
@@ -46,7 +46,7 @@ Task<Result<JsonValue>> read_document(AccessContext* context, std::string url, s
   return servers.cached(std::move(url), std::move(ca));
 }
 
-/// The configuration with the issuer's name and `jwks_url`, if it has a discovery URL.
+/// If the configuration has a discovery URL, fills in the issuer's name and `jwks_url` from it.
 Task<Result<api::JwtConfig>> discover(AccessContext* context, api::JwtConfig config,
                                       std::optional<Nanos> since) {
   if (config.discovery_url.empty()) co_return config;
@@ -60,7 +60,7 @@ Task<Result<api::JwtConfig>> discover(AccessContext* context, api::JwtConfig con
   co_return config;
 }
 
-/// The configuration with the keys at its `jwks_url`.
+/// Fills in the configuration's keys from its `jwks_url`.
 Task<Result<api::JwtConfig>> fetch_keys(AccessContext* context, api::JwtConfig config,
                                         std::optional<Nanos> since) {
   const auto keys = co_await read_document(context, config.jwks_url, config.server_ca, since);
@@ -84,12 +84,12 @@ Task<Result<LoginIdentity>> identify_by_jwt(AccessContext* context,
   co_return std::move(*said);
 }
 
-/// These logins have two requests of their own (acl_oidc.cc).
+/// Always fails: OIDC logins use two endpoints of their own (daemon/http/acl/acl_oidc.cc).
 Task<Result<LoginIdentity>> identify_by_web_page(AccessContext*, const api::AclAuthMethod* method,
                                                  LoginProof) {
-  co_return fail(ErrorCode::failed,
-                 fmt::format("auth method {} is for logins with a browser: use `login -type=oidc`",
-                             method->name));
+  co_return fail(
+      ErrorCode::failed,
+      fmt::format("auth method {} requires a browser login: use `login -type=oidc`", method->name));
 }
 
 // Kubernetes
@@ -132,7 +132,7 @@ Result<api::BindVariables> check_certificate(const JsonValue& json) {
   const auto* members = json.if_object();
   if (members != nullptr && !members->empty()) {
     return fail(ErrorCode::failed,
-                "type \"tls\" has no Config: who is accepted, binding rules say");
+                "type \"tls\" takes no Config: binding rules decide which clients are accepted");
   }
   return api::variables_of(api::CertificateIdentity{{.common_name = "any"}});
 }
@@ -140,10 +140,9 @@ Result<api::BindVariables> check_certificate(const JsonValue& json) {
 Task<Result<LoginIdentity>> identify_by_certificate(AccessContext*, const api::AclAuthMethod*,
                                                     LoginProof proof) {
   if (proof.certificate.empty()) {
-    co_return fail(
-        ErrorCode::denied,
-        "Permission denied: no client certificate was shown. Log in at the HTTPS port of "
-        "a server that demands one (tls.https.verify_incoming)");
+    co_return fail(ErrorCode::denied,
+                   "Permission denied: no client certificate was presented. Log in at the HTTPS "
+                   "port of a server that requires one (tls.https.verify_incoming)");
   }
   co_return api::CertificateIdentity{api::read_subject(proof.certificate)};
 }
@@ -176,9 +175,10 @@ Result<JsonValue> config_of(const AccessContext& context, const api::AclAuthMeth
   if (method.config.empty()) return JsonValue();
   const std::string config = reveal_config(method.config, context.seal.get());
   if (!config.contains("\"<hidden>\"")) return api::parse_json(config);
-  return fail(ErrorCode::failed,
-              fmt::format("the secrets of auth method {} cannot be opened here: write them again",
-                          method.name));
+  return fail(
+      ErrorCode::failed,
+      fmt::format("this cluster cannot decrypt the secrets of auth method {}: set them again",
+                  method.name));
 }
 
 bool selects(const std::string& selector, const LoginIdentity& identity) {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The types of auth methods, as a table: what each needs in its Config, and how it finds out who
-/// somebody is. acl_auth_methods.cc has the endpoints, acl_login.cc the logins.
+/// The table of auth method types: how each validates its Config and authenticates a client.
+/// auth_method_admin.h manages auth methods, and login.h performs logins.
 
 #include <string>
 #include <string_view>
@@ -16,42 +16,44 @@
 
 namespace conclave::daemon {
 
-/// What somebody shows who wants to log in.
+/// The credentials that a client presents to log in.
 struct LoginProof {
   std::string bearer_token;
-  std::string certificate;  ///< Subject of his client certificate; "" = none.
+  std::string certificate;  ///< Subject of the client certificate; "" = none.
 };
 
 struct AuthMethodType {
   std::string_view name;
-  /// Checks the Config. Returns what names in binding rules may use, with any values. Errors
-  /// `failed` with Consul's texts, without `Invalid Auth Method: `.
+  /// Validates the Config. Returns the variables that binding rules may use, with placeholder
+  /// values. Errors are ErrorCode::failed with Consul's texts, without the prefix `Invalid Auth
+  /// Method: `.
   Result<api::BindVariables> (*check)(const api::JsonValue& config);
-  /// Whether the selector of a binding rule can be read.
+  /// Validates the selector of a binding rule.
   Result<void> (*check_selector)(const std::string& selector);
-  /// Who that is. `method` outlives the task.
+  /// Authenticates the client. `method` must outlive the task.
   Task<Result<api::LoginIdentity>> (*identify)(AccessContext* context,
                                                const api::AclAuthMethod* method, LoginProof proof);
 };
 
-/// nullptr: there is none of that name.
+/// Returns nullptr for an unknown type.
 const AuthMethodType* find_auth_method_type(std::string_view name);
 /// "jwt kubernetes ...", for errors.
 std::string auth_method_types();
 
-/// With its secrets. An error if they cannot be opened here: after a restore in another cluster.
+/// The method's Config with its secrets decrypted. Fails if they cannot be decrypted, as happens
+/// after a restore into another cluster.
 Result<api::JsonValue> config_of(const AccessContext& context, const api::AclAuthMethod& method);
 
-/// A selector that cannot be read accepts nobody.
+/// An invalid selector matches no identity.
 bool selects(const std::string& selector, const api::LoginIdentity& identity);
 
-/// The same configuration with the keys that the issuer of `jwt` has now. Keys are cached,
-/// and fetched again for a token that none of them signed.
+/// Fills in the issuer's current keys. Keys are cached, and fetched again if none of them signed
+/// `jwt`.
 Task<Result<api::JwtConfig>> with_fetched_keys(AccessContext* context, api::JwtConfig config,
                                                std::string jwt);
 
-/// Fetches what the configuration names, so that a wrong URL shows when the auth method is written
-/// and not at the first login.
+/// Fetches the configured URLs, so that a wrong one is reported when the auth method is written
+/// instead of at the first login.
 Task<Result<void>> try_issuer(AccessContext* context, api::JwtConfig config);
 
 }  // namespace conclave::daemon

@@ -27,7 +27,7 @@ constexpr std::size_t running_calls_max = 32;
 constexpr std::size_t waiting_calls_max = 4096;
 constexpr Nanos call_wait_max = std::chrono::seconds(30);
 
-/// Of documents and of TLS contexts. If there are more, all are dropped.
+/// Capacity of the document cache and of the TLS context cache. A full cache is cleared.
 constexpr std::size_t cached_max = 256;
 constexpr Nanos document_ttl = std::chrono::hours(1);
 constexpr Nanos stale_document_ttl = std::chrono::hours(24);
@@ -39,19 +39,19 @@ Result<api::JsonValue> json_of(const Result<api::ClientResponse>& response,
                                const std::string& url) {
   if (!response) return fail(ErrorCode::failed, response.error().message);
   if (response->status != 200 && response->status != 201) {
-    // The body says why. It is for the operator, not for a client that has not logged in.
-    log_warn("acl", "{} answers with status {}: {}", url, response->status,
+    // The body has the reason. Log it for the operator, but do not show it to the client.
+    log_warn("acl", "{} returned status {}: {}", url, response->status,
              printable(response->body.substr(0, logged_body_bytes)));
-    return fail(ErrorCode::failed, fmt::format("{} answers with status {}", url, response->status));
+    return fail(ErrorCode::failed, fmt::format("{} returned status {}", url, response->status));
   }
   auto json = api::parse_json(response->body);
   if (json && !response->truncated) return json;
-  return fail(ErrorCode::failed, fmt::format("{} answers with something else than JSON", url));
+  return fail(ErrorCode::failed, fmt::format("{} did not return valid JSON", url));
 }
 
 }  // namespace
 
-/// The thread of calls reads `request` and `ca`; the rest belongs to the caller's loop.
+/// The worker thread reads `request` and `ca`; the other fields belong to the caller's loop.
 struct AuthServers::Call {
   Call(Loop& loop, api::ClientRequest sent, std::string trusted)
       : request(std::move(sent)), ca(std::move(trusted)), ended(loop) {}
@@ -110,7 +110,7 @@ Task<Result<api::JsonValue>> AuthServers::ask(api::ClientRequest request, std::s
 std::shared_ptr<AuthServers::Document> AuthServers::document_at(const std::string& url,
                                                                 const std::string& ca) {
   if (documents_.size() >= cached_max) documents_.clear();
-  // What one CA vouches for, another one may not.
+  // The CA is part of the key, because another CA may not trust the same server.
   std::shared_ptr<Document>& document = documents_[url + "\n" + ca];
   if (document == nullptr) document = std::make_shared<Document>(loop_);
   return document;

@@ -1,9 +1,9 @@
 #pragma once
 
-/// Calls to the servers that auth methods name: API servers of Kubernetes, and issuers of tokens.
-/// A login needs no token, so any client can cause them. Therefore they run on a thread of their
-/// own, few at a time, each with a limit in time and size, and logins that need the same document
-/// share one fetch.
+/// Requests to the external servers of auth methods: Kubernetes API servers and token issuers. A
+/// login needs no token, so any client can trigger them. They therefore run on their own thread,
+/// with limits on concurrency, time and size, and logins that need the same document share one
+/// fetch.
 
 #include <cstddef>
 #include <map>
@@ -32,14 +32,14 @@ class AuthServers {
   AuthServers(const AuthServers&) = delete;
   AuthServers& operator=(const AuthServers&) = delete;
 
-  /// The JSON that comes with a status of 200 or 201.
+  /// Sends the request and returns its JSON body. Fails unless the status is 200 or 201.
   Task<Result<api::JsonValue>> ask(api::ClientRequest request, std::string ca);
 
   /// The document at `url`, cached for an hour. While it cannot be fetched, the cached one is
   /// returned for up to a day.
   Task<Result<api::JsonValue>> cached(std::string url, std::string ca);
-  /// The same from a fetch that began at the boot time `since` or later. One document is fetched at
-  /// most once a second, so this may wait that long.
+  /// The document at `url`, from a fetch that began at the boot time `since` or later. A document
+  /// is fetched at most once a second, so this may wait that long.
   Task<Result<api::JsonValue>> fetched_since(std::string url, std::string ca, Nanos since);
 
  private:
@@ -50,7 +50,7 @@ class AuthServers {
 
     std::optional<api::JsonValue> json;
     Nanos fetched_at{};            ///< When the fetch of `json` began.
-    std::optional<Error> failure;  ///< Of the last fetch.
+    std::optional<Error> failure;  ///< The error of the last fetch.
     std::optional<Nanos> ended_at;
     bool is_fetching = false;
     Condition fetch_ended;
@@ -58,7 +58,7 @@ class AuthServers {
 
   std::shared_ptr<Document> document_at(const std::string& url, const std::string& ca);
   Task<void> fetch(std::shared_ptr<Document> document, std::string url, std::string ca);
-  /// On the thread of calls.
+  /// Runs on the worker thread.
   Task<void> make_call(std::shared_ptr<Call> call);
 
   Loop& loop_;
@@ -68,13 +68,13 @@ class AuthServers {
   std::size_t running_calls_ = 0;
   Condition call_ended_;
 
-  /// By CA; on the thread of calls. One for the system's CAs takes 50 ms to build.
+  /// Keyed by CA; worker thread only. Cached because loading the system's CAs takes 50 ms.
   std::map<std::string, std::shared_ptr<TlsContext>> tls_contexts_;
   Loop calls_{"auth"};
   std::thread thread_;
 };
 
-/// Those of the context. The first use starts their thread.
+/// The context's instance. The first call starts its thread.
 AuthServers& auth_servers(AccessContext& context);
 
 }  // namespace conclave::daemon

@@ -40,7 +40,7 @@ Result<void> check_binding(const api::AclBindingRule& rule, const api::BindVaria
     const auto policy = api::bind_template(rule, variables);
     return policy ? Result<void>() : invalid_rule(policy.error().message);
   }
-  if (rule.bind_vars) return invalid_rule("BindVars are for the BindType \"templated-policy\"");
+  if (rule.bind_vars) return invalid_rule("BindVars require the BindType \"templated-policy\"");
   const auto filled = api::fill_bind_name(rule.bind_name, variables);
   if (!filled) return invalid_rule("invalid BindName: " + filled.error().message);
   if (!api::is_bindable(rule.bind_type, *filled)) return invalid_rule("invalid BindName");
@@ -72,7 +72,7 @@ Result<WriteAcl> put_rule(const AclView& view, api::AclBindingRule rule, const s
   }
   const AuthMethodType* type = find_auth_method_type(method->type);
   if (type == nullptr) {
-    return invalid_rule(fmt::format("nobody can log in with auth method {} of type {}",
+    return invalid_rule(fmt::format("auth method {} has the unsupported type {}",
                                     in_quotes(method->name), in_quotes(method->type)));
   }
   CONCLAVE_TRY(check_selector(rule.selector, *type));

@@ -12,7 +12,7 @@ namespace conclave::daemon {
 
 inline constexpr std::string_view rule_lookup = "failed acl binding rule lookup";
 
-/// `id` "" = a new one.
+/// An empty `id` creates a new rule.
 Result<WriteAcl> put_rule(const AclView& view, api::AclBindingRule rule, const std::string& id);
 
 Result<WriteAcl> remove_rule(const AclView& view, const std::string& id);

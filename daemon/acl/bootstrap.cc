@@ -15,13 +15,13 @@
 namespace conclave::daemon {
 namespace {
 
-/// The index in the file that allows another bootstrap; 0 = there is no such file.
+/// Reads the index from the bootstrap reset file; 0 if there is no such file.
 std::uint64_t reset_index(const std::string& path) {
   constexpr std::size_t bytes_max = 64;
   if (path.empty() || !path_exists(path)) return 0;
   const auto text = read_file(path, bytes_max);
   const auto index = text ? parse_u64(trim_spaces(*text)) : std::nullopt;
-  if (!index) log_warn("acl", "{} holds no index: it is ignored", path);
+  if (!index) log_warn("acl", "ignoring {}: it does not contain an index", path);
   return index.value_or(0);
 }
 
@@ -37,7 +37,8 @@ Result<WriteAcl> bootstrap_now(const AclView& view, std::uint64_t reset,
   if (secret.empty()) secret = random_uuid();
   if (!is_uuid(secret)) return refuse("invalid bootstrap token: BootstrapSecret must be a UUID");
   if (find_acl_token_by_secret(view.rows, secret)) {
-    return fail(ErrorCode::failed, "invalid bootstrap token: there is a token with that secret");
+    return fail(ErrorCode::failed,
+                "invalid bootstrap token: a token with that secret already exists");
   }
   CONCLAVE_TRY_ASSIGN(std::string sealed, view.context.seal->close(secret));
   api::AclToken token{.accessor_id = random_uuid(),
@@ -64,7 +65,7 @@ Task<Result<api::AclToken>> bootstrap_acl(AccessContext* context, Requester requ
   if (!written) co_return std::unexpected(written.error());
   if (reset != 0) {
     if (const auto removed = remove_file(path); !removed) {
-      log_warn("acl", "the file is of no more use: {}", removed.error().message);
+      log_warn("acl", "cannot remove the bootstrap reset file: {}", removed.error().message);
     }
   }
   co_return std::get<api::AclToken>(written->objects.front());

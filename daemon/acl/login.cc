@@ -20,7 +20,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Adds what a rule gives to the token.
+/// Adds the policy, role or identity that a binding rule grants to the token.
 Result<void> bind(const AclView& view, const api::AclBindingRule& rule,
                   const api::BindVariables& variables, api::AclToken& token) {
   if (rule.bind_type == "templated-policy") {
@@ -48,7 +48,7 @@ Result<void> bind(const AclView& view, const api::AclBindingRule& rule,
   return {};
 }
 
-/// What all rules of the method that accept the login give.
+/// Applies all of the method's binding rules that match the identity.
 Result<void> bind_all(const AclView& view, const api::AclAuthMethod& method,
                       const api::LoginIdentity& identity, api::AclToken& token) {
   Result<void> result;
@@ -76,7 +76,7 @@ std::unexpected<Error> no_method(std::string_view name) {
               fmt::format("ACL not found: auth method {} not found", in_quotes(name)));
 }
 
-/// `method`: as it was when it found out who that is.
+/// `method`: the version that authenticated the client.
 Result<WriteAcl> login_token(const AclView& view, const api::AclAuthMethod& method,
                              const api::LoginIdentity& identity, const LoginMeta& meta) {
   const auto now = find_acl_auth_method(view.rows, method.name);
@@ -139,7 +139,7 @@ Task<Result<api::AclToken>> log_in(AccessContext* context, Requester requester,
   if (!method) co_return std::unexpected(method.error());
   const AuthMethodType* type = find_auth_method_type(method->type);
   if (type == nullptr) {
-    co_return fail(ErrorCode::failed, "nobody can log in with an auth method of this type here");
+    co_return fail(ErrorCode::failed, "this type of auth method is not supported");
   }
   auto identity = co_await type->identify(context, &*method,
                                           {.bearer_token = std::string(trim_spaces(bearer_token)),

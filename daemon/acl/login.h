@@ -17,7 +17,7 @@ using LoginMeta = std::map<std::string, std::string>;
 
 Result<WriteAcl> log_out(const AclView& view);
 
-/// ErrorCode::denied if there is none of that name.
+/// Reads the auth method after a read barrier. ErrorCode::denied if it does not exist.
 Task<Result<api::AclAuthMethod>> wait_for_auth_method(AccessContext* context,
                                                       const Requester* requester, std::string name);
 

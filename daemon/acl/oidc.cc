@@ -38,7 +38,7 @@ std::string joined(std::string all, const std::vector<std::string>& more) {
   return all;
 }
 
-/// Scheme, host and path of an address of this machine; nullopt: it is another's.
+/// Scheme, host and path of a loopback URL; nullopt for any other URL.
 std::optional<std::array<std::string, 3>> local_parts(std::string_view text) {
   const auto url = api::parse_url(text);
   if (!url) return std::nullopt;
@@ -72,11 +72,12 @@ Result<OidcIssuer> read_issuer(const api::JsonValue& document, std::string_view 
                             in_quotes(url), in_quotes(issuer.name)));
   }
   if (issuer.keys_url.empty()) {
-    return fail(ErrorCode::failed, "oidc: the issuer does not say where its keys are (jwks_uri)");
+    return fail(ErrorCode::failed, "oidc: the issuer's discovery document has no jwks_uri");
   }
   for (const std::string& one : {issuer.keys_url, issuer.authorization_url, issuer.token_url}) {
     if (one.empty() || !url.starts_with("https://") || one.starts_with("https://")) continue;
-    return fail(ErrorCode::failed, "oidc: the issuer names an address without https: " + one);
+    return fail(ErrorCode::failed,
+                "oidc: the issuer's discovery document has a URL without https: " + one);
   }
   return issuer;
 }
@@ -92,10 +93,10 @@ Result<CodeLogin> open_login(std::string_view state, const Seal& seal, Nanos uni
   const auto json = text ? api::parse_json(*text) : Result<api::JsonValue>(api::JsonValue());
   CodeLogin login;
   if (!json || json->if_object() == nullptr || !api::read_json(*json, login)) {
-    return fail(ErrorCode::denied, "Permission denied: no login began with this state");
+    return fail(ErrorCode::denied, "Permission denied: invalid OIDC state");
   }
   if (std::chrono::seconds(login.ends_at) < unix_now) {
-    return fail(ErrorCode::denied, "Permission denied: the login took too long; begin again");
+    return fail(ErrorCode::denied, "Permission denied: the login took too long; log in again");
   }
   return login;
 }

@@ -1,8 +1,7 @@
 #pragma once
 
-/// OpenID Connect, as far as it can be decided without asking anybody: what an issuer says of
-/// himself (OpenID Connect Discovery 1.0), and logins by his web page (authorization code with
-/// PKCE, RFC 7636).
+/// The parts of OpenID Connect that need no I/O: issuer metadata (OpenID Connect Discovery 1.0),
+/// and the authorization code flow with PKCE (RFC 7636).
 
 #include <cstdint>
 #include <map>
@@ -20,25 +19,26 @@
 namespace conclave::daemon {
 
 struct OidcIssuer {
-  std::string name;               ///< As his tokens have it.
-  std::string keys_url;           ///< Of a JSON Web Key Set.
-  std::string authorization_url;  ///< His web page.
+  std::string name;               ///< The `iss` claim of its tokens.
+  std::string keys_url;           ///< The URL of its JSON Web Key Set.
+  std::string authorization_url;  ///< Its login page.
   std::string token_url;          ///< Where a code is exchanged for a token.
 };
 
-/// Where the document is that read_issuer() wants.
+/// The URL of the issuer's discovery document.
 std::string discovery_address(std::string_view url);
-/// Errors if it is another's, or if an address is less protected than `url`.
+/// Parses a discovery document. Fails if it names another issuer, or if `url` uses HTTPS and one of
+/// the endpoints does not.
 Result<OidcIssuer> read_issuer(const api::JsonValue& document, std::string_view url);
 
-/// A login between the two requests for it. Nobody keeps it: the person's browser brings it back,
-/// sealed, as the `state` of the protocol. So any server can finish what another one began.
+/// A login in progress. Servers do not store it: it is sealed into the OIDC `state` parameter,
+/// which the user's browser returns. So any server can finish a login that another one started.
 struct CodeLogin {
   std::string method;
   std::string redirect_url;
-  std::string client_nonce;  ///< Of the program that logs in: another one cannot finish it.
-  std::string nonce;         ///< That the token must repeat.
-  std::string verifier;      ///< Proves to the issuer that it is the same login.
+  std::string client_nonce;  ///< Ties the login to the client that started it.
+  std::string nonce;         ///< The ID token must contain this nonce.
+  std::string verifier;      ///< The PKCE code verifier.
   std::map<std::string, std::string> meta;
   std::int64_t ends_at = 0;  ///< Unix time in seconds.
 
@@ -54,16 +54,16 @@ struct CodeLogin {
 };
 
 Result<std::string> seal_login(const CodeLogin& login, Seal& seal);
-/// ErrorCode::denied if it was not sealed here, or took too long.
+/// ErrorCode::denied if this cluster did not seal the state, or if the login has expired.
 Result<CodeLogin> open_login(std::string_view state, const Seal& seal, Nanos unix_now);
 
-/// Whether people may be sent there with a code. Any port of this machine will do, because programs
-/// take a free one (RFC 8252 section 7.3).
+/// Whether `url` is an allowed redirect URI. A loopback URI matches with any port, because native
+/// clients pick a free one (RFC 8252 section 7.3).
 bool may_redirect(const api::JwtConfig& config, std::string_view url);
-/// Where the person logs in.
+/// The URL of the login page to open in the user's browser.
 std::string authorization_address(const api::JwtConfig& config, const OidcIssuer& issuer,
                                   const CodeLogin& login, std::string_view state);
-/// The two ways in which a client shows its id and secret (RFC 6749, 2.3.1).
+/// The two ways in which a client sends its ID and secret (RFC 6749, 2.3.1).
 enum class ClientSecretIn : std::uint8_t { header, body };
 /// The request to the issuer's token_url.
 api::ClientRequest code_exchange(const api::JwtConfig& config, const OidcIssuer& issuer,

@@ -13,10 +13,10 @@
 namespace conclave::daemon {
 namespace {
 
-/// For the person to log in.
+/// How long the user has to complete a login.
 constexpr std::chrono::minutes login_time(10);
 
-/// An auth method of this type, and who its issuer is.
+/// An OIDC auth method with its parsed configuration and issuer metadata.
 struct OidcMethod {
   api::AclAuthMethod method;
   api::JwtConfig config;
@@ -45,15 +45,15 @@ Task<Result<OidcMethod>> wait_for_oidc_method(AccessContext* context, const Requ
   if (!issuer) co_return std::unexpected(issuer.error());
   found.issuer = std::move(*issuer);
   if (found.issuer.authorization_url.empty() || found.issuer.token_url.empty()) {
-    co_return fail(ErrorCode::failed, "oidc: the issuer offers no logins with a browser");
+    co_return fail(ErrorCode::failed, "oidc: the issuer does not support browser logins");
   }
   co_return found;
 }
 
-/// The token that the issuer gives for a code; it says who has logged in.
+/// Exchanges an authorization code for the issuer's ID token.
 Task<Result<std::string>> exchange_code(AccessContext* context, const OidcMethod* by,
                                         const CodeLogin* login, std::string code) {
-  // A client is registered for one of two ways to show its secret, and nothing says for which.
+  // The issuer accepts the client secret in one of two places, and we do not know which: try both.
   Result<api::JsonValue> answer;
   for (const ClientSecretIn place : {ClientSecretIn::header, ClientSecretIn::body}) {
     answer = co_await auth_servers(*context).ask(
@@ -63,7 +63,7 @@ Task<Result<std::string>> exchange_code(AccessContext* context, const OidcMethod
   if (!answer) co_return std::unexpected(answer.error());
   const api::JsonValue* token = answer->find_exact("id_token");
   if (token == nullptr || token->if_string() == nullptr) {
-    co_return fail(ErrorCode::failed, "oidc: the issuer gives no id_token");
+    co_return fail(ErrorCode::failed, "oidc: the issuer returned no id_token");
   }
   co_return *token->if_string();
 }
@@ -116,7 +116,7 @@ Task<Result<api::AclToken>> finish_oidc_login(AccessContext* context, Requester 
   const bool is_same = equal_ignoring_case(login->method, body.auth_method) &&
                        login->client_nonce == body.client_nonce;
   if (!is_same) {
-    co_return fail(ErrorCode::denied, "Permission denied: somebody else began this login");
+    co_return fail(ErrorCode::denied, "Permission denied: another client started this login");
   }
   auto by = co_await wait_for_oidc_method(context, &requester, login->method);
   if (!by) co_return std::unexpected(by.error());

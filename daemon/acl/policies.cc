@@ -30,7 +30,7 @@ Result<void> check_name(std::string_view kind, const std::string& name, std::siz
                           kind));
 }
 
-/// In Consul's words, which differ for new and changed objects.
+/// Uses Consul's messages, which differ between create and update.
 std::unexpected<Error> name_is_taken(std::string_view kind, const std::string& name, bool is_new) {
   const std::string text = is_new ? fmt::format("A {} with Name", kind)
                                   : fmt::format("A {} with name", to_lower_ascii(kind));
@@ -38,7 +38,7 @@ std::unexpected<Error> name_is_taken(std::string_view kind, const std::string& n
               fmt::format("Invalid {}: {} {} already exists", kind, text, in_quotes(name)));
 }
 
-/// These are always there, and mean what they always did.
+/// Built-in policies cannot be deleted, and their rules cannot be changed.
 bool is_built_in(std::string_view policy_id) {
   return policy_id == api::management_policy_id || policy_id == api::read_only_policy_id;
 }

@@ -10,7 +10,7 @@
 
 namespace conclave::daemon {
 
-/// `id` "" = a new one.
+/// An empty `id` creates a new object.
 Result<WriteAcl> put_policy(const AclView& view, api::AclPolicy policy, const std::string& id);
 
 Result<WriteAcl> put_role(const AclView& view, api::AclRole role, const std::string& id);

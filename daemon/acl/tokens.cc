@@ -22,7 +22,7 @@ constexpr std::string_view lookup_by_accessor =
 
 constexpr std::string_view reserved_ids = "00000000-0000-0000-0000-0000000000";
 
-/// `id` is an AccessorID or a secret: neither may be the other's.
+/// `id` is a new AccessorID or secret. It must not be in use as either.
 Result<void> check_new_id(const AclView& view, const std::string& id, std::string_view what) {
   const std::string name(what);
   if (!is_uuid(id))
@@ -60,7 +60,7 @@ Result<Nanos> end_of_new(const TokenBody& body, Nanos now) {
                           format_duration(left)));
 }
 
-/// What may be changed in a token.
+/// Validates and sets the mutable fields of a token.
 Result<void> fill(const AclView& view, TokenBody body, api::AclToken& token) {
   if (!body.rules.empty()) {
     return fail(ErrorCode::failed, "Rules cannot be specified for this token");
@@ -83,7 +83,7 @@ Result<void> fill(const AclView& view, TokenBody body, api::AclToken& token) {
 Result<void> check_unchangeable(const TokenBody& body, const api::AclToken& token) {
   const std::string& id = token.accessor_id;
   if (!body.secret_id.empty() && hash_of_secret(body.secret_id) != token.secret_hash.data &&
-      // It may come from somebody who read the token and may not see its secret.
+      // The client may be sending back a token that it read with the secret redacted.
       body.secret_id != hidden_secret) {
     return fail(ErrorCode::failed, "Changing a tokens SecretID is not permitted");
   }
@@ -170,9 +170,9 @@ Result<WriteAcl> delete_acl_token(const AclView& view, const std::string& id) {
                 "Deletion of the request's authorization token is not permitted");
   }
   if (token) return WriteAcl{.removed = {{AclKind::token, id}}};
-  // Whoever means to take a token away must not believe that it is gone.
+  // Fail, or a client that passed the SecretID by mistake would think the token was deleted.
   if (find_acl_token_by_secret(view.rows, id)) {
-    return refuse("That is the SecretID of a token: name the token to delete by its AccessorID");
+    return refuse("That is the SecretID of a token: specify the token to delete by its AccessorID");
   }
   return WriteAcl{};
 }

@@ -13,7 +13,7 @@
 
 namespace conclave::daemon {
 
-/// What a request may say of a token.
+/// The request body for creating or updating a token.
 struct TokenBody {
   std::string accessor_id;
   std::string secret_id;
@@ -27,7 +27,7 @@ struct TokenBody {
   std::string auth_method;
   Nanos expiration_ttl{};
   std::string expiration_time;
-  std::string rules;  ///< Of access control before Consul 1.4.
+  std::string rules;  ///< Legacy field from before Consul 1.4.
 
   static constexpr auto fields() {
     using api::field;
@@ -50,10 +50,10 @@ struct TokenBody {
 
 inline constexpr std::string_view token_lookup = "failed acl token lookup";
 
-/// The time that the body names, 0 = none.
+/// Parses the body's ExpirationTime; 0 = none.
 Result<Nanos> expiration_time_of(const TokenBody& body);
 
-/// What is found by its AccessorID and has not ended.
+/// Looks up a token by AccessorID, ignoring expired ones.
 std::optional<api::AclToken> find_live_token(const AclView& view, std::string_view id);
 
 Result<WriteAcl> create_acl_token(const AclView& view, const TokenBody& body);

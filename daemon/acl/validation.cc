@@ -57,10 +57,11 @@ constexpr std::string_view allowed_in_names =
 Result<void> check_acl_id(std::string_view doing, std::string_view id) {
   if (is_uuid(id)) return {};
   constexpr std::size_t uuid_size = 36;
-  return fail(ErrorCode::failed,
-              fmt::format("{}: index error: {}", doing,
-                          id.size() == uuid_size ? "UUID must be of hexadecimal digits and four '-'"
-                                                 : "UUID must be 36 characters"));
+  return fail(
+      ErrorCode::failed,
+      fmt::format("{}: index error: {}", doing,
+                  id.size() == uuid_size ? "UUID must consist of hexadecimal digits and four '-'"
+                                         : "UUID must be 36 characters"));
 }
 
 bool is_acl_name(std::string_view name, std::size_t bytes_max) {
@@ -86,7 +87,7 @@ Result<void> settle_roles(const ReadRows& rows, std::vector<api::AclLink>& links
 
 Result<void> settle_identities(std::vector<api::AclServiceIdentity>& identities,
                                std::string_view holder, bool is_local) {
-  // For a service that is named twice all datacenters count; none means everywhere.
+  // Merge the datacenters of duplicate services. An empty list means all datacenters.
   std::map<std::string, std::set<std::string>> by_name;
   std::set<std::string> everywhere;
   for (const api::AclServiceIdentity& identity : identities) {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The bodies of writes as commands and rows of ours. What is wrong with them as far as that can be
-/// said without the state is an Error here; the rest is for apply to say.
+/// Parses the bodies of write requests into commands and rows. These functions report the errors
+/// that do not depend on the state; the state machine reports the rest.
 
 #include <string>
 #include <string_view>
@@ -19,20 +19,21 @@ namespace conclave::daemon {
 Result<Register> parse_register(std::string_view body, const ServerSettings& settings);
 Result<Deregister> parse_deregister(std::string_view body, const ServerSettings& settings);
 
-/// The session that a create request asks for, without its id: defaults, the interplay of Checks
-/// and NodeChecks, the rule of LockDelay, TTL bounds. On `node` if the request names none.
+/// Parses a session create request, leaving the ID empty. Applies the defaults, merges Checks and
+/// NodeChecks, and enforces the rules for LockDelay and TTL. `node` is the default node.
 Result<api::Session> parse_session(std::string_view body, const ServerSettings& settings,
                                    const std::string& node);
 
-/// The query that a create or update request asks for, without id and indexes. What is wrong with
-/// it: a 400 for its JSON, else `Invalid prepared query: ...` and what check_query_template() says.
+/// Parses a create or update request, leaving the ID and indexes empty. Invalid JSON is a 400;
+/// other errors are `Invalid prepared query: ...` or come from check_query_template().
 Result<api::PreparedQuery> parse_prepared_query(std::string_view body);
 
 struct ParsedTxn {
   Txn txn;
-  std::vector<TxnError> errors;  ///< What cannot even be said as a command.
+  std::vector<TxnError> errors;  ///< Operations that could not be parsed.
 };
-/// /v1/txn. Errors are the request's: a body or value too large, too many operations, no JSON.
+/// Parses a /v1/txn body. Fails for an oversized body or value, too many operations or invalid
+/// JSON.
 Result<ParsedTxn> parse_txn(std::string_view text, const ServerSettings& settings);
 
 }  // namespace conclave::daemon

@@ -24,7 +24,7 @@ constexpr ReadStyle catalog_style{.effective_consistency = true};
 
 struct ListNodes {
   static constexpr ReadStyle style = catalog_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   InstanceFilter filter;
   Viewpoint from;
   api::Filter<api::Node> expression;
@@ -43,7 +43,7 @@ struct ListNodes {
 
 struct ListServices {
   static constexpr ReadStyle style = catalog_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::shared_ptr<KnownServices> known;  ///< nullptr: these rows are not those of now.
   InstanceFilter filter;
   api::Filter<api::ServiceNode> expression;
@@ -65,7 +65,7 @@ struct ListServices {
 
 struct ListInstances {
   static constexpr ReadStyle style = catalog_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::string service;
   InstanceFilter filter;
   Viewpoint from;
@@ -102,7 +102,7 @@ Interest wait_for_node(const std::string& name_or_id) {
 /// /v1/catalog/node: services as an object by id; an unknown node is `null`.
 struct GetNode {
   static constexpr ReadStyle style = catalog_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::string name;
   api::Filter<api::NodeService> expression;
 
@@ -126,7 +126,7 @@ struct GetNode {
 /// /v1/catalog/node-services: services as a list.
 struct GetNodeServices {
   static constexpr ReadStyle style = catalog_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::string name;
   api::Filter<api::NodeService> expression;
 

@@ -59,7 +59,7 @@ Task<void> write_later(ServerContext* context) {
   const auto outcome =
       co_await commit_as_server(context, {.body = std::move(command), .request_id = {}});
   if (!outcome.has_value()) {
-    log_warn("coordinate", "{} updates are lost: {}", count, outcome.error().message);
+    log_warn("coordinate", "dropped {} coordinate updates: {}", count, outcome.error().message);
   }
 }
 

@@ -11,7 +11,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Appends events to a text.
+/// Appends encoded events to a string.
 class EventWriter {
  public:
   EventWriter(std::string& text, StreamForm form) : text_(text), form_(form) {}
@@ -27,7 +27,7 @@ class EventWriter {
   }
   void bookmark(StreamPosition at) { write(at, R"("Kind":"bookmark")", "bookmark"); }
   void begin_snapshot() { write(std::nullopt, R"("Kind":"snapshot")", "snapshot"); }
-  /// Before a snapshot it has no ID, so a client that reconnects gets the snapshot again.
+  /// A gap that precedes a snapshot has no ID, so a client that reconnects gets the snapshot again.
   void gap(const WatchGap& gap) {
     const std::string from = to_text(gap.after);
     const std::string to = to_text(gap.through);

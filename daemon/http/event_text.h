@@ -1,7 +1,7 @@
 #pragma once
 
-/// Events as /v1/stream sends them: Server-Sent Events, JSON lines, or lines of words for shell
-/// scripts.
+/// Encodes the events of /v1/stream as Server-Sent Events, JSON lines, or plain text lines for
+/// shell scripts.
 ///
 ///   {"ID":"42","Kind":"kv","Change":"set","Name":"app/color","New":{...}}
 
@@ -19,7 +19,7 @@ enum class StreamForm : std::uint8_t { json, sse, text, text_with_ids };
 
 std::string event_text(EventBatch batch, StreamForm form);
 
-/// All selected objects, then a bookmark. Returns the revision.
+/// Writes all selected objects, then a bookmark. Returns the revision.
 std::uint64_t write_snapshot(const PermittedRows& rows, const Selection& selection, Detail detail,
                              StreamForm form, ListOutput& output);
 

@@ -16,10 +16,10 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos leader_poll_interval = std::chrono::milliseconds(50);
-/// A change of the servers waits for a majority; the leader gives up before this.
+/// Longer than the leader's own timeout for a membership change, which waits for a quorum.
 constexpr Nanos call_timeout = std::chrono::seconds(35);
 
-/// Nothing of a coroutine runs before somebody waits for it, so this asks `rpc` on main only.
+/// Tasks start lazily, so `rpc` is used only when this task is awaited on the main loop.
 Task<Result<api::Response>> call_on_main(api::LastingRpc* rpc, std::string address,
                                          std::string body, Nanos timeout) {
   auto reply = co_await rpc->call_until(std::move(address), api::RpcMethod::http, std::move(body),
@@ -29,7 +29,7 @@ Task<Result<api::Response>> call_on_main(api::LastingRpc* rpc, std::string addre
 }
 
 constexpr Nanos leader_wait_max = std::chrono::seconds(1);
-constexpr Nanos look_for_leader_again = std::chrono::milliseconds(20);
+constexpr Nanos leader_wait_interval = std::chrono::milliseconds(20);
 
 struct Answering {
   Loop& main;
@@ -41,12 +41,12 @@ Task<bool> find_leader(Loop* main, Replica* replica) {
   const Nanos deadline = system_clock().boot_now() + leader_wait_max;
   while (replica->leader().leader_address.empty()) {
     if (system_clock().boot_now() >= deadline) co_return false;
-    co_await sleep_for(*main, look_for_leader_again);
+    co_await sleep_for(*main, leader_wait_interval);
   }
   co_return true;
 }
 
-/// The id under which an agent writes; that of the caller if it does not say.
+/// The node ID in the agent's write header, or the caller's ID if there is no such header.
 std::string node_of(const api::Request& request, const api::RpcPeer& caller) {
   const std::string_view place = request.header(api::agent_write_header);
   return place.empty() ? caller.node_id : std::string(place.substr(0, place.find(' ')));
@@ -65,7 +65,7 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   if (may_go_elsewhere && !co_await find_leader(&with->main, &with->replica)) {
     co_return fail(ErrorCode::io, std::string(api::no_cluster_leader));
   }
-  // What a server passed on is answered here; what an agent did may have to go on to the leader.
+  // A request from a server is served here; one from an agent may be forwarded to the leader.
   if (call->node.empty()) call->request.headers.push_back({std::string(forwarded_mark), "1"});
   const bool takes_body = !call->request.header(api::takes_body_header).empty();
   api::Response response = co_await with->answer(std::move(call->request), end);
@@ -86,7 +86,7 @@ api::HandlerFunction LeaderForwarder::at_leader(api::HandlerFunction handler) {
   };
 }
 
-/// `handler` is the route's, which outlives its requests.
+/// `handler` belongs to the route, which outlives its requests.
 Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
                                            api::Request request, std::string rest) {
   const Nanos deadline = system_clock().boot_now() + hold_timeout_;
@@ -106,7 +106,7 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
       }
       const Error& error = response.error();
       const bool is_unknown = error.code == ErrorCode::unknown_outcome;
-      // Not carried out, or a read: perhaps another one leads by now.
+      // Retry if the request was not applied or is a read: the leader may have changed.
       const bool again = error.code == ErrorCode::io || (is_unknown && api::is_read(request));
       if (!again && is_unknown) {
         co_return api::error_response({error.code, api::unknown_write(error.message)});
@@ -120,8 +120,8 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
 }
 
 Task<Result<api::Response>> LeaderForwarder::ask(std::string address, api::Request request,
-                                                 Nanos patience) {
-  return call(std::move(address), api::encode_forwarded(request, {}), patience);
+                                                 Nanos timeout) {
+  return call(std::move(address), api::encode_forwarded(request, {}), timeout);
 }
 
 Task<Result<api::Response>> LeaderForwarder::call(std::string address, std::string body,

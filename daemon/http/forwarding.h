@@ -1,9 +1,9 @@
 #pragma once
 
-/// Whole HTTP requests that one node passes on to another (RpcMethod::http). Agents forward all
-/// that they cannot answer themselves, servers what only the leader can answer: what that one
-/// answers is the answer. A request is forwarded once; while there is no leader it waits, for at
-/// most the hold time, then 500 `No cluster leader`.
+/// Forwards whole HTTP requests between nodes (RpcMethod::http). Agents forward what they cannot
+/// serve themselves, and servers forward what only the leader can serve. A server forwards a
+/// request at most once. Without a leader the request waits up to the hold timeout, then fails with
+/// 500 `No cluster leader`.
 
 #include <functional>
 #include <memory>
@@ -19,21 +19,22 @@
 
 namespace conclave::daemon {
 
-/// Marks a request that must not be forwarded again. A client that sends it gets what this server
-/// can say by itself.
+/// Marks a request that must not be forwarded again. If a client sets it, this server handles the
+/// request locally.
 inline constexpr std::string_view forwarded_mark = "x-conclave-forwarded";
 
 class LeaderForwarder {
  public:
-  /// `main` is the loop of `rpc`. All outlive this object. One per front loop, `loop`.
+  /// One per HTTP loop, `loop`. `main` is the loop of `rpc`. All references must outlive this
+  /// object.
   LeaderForwarder(Loop& loop, Loop& main, Replica& replica, api::LastingRpc& rpc,
                   Nanos hold_timeout)
       : loop_(loop), main_(main), replica_(replica), rpc_(rpc), hold_timeout_(hold_timeout) {}
 
-  /// What another server answers by itself, to a read. Waits for `patience` at most.
-  Task<Result<api::Response>> ask(std::string address, api::Request request, Nanos patience);
-  /// The handler of a route that the leader answers: here if this server leads, or if the request
-  /// was forwarded to it already.
+  /// Sends a read to another server, which handles it locally.
+  Task<Result<api::Response>> ask(std::string address, api::Request request, Nanos timeout);
+  /// Wraps a handler so that it runs on the leader. It runs here if this server is the leader, or
+  /// if the request has already been forwarded.
   api::HandlerFunction at_leader(api::HandlerFunction handler);
 
  private:
@@ -48,13 +49,13 @@ class LeaderForwarder {
   const Nanos hold_timeout_;
 };
 
-/// Answers as this server would; never parked. `end` tells whether somebody still waits. Called on
-/// main, resumes there.
+/// Serves a forwarded request; the response is never parked. `end` reports whether the caller is
+/// still waiting. Called and resumed on the main loop.
 using AnswerForwarded =
     std::function<Task<api::Response>(api::Request request, std::shared_ptr<api::CallEnd> end)>;
 
-/// The other side: answers what other nodes forward, on `main`. An agent's write waits only a
-/// second for a leader; then the agent tries another server (ErrorCode::io).
+/// The receiving side: serves requests that other nodes forward, on `main`. An agent's write waits
+/// only a second for a leader; then it fails with ErrorCode::io and the agent tries another server.
 api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer);
 
 }  // namespace conclave::daemon

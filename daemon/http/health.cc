@@ -19,7 +19,7 @@ std::string_view node_of_check(const api::HealthCheck& check) { return check.nod
 
 struct ServiceHealth {
   static constexpr ReadStyle style{.effective_consistency = true, .query_backend = true};
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::string service;
   InstanceFilter filter;
   Viewpoint from;
@@ -50,7 +50,7 @@ struct ServiceHealth {
 
 struct ServiceChecks {
   static constexpr ReadStyle style = health_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::string service;
   InstanceFilter filter;
   Viewpoint from;
@@ -68,7 +68,7 @@ struct ServiceChecks {
   }
 };
 
-/// Not kept: its index is that of all checks, and moves with those of other nodes.
+/// Not cached: its index is that of all checks, and moves with those of other nodes.
 struct NodeChecks {
   static constexpr ReadStyle style = health_style;
   static constexpr bool has_history = true;
@@ -87,7 +87,7 @@ struct NodeChecks {
 
 struct ChecksInState {
   static constexpr ReadStyle style = health_style;
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   std::string status;
   InstanceFilter filter;
   Viewpoint from;

@@ -15,8 +15,8 @@ namespace conclave::daemon {
 
 namespace {
 
-/// RFC 3339 of the other ways in which `date` and people write a time with a zone: a blank for T,
-/// no seconds, an offset without a colon, and a + that a query string has turned into a blank.
+/// Normalizes common timestamp variants to RFC 3339: a space for T, no seconds, an offset without a
+/// colon, and a + that URL decoding has turned into a space.
 std::string as_rfc_3339(std::string_view text) {
   static const RE2 spelling(
       R"((\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(?:[Zz]|([-+ ])(\d\d):?(\d\d)))");
@@ -40,7 +40,7 @@ Result<PointInTime> parse_point_in_time(std::string_view text, Nanos now) {
     return PointInTime{.unix_ms = to_unix_ms(*time)};
   }
   return refuse(in_quotes(text) +
-                " is no point in time: it takes a revision like 4711, a time like "
+                " is not a valid point in time: use a revision like 4711, a time like "
                 "2026-03-01T10:00:00Z, or -10m for ten minutes ago");
 }
 
@@ -51,13 +51,13 @@ Result<std::optional<PointInTime>> point_of(const ServerContext& context,
   return parse_point_in_time(*text, context.clock.wall_now());
 }
 
-bool compare_revisions(const PermittedRows& rows, const History& kept, std::uint64_t from,
+bool compare_revisions(const PermittedRows& rows, const History& history, std::uint64_t from,
                        std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit) {
-  const RowsAtRevision first(kept, from);
-  const RowsAtRevision second(kept, to);
-  return rows.ask_of(first, [&](const PermittedRows& before) {
-    return rows.ask_of(second, [&](const PermittedRows& after) {
-      visit_differences(before, after, kept.keys(), visit);
+  const RowsAtRevision first(history, from);
+  const RowsAtRevision second(history, to);
+  return rows.evaluate_on(first, [&](const PermittedRows& before) {
+    return rows.evaluate_on(second, [&](const PermittedRows& after) {
+      visit_differences(before, after, history.keys(), visit);
       return !first.lacks_values() && !second.lacks_values();
     });
   });

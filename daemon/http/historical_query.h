@@ -1,6 +1,6 @@
 #pragma once
 
-/// `?at=`: any read of keys, the catalog or health, of the state as it was then.
+/// `?at=`: reads keys, the catalog or health at an earlier revision.
 
 #include <cstdint>
 #include <optional>
@@ -22,33 +22,33 @@ namespace conclave::daemon {
 /// "4711", "2026-03-01T10:00:00Z" or "-10m", ten minutes ago. `now`: Unix time.
 Result<PointInTime> parse_point_in_time(std::string_view text, Nanos now);
 
-/// That of the parameter; nullopt without it.
+/// Parses the parameter `name` as a point in time; nullopt if it is absent.
 Result<std::optional<PointInTime>> point_of(const ServerContext& context,
                                             const api::Request& request, std::string_view name);
 
-/// Visits the keys that differ between two revisions. False: values that it needed are not kept.
-bool compare_revisions(const PermittedRows& rows, const History& kept, std::uint64_t from,
+/// Visits the keys that differ between two revisions. Returns false if the history lacks a needed
+/// value.
+bool compare_revisions(const PermittedRows& rows, const History& history, std::uint64_t from,
                        std::uint64_t to, FunctionRef<bool(const api::KeyDifference&)> visit);
 
-inline constexpr const char* values_not_kept = "the values of these keys are not kept";
+inline constexpr const char* values_not_retained = "the history has no values for these keys";
 
-/// The sentence that says why there is no answer, as what was found, instead of all that was
-/// written to the output.
+/// Replaces the output with a message that says why the history cannot serve the read (410).
 Evaluation gone(std::string text, ListOutput& output);
 
-/// A query, asked of the past. Its index is the revision that was read. One about keys says with
-/// keys() what all of them begin with.
+/// Runs a query against the history. Its index is the revision that was read. A KV query provides
+/// keys(), the common prefix of the keys that it reads.
 template <class Query>
 struct HistoricalQuery {
   static constexpr auto style = Query::style;
-  static constexpr bool is_kept = requires { requires Query::is_kept; };
+  static constexpr bool is_cacheable = requires { requires Query::is_cacheable; };
   Query query;
   PointInTime at;
 
-  /// A time like -10m is another revision in a moment.
-  bool may_be_kept() const { return !at.unix_ms; }
+  /// A relative time like -10m soon resolves to a different revision.
+  bool allows_caching() const { return !at.unix_ms; }
   Interest interest() const { return {}; }
-  /// Network coordinates are those of now.
+  /// Network coordinates have no history, so the current ones are used.
   std::vector<Topic> unwatched() const {
     if constexpr (requires { query.unwatched(); }) return query.unwatched();
     return {};
@@ -56,19 +56,19 @@ struct HistoricalQuery {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     std::string_view keys;
     if constexpr (requires { query.keys(); }) keys = query.keys();
-    const History kept(rows.all(), keys);
-    const auto revision = at.find(kept);
+    const History history(rows.all(), keys);
+    const auto revision = at.find(history);
     if (!revision) return gone(revision.error().message, output);
-    const RowsAtRevision past(kept, *revision);
-    Evaluation found =
-        rows.ask_of(past, [&](const PermittedRows& permitted) { return query(permitted, output); });
-    if (past.lacks_values()) return gone(values_not_kept, output);
+    const RowsAtRevision rows_then(history, *revision);
+    Evaluation found = rows.evaluate_on(
+        rows_then, [&](const PermittedRows& permitted) { return query(permitted, output); });
+    if (rows_then.lacks_values()) return gone(values_not_retained, output);
     found.index = *revision;
     return found;
   }
 };
 
-/// What is remembered of services belongs to the present.
+/// Disables the query's cached service list, which reflects only the current state.
 template <class Query>
 HistoricalQuery<Query> historical_query(Query query, PointInTime at) {
   if constexpr (requires { query.known; }) query.known = nullptr;

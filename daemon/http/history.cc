@@ -37,19 +37,19 @@ struct ListVersions {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     auto allowed = rows.check(api::Resource::key, api::Level::read, key);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
-    const History kept(rows.all(), key);
-    const Meta& meta = kept.meta();
-    if (const auto point = PointInTime{.revision = meta.revision}.find(kept); !point) {
+    const History history(rows.all(), key);
+    const Meta& meta = history.meta();
+    if (const auto point = PointInTime{.revision = meta.revision}.find(history); !point) {
       return gone(point.error().message, output);
     }
     if (before != 0) {
-      const auto point = PointInTime{.revision = before - 1}.find(kept);
+      const auto point = PointInTime{.revision = before - 1}.find(history);
       if (!point) return gone(point.error().message, output);
     }
     JsonList list(output);
     std::uint64_t count = 0;
     std::uint64_t newest = 0;
-    visit_versions(kept, before, [&](const api::KeyVersion& version) {
+    visit_versions(history, before, [&](const api::KeyVersion& version) {
       newest = std::max(newest, version.revision);
       list.add(version);
       return ++count < limit;
@@ -73,20 +73,20 @@ struct ListDifferences {
       auto allowed = rows.check(api::Resource::key, api::Level::list, prefix);
       if (!allowed) return Evaluation::refused(std::move(allowed).error());
     }
-    const History kept(rows.all(), prefix);
-    const PointInTime now{.revision = kept.meta().revision};
-    const auto begin = from.value_or(now).find(kept);
+    const History history(rows.all(), prefix);
+    const PointInTime now{.revision = history.meta().revision};
+    const auto begin = from.value_or(now).find(history);
     if (!begin) return gone(begin.error().message, output);
-    const auto end = to.value_or(now).find(kept);
+    const auto end = to.value_or(now).find(history);
     if (!end) return gone(end.error().message, output);
     JsonList list(output);
     const bool has_values =
-        compare_revisions(rows, kept, *begin, *end, [&](const api::KeyDifference& one) {
+        compare_revisions(rows, history, *begin, *end, [&](const api::KeyDifference& one) {
           list.add(one);
           return true;
         });
     list.end();
-    if (!has_values) return gone(values_not_kept, output);
+    if (!has_values) return gone(values_not_retained, output);
     return {.index = now.revision};
   }
 };
@@ -101,7 +101,7 @@ Result<void> check_limits(std::uint64_t bytes, Nanos age) {
 
 Result<void> check_config(const api::HistoryConfig& config) {
   if (config.prefixes.size() > api::HistoryConfig::prefixes_max) {
-    return refuse("There may be 16 Prefixes at most");
+    return refuse("At most 16 Prefixes are allowed");
   }
   for (const api::PrefixHistory& one : config.prefixes) {
     if (one.prefix.empty() || one.prefix.size() > api::HistoryConfig::prefix_bytes_max) {
@@ -111,7 +111,7 @@ Result<void> check_config(const api::HistoryConfig& config) {
     for (const api::PrefixHistory& other : config.prefixes) {
       if (&one == &other || !one.prefix.starts_with(other.prefix)) continue;
       return refuse("The Prefixes " + in_quotes(other.prefix) + " and " + in_quotes(one.prefix) +
-                    " have keys in common: keep one of them");
+                    " overlap: remove one of them");
     }
   }
   return check_limits(config.bytes, config.age);

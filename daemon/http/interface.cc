@@ -1,4 +1,4 @@
-// What the web interface shows and no other endpoint has.
+// Endpoints that exist only for the web UI.
 
 #include <string>
 #include <utility>
@@ -13,7 +13,7 @@ namespace {
 
 struct SummarizeServices {
   static constexpr ReadStyle style{};
-  static constexpr bool is_kept = true;
+  static constexpr bool is_cacheable = true;
   api::Filter<api::ServiceEntry> expression;
 
   Interest interest() const {

@@ -178,7 +178,7 @@ Result<Command> parse_put(const ServerContext& context, api::Request& request, s
   std::string_view more = trim_spaces(request.parameter("add").value_or(""));
   if (more.starts_with('+') && !more.starts_with("+-")) more.remove_prefix(1);
   if (request.has_parameter("add")) {
-    if (!parse_i64(more)) return invalid_value("add", "it must be a whole number of 64 bits");
+    if (!parse_i64(more)) return invalid_value("add", "it must be a 64-bit integer");
     op.verb = KvVerb::add;
   }
   if (request.has_parameter("touch")) op.verb = KvVerb::touch;
@@ -225,7 +225,7 @@ Result<Command> parse_remove(const api::Request& request, std::string key) {
   if (key.empty() && request.path != "/v1/kv/") {
     // Such as /v1/kv/$PREFIX/?recurse without a PREFIX.
     return fail(ErrorCode::bad_request,
-                fmt::format("{} would delete every key; if that is meant, ask for /v1/kv/?recurse",
+                fmt::format("{} would delete every key; if you intend that, use /v1/kv/?recurse",
                             request.path));
   }
   CONCLAVE_TRY(check_conflicts(request, {"recurse", "cas"}));

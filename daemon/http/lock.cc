@@ -1,4 +1,4 @@
-// /v1/lock: locks with a queue. daemon/state/locks/lock.h has their rules.
+// /v1/lock: fair locks. The rules are in daemon/state/locks/lock.h.
 
 #include <algorithm>
 #include <chrono>
@@ -32,7 +32,7 @@ namespace {
 
 constexpr Nanos wait_max = std::chrono::hours(24);
 
-/// What a PUT asks for.
+/// The parsed parameters of a PUT.
 struct AcquireRequest {
   TakeLock take;
   Nanos wait{};
@@ -58,14 +58,13 @@ Result<std::uint64_t> refill_of(const api::Request& request) {
 Result<std::uint64_t> fence_of(const api::Request& request) {
   const auto fence = parse_u64(request.parameter("fence").value_or(""));
   if (fence && *fence > 0) return *fence;
-  return invalid_value("fence",
-                       "it must be the number that was the answer when the lock was taken");
+  return invalid_value("fence", "it must be the fencing token returned when the lock was acquired");
 }
 
 Result<std::uint64_t> limit_of(const api::Request& request) {
   const auto text = request.parameter("limit");
   if (request.has_parameter("shared")) {
-    if (text) return refuse("?shared and ?limit exclude each other");
+    if (text) return refuse("?shared and ?limit are mutually exclusive");
     return 0;
   }
   const auto limit = parse_u64(text.value_or("1"));
@@ -75,47 +74,47 @@ Result<std::uint64_t> limit_of(const api::Request& request) {
 
 Result<AcquireRequest> parse_acquire(const ServerContext& context, api::Request& request,
                                      std::string name) {
-  AcquireRequest wish;
-  wish.take.locks.push_back(std::move(name));
+  AcquireRequest acquire;
+  acquire.take.locks.push_back(std::move(name));
   for (const auto& [parameter, value] : request.query) {
     if (parameter != "with") continue;
     CONCLAVE_TRY_ASSIGN(std::string other, name_in_use(context, value, api::NameOf::lock));
-    wish.take.locks.push_back(std::move(other));
+    acquire.take.locks.push_back(std::move(other));
   }
-  for (const std::string& lock : wish.take.locks) {
+  for (const std::string& lock : acquire.take.locks) {
     CONCLAVE_TRY(check_size("The name of the lock", lock.size(), lock_name_bytes_max));
   }
-  if (wish.take.locks.size() > request_locks_max) {
+  if (acquire.take.locks.size() > request_locks_max) {
     return refuse("At most " + std::to_string(request_locks_max) + " locks can be taken at a time");
   }
-  CONCLAVE_TRY_ASSIGN(wish.take.limit, limit_of(request));
-  CONCLAVE_TRY_ASSIGN(wish.take.ttl_ms, ttl_of(request));
-  CONCLAVE_TRY_ASSIGN(wish.take.refill_us, refill_of(request));
-  CONCLAVE_TRY_ASSIGN(wish.wait, duration_of(request, "wait", Nanos{}, wait_max));
-  wish.take.session = text_of(request, "session");
+  CONCLAVE_TRY_ASSIGN(acquire.take.limit, limit_of(request));
+  CONCLAVE_TRY_ASSIGN(acquire.take.ttl_ms, ttl_of(request));
+  CONCLAVE_TRY_ASSIGN(acquire.take.refill_us, refill_of(request));
+  CONCLAVE_TRY_ASSIGN(acquire.wait, duration_of(request, "wait", Nanos{}, wait_max));
+  acquire.take.session = text_of(request, "session");
   if (request.parameter("session") == "") return invalid_value("session", "it is empty");
-  if (is_connection_lease(wish.take.session)) {
-    return fail(ErrorCode::failed, invalid_session_text(wish.take.session));
+  if (is_connection_lease(acquire.take.session)) {
+    return fail(ErrorCode::failed, invalid_session_text(acquire.take.session));
   }
-  wish.take.owner = text_of(request, "owner");
-  wish.take.label = text_of(request, "label");
-  CONCLAVE_TRY(check_size("The label", wish.take.label.size(), lock_name_bytes_max));
-  wish.take.text = std::move(request.body);
-  CONCLAVE_TRY(check_size("The owner's name", wish.take.owner.size(), lock_name_bytes_max));
-  CONCLAVE_TRY(check_size("The holder's text", wish.take.text.size(), lock_text_bytes_max));
-  if (wish.take.ttl_ms != 0 && !wish.take.session.empty()) {
-    return refuse("?ttl and ?session exclude each other");
+  acquire.take.owner = text_of(request, "owner");
+  acquire.take.label = text_of(request, "label");
+  CONCLAVE_TRY(check_size("The label", acquire.take.label.size(), lock_name_bytes_max));
+  acquire.take.text = std::move(request.body);
+  CONCLAVE_TRY(check_size("The owner's name", acquire.take.owner.size(), lock_name_bytes_max));
+  CONCLAVE_TRY(check_size("The holder's text", acquire.take.text.size(), lock_text_bytes_max));
+  if (acquire.take.ttl_ms != 0 && !acquire.take.session.empty()) {
+    return refuse("?ttl and ?session are mutually exclusive");
   }
-  if (std::string why = bucket_error(wish.take); !why.empty()) return refuse(std::move(why));
-  return wish;
+  if (std::string why = bucket_error(acquire.take); !why.empty()) return refuse(std::move(why));
+  return acquire;
 }
 
 struct ReadLock {
   static constexpr ReadStyle style{};
   std::string name;
   std::string owner;
-  std::uint64_t holders = 0;  ///< Nothing is found while fewer hold it.
-  bool is_barrier = false;    ///< Unless so many did when the last one arrived.
+  std::uint64_t holders = 0;  ///< Report "not found" while the lock has fewer holders.
+  bool is_barrier = false;    ///< Also accept the holder count at the last arrival.
 
   Interest interest() const { return {.topics = {{TopicKind::lock, name}}, .key_prefixes = {}}; }
 
@@ -123,7 +122,7 @@ struct ReadLock {
     auto allowed = rows.check(api::Resource::key, api::Level::read, name);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
     const LockRead read = read_lock(rows, name, owner);
-    // Index 1 is no news to anybody: who waits for enough holders waits on.
+    // Index 1 is never newer than a client's index, so a blocking query keeps waiting.
     const std::uint64_t count = std::max(read.holders, is_barrier ? read.gathered : 0);
     if (count < holders) return {.index = 1, .found = false, .form = Form::missing};
     output.text() = api::to_json(read.info);
@@ -168,7 +167,7 @@ Task<api::Response> take_at_once(ServerContext* context, Requester requester, Co
   co_return fence ? api::token_response(*fence) : api::error_response(fence.error());
 }
 
-/// The first of the calls by which an agent carries the claim itself.
+/// The first call of an agent that holds the lock for its client.
 Task<api::Response> take_for_agent(std::shared_ptr<api::LockCalls> calls, std::string lease,
                                    std::string id) {
   const auto hold = co_await calls->take(std::move(lease), std::move(id));
@@ -179,13 +178,13 @@ Task<api::Response> take_for_agent(std::shared_ptr<api::LockCalls> calls, std::s
   co_return refusal;
 }
 
-Task<api::Response> take_and_carry(ServerContext* context, std::shared_ptr<api::LockCalls> calls,
-                                   Nanos wait) {
+Task<api::Response> take_for_connection(ServerContext* context,
+                                        std::shared_ptr<api::LockCalls> calls, Nanos wait) {
   auto response = co_await connection_locks_of(*context).take(std::move(calls), wait);
   co_return response ? std::move(*response) : api::error_response(response.error());
 }
 
-/// Release and renewal: 409 if it is not (any more) what the client thinks.
+/// Commits a release or renewal. Responds with 409 if the fence does not hold the lock.
 Task<api::Response> change(ServerContext* context, Requester requester, Command command,
                            std::string lock, std::uint64_t fence) {
   const auto outcome = co_await commit(context, &requester, std::move(command));
@@ -198,16 +197,16 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
 
 Task<api::Response> lock::take(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
-  auto wish = parse_acquire(*context, request, std::move(name));
-  if (!wish.has_value()) return answered(api::error_response(wish.error()));
-  const auto allowed = check_session_permission(*context, requester, wish->take.session);
+  auto acquire = parse_acquire(*context, request, std::move(name));
+  if (!acquire.has_value()) return answered(api::error_response(acquire.error()));
+  const auto allowed = check_session_permission(*context, requester, acquire->take.session);
   if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
-  auto command = make_command(request, wish->take);
+  auto command = make_command(request, acquire->take);
   if (!command.has_value()) return answered(api::error_response(command.error()));
-  if (wish->waits() && !command->lock.empty()) {
-    return refused(ErrorCode::bad_request, "?lock and ?wait exclude each other");
+  if (acquire->waits() && !command->lock.empty()) {
+    return refused(ErrorCode::bad_request, "?lock and ?wait are mutually exclusive");
   }
-  if (wish->is_lasting() && !wish->waits()) {
+  if (acquire->is_lasting() && !acquire->waits()) {
     if (command->request_id.empty()) command->request_id = ticket_of(request);
     return take_at_once(context, std::move(requester), std::move(*command));
   }
@@ -216,11 +215,11 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
                    "a request id is for locks that do not depend on the connection: "
                    "use it with ?ttl or ?session and without ?wait");
   }
-  auto calls = lock_calls(*context, std::move(requester), std::move(*command), wish->waits());
+  auto calls = lock_calls(*context, std::move(requester), std::move(*command), acquire->waits());
   const std::string_view lease = request.header(api::lease_header);
   if (is_connection_lease(lease))
     return take_for_agent(std::move(calls), std::string(lease), ticket_of(request));
-  return take_and_carry(context, std::move(calls), wish->wait);
+  return take_for_connection(context, std::move(calls), acquire->wait);
 }
 
 Task<api::Response> lock::release(ServerContext* context, Requester requester, api::Request request,
@@ -245,7 +244,7 @@ Task<api::Response> lock::renew(ServerContext* context, Requester requester, api
   if (!ttl_ms.has_value()) return refused(ttl_ms.error().code, ttl_ms.error().message);
   if (*ttl_ms != 0 && has_no_ttl(*context, name, *fence)) {
     return refused(ErrorCode::bad_request,
-                   "Invalid value for ?ttl: this lock was not taken with one");
+                   "Invalid value for ?ttl: this lock was acquired without a TTL");
   }
   RenewLock renewal{.lock = name, .fence = *fence, .ttl_ms = *ttl_ms, .text = std::nullopt};
   if (!request.body.empty()) renewal.text = std::move(request.body);
@@ -262,7 +261,7 @@ Task<api::Response> lock::read(ServerContext* context, Requester requester, api:
   }
   ReadLock query{std::move(name), text_of(request, "owner"), *holders,
                  request.has_parameter("index")};
-  // Parameters tell queries apart, but ?index does not count among them.
+  // ?index is not part of the query identity, so add a parameter that is.
   if (query.is_barrier) request.query.push_back({"barrier", ""});
   return serve_read(context, std::move(requester), std::move(request), std::move(query));
 }
@@ -271,7 +270,7 @@ Task<api::Response> lock::check(ServerContext* context, Requester requester, api
                                 std::string name) {
   const auto fence = fence_of(request);
   if (!fence.has_value()) co_return api::error_response(fence.error());
-  // It does not wait.
+  // A check never blocks.
   std::erase_if(request.query, [](const auto& one) { return one.name == "index"; });
   CheckFence query{std::move(name), *fence};
   api::Response response =

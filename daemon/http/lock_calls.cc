@@ -43,8 +43,8 @@ Task<api::Response> watch_for_agent(ServerContext* context, Requester requester,
                                     api::Request request, std::string) {
   auto hold = api::decode_record<LockHold>(request.body);
   if (!hold) return refused(ErrorCode::bad_request, hold.error().message);
-  // Parameters tell queries apart.
-  request.query.push_back({"stake", request.body});
+  // Make the hold part of the query identity.
+  request.query.push_back({"hold", request.body});
   return serve_read(context, std::move(requester), std::move(request),
                     ReadHoldState{{std::move(*hold)}});
 }
@@ -59,7 +59,8 @@ Task<api::Response> confirm_for_agent(ServerContext* context, Requester requeste
 Task<api::Response> release_for_agent(ServerContext* context, Requester requester,
                                       api::Request request, std::string) {
   auto hold = api::decode_record<LockHold>(request.body);
-  if (!hold || hold->number == 0) co_return api::text_response(400, "the call names no stake");
+  if (!hold || hold->number == 0)
+    co_return api::text_response(400, "the request does not identify a lock hold");
   co_return answer_text(co_await release_hold_for_agent(context, &requester, std::move(*hold)));
 }
 

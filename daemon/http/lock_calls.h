@@ -1,7 +1,6 @@
 #pragma once
 
-/// A server's answers to the calls of carriers (api/locks/calls.h): those of its own loops, and
-/// those of agents.
+/// The server side of the lock calls in api/locks/calls.h, for its own connections and for agents.
 
 #include <memory>
 
@@ -13,10 +12,10 @@
 
 namespace conclave::daemon {
 
-/// That of the context's loop.
+/// The ConnectionLocks of the context's loop, created on first use.
 api::ConnectionLocks& connection_locks_of(ServerContext& context);
 
-/// For the router that answers other nodes; clients cannot reach these routes.
+/// For the router that serves other nodes; clients cannot reach these routes.
 void add_lock_call_routes(api::Router& router, ServerContext& context);
 
 }  // namespace conclave::daemon

@@ -1,4 +1,4 @@
-// /v1/once: jobs that run once in each period. daemon/state/locks/once.h has their rules.
+// /v1/once: jobs that run once per period. The rules are in daemon/state/locks/once.h.
 
 #include "api/model/once.h"
 
@@ -24,7 +24,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// A host whose clock is further ahead would use up periods that have not come yet.
+/// Limits clock skew, because a host with a fast clock would use up future periods.
 constexpr Nanos clock_skew_max = std::chrono::minutes(5);
 constexpr std::uint64_t run_ttl_ms_standard = 60'000;
 constexpr std::uint64_t exit_code_max = 255;
@@ -64,7 +64,7 @@ Result<BeginRun> parse_run(const api::Request& request, const Requester& request
 
 api::Response run_refusal(const std::string& job, const std::string& state) {
   const std::string why = state == api::run_states::busy
-                              ? " cannot begin: an earlier run or another client has its lock\n"
+                              ? " cannot start: an earlier run or another client holds its lock\n"
                               : " already has a run in this period: " + state + "\n";
   api::Response response = api::text_response(409, "job " + in_quotes(job) + why);
   response.set_header(api::run_state_header, state);
@@ -127,7 +127,7 @@ struct ListJobs {
   }
 };
 
-/// `true`, or 404 with that text.
+/// Commits the command. Responds with `true`, or with 404 and the text `missing`.
 Task<api::Response> change_job(ServerContext* context, Requester requester, Result<Command> command,
                                std::string missing) {
   if (!command) co_return api::error_response(command.error());
@@ -156,8 +156,8 @@ Task<api::Response> once::end(ServerContext* context, Requester requester, api::
   const auto exit_code = parse_u64(text_of(request, "exit"));
   if (!fence || !exit_code || *exit_code > exit_code_max) {
     return refused(ErrorCode::bad_request,
-                   "The end of a run needs ?fence and ?exit, from 0 to 255, and the name of a job "
-                   "must not end in /end");
+                   "Ending a run requires ?fence and ?exit (0 to 255), and the name of a job must "
+                   "not end in /end");
   }
   return change_job(context, std::move(requester),
                     make_command(request, EndRun{name, *fence, *exit_code}),

@@ -41,7 +41,7 @@ Result<void> check_enterprise(const api::Request& request) {
   return {};
 }
 
-/// The default mode of reads of catalog and health.
+/// Applies discovery_max_stale to catalog and health reads that specify no consistency mode.
 void allow_stale_discovery(const api::Request& request, const ServerSettings& settings,
                            api::ReadOptions& options) {
   if (settings.discovery_max_stale <= Nanos{} || request.has_parameter("leader")) return;
@@ -52,14 +52,14 @@ void allow_stale_discovery(const api::Request& request, const ServerSettings& se
   options.max_stale = settings.discovery_max_stale;
 }
 
-/// As a proxy says, else as the connection says.
+/// The first address in X-Forwarded-For, or else the connection's peer address.
 std::string address_of_client(const api::Request& request) {
   const std::string_view said = request.header("x-forwarded-for");
   const std::string_view first = trim_spaces(said.substr(0, said.find(',')));
   return first.empty() ? request.client_address : std::string(first);
 }
 
-/// More is the same as for ever, and would not fit in nanoseconds.
+/// Larger values effectively mean forever, and could overflow as nanoseconds.
 constexpr std::int64_t seconds_max = 1'000'000'000;
 
 Result<Nanos> parse_seconds(std::string_view text) {
@@ -150,7 +150,7 @@ InstanceFilter instance_filter(const api::Request& request) {
 Viewpoint take_viewpoint(api::Request& request, const Requester& requester) {
   const auto parameter = std::ranges::find(request.query, "near", &api::QueryParameter::name);
   if (parameter == request.query.end()) return {};
-  // In the parameter too: it says which queries are alike.
+  // Rewrite the parameter too, because it is part of the query identity.
   if (parameter->value == "_agent") parameter->value = requester.node;
   Viewpoint from{.near = parameter->value, .client_address = {}};
   if (from.near != "_ip") return from;
@@ -201,7 +201,7 @@ Result<std::uint64_t> parse_uint(std::string_view text) {
 
 Result<std::int64_t> parse_int(std::string_view text) {
   const bool has_sign = text.starts_with('+') || text.starts_with('-');
-  // Go takes a leading plus.
+  // Go accepts a leading plus.
   if (const auto value = parse_i64(text.substr(text.starts_with('+') ? 1 : 0))) {
     if (is_decimal(text.substr(has_sign ? 1 : 0))) return *value;
   }

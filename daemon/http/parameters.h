@@ -1,6 +1,6 @@
 #pragma once
 
-/// What requests say in their parameters and headers.
+/// Parses the query parameters and headers of requests.
 
 #include <cstdint>
 #include <expected>
@@ -19,40 +19,40 @@
 
 namespace conclave::daemon {
 
-/// Who asks. The token is that of `?token`, X-Consul-Token or `Authorization: Bearer`, in this
-/// order.
+/// Identifies the client. The token comes from `?token`, X-Consul-Token or `Authorization: Bearer`,
+/// in this order.
 Requester requester_of(const api::Request& request, const ServerSettings& settings);
 
 /// Refuses other datacenters (500), and the namespaces and partitions of Consul Enterprise (400).
 Result<void> check_scope(const AccessContext& context, const Requester& requester,
                          const api::Request& request);
 
-/// How to read. `filter` is for the endpoints that have one (read.h); the others ignore it, as
-/// Consul does.
+/// Parses the consistency and blocking parameters. `filter` is handled by the endpoints that
+/// support it (read.h); the others ignore it, as in Consul.
 Result<api::ReadOptions> read_options(const api::Request& request, const ServerSettings& settings);
 
-/// The value of a Cache-Control header. ErrorCode::bad_request `Invalid Cache-Control header.` for
-/// a number that cannot be read.
+/// Parses a Cache-Control header. An invalid number fails with ErrorCode::bad_request `Invalid
+/// Cache-Control header.`
 Result<CacheControl> parse_cache_control(std::string_view header);
 
 /// The filters of catalog and health reads: `tag` (repeatable) and `node-meta` (repeatable,
 /// key:value; the value may contain colons, a missing one means an empty value).
 InstanceFilter instance_filter(const api::Request& request);
 
-/// `near`, with `_agent` replaced by the asked agent's name. That, and `_ip <address>`, is written
-/// into the request too, because such a query is another one for each node or address that asks.
+/// Parses `near`, replacing `_agent` with the name of the receiving agent. Also writes that name,
+/// or `_ip <address>`, into the request, so that each node or address has its own query identity.
 Viewpoint take_viewpoint(api::Request& request, const Requester& requester);
 
-/// "" without the parameter.
+/// The parameter's value, or "" if it is absent.
 std::string text_of(const api::Request& request, std::string_view name);
 /// `Invalid value for ?ttl: ...` (400).
 std::unexpected<Error> invalid_value(std::string_view parameter, std::string_view what);
 /// `The owner's name is too long (2000 > 1024 bytes)` (400).
 Result<void> check_size(std::string_view what, std::size_t size, std::size_t most);
-/// Zero without the parameter.
+/// Parses a duration between `least` and `most`. Returns zero if the parameter is absent.
 Result<Nanos> duration_of(const api::Request& request, std::string_view name, Nanos least,
                           Nanos most);
-/// The same in whole milliseconds, rounded up.
+/// Like duration_of(), in milliseconds, rounded up.
 Result<std::uint64_t> milliseconds_of(const api::Request& request, std::string_view name,
                                       std::uint64_t least, std::uint64_t most);
 
@@ -63,7 +63,7 @@ Result<std::uint64_t> parse_uint(std::string_view text);
 Result<std::int64_t> parse_int(std::string_view text);
 Result<bool> parse_bool(std::string_view text);
 
-/// `?passing`: nothing after it means true.
+/// Parses `?passing`; an empty value means true.
 Result<bool> parse_passing(std::string_view text);
 
 /// The name of a lock, queue or job: api::parse_name(), except for legacy names of locks.

@@ -1,4 +1,4 @@
-// One instance of a service for a client that wants to connect now.
+// /v1/pick: selects one instance of a service for a client that is about to connect.
 
 #include <algorithm>
 #include <cmath>
@@ -23,33 +23,34 @@ struct PickRequest {
   InstanceFilter filter;
   Viewpoint from;
   api::Filter<api::ServiceEntry> expression;
-  PickOptions wish;
+  PickOptions options;
   bool as_text = false;
 };
 
 Result<PickOptions> read_pick_options(const api::Request& request) {
-  PickOptions wish;
+  PickOptions options;
   const std::string_view by = request.parameter("by").value_or("random");
   const auto known = pick_by(by);
   if (!known) {
     return refuse(
-        "Invalid value for ?by: write random, weighted, round-robin, least-recent or hash");
+        "Invalid value for ?by: must be random, weighted, round-robin, least-recent or hash");
   }
-  wish.by = *known;
-  wish.key = request.parameter("key").value_or("");
-  if ((wish.by == PickBy::hash) == wish.key.empty()) {
-    return refuse("?by=hash and ?key= belong together");
+  options.by = *known;
+  options.key = request.parameter("key").value_or("");
+  if ((options.by == PickBy::hash) == options.key.empty()) {
+    return refuse("?by=hash and ?key= must be used together");
   }
   if (const auto bound = request.parameter("bound")) {
     const std::string text(*bound);
     char* end = nullptr;
-    wish.bound = std::strtod(text.c_str(), &end);
-    const bool is_number = !text.empty() && *end == '\0' && std::isfinite(wish.bound);
-    if (!is_number || wish.bound < 1 || wish.by != PickBy::hash) {
-      return refuse("Invalid value for ?bound: it is for ?by=hash, and a number from 1 on");
+    options.bound = std::strtod(text.c_str(), &end);
+    const bool is_number = !text.empty() && *end == '\0' && std::isfinite(options.bound);
+    if (!is_number || options.bound < 1 || options.by != PickBy::hash) {
+      return refuse(
+          "Invalid value for ?bound: must be a number of at least 1, and requires ?by=hash");
     }
   }
-  return wish;
+  return options;
 }
 
 Result<PickRequest> read_request(api::Request& request, const Requester& requester,
@@ -58,18 +59,18 @@ Result<PickRequest> read_request(api::Request& request, const Requester& request
                      .filter = instance_filter(request),
                      .from = take_viewpoint(request, requester),
                      .expression = {},
-                     .wish = {}};
-  CONCLAVE_TRY_ASSIGN(wanted.wish, read_pick_options(request));
+                     .options = {}};
+  CONCLAVE_TRY_ASSIGN(wanted.options, read_pick_options(request));
   CONCLAVE_TRY(take_filter(request, wanted));
   const std::string_view format = request.parameter("format").value_or("json");
   if (format != "json" && format != "text") {
-    return refuse("Invalid value for ?format: write json or text");
+    return refuse("Invalid value for ?format: must be json or text");
   }
   wanted.as_text = format == "text";
   return wanted;
 }
 
-/// Instances that work, or if there are none, those with warnings.
+/// The passing instances or, if there are none, those in warning state.
 struct Healthy {
   std::vector<StoredEntry> entries;
   bool is_warned = false;
@@ -102,9 +103,9 @@ void keep_nearest(const ReadRows& rows, const Viewpoint& from, std::vector<Store
   if (node.empty()) return;
   std::vector<std::string_view> names;
   for (const StoredEntry& entry : entries) names.push_back(host_of(entry));
-  std::vector<StoredEntry> kept;
-  for (const std::size_t at : nearest(rows, node, names)) kept.push_back(std::move(entries[at]));
-  entries = std::move(kept);
+  std::vector<StoredEntry> closest;
+  for (const std::size_t at : nearest(rows, node, names)) closest.push_back(std::move(entries[at]));
+  entries = std::move(closest);
 }
 
 std::vector<PickCandidate> candidates_of(const Healthy& healthy) {
@@ -135,11 +136,11 @@ Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequ
   Healthy healthy = find_healthy(rows, wanted);
   keep_nearest(rows, wanted.from, healthy.entries);
   if (healthy.entries.empty()) {
-    body = "No instance of this service works";
+    body = "This service has no healthy instance";
     return {.index = healthy.index, .found = false, .form = Form::missing_text};
   }
   const std::size_t picked =
-      pick_one(wanted.wish, candidates_of(healthy), context.picks.of(list), context.rng);
+      pick_one(wanted.options, candidates_of(healthy), context.picks.of(list), context.rng);
   const StoredEntry& entry = healthy.entries[picked];
   if (wanted.as_text) {
     body = address_of(entry.read());
@@ -149,7 +150,7 @@ Evaluation pick_now(ServerContext& context, const ReadRows& rows, const PickRequ
   return {.index = healthy.index};
 }
 
-/// What tells the instances of a request from those of others: not the key.
+/// Identifies the request's candidate list. Ignores parameters that do not affect the list.
 std::string list_of(api::Request request) {
   std::erase_if(request.query, [](const auto& one) {
     return one.name == "key" || one.name == "format" || one.name == "bound";
@@ -166,7 +167,7 @@ Task<api::Response> pick::instance(ServerContext* context, Requester requester,
   if (!wanted) co_return api::error_response(wanted.error());
   auto options = read_options(request, *context->settings);
   if (!options) co_return api::error_response(options.error());
-  // It does not wait for changes.
+  // A pick never blocks.
   auto barrier = co_await await_barrier_of(context, &requester, &request, std::move(*options));
   if (!barrier) co_return api::error_response(barrier.error());
   std::string body;

@@ -15,9 +15,9 @@ namespace {
 
 using Candidates = std::span<const PickCandidate>;
 
-/// Picks for each instance that are remembered for the bound; after that, older ones count half.
+/// When an instance reaches this many picks, all counts are halved, so older picks weigh less.
 constexpr std::uint64_t remembered_picks = 1000;
-/// The catalog takes any number, and their sum must fit.
+/// Caps each weight so that the sum cannot overflow; the catalog accepts any number.
 constexpr std::uint64_t weight_max = UINT32_MAX;
 
 constexpr std::array<std::pair<std::string_view, PickBy>, 5> pick_names = {{
@@ -28,7 +28,7 @@ constexpr std::array<std::pair<std::string_view, PickBy>, 5> pick_names = {{
     {"hash", PickBy::hash},
 }};
 
-/// Where nobody has a weight, all have the same.
+/// If all weights are zero, the candidates are weighted equally.
 std::vector<std::uint64_t> weights_of(Candidates candidates) {
   std::vector<std::uint64_t> weights;
   for (const PickCandidate& one : candidates) weights.push_back(std::min(one.weight, weight_max));
@@ -51,7 +51,7 @@ std::size_t weighted(Candidates candidates, Rng& rng) {
 }
 
 std::size_t after(std::string_view last, Candidates candidates) {
-  // The first of those behind it, or else the first of all.
+  // Pick the first name after `last`, wrapping around.
   const auto order = [&](std::size_t at) {
     return std::pair(candidates[at].name <= last, std::string_view(candidates[at].name));
   };
@@ -63,18 +63,18 @@ std::size_t after(std::string_view last, Candidates candidates) {
 }
 
 std::size_t least_recent(Candidates candidates, const PickMemory& memory) {
-  const auto barrier = [&](std::size_t at) {
+  const auto sequence = [&](std::size_t at) {
     const auto known = memory.instances.find(candidates[at].name);
-    return known == memory.instances.end() ? 0 : known->second.barrier;
+    return known == memory.instances.end() ? 0 : known->second.sequence;
   };
   std::size_t best = 0;
   for (std::size_t at = 1; at < candidates.size(); ++at) {
-    if (barrier(at) < barrier(best)) best = at;
+    if (sequence(at) < sequence(best)) best = at;
   }
   return best;
 }
 
-/// Whether another pick leaves an instance within the bound.
+/// Checks whether an instance can take another pick within the load bound.
 class Room {
  public:
   Room(double bound, const std::vector<std::uint64_t>& weights, Candidates candidates,
@@ -101,15 +101,15 @@ class Room {
   std::uint64_t all_picks_ = 0;
 };
 
-std::size_t by_hash(const PickOptions& wish, Candidates candidates, const PickMemory& memory) {
+std::size_t by_hash(const PickOptions& options, Candidates candidates, const PickMemory& memory) {
   const std::vector<std::uint64_t> weights = weights_of(candidates);
-  const Room room(wish.bound, weights, candidates, memory);
-  const std::uint64_t key = hash64(wish.key);
+  const Room room(options.bound, weights, candidates, memory);
+  const std::uint64_t key = hash64(options.key);
   std::size_t best = candidates.size();
   double best_score = -1;
   for (std::size_t at = 0; at < candidates.size(); ++at) {
     if (!room.in(at)) continue;
-    // Uniform in (0, 1): so many bits a double can tell apart.
+    // Uniform in (0, 1), using the 53 bits of a double's mantissa.
     const double number =
         (static_cast<double>(hash64(candidates[at].name, key) >> 11) + 0.5) * 0x1p-53;
     const double score = static_cast<double>(weights[at]) / -std::log(number);
@@ -124,23 +124,23 @@ std::size_t by_hash(const PickOptions& wish, Candidates candidates, const PickMe
 void remember(std::size_t picked, Candidates candidates, PickMemory& memory) {
   memory.last = candidates[picked].name;
   PickMemory::Instance& instance = memory.instances[memory.last];
-  instance.barrier = ++memory.barrier;
+  instance.sequence = ++memory.sequence;
   if (++instance.picks >= remembered_picks) {
     for (auto& [_, one] : memory.instances) one.picks /= 2;
   }
-  // Those that are gone are forgotten when there are as many of them as of the others.
+  // Prune departed instances once they outnumber the current ones.
   if (memory.instances.size() <= 2 * candidates.size()) return;
-  std::map<std::string, PickMemory::Instance, std::less<>> kept;
+  std::map<std::string, PickMemory::Instance, std::less<>> remaining;
   for (const PickCandidate& one : candidates) {
     const auto known = memory.instances.find(one.name);
-    if (known != memory.instances.end()) kept.insert(*known);
+    if (known != memory.instances.end()) remaining.insert(*known);
   }
-  memory.instances = std::move(kept);
+  memory.instances = std::move(remaining);
 }
 
-std::size_t choose(const PickOptions& wish, Candidates candidates, const PickMemory& memory,
+std::size_t choose(const PickOptions& options, Candidates candidates, const PickMemory& memory,
                    Rng& rng) {
-  switch (wish.by) {
+  switch (options.by) {
     case PickBy::random:
       return rng.below(candidates.size());
     case PickBy::weighted:
@@ -150,13 +150,14 @@ std::size_t choose(const PickOptions& wish, Candidates candidates, const PickMem
     case PickBy::least_recent:
       return least_recent(candidates, memory);
     case PickBy::hash:
-      return by_hash(wish, candidates, memory);
+      return by_hash(options, candidates, memory);
   }
   return 0;
 }
 
-bool needs_memory(const PickOptions& wish) {
-  return wish.by == PickBy::round_robin || wish.by == PickBy::least_recent || wish.bound > 0;
+bool needs_memory(const PickOptions& options) {
+  return options.by == PickBy::round_robin || options.by == PickBy::least_recent ||
+         options.bound > 0;
 }
 
 }  // namespace
@@ -177,11 +178,11 @@ std::optional<PickBy> pick_by(std::string_view name) {
   return found == pick_names.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::size_t pick_one(const PickOptions& wish, std::span<const PickCandidate> candidates,
+std::size_t pick_one(const PickOptions& options, std::span<const PickCandidate> candidates,
                      PickMemory& memory, Rng& rng) {
   CONCLAVE_ASSERT(!candidates.empty());
-  const std::size_t picked = choose(wish, candidates, memory, rng);
-  if (needs_memory(wish)) remember(picked, candidates, memory);
+  const std::size_t picked = choose(options, candidates, memory, rng);
+  if (needs_memory(options)) remember(picked, candidates, memory);
   return picked;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Which instance of a service a client gets (pick.cc). Pure, but for the random numbers and the
-/// memory that are passed in.
+/// The load-balancing strategies of /v1/pick (pick.cc). The only state is the random generator and
+/// the PickMemory that the caller passes in.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,11 +16,11 @@
 namespace conclave::daemon {
 
 enum class PickBy : std::uint8_t {
-  random,        ///< All equally often.
-  weighted,      ///< As often as their weights say.
-  round_robin,   ///< One after another, in the order of their names.
-  least_recent,  ///< The one that was picked the longest time ago: new ones first.
-  hash,          ///< The same for the same key.
+  random,        ///< Uniformly random.
+  weighted,      ///< Random, in proportion to the weights.
+  round_robin,   ///< In name order.
+  least_recent,  ///< Least recently picked; new instances first.
+  hash,          ///< Consistent hashing on a key.
 };
 /// `random`, `weighted`, `round-robin`, `least-recent` or `hash`.
 std::optional<PickBy> pick_by(std::string_view name);
@@ -28,47 +28,46 @@ std::optional<PickBy> pick_by(std::string_view name);
 struct PickOptions {
   PickBy by = PickBy::random;
   std::string key;  ///< For `hash`.
-  /// For `hash`: no instance gets more than this multiple of what an equal share would be; another
-  /// one then gets the key. 0 = no limit, otherwise at least 1.
+  /// For `hash`: no instance gets more than this multiple of its fair share; excess keys go to
+  /// another instance. 0 = no limit, otherwise at least 1.
   double bound = 0;
 };
 
 struct PickCandidate {
-  std::string name;  ///< Tells it from the others, and stays the same.
+  std::string name;  ///< Unique and stable.
   std::uint64_t weight = 1;
 };
 
-/// Earlier picks among the same instances.
+/// The pick history of one candidate list.
 struct PickMemory {
   struct Instance {
-    std::uint64_t barrier = 0;  ///< When it was last picked; 0 = never.
-    std::uint64_t picks = 0;    ///< Lately.
+    std::uint64_t sequence = 0;  ///< Sequence number of its last pick; 0 = never.
+    std::uint64_t picks = 0;     ///< Recent picks.
   };
   std::string last;
-  std::uint64_t barrier = 0;
+  std::uint64_t sequence = 0;
   std::map<std::string, Instance, std::less<>> instances;
 };
 
-/// What a server remembers of its picks: a little, for some time. When it gets too much, it begins
-/// anew, which disturbs no more than a restart.
+/// A server's pick histories. All are cleared when a size limit is reached, which has the same
+/// effect as a restart.
 class PickMemories {
  public:
-  /// `list`: what tells the instances apart from others that are picked from.
+  /// `list` identifies the candidate list.
   PickMemory& of(std::string_view list);
 
  private:
   static constexpr std::size_t lists_max = 1000;
   static constexpr std::size_t instances_max = 100'000;
-  std::map<std::uint64_t, PickMemory> lists_;  ///< By hash.
+  std::map<std::uint64_t, PickMemory> lists_;  ///< Keyed by the hash of the list's identity.
 };
 
-/// The position of one of them. Requires at least one.
+/// Returns the index of the chosen candidate. `candidates` must not be empty.
 ///
-/// With `hash`, a key goes to the instance whose hash with the key is highest (rendezvous hashing,
-/// Thaler and Ravishankar 1998), so a change of one instance moves only the keys that it had or
-/// gets. Weights count. With a bound it is the highest of those that have room (Mirrokni, Thorup
-/// and Zadimoghaddam 2018).
-std::size_t pick_one(const PickOptions& wish, std::span<const PickCandidate> candidates,
+/// `hash` uses weighted rendezvous hashing (Thaler and Ravishankar 1998), so adding or removing an
+/// instance moves only that instance's keys. With a bound, the key goes to the highest-scoring
+/// instance that has spare capacity (Mirrokni, Thorup and Zadimoghaddam 2018).
+std::size_t pick_one(const PickOptions& options, std::span<const PickCandidate> candidates,
                      PickMemory& memory, Rng& rng);
 
 }  // namespace conclave::daemon

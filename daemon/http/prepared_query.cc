@@ -151,8 +151,8 @@ api::Response not_found_response(std::uint64_t index, const ReadBarrier& barrier
   return make_response(not_found(index), not_found_text, barrier, query_style);
 }
 
-/// Whoever knows the id or name of a query may carry it out. What it finds is what he may see, or
-/// the holder of the token that is in it.
+/// Any client that knows the ID or name of a query may execute it. The results are filtered by the
+/// query's token if it has one, else by the client's.
 api::Response execute_now(ServerContext& context, const Requester& requester,
                           const ReadBarrier& barrier, std::string_view id_or_name,
                           const ExecuteParameters& parameters) {

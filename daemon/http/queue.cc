@@ -1,4 +1,4 @@
-// /v1/queue and /v1/queues: queues of tasks. daemon/state/locks/queue.h has their rules.
+// /v1/queue and /v1/queues: task queues. The rules are in daemon/state/locks/queue.h.
 
 #include <algorithm>
 #include <array>
@@ -30,10 +30,10 @@ namespace {
 constexpr Nanos task_wait_max = std::chrono::hours(24);
 constexpr std::uint64_t default_lease_ms = 60'000;
 
-/// `17-42`: the task and the attempt; or only the task.
+/// `<task>-<attempt>` as in `17-42`, or just `<task>`.
 struct TaskToken {
   std::uint64_t task = 0;
-  std::uint64_t attempt = 0;  ///< 0: none is named.
+  std::uint64_t attempt = 0;  ///< 0 = not given.
 };
 
 Result<TaskToken> token_of(const api::Request& request, bool needs_attempt) {
@@ -45,22 +45,23 @@ Result<TaskToken> token_of(const api::Request& request, bool needs_attempt) {
   if (task && attempt && *task > 0 && (*attempt > 0 || (dash == text.size() && !needs_attempt))) {
     return TaskToken{*task, *attempt};
   }
-  return invalid_value("task", needs_attempt
-                                   ? "it must be what X-Conclave-Task was when the task was taken"
-                                   : "it must be a task's number, or what X-Conclave-Task was");
+  return invalid_value(
+      "task", needs_attempt
+                  ? "it must be the X-Conclave-Task header returned when the task was taken"
+                  : "it must be a task number or the value of an X-Conclave-Task header");
 }
 
 Result<void> check_name(std::string_view queue) {
   return check_size("The name of the queue", queue.size(), queue_name_bytes_max);
 }
 
-/// The body would be lost, and its sender meant it as a task.
+/// A client that sends a body meant to enqueue a task, which would otherwise be lost silently.
 constexpr const char* no_body_wanted =
     "This request takes no body, and the name of a queue cannot end in /take or /retry\n";
 
 Result<Command> parse_task(api::Request& request, std::string queue) {
   CONCLAVE_TRY(check_name(queue));
-  // The end of the name may have been an empty variable, and no worker would see the task.
+  // A trailing slash suggests an empty shell variable, and no worker would see the task.
   if (request.path.ends_with('/')) return refuse("The name of a queue must not end in a slash");
   PutTask put{.queue = std::move(queue), .body = {std::move(request.body)}};
   put.order = text_of(request, "order");
@@ -77,8 +78,7 @@ Result<Command> parse_task(api::Request& request, std::string queue) {
   return make_command(request, std::move(put));
 }
 
-/// What is done about tasks, answered as `true`, or 409 if it is not (any more) as the client
-/// thinks.
+/// Commits a ChangeTask. Responds with `true`, or with 409 if the client does not hold the task.
 Task<api::Response> change_task(ServerContext* context, Requester requester, api::Request request,
                                 ChangeTask change) {
   if (auto named = check_name(change.queue); !named) co_return api::error_response(named.error());
@@ -89,8 +89,9 @@ Task<api::Response> change_task(ServerContext* context, Requester requester, api
   const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
   if (outcome->done) co_return api::json_response("true");
-  co_return api::text_response(409, "task " + in_quotes(task) + " of queue " + in_quotes(queue) +
-                                        " is not yours: its lease has ended, or it never was\n");
+  co_return api::text_response(
+      409, "task " + in_quotes(task) + " of queue " + in_quotes(queue) +
+               " is not leased to you: the lease has expired or never existed\n");
 }
 
 struct ReadQueue {
@@ -144,7 +145,7 @@ struct ListQueues {
   }
 };
 
-/// The header names the task and the attempt at it: `<task>-<attempt>`.
+/// X-Conclave-Task identifies the task and the attempt: `<task>-<attempt>`.
 api::Response task_response(Result<TakenTask> task) {
   if (!task) {
     Error& error = task.error();
@@ -160,7 +161,7 @@ api::Response task_response(Result<TakenTask> task) {
   return response;
 }
 
-/// What remains of the request while its worker waits.
+/// A parked request of a worker that waits for a task.
 class ParkedWorker final : public api::Parked {
  public:
   ParkedWorker(AccessContext& context, Requester requester, Command command, Nanos timeout)
@@ -210,7 +211,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
   if (!command.has_value()) co_return api::error_response(command.error());
   const bool waits = *wait > Nanos{};
   if (waits && !command->lock.empty()) {
-    co_return api::text_response(400, "?lock and ?wait exclude each other");
+    co_return api::text_response(400, "?lock and ?wait are mutually exclusive");
   }
   const bool is_clients_id = !command->request_id.empty();
   const bool honours_ticket = !waits || current_feature_level(*context) >= release_0_3_level;
@@ -226,7 +227,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
     if (outcome->done) task = co_await read_taken_task(context, *outcome);
     api::Response response = task_response(std::move(task));
     if (!waits || (outcome->done && (response.status != 409 || is_clients_id))) co_return response;
-    if (outcome->done) command->request_id.clear();  // That task has been given back.
+    if (outcome->done) command->request_id.clear();  // That task has returned to the queue.
   } else if (is_cut_off(context->replica)) {
     const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
     if (!barrier.has_value()) co_return api::error_response(barrier.error());
@@ -243,7 +244,7 @@ Task<api::Response> queue::finish(ServerContext* context, Requester requester, a
   ChangeTask change{.verb = TaskVerb::finish, .queue = std::move(name)};
   const auto is_given = [&](std::string_view what) { return request.has_parameter(what); };
   if (std::ranges::count_if(std::array{"task", "dead", "all"}, is_given) > 1) {
-    return refused(ErrorCode::bad_request, "?task, ?dead and ?all exclude each other");
+    return refused(ErrorCode::bad_request, "?task, ?dead and ?all are mutually exclusive");
   }
   if (request.has_parameter("all")) {
     change.verb = TaskVerb::drop_all;
@@ -283,7 +284,7 @@ Task<api::Response> queue::give_back(ServerContext* context, Requester requester
                     .task = token->task,
                     .taken = token->attempt,
                     .time_ms = *pause_ms};
-  // Without it the pause is that of the task.
+  // Without ?pause, the task's own pause applies.
   if (request.has_parameter("pause")) change.time_ms = std::max<std::uint64_t>(*pause_ms, 1);
   if (request.has_parameter("untried")) change.verb = TaskVerb::leave;
   return change_task(context, std::move(requester), std::move(request), std::move(change));

@@ -12,10 +12,10 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Longer than any queue of large reads.
+/// Longer than a large read can be queued.
 constexpr Nanos large_read_wait_max = std::chrono::hours(24);
 
-/// What a form is in HTTP.
+/// The HTTP status and content type of a Form.
 struct FormRow {
   int status;
   const char* content_type;
@@ -40,7 +40,7 @@ constexpr FormRow row_of(Form form) {
   return {500, ""};
 }
 
-/// Everything of a response but its body and the headers of a read.
+/// Builds a response without its body and index headers.
 api::Response begin_response(const Evaluation& found) {
   const FormRow row = row_of(found.form);
   api::Response response;
@@ -49,7 +49,7 @@ api::Response begin_response(const Evaluation& found) {
   if (found.fence > 0) response.set_header(fence_header, std::to_string(found.fence));
   if (found.is_filtered) response.set_header(filtered_header, "true");
   if (found.form == Form::stored) {
-    // A browser must never run what somebody stored.
+    // A browser must never execute a stored value.
     response.set_header("X-Content-Type-Options", "nosniff");
     response.set_header("Content-Security-Policy", "sandbox");
   }
@@ -68,7 +68,7 @@ std::string_view name_of(api::Consistency mode) {
   return "leader";
 }
 
-/// A spooled body on its way out, with its length.
+/// Streams a spooled body, with a known length.
 class SpooledBody final : public api::BodyStream {
  public:
   explicit SpooledBody(std::shared_ptr<const SpoolFile> file) : file_(std::move(file)) {}
@@ -81,15 +81,15 @@ class SpooledBody final : public api::BodyStream {
   std::optional<std::uint64_t> length() const override { return file_->size(); }
 
  private:
-  /// One read, and what a socket takes in one go.
+  /// Size of one file read; about what a socket accepts in one write.
   static constexpr std::size_t piece_bytes = 128 << 10;
 
   std::shared_ptr<const SpoolFile> file_;
   std::uint64_t sent_ = 0;
 };
 
-/// A read that is answered later: the parked response of its connection and the hub's subscriber in
-/// one, because all that is left of a client who waits is this.
+/// A blocking query. It is both the connection's parked response and the hub's subscriber, so a
+/// waiting client costs only this one object.
 class ParkedRead final : public api::Parked, public Subscriber {
  public:
   ParkedRead(Guarded<Replica> replica, const ReadBarrier& barrier, ReadStyle style)
@@ -107,7 +107,7 @@ class ParkedRead final : public api::Parked, public Subscriber {
  private:
   void receive(std::shared_ptr<const Evaluation> found) override {
     api::Response response = found->error ? api::error_response(*found->error) : answer(*found);
-    // This may be destroyed by what it calls: the callable is moved out first.
+    // The callback may destroy this object, so move it out first.
     const auto complete = std::move(complete_);
     complete(std::move(response));
   }
@@ -118,7 +118,7 @@ class ParkedRead final : public api::Parked, public Subscriber {
     return make_response(found, barrier_of_answer(), style_);
   }
 
-  /// What is known of the leader is as of the answer, not as of the question.
+  /// Reports the leader contact as of the response, not as of the request.
   ReadBarrier barrier_of_answer() const {
     ReadBarrier barrier;
     barrier.options.mode = mode_;
@@ -147,7 +147,7 @@ std::string query_identity(const api::Request& request) {
   std::string identity = request.path;
   for (const auto& [name, value] : request.query) {
     if (std::ranges::find(how_to_wait, name) != how_to_wait.end()) continue;
-    // NUL cannot be part of a name, so that no two different queries read the same.
+    // NUL cannot be part of a name, so different queries never get the same identity.
     identity.append(1, '\0').append(name).append(1, '=').append(value);
   }
   return identity;
@@ -212,16 +212,16 @@ void add_query_meta(api::JsonObject& object, const Evaluation& found, const Read
 }
 
 api::Response park(ServerContext& context, const ReadBarrier& barrier, ReadStyle style,
-                   Question question, const Evaluation* seen) {
+                   SubscriptionQuery subscription, const Evaluation* seen) {
   const std::uint64_t index = barrier.options.index;
-  // A question that does not block is answered as soon as it is evaluated.
+  // A non-blocking query (index 0) completes as soon as it is evaluated.
   const Nanos wait =
       index == 0 ? large_read_wait_max : api::with_jitter(barrier.options.wait, context.rng.next());
-  const Known known{.index = index,
-                    .found = seen == nullptr || seen->found,
-                    .deadline = context.clock.boot_now() + wait};
+  const WakeCondition known{.index = index,
+                            .found = seen == nullptr || seen->found,
+                            .deadline = context.clock.boot_now() + wait};
   auto parked = std::make_unique<ParkedRead>(context.replica, barrier, style);
-  subscribe(context, *parked, std::move(question), known, seen == nullptr);
+  subscribe(context, *parked, std::move(subscription), known, seen == nullptr);
   api::Response response;
   response.parked = std::move(parked);
   return response;

@@ -1,40 +1,40 @@
 #pragma once
 
-/// The one way in which every read is answered: its turn to read, one snapshot, one evaluation;
-/// then either a response or, when the client waits for something newer, a subscription that
-/// answers later. From opening the snapshot to subscribing nothing suspends, so no change is
-/// missed.
+/// The common path of all HTTP reads: a read barrier, one snapshot and one evaluation. The result
+/// is a response or, for a blocking query, a subscription that responds later. Nothing suspends
+/// between opening the snapshot and subscribing, so no change is missed.
 ///
 /// An endpoint describes its read as a small value type, a Query:
 ///
 ///   struct GetThing {
 ///     static constexpr ReadStyle style{.effective_consistency = true};
 ///     Evaluation operator()(const ReadRows& rows, ListOutput& output) const;   // or PermittedRows
-///     Interest interest() const;                            // what a waiter waits for
+///     Interest interest() const;                            // what wakes a blocking query
 ///   };
 ///   ... return serve_read(context, std::move(requester), std::move(request), GetThing{...});
 ///
-/// The rows are those that the requester may see. What is refused as a whole asks them besides
-/// (PermittedRows::check()) and returns the error.
+/// The rows are already filtered by ACLs. To deny a request outright, a Query calls
+/// PermittedRows::check() and returns the error.
 ///
-/// It depends on its members and the rows only. It may be called with rows that end too early
-/// (daemon/access/metered_rows.h): what it makes of them is dropped, and it is called again on the
-/// thread of LargeReads.
+/// A Query must depend only on its members and the rows. Its scans may be cut short
+/// (daemon/access/metered_rows.h); the result is then discarded, and the Query runs again on the
+/// LargeReads thread.
 ///
-/// Further members that a Query may have:
+/// Optional members of a Query:
 ///
-///   static constexpr bool is_kept = true;     The answer is kept while nothing changes it
-///                                             (daemon/access/response_cache.h). For what is about
-///                                             nodes, services and checks. It may not ask whose
-///                                             rows they are, only which of them there are.
-///   bool may_be_kept() const;                 False: not this answer.
-///   std::vector<Topic> unwatched() const;     What changes a kept answer, but wakes nobody.
-///   api::Filter<T> expression;                It understands ?filter=, and drops from its answer
-///                                             what that does not accept.
+///   static constexpr bool is_cacheable = true;
+///       Caches the response until its data changes (daemon/access/response_cache.h). Only for
+///       queries on nodes, services and checks that depend on the visible rows, not on the token.
+///   bool allows_caching() const;
+///       Returns false to bypass the cache for this request.
+///   std::vector<Topic> unwatched() const;
+///       Topics that invalidate the cached response but do not wake blocking queries.
+///   api::Filter<T> expression;
+///       Receives ?filter=. The Query omits the results that do not match.
 ///
-/// Index, topics and whether something was found are those of the answer without a filter, so that
-/// a blocking query wakes as often as its unfiltered twin; but /v1/catalog/services, whose
-/// expression may ask about nodes that its answer does not show, moves with nodes as well.
+/// The index, the topics and `found` ignore the filter, so a blocking query wakes equally often
+/// with or without one. The exception is /v1/catalog/services: its filter can refer to nodes that
+/// the response does not show, so it also wakes on node changes.
 
 #include <concepts>
 #include <cstdint>
@@ -57,14 +57,15 @@
 
 namespace conclave::daemon {
 
-/// Fencing token of the last acquisition; JSON stays exactly Consul's.
+/// The fencing token of the last acquisition. It is a header so that the JSON stays exactly
+/// Consul's.
 inline constexpr const char* fence_header = "X-Conclave-Fence";
-/// "true": the holder of the token that was sent may not see all of it.
+/// "true" if the request had a token and ACLs filtered out some results.
 inline constexpr const char* filtered_header = "X-Consul-Results-Filtered-By-ACLs";
 
 /// Which headers the reads of an endpoint carry besides the index headers.
 struct ReadStyle {
-  bool effective_consistency = false;  ///< Catalog, health and queries; they know ?cached too.
+  bool effective_consistency = false;  ///< Catalog, health and queries; enables ?cached too.
   bool query_backend = false;          ///< /v1/health/service.
 };
 
@@ -75,31 +76,32 @@ concept ReadQuery = requires(const T& query, const PermittedRows& rows, ListOutp
   { T::style } -> std::convertible_to<ReadStyle>;
 };
 
-/// await_barrier(), or await_cached_barrier() as the request's Cache-Control says.
+/// Calls await_barrier(), or for `?cached` await_cached_barrier() with the request's Cache-Control.
 Task<Result<ReadBarrier>> await_barrier_of(ServerContext* context, const Requester* requester,
                                            const api::Request* request, api::ReadOptions options);
 
-/// The response to what was found, with the headers of a read. Without `body` it is that of
-/// `found`, which is not copied.
+/// Builds the response for an evaluation, with the index headers. The overload without `body`
+/// shares the body of `found` instead of copying it.
 api::Response make_response(const Evaluation& found, std::string body, const ReadBarrier& barrier,
                             ReadStyle style);
 api::Response make_response(const Evaluation& found, const ReadBarrier& barrier, ReadStyle style);
 void add_read_headers(api::Response& response, std::uint64_t index, const ReadBarrier& barrier,
                       ReadStyle style);
-/// The members that Consul adds to some bodies: what is known of the read itself (its QueryMeta).
+/// Adds the fields of Consul's QueryMeta, which some response bodies include.
 void add_query_meta(api::JsonObject& object, const Evaluation& found, const ReadBarrier& barrier);
 
-/// What tells queries apart: path and parameters, without those that only say how to wait.
+/// Identifies a query by its path and parameters, ignoring those for blocking and consistency.
 std::string query_identity(const api::Request& request);
 
-/// Answers later. `seen` = nullptr: it was too large to be evaluated here.
+/// Parks the request until the result changes. `seen` = nullptr: the query is too large for this
+/// loop.
 api::Response park(ServerContext& context, const ReadBarrier& barrier, ReadStyle style,
-                   Question question, const Evaluation* seen);
+                   SubscriptionQuery subscription, const Evaluation* seen);
 
 template <class T>
-concept CacheableQuery = ReadQuery<T> && requires { requires T::is_kept; };
+concept CacheableQuery = ReadQuery<T> && requires { requires T::is_cacheable; };
 
-/// Reads ?filter= into the queries that understand it.
+/// Parses ?filter= into a query that supports it.
 template <class Query>
 Result<void> take_filter(const api::Request& request, Query& query) {
   if constexpr (requires { query.expression; }) {
@@ -109,12 +111,12 @@ Result<void> take_filter(const api::Request& request, Query& query) {
   return {};
 }
 
-/// Whether that answers a request that knows the index `known`, 0 = nothing.
+/// Whether `found` completes a request with the blocking index `known`; 0 = non-blocking.
 inline bool is_answer(const Evaluation& found, std::uint64_t known) {
   return known == 0 || found.is_newer_than(known);
 }
 
-/// Evaluates now and answers or parks. Does not suspend.
+/// Evaluates the query, then responds or parks the request. Does not suspend.
 template <ReadQuery Query>
 api::Response answer_read(ServerContext& context, const Requester& requester,
                           const api::Request& request, const ReadBarrier& barrier, Query query) {
@@ -132,33 +134,33 @@ api::Response answer_read(ServerContext& context, const Requester& requester,
               found ? &*found : nullptr);
 }
 
-/// The same for a query that is kept: evaluates only if the answer is not at hand.
+/// The overload for cacheable queries, which evaluates only on a cache miss.
 template <CacheableQuery Query>
 api::Response answer_read(ServerContext& context, const Requester& requester,
                           const api::Request& request, const ReadBarrier& barrier, Query query) {
   std::string identity = query_identity(request);
-  bool may_be_kept = true;
-  if constexpr (requires { query.may_be_kept(); }) may_be_kept = query.may_be_kept();
-  CacheLookup question =
-      may_be_kept ? look_up_response(context, requester, identity) : CacheLookup();
-  if (question.answer && is_answer(*question.answer, barrier.options.index)) {
-    return make_response(*question.answer, barrier, Query::style);
+  bool allows_caching = true;
+  if constexpr (requires { query.allows_caching(); }) allows_caching = query.allows_caching();
+  CacheLookup lookup =
+      allows_caching ? look_up_response(context, requester, identity) : CacheLookup();
+  if (lookup.result && is_answer(*lookup.result, barrier.options.index)) {
+    return make_response(*lookup.result, barrier, Query::style);
   }
   if (auto taken = take_filter(request, query); !taken) return api::error_response(taken.error());
   std::vector<Topic> unwatched;
   if constexpr (requires { query.unwatched(); }) unwatched = query.unwatched();
-  if (question.answer == nullptr) {
+  if (lookup.result == nullptr) {
     ListOutput output;
     std::optional<Evaluation> found = evaluate_now(context, requester, query, output);
     if (found && found->error) return api::error_response(*found->error);
     if (found) {
       found->body.text = std::make_shared<const std::string>(std::move(output.text()));
-      question.answer = std::make_shared<const Evaluation>(std::move(*found));
+      lookup.result = std::make_shared<const Evaluation>(std::move(*found));
       Interest interest = query.interest();
       interest.topics.insert(interest.topics.end(), unwatched.begin(), unwatched.end());
-      cache_response(context, question, std::move(interest), question.answer);
-      if (is_answer(*question.answer, barrier.options.index)) {
-        return make_response(*question.answer, barrier, Query::style);
+      cache_response(context, lookup, std::move(interest), lookup.result);
+      if (is_answer(*lookup.result, barrier.options.index)) {
+        return make_response(*lookup.result, barrier, Query::style);
       }
     }
   }
@@ -166,15 +168,16 @@ api::Response answer_read(ServerContext& context, const Requester& requester,
               {.identity = std::move(identity),
                .interest = query.interest(),
                .query = PermittedQuery(context, requester, query),
-               .cache_key = unwatched.empty() ? std::move(question.key) : ResponseKey()},
-              question.answer.get());
+               .cache_key = unwatched.empty() ? std::move(lookup.key) : ResponseKey()},
+              lookup.result.get());
 }
 
 template <ReadQuery Query>
 Task<api::Response> serve_read(ServerContext* context, Requester requester, api::Request request,
                                Query query);
 
-/// Queries that can be asked of the past: what is kept looks at nodes, services and checks alone.
+/// Queries that support `?at=`. Cacheable queries do, since they read only nodes, services and
+/// checks.
 template <class T>
 concept HasHistory =
     (CacheableQuery<T> || requires { requires T::has_history; }) && !requires { &T::at; };
@@ -188,7 +191,8 @@ Task<api::Response> serve_historical(ServerContext* context, Requester requester
   if (!at.has_value()) co_return api::error_response(at.error());
   if (request.has_parameter("index")) {
     co_return api::error_response(
-        {ErrorCode::bad_request, "?at and ?index exclude each other: the past does not change"});
+        {ErrorCode::bad_request,
+         "?at and ?index are mutually exclusive: a historical read cannot block"});
   }
   if (auto taken = take_filter(request, query); !taken)
     co_return api::error_response(taken.error());
@@ -196,7 +200,7 @@ Task<api::Response> serve_historical(ServerContext* context, Requester requester
                                 historical_query(std::move(query), *at));
 }
 
-/// The whole of a read endpoint, once its own parameters are in `query`.
+/// Serves a read request. The handler has already parsed its own parameters into `query`.
 template <ReadQuery Query>
 Task<api::Response> serve_read(ServerContext* context, Requester requester, api::Request request,
                                Query query) {
@@ -209,7 +213,7 @@ Task<api::Response> serve_read(ServerContext* context, Requester requester, api:
   auto options = read_options(request, *context->settings);
   if (!options.has_value()) co_return api::error_response(options.error());
   ReadBarrier barrier{.options = std::move(*options), .permit = {}};
-  // Only these are among what Consul's agents keep; the others ignore the parameter.
+  // Consul's agents cache only these endpoints; the others ignore ?cached.
   barrier.options.cached = barrier.options.cached && Query::style.effective_consistency;
   if (barrier.options.cached || !try_barrier(*context, requester, barrier)) {
     auto waited =
@@ -220,7 +224,7 @@ Task<api::Response> serve_read(ServerContext* context, Requester requester, api:
   co_return answer_read(*context, requester, request, barrier, std::move(query));
 }
 
-/// A response that needs no waiting, as the task that a handler returns.
+/// Wraps a ready response in the task that a handler returns.
 Task<api::Response> answered(api::Response response);
 Task<api::Response> refused(ErrorCode code, std::string message);
 

@@ -65,7 +65,7 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/history/diff/", history::differences, parts},
     {put, "/v1/history/undo/", history::undo, parts},
 
-    {get, "/v1/stream", stream::follow, parts},
+    {get, "/v1/stream", stream::watch, parts},
 
     {get, "/v1/catalog/datacenters", catalog::datacenters, none, any},
     {get, "/v1/catalog/nodes", catalog::nodes, parts},
@@ -171,7 +171,7 @@ constexpr Endpoint server_endpoints[] = {
     {put, "/v1/acl/token", acl::create_token, parts},
     {get, "/v1/acl/token/self", acl::get_own_token, parts},
     {get, "/v1/acl/token/", acl::get_token, parts},
-    {get, "/v1/acl/token/*/rights", acl::rights, parts},
+    {get, "/v1/acl/token/*/rights", acl::permissions, parts},
     {put, "/v1/acl/token/", acl::update_token, parts},
     {del, "/v1/acl/token/", acl::delete_token, parts},
     {get, "/v1/acl/templated-policies", acl::list_templates, parts},
@@ -212,7 +212,7 @@ constexpr std::pair<std::string_view, api::NameOf> named_paths[] = {
     {"/v1/once/", api::NameOf::job},
     {"/v1/queue/", api::NameOf::queue}};
 
-/// What LMDB's map can hold; the space on the disk is looked at besides.
+/// The size of LMDB's map. Free disk space is checked separately.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
 
 struct EndpointPermission {

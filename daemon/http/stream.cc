@@ -1,4 +1,4 @@
-// /v1/stream: everything that changes, in order. daemon/stream has its rules.
+// /v1/stream: an ordered stream of all changes. The logic is in daemon/stream.
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -32,7 +32,7 @@ constexpr Nanos every_min = std::chrono::milliseconds(100);
 constexpr Nanos every_max = std::chrono::minutes(1);
 
 struct StreamFormRow {
-  std::string_view name;  ///< Of ?format=.
+  std::string_view name;  ///< The value of ?format=.
   StreamForm form;
   std::string_view type;
 };
@@ -42,21 +42,22 @@ constexpr StreamFormRow forms[] = {
     {"text", StreamForm::text, "text/plain; charset=utf-8"},
 };
 
-/// The client waits as long as there is nothing for him.
-class FollowedChanges final : public api::LiveStream {
+/// The response body of a stream. next() waits until the watcher has something to send.
+class ChangeStreamBody final : public api::LiveStream {
  public:
-  /// `hides_cut_off`: the client is an agent, which continues at another server if the stream just
-  /// ends.
-  FollowedChanges(Loop& loop, std::unique_ptr<Watcher> watcher, StreamForm form, bool hides_cut_off)
+  /// `hides_cut_off`: end the stream without an error if this server is cut off. For agents, which
+  /// then resume at another server.
+  ChangeStreamBody(Loop& loop, std::unique_ptr<Watcher> watcher, StreamForm form,
+                   bool hides_cut_off)
       : watcher_(std::move(watcher)),
         alarm_(loop.executor()),
         form_(form),
         hides_cut_off_(hides_cut_off) {
-    watcher_->on_news([this] { alarm_.ring(); });
+    watcher_->on_update([this] { alarm_.ring(); });
   }
 
   Task<Result<std::string>> next() override {
-    // Whoever has much to catch up with takes turns with everybody else.
+    // A watcher with a backlog yields between batches, so that it does not starve other clients.
     if (std::exchange(has_more_, false)) {
       const Executor here = co_await boost::asio::this_coro::executor;
       co_await boost::asio::post(here, boost::asio::use_awaitable_t<Executor>{});
@@ -65,9 +66,9 @@ class FollowedChanges final : public api::LiveStream {
       EventBatch batch = watcher_->next();
       if (hides_cut_off_ && batch.error && batch.error->reason == Reason::cut_off) break;
       std::string text = event_text(std::move(batch), form_);
-      has_more_ = watcher_->patience() == Nanos{};
+      has_more_ = watcher_->poll_delay() == Nanos{};
       if (!text.empty() || watcher_->is_over()) co_return text;
-      co_await alarm_.wait(watcher_->patience(), as_result);
+      co_await alarm_.wait(watcher_->poll_delay(), as_result);
     }
     co_return std::string();
   }
@@ -81,7 +82,7 @@ class FollowedChanges final : public api::LiveStream {
   Alarm alarm_;
   const StreamForm form_;
   const bool hides_cut_off_;
-  bool has_more_ = false;  ///< When it last told something, there was more.
+  bool has_more_ = false;  ///< More events were pending after the last batch.
   bool is_gone_ = false;
 };
 
@@ -89,17 +90,17 @@ std::unexpected<Error> invalid(std::string_view parameter, const std::string& wh
   return refuse("Invalid value for ?" + std::string(parameter) + ": " + why);
 }
 
-/// Browsers and other clients of Server-Sent Events say it in their headers.
+/// Uses ?format=, or else the Accept header, which Server-Sent Events clients set.
 Result<const StreamFormRow*> form_of(const api::Request& request) {
   const bool wants_events = request.header("accept").contains("text/event-stream");
   const auto name = request.parameter("format").value_or(wants_events ? "sse" : "json");
   const auto* const found = std::ranges::find(forms, name, &StreamFormRow::name);
   if (found != std::end(forms)) return found;
-  return invalid("format", in_quotes(name) + " is none of json, sse, text");
+  return invalid("format", in_quotes(name) + " is not one of json, sse, text");
 }
 
-/// Who comes back says where he was in the header; the address still has where he began. An agent
-/// adds the header to the address.
+/// A reconnecting client sends its position in Last-Event-ID, which overrides the original ?after
+/// in its URL. An agent forwards the header as another ?after, so the last one wins.
 Result<std::optional<StreamPosition>> resume_position_of(const api::Request& request) {
   std::string_view text = request.header("last-event-id");
   for (const auto& [name, value] : request.query) {
@@ -133,7 +134,7 @@ Result<WatchOptions> parse_options(const api::Request& request, StreamForm form)
   CONCLAVE_TRY_ASSIGN(options.every, period_of(request));
   const bool has_old = request.has_parameter("old");
   if (request.has_parameter("keys")) {
-    if (has_old) return refuse("?keys and ?old exclude each other");
+    if (has_old) return refuse("?keys and ?old are mutually exclusive");
     options.detail = Detail::name;
   } else if (has_old) {
     options.detail = Detail::both;
@@ -155,8 +156,8 @@ Result<WatchOptions> parse_options(const api::Request& request, StreamForm form)
 
 }  // namespace
 
-Task<api::Response> stream::follow(ServerContext* context, Requester requester,
-                                   api::Request request, std::string) {
+Task<api::Response> stream::watch(ServerContext* context, Requester requester, api::Request request,
+                                  std::string) {
   const auto form = form_of(request);
   if (!form) co_return api::error_response(form.error());
   const bool has_ids = (*form)->form == StreamForm::text && request.has_parameter("ids");
@@ -183,8 +184,8 @@ Task<api::Response> stream::follow(ServerContext* context, Requester requester,
                         "events lack details at this cluster's feature level: run `conclave "
                         "operator feature-level -raise`");
   }
-  response.body = std::make_unique<FollowedChanges>(context->loop, std::move(*watcher), encoding,
-                                                    hides_cut_off);
+  response.body = std::make_unique<ChangeStreamBody>(context->loop, std::move(*watcher), encoding,
+                                                     hides_cut_off);
   co_return response;
 }
 

@@ -1,4 +1,4 @@
-// /v1/history/undo: takes the keys below a prefix back to what they were.
+// /v1/history/undo: reverts the keys under a prefix to an earlier revision.
 
 #include <algorithm>
 #include <optional>
@@ -19,13 +19,13 @@
 namespace conclave::daemon {
 namespace {
 
-/// So many keys are written back by one transaction, whose rows are limited (command_rows_max).
+/// Maximum keys per transaction, which must stay within command_rows_max.
 constexpr std::size_t undone_keys_max = 400;
-/// Of its keys and values; the rest of a command has room beside them.
+/// Maximum bytes of keys and values per transaction, leaving room for the rest of the command.
 constexpr std::size_t batch_bytes_max = command_bytes_max - 64 * undone_keys_max;
 constexpr std::size_t length_bytes = 4;
 
-/// What takes a key back, and fails if it has changed meanwhile.
+/// Adds operations that revert a key, and that fail if it has changed in the meantime.
 void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
   const std::uint64_t index = one.from ? one.from->modify_index : 0;
   if (!one.to) return ops.push_back({.verb = KvVerb::remove_cas, .key = one.key, .index = index});
@@ -34,19 +34,19 @@ void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
                  .value = one.to->value,
                  .flags = one.to->flags,
                  .index = index});
-  // Otherwise a sign of life would last for ever.
+  // Restore the TTL too, or a heartbeat key would never expire.
   if (one.to->ttl_ms == 0) return;
   ops.push_back({.verb = KvVerb::touch, .key = one.key, .index = one.to->ttl_ms});
 }
 
-/// Finds the transactions that take a prefix back, each as its length and its record, and in
-/// Evaluation::fence how many keys of sessions it leaves. All are found before the first is made,
-/// because they may push what they need out of the history. Keys that the token may not read are
-/// left alone; the right to write the others is checked when a transaction is committed.
+/// Plans the transactions that revert a prefix, and outputs them as length-prefixed records.
+/// Evaluation::fence returns the number of skipped keys that belong to sessions. The plan is
+/// complete before the first commit, because commits may evict the history that it needs. Keys that
+/// the token may not read are skipped; write permission is checked at each commit.
 struct PlanUndo {
   std::string prefix;
   PointInTime to;
-  std::uint64_t seen = 0;  ///< The revision that the client knows; 0 = any.
+  std::uint64_t seen = 0;  ///< The last revision that the client saw; 0 = do not check.
   bool may_split = false;
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
@@ -55,10 +55,10 @@ struct PlanUndo {
     return {.form = Form::binary, .fence = *left};
   }
 
-  Result<void> check_unchanged(const PermittedRows& rows, const History& kept) const {
-    CONCLAVE_TRY(kept.check(seen));
+  Result<void> check_unchanged(const PermittedRows& rows, const History& history) const {
+    CONCLAVE_TRY(history.check(seen));
     std::optional<std::string> changed;
-    const bool has_values = compare_revisions(rows, kept, seen, kept.meta().revision,
+    const bool has_values = compare_revisions(rows, history, seen, history.meta().revision,
                                               [&](const api::KeyDifference& one) {
                                                 changed = one.key;
                                                 return false;
@@ -66,15 +66,15 @@ struct PlanUndo {
     if (changed) {
       return fail(ErrorCode::conflict, "the key " + in_quotes(*changed) +
                                            " has changed since revision " + std::to_string(seen) +
-                                           ": look again");
+                                           ": review the changes and retry");
     }
-    return has_values ? Result<void>() : refuse(values_not_kept);
+    return has_values ? Result<void>() : refuse(values_not_retained);
   }
 
-  Result<std::uint64_t> plan(const PermittedRows& rows, const History& kept,
+  Result<std::uint64_t> plan(const PermittedRows& rows, const History& history,
                              ListOutput& output) const {
-    CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(kept));
-    if (seen != 0) CONCLAVE_TRY(check_unchanged(rows, kept));
+    CONCLAVE_TRY_ASSIGN(const std::uint64_t then, to.find(history));
+    if (seen != 0) CONCLAVE_TRY(check_unchanged(rows, history));
     Txn txn;
     std::size_t bytes = 0;
     std::uint64_t left = 0;
@@ -100,8 +100,8 @@ struct PlanUndo {
       bytes += more;
       return fits && !output.is_full();
     };
-    if (!compare_revisions(rows, kept, kept.meta().revision, then, add))
-      return refuse(values_not_kept);
+    if (!compare_revisions(rows, history, history.meta().revision, then, add))
+      return refuse(values_not_retained);
     CONCLAVE_TRY(fits);
     if (!txn.ops.empty()) end_batch();
     return left;
@@ -115,11 +115,11 @@ struct PlanUndo {
     if (bytes <= batch_bytes_max) return {};
     return fail(ErrorCode::too_large,
                 "values of more than " + std::to_string(batch_bytes_max) +
-                    " bytes cannot be taken back in one transaction: add ?batches");
+                    " bytes cannot be reverted in one transaction: add ?batches");
   }
 };
 
-/// The transactions of a plan, one after another.
+/// Iterates over the transactions of a plan.
 class Batches {
  public:
   explicit Batches(ListBody body) : body_(std::move(body)) {}
@@ -143,7 +143,7 @@ class Batches {
   std::uint64_t at_ = 0;
 };
 
-/// Returns how many keys it has changed.
+/// Commits the next transaction, and returns the number of keys changed.
 Task<Result<std::uint64_t>> commit_batch(ServerContext* context, const Requester* requester,
                                          const api::Request* request, Batches* batches) {
   auto txn = batches->next();
@@ -152,7 +152,7 @@ Task<Result<std::uint64_t>> commit_batch(ServerContext* context, const Requester
       std::ranges::count_if(txn->ops, [](const KvOp& op) { return op.verb != KvVerb::touch; });
   auto command = make_command(*request, std::move(*txn));
   if (!command) co_return std::unexpected(command.error());
-  // A repeated request plans what is left, so its batches are others than the first time.
+  // A retried request plans only the remaining keys, so its batches differ and need new IDs.
   if (request->has_parameter("batches")) command->request_id = random_uuid();
   const auto outcome = co_await commit_any_size(context, requester, std::move(*command));
   if (!outcome) co_return std::unexpected(outcome.error());
@@ -169,7 +169,7 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   if (!*to) co_return api::text_response(400, "Missing ?to: the point in time to go back to");
   const auto seen = parse_uint(request.parameter("seen").value_or("0"));
   if (!seen) co_return api::text_response(400, seen.error().message);
-  // Of each key that changes it is asked later.
+  // The permission on each changed key is checked later, at commit.
   const auto allowed =
       check_permission(*context, requester, api::Resource::key, api::Level::write, prefix);
   if (!allowed) co_return api::error_response(allowed.error());
@@ -183,15 +183,15 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   for (Batches batches(plan->body); batches.has_more();) {
     auto keys = co_await commit_batch(context, &requester, &request, &batches);
     if (!keys && undone > 0) {
-      keys.error().message += "; " + std::to_string(undone) + " keys were taken back before";
+      keys.error().message += "; " + std::to_string(undone) + " keys were already reverted";
     }
     if (!keys) co_return api::error_response(keys.error());
     undone += *keys;
   }
   api::Response response = api::json_response(std::to_string(undone));
   if (plan->fence != 0) {
-    response.set_header("X-Conclave-Warning",
-                        "keys of sessions were left as they are: " + std::to_string(plan->fence));
+    response.set_header("X-Conclave-Warning", "keys that belong to sessions were skipped: " +
+                                                  std::to_string(plan->fence));
   }
   co_return response;
 }

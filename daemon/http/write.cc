@@ -38,8 +38,8 @@ Result<void> take_fence(const api::Request& request, Command& command) {
   command.lock = api::clean_name(lock.value_or(""));
   if (!fence || command.lock.empty()) {
     return refuse(
-        "?lock and ?fence belong together: the name of a lock, and the number that was "
-        "the answer when it was taken");
+        "?lock and ?fence must be used together: the name of a lock, and the fencing token "
+        "returned when it was acquired");
   }
   command.fence = *fence;
   return {};

@@ -1,8 +1,8 @@
 #pragma once
 
-/// What the write endpoints share. Any write may have a request id, and may name a lock with a
-/// queue and a fencing token (`?lock=` and `?fence=`): then it is carried out only while that claim
-/// holds the lock. A write of a key may give it a time of its own (`?ttl=`).
+/// What the write endpoints share. Any write may have a request id, and may name a fair lock
+/// and a fencing token (`?lock=` and `?fence=`): then it is applied only while that token holds the
+/// lock. A write of a key may give it a TTL (`?ttl=`).
 
 #include <string>
 #include <string_view>

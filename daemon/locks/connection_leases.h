@@ -17,7 +17,7 @@ std::unique_ptr<api::LeaseCalls> lease_calls(AccessContext& context);
 
 /// Returns its ID. Below release_0_3_level the lease is a session of this server's node.
 Task<Result<std::string>> open_connection_lease(AccessContext* context);
-/// False: the lease has ended, or `id` is that of a session.
+/// Returns false if the lease has expired, or if `id` is a session's.
 Task<Result<bool>> renew_lease_for_agent(AccessContext* context, std::string id);
 
 }  // namespace conclave::daemon

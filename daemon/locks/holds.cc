@@ -18,7 +18,7 @@ namespace {
 using api::HoldState;
 using api::LockHold;
 
-/// What the client of a claim that is still waiting is told when it gives up.
+/// The error message for a waiter that gives up: it describes what the waiter was blocked by.
 std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
   const auto lock_request = find_lock_request(rows, hold.fence);
   return lock_request
@@ -26,7 +26,7 @@ std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
              : refusal_text(rows, {hold.lock}, 1, 0);
 }
 
-/// In the server's name: the client's token may be gone.
+/// Commits on the server's own behalf, because the client's token may have been deleted.
 Task<Result<std::string>> release_hold(AccessContext* context, LockHold hold) {
   std::string refusal = what_it_waited_for(whole_state(*context).rows(), hold);
   ReleaseLock release{.lock = hold.lock, .fence = hold.fence, .hold = hold.number};
@@ -51,7 +51,7 @@ class LocalLockCalls final : public api::LockCalls {
                   .has_owner = !take.owner.empty()};
     if (waits_) take.waits_by = lease;
     if (!hold.is_lasting) take.session = lease;
-    // An undelivered grant that ends no later than the lease is not worth another write.
+    // An undelivered grant that expires no later than the lease is not worth another write.
     const bool could_linger =
         hold.has_owner || !take.session.empty() ||
         std::chrono::milliseconds(take.ttl_ms) > 2 * api::connection_lease_ttl;
@@ -60,12 +60,12 @@ class LocalLockCalls final : public api::LockCalls {
     command.body = take;
     command.request_id = std::move(id);
     const Requester requester = requester_;
-    requester_.audit = nullptr;  // It ends with the request.
+    requester_.audit = nullptr;  // The audit entry lives only as long as the request.
     const auto outcome = co_await commit(&context_, &requester, std::move(command));
     if (!outcome) {
       if (outcome.error().message != invalid_session_text(lease))
         co_return std::unexpected(outcome.error());
-      co_return fail(ErrorCode::not_found, "the lease of this connection has ended");
+      co_return fail(ErrorCode::not_found, "the lease of this connection has expired");
     }
     if (outcome->fence == 0) {
       co_return fail(ErrorCode::conflict,
@@ -89,7 +89,7 @@ class LocalLockCalls final : public api::LockCalls {
     if (!found || (!found->error && found->index == index)) {
       const auto next = std::make_shared<AwaitedEvaluation>(context_.loop);
       subscribe(context_, *next,
-                {.identity = "stake " + std::to_string(query.hold.number),
+                {.identity = "hold " + std::to_string(query.hold.number),
                  .interest = query.interest(),
                  .query = PermittedQuery(context_, requester_, query)},
                 {.index = index}, !found);

@@ -18,13 +18,13 @@
 
 namespace conclave::daemon {
 
-/// Commits a TakeLock that does not wait, and returns the fence. ErrorCode::conflict says who holds
-/// the lock.
+/// Commits a TakeLock that does not wait, and returns the fence. ErrorCode::conflict names the
+/// current holder.
 Task<Result<std::uint64_t>> try_lock(AccessContext* context, const Requester* requester,
                                      Command command);
 
-/// For one request. `command` is a TakeLock that names neither a carrier nor `waits_by` yet. Only
-/// the first take() is written to the audit log.
+/// The lock calls for one request. `command` is a TakeLock whose connection lease and `waits_by`
+/// are not set yet. Only the first take() is written to the audit log.
 std::shared_ptr<api::LockCalls> lock_calls(AccessContext& context, Requester requester,
                                            Command command, bool waits);
 
@@ -36,14 +36,14 @@ struct WatchHold {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const;
 };
 
-/// api::LockCalls::confirm().
+/// Implements api::LockCalls::confirm().
 Task<Result<bool>> confirm_hold(AccessContext* context, Requester requester, api::LockHold hold);
-/// api::LockCalls::release(). An agent may release a hold that depends on its own lease, whose ID
-/// no other node knows. For any other hold it needs its client's permission.
+/// Implements api::LockCalls::release(). An agent may release a hold that depends on its own lease,
+/// whose ID no other node knows. For any other hold it needs its client's permission.
 Task<Result<std::string>> release_hold_for_agent(AccessContext* context, const Requester* requester,
                                                  api::LockHold hold);
 
-/// True if the holder has the lock by a session or a connection only, so there is no TTL to renew.
+/// True if the lock is held only through a session or a connection, so there is no TTL to renew.
 bool has_no_ttl(const AccessContext& context, const std::string& lock, std::uint64_t fence);
 
 }  // namespace conclave::daemon

@@ -23,7 +23,7 @@ namespace {
 
 constexpr Nanos take_retry_after = std::chrono::milliseconds(500);
 
-/// What the line waits for: any change of the queue.
+/// A query whose index moves with every change of the task queue.
 struct QueueChanges {
   std::string queue;
   Evaluation operator()(const PermittedRows& rows, ListOutput&) const {
@@ -35,14 +35,14 @@ struct QueueChanges {
   }
 };
 
-/// It may be different in a moment.
+/// Whether a retry may succeed.
 bool is_transient(const Error& error) {
   return error.code == ErrorCode::no_leader || error.code == ErrorCode::unknown_outcome;
 }
 
 }  // namespace
 
-/// A client in the line.
+/// A worker in a wait queue.
 struct TaskWaiter {
   TaskWaiter(Loop& loop, Requester who, Command what)
       : requester(std::move(who)), command(std::move(what)), timer(loop.executor()) {}
@@ -50,9 +50,9 @@ struct TaskWaiter {
   const Requester requester;
   const Command command;
   Timer timer;
-  std::function<void(Result<TakenTask>)> complete;  ///< Empty: he has his answer, or is gone.
-  bool tries = false;                               ///< A TakeTask for him has no outcome yet.
-  bool is_over = false;                             ///< His time to wait is.
+  std::function<void(Result<TakenTask>)> complete;  ///< Empty once completed or cancelled.
+  bool is_trying = false;                           ///< A TakeTask is in flight.
+  bool has_timed_out = false;                       ///< The wait has timed out.
 
   void answer(Result<TakenTask> result) {
     timer.cancel();
@@ -60,7 +60,7 @@ struct TaskWaiter {
   }
 };
 
-/// Lives as long as somebody stands in it.
+/// The workers that wait for one task queue. Lives as long as it has any.
 class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
  public:
   WaitQueue(AccessContext& context, std::string queue)
@@ -70,48 +70,48 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     waiters_.push_back(waiter);
     waiter->timer.expires_after(wait);
     waiter->timer.async_wait(
-        [line = weak_from_this(), waiter](const boost::system::error_code& error) {
-          const auto alive = line.lock();
+        [wait_queue = weak_from_this(), waiter](const boost::system::error_code& error) {
+          const auto alive = wait_queue.lock();
           if (!error && alive != nullptr)
-            alive->context_.loop.spawn("end of waiting", end_wait(alive, waiter));
+            alive->context_.loop.spawn("task wait timeout", end_wait(alive, waiter));
         });
-    if (bell_ == nullptr) listen();
-    look();
+    if (subscriber_ == nullptr) listen();
+    schedule_serve();
   }
   void leave(const std::shared_ptr<TaskWaiter>& waiter) { waiters_.remove(waiter); }
 
  private:
-  /// Rings at the next change of the queue.
-  class Bell final : public Subscriber {
+  /// Fires on the next change of the task queue.
+  class QueueSubscriber final : public Subscriber {
    public:
-    explicit Bell(WaitQueue& line) : line_(line) {}
+    explicit QueueSubscriber(WaitQueue& wait_queue) : wait_queue_(wait_queue) {}
 
    private:
     void receive(std::shared_ptr<const Evaluation>) override {
-      WaitQueue& line = line_;
-      line.listen();  // This is gone now.
-      line.look();
+      WaitQueue& wait_queue = wait_queue_;
+      wait_queue.listen();  // Destroys this subscriber.
+      wait_queue.schedule_serve();
     }
-    WaitQueue& line_;
+    WaitQueue& wait_queue_;
   };
 
   void listen() {
-    bell_ = std::make_unique<Bell>(*this);
+    subscriber_ = std::make_unique<QueueSubscriber>(*this);
     const std::uint64_t index = QueueChanges::index_now(whole_state(context_).rows(), queue_);
-    // In nobody's name: what it finds is shown to nobody.
-    subscribe(context_, *bell_,
+    // No requester is needed, because no client sees the result.
+    subscribe(context_, *subscriber_,
               {.identity = "changes of queue " + queue_,
                .interest = {.topics = {{TopicKind::queue, queue_}}, .key_prefixes = {}},
                .query = PermittedQuery(context_, Requester{}, QueueChanges{queue_})},
               {.index = index}, false);
-    bell_->await_next();
+    subscriber_->await_next();
   }
 
-  /// Once for all that happens in this turn of the loop.
-  void look() {
-    if (std::exchange(is_looking_, true)) return;
-    context_.loop.at_end_of_iteration([line = weak_from_this()] {
-      if (const auto alive = line.lock()) alive->serve();
+  /// Schedules one serve() for the end of this loop iteration.
+  void schedule_serve() {
+    if (std::exchange(is_scheduled_, true)) return;
+    context_.loop.at_end_of_iteration([wait_queue = weak_from_this()] {
+      if (const auto alive = wait_queue.lock()) alive->serve();
     });
   }
 
@@ -120,59 +120,61 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     return row ? row->ready : 0;
   }
 
-  /// Those who are trying follow when they have their outcome.
-  void send_all_away() {
+  /// Fails all idle waiters. Those with a TakeTask in flight fail after it completes.
+  void fail_idle_waiters() {
     for (const auto& waiter : std::list(waiters_)) {
-      if (waiter->tries) continue;
+      if (waiter->is_trying) continue;
       leave(waiter);
       waiter->answer(std::unexpected(cut_off_error()));
     }
   }
 
-  /// Lets as many try as there are tasks.
+  /// Starts one TakeTask for each ready task.
   void serve() {
-    is_looking_ = false;
-    if (is_cut_off(context_.replica)) return send_all_away();
+    is_scheduled_ = false;
+    if (is_cut_off(context_.replica)) return fail_idle_waiters();
     std::vector<std::shared_ptr<TaskWaiter>> next;
     const std::uint64_t ready = ready_tasks();
     for (const auto& waiter : waiters_) {
       if (trying_ >= ready) break;
-      if (std::exchange(waiter->tries, true)) continue;
+      if (std::exchange(waiter->is_trying, true)) continue;
       ++trying_;
       next.push_back(waiter);
     }
     for (const auto& waiter : next) {
-      context_.loop.spawn("task for who waits", take(shared_from_this(), waiter));
+      context_.loop.spawn("take task for waiter", take(shared_from_this(), waiter));
     }
   }
 
-  static Task<void> take(std::shared_ptr<WaitQueue> line, std::shared_ptr<TaskWaiter> waiter) {
-    AccessContext& context = line->context_;
+  static Task<void> take(std::shared_ptr<WaitQueue> wait_queue,
+                         std::shared_ptr<TaskWaiter> waiter) {
+    AccessContext& context = wait_queue->context_;
     const auto outcome = co_await commit(&context, &waiter->requester, waiter->command);
     const bool has_failed = !outcome.has_value();
     if (has_failed && is_transient(outcome.error()))
       co_await sleep_for(context.loop, take_retry_after);
-    --line->trying_;
-    waiter->tries = false;
+    --wait_queue->trying_;
+    waiter->is_trying = false;
     const bool is_taken = !has_failed && outcome->done;
-    const bool goes_on = !waiter->is_over && !is_taken &&
-                         (!has_failed || is_transient(outcome.error())) && waiter->complete;
-    if (!goes_on) line->leave(waiter);
-    // If this server is behind, the bell is going to ring.
-    line->look();
-    if (goes_on) co_return;
+    const bool keeps_waiting = !waiter->has_timed_out && !is_taken &&
+                               (!has_failed || is_transient(outcome.error())) && waiter->complete;
+    if (!keeps_waiting) wait_queue->leave(waiter);
+    // If this server is behind, the subscription fires once it catches up.
+    wait_queue->schedule_serve();
+    if (keeps_waiting) co_return;
     if (!waiter->complete) {
-      if (is_taken) co_await give_back(&context, line->queue_, *outcome);
+      if (is_taken) co_await give_back(&context, wait_queue->queue_, *outcome);
     } else if (is_taken) {
       waiter->answer(co_await read_taken_task(&context, *outcome));
     } else if (has_failed) {
       waiter->answer(std::unexpected(outcome.error()));
     } else {
-      waiter->answer(no_task(line->queue_));
+      waiter->answer(no_task(wait_queue->queue_));
     }
   }
 
-  /// Its client has gone meanwhile. If this fails, the lease ends some day.
+  /// Returns a task whose worker has disconnected. If this fails, the task's lease expires
+  /// eventually.
   static Task<void> give_back(AccessContext* context, std::string queue, Outcome taken) {
     co_await commit_as_server(context, {.body = ChangeTask{.verb = TaskVerb::leave,
                                                            .queue = std::move(queue),
@@ -181,31 +183,33 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
                                         .request_id = {}});
   }
 
-  /// Only a server that is current may say that there is no task.
-  static Task<void> end_wait(std::shared_ptr<WaitQueue> line, std::shared_ptr<TaskWaiter> waiter) {
-    const auto barrier = co_await await_barrier(&line->context_, nullptr, api::ReadOptions{});
-    waiter->is_over = true;
-    if (waiter->tries || !waiter->complete) co_return;
-    if (barrier && line->ready_tasks() > line->trying_) {
-      waiter->tries = true;
-      ++line->trying_;
-      co_return co_await take(std::move(line), std::move(waiter));
+  /// Handles a timeout. Passes a read barrier first, since a stale server must not report "no
+  /// task".
+  static Task<void> end_wait(std::shared_ptr<WaitQueue> wait_queue,
+                             std::shared_ptr<TaskWaiter> waiter) {
+    const auto barrier = co_await await_barrier(&wait_queue->context_, nullptr, api::ReadOptions{});
+    waiter->has_timed_out = true;
+    if (waiter->is_trying || !waiter->complete) co_return;
+    if (barrier && wait_queue->ready_tasks() > wait_queue->trying_) {
+      waiter->is_trying = true;
+      ++wait_queue->trying_;
+      co_return co_await take(std::move(wait_queue), std::move(waiter));
     }
-    line->leave(waiter);
-    waiter->answer(barrier ? no_task(line->queue_) : std::unexpected(barrier.error()));
+    wait_queue->leave(waiter);
+    waiter->answer(barrier ? no_task(wait_queue->queue_) : std::unexpected(barrier.error()));
   }
 
   AccessContext& context_;
   const std::string queue_;
-  std::list<std::shared_ptr<TaskWaiter>> waiters_;  ///< In the order in which they came.
+  std::list<std::shared_ptr<TaskWaiter>> waiters_;  ///< In arrival order.
   std::uint64_t trying_ = 0;
-  bool is_looking_ = false;
-  std::unique_ptr<Bell> bell_;
+  bool is_scheduled_ = false;
+  std::unique_ptr<QueueSubscriber> subscriber_;
 };
 
 namespace {
 
-/// Those of one loop.
+/// The wait queues of one loop.
 class WaitQueues {
  public:
   std::shared_ptr<WaitQueue> find_or_create(AccessContext& context, const std::string& name) {
@@ -224,7 +228,7 @@ class WaitQueues {
 TaskWait::TaskWait(AccessContext& context, Requester requester, Command command)
     : queue_(context.service<WaitQueues>()->find_or_create(
           context, body_as<TakeTask>(command.body)->queue)) {
-  // The request's audit entry may end before an attempt does.
+  // The request's audit entry may be destroyed before an attempt finishes.
   note_changes(requester, command.body);
   requester.audit = nullptr;
   waiter_ = std::make_shared<TaskWaiter>(context.loop, std::move(requester), std::move(command));
@@ -233,7 +237,7 @@ TaskWait::TaskWait(AccessContext& context, Requester requester, Command command)
 TaskWait::~TaskWait() {
   waiter_->complete = nullptr;
   waiter_->timer.cancel();
-  if (!waiter_->tries) queue_->leave(waiter_);
+  if (!waiter_->is_trying) queue_->leave(waiter_);
 }
 
 void TaskWait::start(Nanos timeout, std::function<void(Result<TakenTask>)> complete) {
@@ -243,14 +247,15 @@ void TaskWait::start(Nanos timeout, std::function<void(Result<TakenTask>)> compl
 
 Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken) {
   if (current_revision(*context) < taken.revision) {
-    // Another server leads: this one may have to catch up.
+    // This server is a follower and has to catch up.
     const auto barrier = co_await await_barrier(context, nullptr, api::ReadOptions{});
     if (!barrier) co_return std::unexpected(barrier.error());
   }
   const ReadSnapshot snapshot = whole_state(*context);
   const auto task = find_task(snapshot.rows(), taken.fence);
   if (!task || task->state != TaskState::taken || task->taken != taken.revision) {
-    co_return fail(ErrorCode::conflict, "the lease ended before this answer");
+    co_return fail(ErrorCode::conflict,
+                   "the task's lease expired before the task could be delivered");
   }
   co_return TakenTask{.id = taken.fence,
                       .attempt = taken.revision,

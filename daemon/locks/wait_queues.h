@@ -27,16 +27,16 @@ struct TakenTask {
   std::string body;
 };
 
-/// Requires: the outcome of a TakeTask that is done. ErrorCode::conflict if the lease has ended
-/// already.
+/// `taken` must be the outcome of a successful TakeTask. ErrorCode::conflict if the task's lease
+/// has already expired.
 Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken);
-/// ErrorCode::not_found.
+/// The ErrorCode::not_found for a queue with no ready task.
 std::unexpected<Error> no_task(const std::string& queue);
 
 class WaitQueue;
 struct TaskWaiter;
 
-/// One worker's wait. Destroying it cancels the wait, and gives back a task taken meanwhile.
+/// One worker's wait. Destroying it cancels the wait, and requeues a task taken in the meantime.
 class TaskWait {
  public:
   /// Requires: the requester may take a task, and `command` is a TakeTask.
@@ -45,8 +45,8 @@ class TaskWait {
   TaskWait(const TaskWait&) = delete;
   TaskWait& operator=(const TaskWait&) = delete;
 
-  /// Calls `complete` once: with a task, with no_task() after `timeout`, or with another error if
-  /// this server cannot know.
+  /// Calls `complete` once: with a task, with no_task() after `timeout`, or with another error, for
+  /// example if this server is cut off.
   void start(Nanos timeout, std::function<void(Result<TakenTask>)> complete);
 
  private:

@@ -26,7 +26,7 @@ std::vector<std::string> subjects_of_row(const ObjectKind& kind, std::string_vie
   return subjects;
 }
 
-/// One line, whatever the name.
+/// Percent-encodes the characters that would break a line, or a word if `is_one_word`.
 std::string in_one_line(std::string_view name, bool is_one_word) {
   std::string line;
   for (const char c : name) {
@@ -57,7 +57,7 @@ std::string subject_of(const ObjectKind& kind, std::string_view name) {
 std::vector<std::string> subjects_of(const ChangeRow& row) {
   const ObjectKind* kind = kind_of(static_cast<TopicKind>(row.topic));
   if (kind == nullptr) return {};
-  // A key has one name for ever, so its rows need not be read.
+  // A key's name never changes, so its rows need not be decoded.
   if (is_of_key(row)) return {subject_of(*kind, row.name)};
   std::vector<std::string> subjects = subjects_of_row(*kind, row.row);
   for (std::string& one : subjects_of_row(*kind, row.old_row)) {
@@ -151,7 +151,7 @@ std::string ObjectChange::json_as(Seen sight, Detail detail, std::size_t name) c
   if (has_new) kind_->write(object.begin_member("New"), now_.row);
   if (has_old) kind_->write(object.begin_member("Old"), before_.row);
   if ((has_new && lacks_value_) || (has_old && lacks_old_value_)) object.add("WithoutValue", true);
-  text.erase(0, 1);  // The brace: an ID may come first.
+  text.erase(0, 1);  // Drop the opening brace, so that the caller can prepend an ID.
   return text;
 }
 

@@ -8,7 +8,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// What an encoded event takes besides its object.
+/// Estimated size of an encoded event, excluding its object.
 constexpr std::size_t event_overhead_bytes = 128;
 
 std::size_t estimated_bytes(const WatchEvent& event) {

@@ -19,12 +19,12 @@ struct WatchEvent {
   Seen sight = Seen::set;
   Detail detail = Detail::object;
   std::size_t name = 0;  ///< Which of the object's names was selected; see ObjectChange::json_as().
-  /// Where to resume after this event. It has a place only if more events of its revision follow,
-  /// so that a client never takes half a transaction for the whole.
+  /// Where to resume after this event. StreamPosition::place is set only if more events of the same
+  /// revision follow, so that a client never mistakes part of a transaction for all of it.
   StreamPosition position = {};
 
-  /// The key after the change, or before it if it is gone. nullopt: another kind of object, or the
-  /// history lacks it.
+  /// The KV entry after the change, or before it for a deletion. nullopt if the object is not a
+  /// key, or if the history lacks it.
   std::optional<api::KvEntry> key_entry() const;
 };
 
@@ -37,17 +37,17 @@ struct WatchGap {
 
 /// The fields are in the order in which a client receives them.
 struct EventBatch {
-  /// About so many bytes of events. A larger revision continues in the next batch.
+  /// Approximate size limit for the events. A larger revision continues in the next batch.
   static constexpr std::size_t bytes_max = 64 << 10;
 
-  std::string snapshot;  ///< The next piece of what WatchOptions::write_snapshot wrote.
+  std::string snapshot;  ///< The next chunk of WatchOptions::write_snapshot's output.
   std::optional<WatchGap> gap;
   std::vector<WatchEvent> events;
-  std::optional<StreamPosition> progress;  ///< The watcher has everything up to here.
+  std::optional<StreamPosition> progress;  ///< A bookmark: caught up to this position.
   std::optional<Error> error;              ///< The watch has ended.
-  std::size_t bytes = 0;                   ///< Of `events`, estimated.
+  std::size_t bytes = 0;                   ///< Estimated size of `events`.
 
-  /// Events must be added in order. False: the batch is full, and this one is for the next.
+  /// Events must be added in order. Returns false, without adding the event, if the batch is full.
   bool add(WatchEvent event);
   bool is_empty() const {
     return snapshot.empty() && !gap && events.empty() && !progress && !error;

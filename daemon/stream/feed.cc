@@ -18,7 +18,7 @@
 namespace conclave::daemon {
 
 ChangeFeed::Listener::~Listener() {
-  CONCLAVE_ASSERT_WHY(!has_joined(), "his selection may be gone before him");
+  CONCLAVE_ASSERT_WHY(!has_joined(), "a listener must leave before its selection is destroyed");
 }
 
 std::shared_ptr<const ObjectChange> ChangeFeed::Listener::front() const {
@@ -38,7 +38,7 @@ StreamPosition ChangeFeed::Listener::through() const {
 void ChangeFeed::Listener::take(const std::shared_ptr<const ObjectChange>& change) {
   if (is_dropped_ || change->at() <= since_) return;
   if (!changes_.empty() && changes_.back() == change) return;
-  be_due();
+  mark_due();
   bytes_ += change->bytes();
   changes_.push_back(change);
   if (bytes_ > bytes_max) drop();
@@ -49,17 +49,17 @@ void ChangeFeed::Listener::drop() {
   since_ = changes_.empty() ? through() : StreamPosition{changes_.front()->at().revision - 1};
   is_dropped_ = true;
   changes_.clear();
-  be_due();
+  mark_due();
 }
 
-void ChangeFeed::Listener::be_due() {
+void ChangeFeed::Listener::mark_due() {
   if (!due_place_.is_linked()) feed_->due_.push_back(*this);
 }
 
 void ChangeFeed::start() {
   if (std::exchange(is_started_, true)) return;
   on_changes(context_, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->plan();
+    if (const auto self = weak.lock()) self->schedule();
   });
 }
 
@@ -84,31 +84,31 @@ void ChangeFeed::leave(Listener& listener) {
   listeners_.pop_back();
   listener.changes_.clear();
   listener.due_place_.unlink();
-  // The last to leave may take the feed with him.
+  // Releasing the last listener's reference may destroy the feed.
   const auto self = std::exchange(listener.feed_, nullptr);
 }
 
-void ChangeFeed::plan() {
-  if (listeners_.empty() || std::exchange(is_planned_, true)) return;
-  const Nanos since = context_.clock.boot_now() - handed_out_at_;
+void ChangeFeed::schedule() {
+  if (listeners_.empty() || std::exchange(is_scheduled_, true)) return;
+  const Nanos since = context_.clock.boot_now() - dispatched_at_;
   if (since < pause) {
     return context_.loop.spawn("changes for streams",
-                               hand_out_later(weak_from_this(), &context_.loop, pause - since));
+                               dispatch_later(weak_from_this(), &context_.loop, pause - since));
   }
-  // After all that was applied in this turn.
+  // Dispatch once for everything applied in this loop iteration.
   context_.loop.at_end_of_iteration([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->hand_out();
+    if (const auto self = weak.lock()) self->dispatch();
   });
 }
 
-Task<void> ChangeFeed::hand_out_later(std::weak_ptr<ChangeFeed> weak, Loop* loop, Nanos after) {
+Task<void> ChangeFeed::dispatch_later(std::weak_ptr<ChangeFeed> weak, Loop* loop, Nanos after) {
   co_await sleep_for(*loop, after);
-  if (const auto self = weak.lock()) self->hand_out();
+  if (const auto self = weak.lock()) self->dispatch();
 }
 
-void ChangeFeed::hand_out() {
-  is_planned_ = false;
-  handed_out_at_ = context_.clock.boot_now();
+void ChangeFeed::dispatch() {
+  is_scheduled_ = false;
+  dispatched_at_ = context_.clock.boot_now();
   {
     const ReadSnapshot snapshot = whole_state(context_);
     const ReadRows& rows = snapshot.rows();
@@ -133,18 +133,19 @@ void ChangeFeed::hand_out() {
     revision_ = meta.revision;
     if (std::exchange(acl_index_, meta.acl_index) != meta.acl_index ||
         is_cut_off(context_.replica)) {
-      for (Listener* listener : listeners_) listener->be_due();
+      for (Listener* listener : listeners_) listener->mark_due();
     }
   }
   if (!is_waking_) wake_some();
 }
 
-/// Each takes his news at once, so thousands would hold up everybody else.
+/// Wakes listeners in time slices: each consumes its changes at once, so thousands would stall the
+/// loop.
 void ChangeFeed::wake_some() {
-  const auto self = shared_from_this();  // Whoever is woken may leave, and be the last.
-  TimeSlice share;
-  while (!due_.empty() && !share.is_used_up()) {
-    share.note_told();
+  const auto self = shared_from_this();  // A woken listener may drop the last reference.
+  TimeSlice slice;
+  while (!due_.empty() && !slice.is_used_up()) {
+    slice.count_notification();
     Listener& next = due_.front();
     due_.pop_front();
     next.wake();

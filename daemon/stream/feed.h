@@ -1,10 +1,10 @@
 #pragma once
 
-/// Reads each change from the state once for all who follow changes on a loop, and hands it to
-/// those who chose something of it. Whoever does not keep up is dropped, and reads on by himself
-/// (reading.h): so a slow reader costs no more than `bytes_max`, and nobody waits for him.
+/// Reads each change once per loop and dispatches it to the listeners that selected it. A listener
+/// that falls behind is dropped and catches up from the history (reading.h). So a slow client
+/// buffers at most `bytes_max` and never delays the others.
 ///
-/// Everything on the loop of the context.
+/// Use only on the context's loop.
 
 #include <boost/container/deque.hpp>
 #include <boost/intrusive/list.hpp>
@@ -26,7 +26,7 @@ namespace conclave::daemon {
 
 class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
  public:
-  /// Somebody who follows changes. Must leave before he is destroyed.
+  /// A consumer of the feed. It must leave() before it is destroyed.
   class Listener {
    public:
     static constexpr std::size_t bytes_max = 256 << 10;
@@ -37,35 +37,35 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
     Listener& operator=(const Listener&) = delete;
 
    protected:
-    /// From join() to leave().
+    /// True between join() and leave().
     bool has_joined() const { return feed_ != nullptr; }
-    /// He did not keep up, and gets nothing any more.
+    /// True if the listener fell behind; it then receives no more changes.
     bool is_dropped() const { return is_dropped_; }
-    /// The next change that may concern him, in order; nullptr = there is none.
+    /// The oldest queued change, or nullptr if the queue is empty.
     std::shared_ptr<const ObjectChange> front() const;
     void pop_front();
-    /// With what he took he has everything up to here, if nothing is left to take.
+    /// The position up to which the listener has consumed every change. The queue must be empty.
     StreamPosition through() const;
 
    private:
     friend class ChangeFeed;
-    /// There is something to take, it was dropped, its rights may have changed, or the server is
-    /// cut off.
+    /// Called when changes are queued, the listener is dropped, its permissions may have changed,
+    /// or the server is cut off.
     virtual void wake() = 0;
     void take(const std::shared_ptr<const ObjectChange>& change);
     void drop();
-    void be_due();
+    void mark_due();
 
     std::shared_ptr<ChangeFeed> feed_;
     const Selection* selection_ = nullptr;
-    StreamPosition since_;  ///< He joined, or was dropped, with everything up to here.
-    /// Mostly none or one: std::deque takes half a kilobyte even for none.
+    StreamPosition since_;  ///< The position at which it joined or was dropped.
+    /// Usually holds at most one change. std::deque would allocate half a kilobyte even when empty.
     boost::container::deque<std::shared_ptr<const ObjectChange>, void,
                             boost::container::deque_options<boost::container::block_size<8U>>::type>
         changes_;
     std::size_t bytes_ = 0;
     bool is_dropped_ = false;
-    /// Among those who are to be woken.
+    /// Hook for the feed's list of listeners to wake.
     boost::intrusive::list_member_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>
         due_place_;
   };
@@ -75,19 +75,20 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
   /// Subscribes to changes; later calls do nothing.
   void start();
 
-  /// From now on he gets what comes after `since`, the newest revision of a snapshot that was
-  /// opened in this turn without suspending since. The selection must outlive him.
+  /// Starts delivering the changes after `since`. That must be the revision of a snapshot that the
+  /// caller opened in this loop iteration, without suspending. `selection` must outlive the
+  /// listener.
   void join(Listener& listener, const Selection& selection, StreamPosition since);
   void leave(Listener& listener);
   std::size_t listeners() const { return listeners_.size(); }
 
  private:
-  /// While much happens, the changes of so much time are read together.
+  /// Minimum interval between dispatches, which batches changes under load.
   static constexpr Nanos pause = std::chrono::microseconds(500);
 
-  void plan();
-  static Task<void> hand_out_later(std::weak_ptr<ChangeFeed> weak, Loop* loop, Nanos after);
-  void hand_out();
+  void schedule();
+  static Task<void> dispatch_later(std::weak_ptr<ChangeFeed> weak, Loop* loop, Nanos after);
+  void dispatch();
   void wake_some();
 
   AccessContext& context_;
@@ -97,13 +98,13 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
                          boost::intrusive::member_hook<Listener, decltype(Listener::due_place_),
                                                        &Listener::due_place_>,
                          boost::intrusive::constant_time_size<false>>
-      due_;  ///< To be woken.
+      due_;  ///< Listeners to wake.
   bool is_started_ = false;
   bool is_waking_ = false;
-  std::uint64_t revision_ = 0;   ///< Handed out up to here.
-  std::uint64_t acl_index_ = 0;  ///< Meta::acl_index as of then.
-  bool is_planned_ = false;
-  Nanos handed_out_at_{};
+  std::uint64_t revision_ = 0;   ///< Changes are dispatched up to this revision.
+  std::uint64_t acl_index_ = 0;  ///< Meta::acl_index at `revision_`.
+  bool is_scheduled_ = false;
+  Nanos dispatched_at_{};
 };
 
 }  // namespace conclave::daemon

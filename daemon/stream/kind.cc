@@ -21,9 +21,9 @@ namespace conclave::daemon {
 
 namespace {
 
-// --- what is shown of objects, where that differs from what is stored
+// --- public representations of objects that differ from the stored ones
 
-/// A key for filters: its value is a text.
+/// A KV entry as filters see it, with its value as a string.
 struct Entry {
   std::string key;
   std::string value;
@@ -37,7 +37,7 @@ struct Entry {
   }
 };
 
-/// Somebody who holds locks or waits for them.
+/// A lock holder or waiter.
 struct LockParticipant {
   bool is_holder = false;
   std::uint64_t fence = 0;
@@ -112,14 +112,14 @@ Member shown<Member>(std::string_view row) {
           .tags = std::move(member.tags)};
 }
 
-// --- the columns of the table below
+// --- functions for the table of kinds
 
 template <auto member>
 std::vector<std::string> named_by(std::string_view row) {
   return {std::string(api::stored_text<member>(row))};
 }
 
-/// A check is chosen by its service; one of a node by that.
+/// A service check is selected by its service's name, and a node check by its node's.
 std::vector<std::string> names_of_check(std::string_view row) {
   const std::string_view service = api::stored_text<&api::HealthCheck::service_name>(row);
   const std::string_view node = api::stored_text<&api::HealthCheck::node>(row);

@@ -1,7 +1,7 @@
 #pragma once
 
-/// The kinds of objects whose changes can be followed: a row for each in kind.cc. Whatever differs
-/// between them is in their row.
+/// The kinds of objects that can be watched. All kind-specific behaviour is in one table in
+/// kind.cc.
 
 #include <functional>
 #include <span>
@@ -15,10 +15,10 @@
 
 namespace conclave::daemon {
 
-/// Whether a filter accepts an object, by its row.
+/// Whether a filter matches the object stored in `row`.
 using Accepts = std::function<bool(std::string_view row)>;
 
-/// A member of every event, which tells objects of one name apart.
+/// An event field that distinguishes objects with the same name.
 struct ObjectId {
   std::string_view member;
   std::string value;
@@ -26,22 +26,22 @@ struct ObjectId {
 };
 
 struct ObjectKind {
-  std::string_view name;  ///< As in events, and in ?on=.
-  TopicKind topic;        ///< As in the changes table.
-  Table table;            ///< Where its objects are.
-  bool ignores_case;      ///< Names are compared without case.
-  /// The names by which an object can be chosen; events show the first one.
+  std::string_view name;  ///< The name in events and in ?on=.
+  TopicKind topic;        ///< The topic in the changes table.
+  Table table;            ///< The table that stores the objects.
+  bool ignores_case;      ///< Names are case-insensitive.
+  /// The names that select an object; events show the first one.
   std::vector<std::string> (*names)(std::string_view row);
-  /// The object as JSON.
+  /// Appends the object as JSON.
   void (*write)(std::string& out, std::string_view row);
-  /// ErrorCode::failed if the expression names what such objects do not have.
+  /// ErrorCode::failed if the expression uses a field that this kind does not have.
   Result<Accepts> (*parse_filter)(std::string_view expression);
-  /// nullptr: its name says which object it is.
+  /// nullptr if the name alone identifies the object.
   std::vector<ObjectId> (*ids)(std::string_view row) = nullptr;
 };
 
 std::span<const ObjectKind> all_kinds();
-/// nullptr: changes of these are not shown.
+/// Returns nullptr if the topic is not watchable.
 const ObjectKind* kind_of(TopicKind topic);
 
 }  // namespace conclave::daemon

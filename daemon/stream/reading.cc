@@ -14,21 +14,22 @@ namespace conclave::daemon {
 
 namespace {
 
-bool follows(const WatchFilter& filter, const ObjectChange& change, const ObjectVersion& version) {
+bool is_watched(const WatchFilter& filter, const ObjectChange& change,
+                const ObjectVersion& version) {
   return filter.selection.has(change.kind(), version) &&
          filter.may_see(change.key(), version.row, change.node());
 }
 
-/// The place of the first of its names that was asked for.
-std::size_t name_asked_for(const Selection& selection, const ObjectVersion& version) {
+/// The index of the object's first name that the selection matches.
+std::size_t selected_name(const Selection& selection, const ObjectVersion& version) {
   if (version.subjects.size() < 2) return 0;
   const auto asked =
       std::ranges::find_if(version.subjects, [&](const auto& one) { return selection.names(one); });
   return static_cast<std::size_t>(asked - version.subjects.begin());
 }
 
-/// Rows also change without anybody being told, when a key is touched or a lock renewed.
-bool look_alike(const ObjectKind& kind, std::string_view row, std::string_view other_row) {
+/// Compares the rows' JSON, since touching a key or renewing a lock changes a row without an event.
+bool have_same_json(const ObjectKind& kind, std::string_view row, std::string_view other_row) {
   if (row == other_row) return true;
   std::string shown;
   std::string other;
@@ -37,22 +38,22 @@ bool look_alike(const ObjectKind& kind, std::string_view row, std::string_view o
   return shown == other;
 }
 
-/// Of the changes of an object, picks one that says what it is to the onlooker by now: the one that
-/// made it so, or the first by which it has left what he follows. The last change of an object that
-/// has left may not concern him at all.
+/// Coalesces the changes of each object into one: the change that produced its current state, or
+/// the first one that removed it from the selection. (Later changes of a removed object may not
+/// match the selection at all.)
 class NewestChanges {
  public:
   NewestChanges(const ReadRows& rows, const WatchFilter& filter) : rows_(rows), filter_(filter) {}
 
   bool has(const ObjectChange& change) {
     const auto row = rows_.get(change.key());
-    if (!change.is_erased() && follows(filter_, change, change.now())) {
-      return row && look_alike(change.kind(), *row, change.now().row);
+    if (!change.is_erased() && is_watched(filter_, change, change.now())) {
+      return row && have_same_json(change.kind(), *row, change.now().row);
     }
-    if (!follows(filter_, change, change.before())) return false;
+    if (!is_watched(filter_, change, change.before())) return false;
     if (row) {
       const auto object = ObjectChange::of_object(rows_, change.kind(), change.key(), *row);
-      if (follows(filter_, *object, object->now())) return false;
+      if (is_watched(filter_, *object, object->now())) return false;
     }
     return left_.insert(change.key()).second;
   }
@@ -60,7 +61,7 @@ class NewestChanges {
  private:
   const ReadRows& rows_;
   const WatchFilter& filter_;
-  std::set<std::string> left_;  ///< Row keys.
+  std::set<std::string> left_;  ///< Row keys of objects already reported as gone.
 };
 
 std::string first_key_after(StreamPosition position) {
@@ -73,8 +74,8 @@ std::string first_key_after(StreamPosition position) {
 
 bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& change,
                 const WatchFilter& filter) {
-  const bool has_now = !change->is_erased() && follows(filter, *change, change->now());
-  const bool had_before = follows(filter, *change, change->before());
+  const bool has_now = !change->is_erased() && is_watched(filter, *change, change->now());
+  const bool had_before = is_watched(filter, *change, change->before());
   if (!has_now && !had_before) return true;
   const Detail detail =
       filter.detail == Detail::both && !had_before ? Detail::object : filter.detail;
@@ -82,15 +83,15 @@ bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& ch
       {.change = change,
        .sight = has_now ? Seen::set : Seen::gone,
        .detail = detail,
-       .name = name_asked_for(filter.selection, has_now ? change->now() : change->before())});
+       .name = selected_name(filter.selection, has_now ? change->now() : change->before())});
 }
 
 StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
   const Meta meta = read_meta(rows);
   if (after.revision > meta.revision) return {meta.revision};
   if (after >= StreamPosition{meta.changes_floor}) return after;
-  // The floor has also risen when changes began to say what was there before. The earlier ones are
-  // still there: all after the oldest, of whose own revision some may be gone.
+  // changes_floor was also raised when change rows began to include the old row, so earlier changes
+  // may still exist. Those after the oldest revision are complete; that revision may be partial.
   StreamPosition oldest{meta.changes_floor};
   rows.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view) {
     const StreamPosition first = position_of(key);
@@ -104,7 +105,7 @@ StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const 
                             EventBatch& batch) {
   StreamPosition through{span.until};
   NewestChanges newest(rows, filter);
-  std::size_t looked_at = 0;
+  std::size_t scanned = 0;
   std::uint64_t revision = span.after.revision;
   const std::string table = table_key(Table::changes);
   rows.scan(first_key_after(span.after), [&](std::string_view key, std::string_view stored) {
@@ -112,7 +113,7 @@ StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const 
     const StreamPosition at = position_of(key);
     if (at.revision > span.until) return false;
     const bool is_next = std::exchange(revision, at.revision) != at.revision;
-    if (++looked_at > changes_read_max && is_next) {
+    if (++scanned > changes_read_max && is_next) {
       through = {at.revision - 1};
       return false;
     }
@@ -135,7 +136,7 @@ void visit_selected(const PermittedRows& rows, const Selection& selection, Detai
   for (const ObjectKind& kind : all_kinds()) {
     if (!selection.has_any(kind)) continue;
     std::string below = table_key(kind.table);
-    // Only names of keys are in the order of their rows.
+    // Only the KV table is ordered by name, so only its scan can be narrowed to a prefix.
     if (kind.table == Table::kv) {
       below += selection.common_prefix(kind).substr(0, tail_bytes_max);
     }
@@ -146,7 +147,7 @@ void visit_selected(const PermittedRows& rows, const Selection& selection, Detai
       if (!may_see || !selection.has(kind, object->now())) return true;
       visit({.change = object,
              .detail = detail == Detail::both ? Detail::object : detail,
-             .name = name_asked_for(selection, object->now())});
+             .name = selected_name(selection, object->now())});
       return true;
     });
   }

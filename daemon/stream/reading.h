@@ -1,7 +1,7 @@
 #pragma once
 
-/// What comes next for somebody who follows changes, read from the state. Depends on the rows, his
-/// position and what he asked for only, so that every server tells him the same.
+/// Reads a watcher's next events from the state. The result depends only on the rows, the watcher's
+/// position and its options, so every server produces the same events.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,35 +16,35 @@
 
 namespace conclave::daemon {
 
-/// What he wants to be told, and may be.
+/// What a watcher has selected, and what it may read.
 struct WatchFilter {
   const Selection& selection;
   Detail detail = Detail::object;
   MaySee may_see;
 };
 
-/// Adds the change if it concerns him. False: the batch is full.
+/// Adds the change to the batch if it passes the filter. Returns false if the batch is full.
 bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& change,
                 const WatchFilter& filter);
 
-/// Where to go on if one has everything up to `after`: there, unless changes after it are gone, or
-/// it is later than everything that has ever happened here.
+/// The position to resume from after `after`. This is `after` itself, unless later changes have
+/// been compacted or `after` is ahead of the current revision.
 StreamPosition next_known(const ReadRows& rows, StreamPosition after);
 
 struct ChangeSpan {
   StreamPosition after;
-  std::uint64_t until = 0;  ///< The last revision to be looked at.
-  /// Of several changes of an object, only one, which says what it is now. One that comes after
-  /// `until` counts, too: it is told when it is its turn.
+  std::uint64_t until = 0;  ///< The last revision to read.
+  /// Emit only one change per object, the one that reflects its current state. If that change comes
+  /// after `until`, a later span emits it.
   bool only_newest = false;
 };
 
-/// Looked at in one go: a millisecond or two.
+/// Maximum change rows scanned per call: a millisecond or two of work.
 inline constexpr std::size_t changes_read_max = 4096;
 
-/// Adds what concerns him, until the batch is full or changes_read_max rows were looked at. Returns
-/// how far he has come: to the end of the span if nothing was left. Requires: next_known() is
-/// where it begins.
+/// Adds matching changes until the batch is full or changes_read_max rows were scanned. Returns the
+/// position reached, which is the end of the span if nothing is left. Requires that next_known()
+/// returns `span.after`.
 StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const WatchFilter& filter,
                             EventBatch& batch);
 

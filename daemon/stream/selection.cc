@@ -21,7 +21,7 @@ bool begin_alike(std::string_view a, std::string_view b) {
   return a.starts_with(b) || b.starts_with(a);
 }
 
-/// Like "kv:app/*,service:web".
+/// Detects a comma-separated list like "kv:app/*,service:web".
 bool is_list(std::string_view on) {
   return std::ranges::any_of(all_kinds(), [&](const ObjectKind& kind) {
     const std::string next = "," + std::string(kind.name);
@@ -54,7 +54,8 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
       return refuse("Invalid value for ?on: " + in_quotes(one) + " is a list: repeat ?on instead");
     }
     const std::string name = colon == std::string::npos ? "*" : one.substr(colon + 1);
-    // As in paths. Only a transaction can write a key that begins with a slash.
+    // Also match without a leading slash, as URL paths do. Only a transaction can write a key that
+    // begins with one.
     const bool is_path = kind->table == Table::lock_requests || kind->table == Table::kv;
     if (is_path && name.starts_with('/'))
       add_subject(selection.interest_, subject_of(*kind, name.substr(1)));
@@ -62,7 +63,7 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
   }
   if (on.empty()) selection.interest_.key_prefixes.emplace_back();
 
-  std::optional<Error> objection;
+  std::optional<Error> first_error;
   for (const ObjectKind& kind : all_kinds()) {
     const std::string all = subject_of(kind, "");
     const auto& [topics, prefixes] = selection.interest_;
@@ -74,11 +75,11 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
       selection.kinds_.push_back({&kind, {}});
     } else if (auto parsed = kind.parse_filter(filter)) {
       selection.kinds_.push_back({&kind, std::move(*parsed)});
-    } else if (!objection) {
-      objection = std::move(parsed).error();
+    } else if (!first_error) {
+      first_error = std::move(parsed).error();
     }
   }
-  if (selection.kinds_.empty()) return std::unexpected(*objection);
+  if (selection.kinds_.empty()) return std::unexpected(*first_error);
   return selection;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What somebody follows: a set of objects, by their kinds and names and by a filter expression. A
-/// change is about it if the object is in the set afterwards, or was before.
+/// The set of objects that a watcher watches, defined by kinds, names and a filter expression. A
+/// change matches if its object is in the set before or after it.
 
 #include <optional>
 #include <string>
@@ -18,35 +18,35 @@ namespace conclave::daemon {
 
 class Selection {
  public:
-  /// One connection can ask for so many things.
+  /// Maximum number of subjects per watcher.
   static constexpr std::size_t subjects_max = 256;
 
-  /// `on`: "kv", "kv:app/color", "kv:app/*"; none = everything. The filter accepts objects of each
-  /// kind by their own members; a kind without them is left out.
+  /// `on`: "kv", "kv:app/color", "kv:app/*"; empty = everything. The filter applies to the fields
+  /// of each kind; kinds that lack its fields are excluded.
   static Result<Selection> parse(const std::vector<std::string>& on, std::string_view filter);
 
   static Selection of_keys(KeyRange range);
 
-  /// By name. The filter is not asked.
+  /// Whether the subject is selected by name, ignoring the filter.
   bool names(std::string_view subject) const;
   /// Whether an object is in the set.
   bool has(const ObjectKind& kind, const ObjectVersion& version) const;
   bool has_any(const ObjectKind& kind) const { return find(kind) != nullptr; }
-  /// What all names of the kind that are chosen begin with.
+  /// The common prefix of all selected names of this kind.
   std::string common_prefix(const ObjectKind& kind) const;
-  /// The subjects as keys, so that a TopicIndex finds who follows what.
+  /// The subjects, expressed as keys and key prefixes so that a TopicIndex can match them.
   const Interest& interest() const { return interest_; }
 
  private:
   struct ChosenKind {
     const ObjectKind* kind;
-    Accepts accepts;  ///< Empty: all of them.
+    Accepts accepts;  ///< Empty = no filter.
   };
   const ChosenKind* find(const ObjectKind& kind) const;
 
   Interest interest_;
   std::vector<ChosenKind> kinds_;
-  std::optional<KeyRange> subjects_;  ///< Set: only these, although the interest may be wider.
+  std::optional<KeyRange> subjects_;  ///< If set, narrows `interest_` to this range.
 };
 
 }  // namespace conclave::daemon

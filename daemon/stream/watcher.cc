@@ -13,9 +13,9 @@ namespace conclave::daemon {
 
 namespace {
 
-/// What a socket takes in one go.
+/// Size of a snapshot chunk; about what a socket accepts in one write.
 constexpr std::size_t piece_bytes = 128 << 10;
-constexpr Nanos look_for_leader_after = std::chrono::milliseconds(250);
+constexpr Nanos leader_poll_interval = std::chrono::milliseconds(250);
 
 struct WriteSnapshot {
   std::shared_ptr<const WatchOptions> options;
@@ -27,7 +27,7 @@ struct WriteSnapshot {
 
 }  // namespace
 
-/// Waits for one that is too large for this loop.
+/// Waits for a snapshot that is too large to encode on this loop.
 class Watcher::LargeSnapshot final : public Subscriber {
  public:
   explicit LargeSnapshot(Watcher& watcher) : watcher_(watcher) {}
@@ -61,43 +61,43 @@ EventBatch Watcher::next() {
   if (needs_snapshot_) return next_of_snapshot();
   if (is_cut_off(context_.replica)) return end_with(cut_off_error());
   if (next_window_at_ > Nanos{} && context_.clock.boot_now() < next_window_at_) return {};
-  const bool may_have_news = std::exchange(has_news_, false);
-  if (has_joined() && has_all_ && !may_have_news && !is_bookmark_due()) return {};
+  const bool may_have_update = std::exchange(has_update_, false);
+  if (has_joined() && is_caught_up_ && !may_have_update && !is_bookmark_due()) return {};
   EventBatch batch;
-  const auto looked = look_as(context_, requester_, [&](MaySee may_see) {
+  const auto allowed = with_read_filter(context_, requester_, [&](MaySee may_see) {
     const WatchFilter filter{options_->selection, options_->detail, may_see};
     if (has_joined() && is_dropped()) {
       position_ = std::max(position_, through());
       feed_->leave(*this);
     }
     if (has_joined()) {
-      take_news(filter, batch);
+      read_from_feed(filter, batch);
     } else {
-      read_on(filter, batch);
+      read_from_history(filter, batch);
     }
   });
-  if (!looked) return end_with(looked.error());
-  if (has_all_) add_bookmark(batch);
+  if (!allowed) return end_with(allowed.error());
+  if (is_caught_up_) add_bookmark(batch);
   return batch;
 }
 
-void Watcher::take_news(const WatchFilter& filter, EventBatch& batch) {
+void Watcher::read_from_feed(const WatchFilter& filter, EventBatch& batch) {
   while (const auto change = front()) {
-    has_all_ = add_change(batch, change, filter);
-    if (!has_all_) {
+    is_caught_up_ = add_change(batch, change, filter);
+    if (!is_caught_up_) {
       position_ = batch.events.back().position;
       return;
     }
     pop_front();
   }
   position_ = through();
-  has_all_ = true;
+  is_caught_up_ = true;
 }
 
-void Watcher::read_on(const WatchFilter& filter, EventBatch& batch) {
+void Watcher::read_from_history(const WatchFilter& filter, EventBatch& batch) {
   const ReadSnapshot snapshot = whole_state(context_);
   const std::uint64_t revision = read_meta(snapshot.rows()).revision;
-  has_all_ = false;
+  is_caught_up_ = false;
   const StreamPosition known = next_known(snapshot.rows(), position_);
   if (known != position_) {
     context_.watch_gaps.add();
@@ -112,8 +112,8 @@ void Watcher::read_on(const WatchFilter& filter, EventBatch& batch) {
   if (!collects || position_ >= StreamPosition{window_}) window_ = revision;
   const ChangeSpan span{.after = position_, .until = window_, .only_newest = collects};
   position_ = read_changes(snapshot.rows(), span, filter, batch);
-  has_all_ = position_ == StreamPosition{window_};
-  if (!has_all_ || options_->ends) return;
+  is_caught_up_ = position_ == StreamPosition{window_};
+  if (!is_caught_up_ || options_->ends) return;
   if (collects) {
     next_window_at_ = context_.clock.boot_now() + options_->every;
   } else {
@@ -122,25 +122,26 @@ void Watcher::read_on(const WatchFilter& filter, EventBatch& batch) {
 }
 
 bool Watcher::is_bookmark_due() const {
-  return !heard_at_ || context_.clock.boot_now() - *heard_at_ >= bookmark_period;
+  return !delivered_at_ || context_.clock.boot_now() - *delivered_at_ >= bookmark_period;
 }
 
 void Watcher::add_bookmark(EventBatch& batch) {
-  const bool is_wanted = !heard_at_ || (batch.is_empty() && is_bookmark_due());
-  // It says that all is well. A stream that ends has just had its turn to read.
+  const bool is_wanted = !delivered_at_ || (batch.is_empty() && is_bookmark_due());
+  // A bookmark asserts that the stream is current, which needs contact with the leader. A one-shot
+  // stream has just passed a read barrier.
   is_bookmark_withheld_ = is_wanted && !options_->ends && !is_in_contact(context_.replica);
   if (is_bookmark_withheld_) return;
   if (is_wanted) batch.progress = position_;
-  if (!batch.is_empty()) heard_at_ = context_.clock.boot_now();
+  if (!batch.is_empty()) delivered_at_ = context_.clock.boot_now();
   is_over_ = options_->ends;
 }
 
-Nanos Watcher::patience() const {
+Nanos Watcher::poll_delay() const {
   if (needs_snapshot_) return bookmark_period;
-  if (!has_all_) return {};
-  if (is_bookmark_withheld_) return look_for_leader_after;
-  const Nanos at =
-      options_->every > Nanos{} ? next_window_at_ : heard_at_.value_or(Nanos{}) + bookmark_period;
+  if (!is_caught_up_) return {};
+  if (is_bookmark_withheld_) return leader_poll_interval;
+  const Nanos at = options_->every > Nanos{} ? next_window_at_
+                                             : delivered_at_.value_or(Nanos{}) + bookmark_period;
   return std::max<Nanos>(at - context_.clock.boot_now(), std::chrono::milliseconds(1));
 }
 
@@ -174,7 +175,7 @@ EventBatch Watcher::next_of_snapshot() {
   if (sent_ == (file ? file->size() : text->size())) {
     position_ = {snapshot_->index};
     window_ = snapshot_->index;
-    heard_at_ = context_.clock.boot_now();
+    delivered_at_ = context_.clock.boot_now();
     is_over_ = options_->ends;
     needs_snapshot_ = false;
     sent_ = 0;
@@ -201,9 +202,9 @@ Task<Result<std::unique_ptr<Watcher>>> begin_watch(AccessContext* context, Reque
     const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
     if (!barrier) co_return std::unexpected(barrier.error());
   }
-  const auto allowed = look_as(*context, requester, [](MaySee) {});
+  const auto allowed = with_read_filter(*context, requester, [](MaySee) {});
   if (!allowed) co_return std::unexpected(allowed.error());
-  requester.audit = nullptr;  // The entry ends with the request.
+  requester.audit = nullptr;  // The audit entry lives only as long as the request.
   context->watches_begun.add();
   co_return std::make_unique<Watcher>(*context, std::move(requester), std::move(options));
 }

@@ -1,11 +1,11 @@
 #pragma once
 
-/// One who follows changes: what he gets next, whatever the protocol. Nothing here waits: when
-/// there is nothing, he is told as soon as that changes.
+/// A protocol-independent change stream for one client. No call blocks: when next() has nothing, a
+/// callback reports when to call it again.
 ///
-///   [snapshot] → changes that he missed, from the state → changes as they happen, from the feed
+///   [snapshot] → missed changes, from the history → live changes, from the feed
 ///
-/// On the loop of the context.
+/// Use only on the context's loop.
 
 #include <chrono>
 #include <cstdint>
@@ -34,46 +34,46 @@ using SnapshotEncoder = std::function<std::uint64_t(
 struct WatchOptions {
   Selection selection;
   Detail detail = Detail::object;
-  std::optional<StreamPosition> after = std::nullopt;  ///< nullopt: begin now.
+  std::optional<StreamPosition> after = std::nullopt;  ///< nullopt: start at the current revision.
   bool ends = false;                                   ///< End when the watcher has caught up.
-  /// Not zero: deliver once in each such period, and only the last change of each object.
+  /// If not zero, deliver once per this period, and only the last change of each object.
   Nanos every{};
-  /// Set: send a snapshot first, unless `after` is set, and again after each gap.
+  /// If set, send a snapshot first (unless `after` is set), and again after each gap.
   SnapshotEncoder write_snapshot = nullptr;
   std::string snapshot_identity = {};  ///< Equal for watchers that can share a snapshot.
 };
 
 class Watcher final : public ChangeFeed::Listener {
  public:
-  /// While nothing concerns him, he is told so often how far he has come.
+  /// Interval between bookmarks, which report the position of an idle stream.
   static constexpr Nanos bookmark_period = std::chrono::seconds(10);
 
   /// Use begin_watch().
   Watcher(AccessContext& context, Requester requester, WatchOptions options);
   ~Watcher() override;
 
-  /// Empty if there is nothing now.
+  /// Returns the next batch, which is empty if nothing is pending.
   EventBatch next();
-  /// Nothing comes after what next() has returned.
+  /// True once next() has returned the last batch.
   bool is_over() const { return is_over_; }
-  /// After next() has returned nothing: when to ask again. Zero: there is more to look at. Asking
-  /// too early does no harm.
-  Nanos patience() const;
-  /// `told` is called when he need not wait for that any longer. It may call this object, and
-  /// destroy it.
-  void on_news(std::function<void()> told) { told_ = std::move(told); }
+  /// How long to wait before calling next() again after an empty batch. Zero: more changes remain
+  /// to be scanned. Calling earlier is harmless.
+  Nanos poll_delay() const;
+  /// `callback` is called when next() may have an update before poll_delay() has passed. It may
+  /// call or destroy this watcher.
+  void on_update(std::function<void()> callback) { callback_ = std::move(callback); }
 
  private:
   class LargeSnapshot;
 
   void wake() override {
-    has_news_ = true;
-    if (told_) told_();
+    has_update_ = true;
+    if (callback_) callback_();
   }
   void begin_snapshot();
   EventBatch next_of_snapshot();
-  void take_news(const WatchFilter& filter, EventBatch& batch);
-  void read_on(const WatchFilter& filter, EventBatch& batch);
+  void read_from_feed(const WatchFilter& filter, EventBatch& batch);
+  void read_from_history(const WatchFilter& filter, EventBatch& batch);
   bool is_bookmark_due() const;
   void add_bookmark(EventBatch& batch);
   EventBatch end_with(const Error& error);
@@ -82,21 +82,21 @@ class Watcher final : public ChangeFeed::Listener {
   const std::shared_ptr<ChangeFeed> feed_;
   const Requester requester_;
   const std::shared_ptr<const WatchOptions> options_;
-  std::function<void()> told_;
+  std::function<void()> callback_;
 
-  StreamPosition position_;   ///< He has everything up to here.
-  bool has_all_ = false;      ///< And there was nothing more when he last asked.
-  bool has_news_ = false;     ///< The feed has woken him since.
-  std::uint64_t window_ = 0;  ///< With `every`: what he is being told goes up to here.
+  StreamPosition position_;    ///< Everything up to here has been delivered.
+  bool is_caught_up_ = false;  ///< The last next() left nothing pending.
+  bool has_update_ = false;    ///< The feed has called wake() since the last next().
+  std::uint64_t window_ = 0;   ///< With `every`: the last revision of the current period.
   Nanos next_window_at_{};
   bool is_over_ = false;
   bool is_bookmark_withheld_ = false;
-  std::optional<Nanos> heard_at_;  ///< When he last got something after he had everything.
+  std::optional<Nanos> delivered_at_;  ///< When a caught-up watcher last got a non-empty batch.
 
   bool needs_snapshot_;
   std::shared_ptr<const Evaluation> snapshot_;
-  std::uint64_t sent_ = 0;                ///< Bytes of it.
-  std::unique_ptr<LargeSnapshot> large_;  ///< While it is made elsewhere.
+  std::uint64_t sent_ = 0;                ///< Bytes of `snapshot_` delivered so far.
+  std::unique_ptr<LargeSnapshot> large_;  ///< Set while LargeReads encodes the snapshot.
 };
 
 /// Waits until this server is current enough, and checks the requester's token.

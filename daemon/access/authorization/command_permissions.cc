@@ -25,10 +25,10 @@ namespace {
 using api::Level;
 using api::Resource;
 
-/// Where Consul says no more.
+/// For the cases in which Consul gives no details.
 std::unexpected<Error> denied() { return fail(ErrorCode::denied, "Permission denied"); }
 
-/// What servers propose by themselves.
+/// Denies a command that only servers may propose.
 std::unexpected<Error> not_for_requesters() { return denied(); }
 
 std::string_view id_of(const api::NodeService& service) {
@@ -38,14 +38,14 @@ std::string_view id_of(const api::HealthCheck& check) {
   return check.check_id.empty() ? check.name : check.check_id;
 }
 
-/// Whether the node would be another one than it is.
+/// Whether the registration would modify the existing node.
 bool changes(const api::Node& wanted, const api::Node& known) {
   return wanted.id != known.id || wanted.address != known.address ||
          wanted.datacenter != known.datacenter ||
          wanted.tagged_addresses != known.tagged_addresses || wanted.meta != known.meta;
 }
 
-/// One overload for each kind of command. Without it a new command does not compile.
+/// Authorizes commands. A new command type does not compile until it has an overload here.
 class CommandRules {
  public:
   CommandRules(AccessContext& context, const api::Grant& grant)
@@ -68,7 +68,7 @@ class CommandRules {
         return write(Resource::key, op.key);
     }
   }
-  /// Says nothing by itself: errors() has what is wrong.
+  /// Always succeeds; errors() lists the denied operations.
   Result<void> check(const Txn& txn) {
     const auto judge = [this](const auto& op, std::uint64_t place) {
       const Result<void> allowed = check(op);
@@ -92,7 +92,7 @@ class CommandRules {
     return session ? write(Resource::session, session->node) : Result<void>();
   }
 
-  // --- locks with a queue: whoever may write a key of that name
+  // --- fair locks: need write permission on the key of the same name
   Result<void> check(const TakeLock& command) { return write_locks(command.locks); }
   Result<void> check(const ReleaseLock& command) { return check_lock_request(command); }
   Result<void> check(const RenewLock& command) { return check_lock_request(command); }
@@ -104,7 +104,7 @@ class CommandRules {
   Result<void> check(const OpenConnectionLease&) { return not_for_requesters(); }
   Result<void> check(const EndOverdue&) { return not_for_requesters(); }
 
-  // --- queues of tasks: the same
+  // --- task queues: need write permission on the key of the same name
   Result<void> check(const PutTask& command) { return write(Resource::key, command.queue); }
   Result<void> check(const TakeTask& command) { return write(Resource::key, command.queue); }
   Result<void> check(const ChangeTask& command) { return write(Resource::key, command.queue); }
@@ -123,7 +123,7 @@ class CommandRules {
     }
     return {};
   }
-  /// Whoever may write the node may take everything off it.
+  /// Write permission on a node allows deregistering any of its services and checks.
   Result<void> check(const Deregister& command) {
     if (grant_.allows(Resource::node, Level::write, command.node)) return {};
     if (!command.service_id.empty()) {
@@ -145,7 +145,7 @@ class CommandRules {
     return {};
   }
 
-  // --- the rest
+  // --- other commands
   Result<void> check(const FireEvent& command) {
     return grant_.allows(Resource::event, Level::write, command.event.name) ? Result<void>()
                                                                             : denied();
@@ -179,7 +179,7 @@ class CommandRules {
     for (const std::string& lock : locks) CONCLAVE_TRY(write(Resource::key, lock));
     return {};
   }
-  /// With the one that is named all others change, too.
+  /// A lock request can cover several locks, and all of them change together, so all are checked.
   Result<void> check_lock_request(const auto& command) {
     CONCLAVE_TRY(write(Resource::key, command.lock));
     const auto lock_request = find_lock_request(state(), command.fence);
@@ -210,7 +210,7 @@ class CommandRules {
     return known ? check_owner(*known) : Result<void>();
   }
 
-  /// A service may be registered by whoever may not write the node, if it stays as it is.
+  /// Registering a service needs no write permission on the node if the node stays unchanged.
   Result<void> check_node(const api::Node& node, bool is_left_alone) {
     if (grant_.allows(Resource::node, Level::write, node.node)) {
       return is_left_alone ? Result<void>() : check_former_name(node);
@@ -219,21 +219,21 @@ class CommandRules {
     if (known && (is_left_alone || !changes(node, *known))) return {};
     return write(Resource::node, node.node);
   }
-  /// A node that is known by its id under another name loses that.
+  /// Registering an existing node ID under a new name renames the node, so check the old name too.
   Result<void> check_former_name(const api::Node& node) {
     if (node.id.empty() || grant_.permissions.allow_all(Resource::node, Level::write)) return {};
     const auto known = find_node_by_id(state(), node.id);
     return known ? write(Resource::node, known->node) : Result<void>();
   }
 
-  /// Under the id may be an instance of another service.
+  /// The service ID may already belong to an instance of another service.
   Result<void> check_replaced(const std::string& node, const api::NodeService& service) {
     if (grant_.permissions.allow_all(Resource::service, Level::write)) return {};
     const auto known = find_service(state(), node, id_of(service));
     const bool may = !known || grant_.allows(Resource::service, Level::write, known->service);
     return may ? Result<void>() : denied();
   }
-  /// The same for checks: a service's must not take the place of the node's own.
+  /// The check ID may already be in use: a service check must not replace a node check.
   Result<void> check_replaced(const std::string& node, const api::HealthCheck& check) {
     if (grant_.permissions.allow_all(Resource::service, Level::write) &&
         grant_.permissions.allow_all(Resource::node, Level::write)) {
@@ -243,7 +243,7 @@ class CommandRules {
     return !known || check_owner(*known) ? Result<void>() : denied();
   }
 
-  /// To what the check is to belong.
+  /// Requires write permission on the node or service that the check will belong to.
   Result<void> check_place(const std::string& node, const api::HealthCheck& check) {
     if (check.service_id.empty()) return write(Resource::node, node);
     const auto service = find_service(state(), node, check.service_id);
@@ -256,7 +256,7 @@ class CommandRules {
     return write(Resource::service, known.service_name);
   }
 
-  /// One that rules cannot speak of belongs to whom its session belongs.
+  /// An unnamed query matches no ACL rule, so the permission on its session applies.
   Result<void> check_known_query(const api::PreparedQuery& query) {
     if (has_owner(query)) return write(Resource::query, query.name);
     if (grant_.allows(Resource::acl, Level::write)) return {};
@@ -264,7 +264,7 @@ class CommandRules {
     return session ? write(Resource::session, session->node) : Result<void>();
   }
 
-  /// As it is now. Opened if a rule asks for it, since most do not.
+  /// The current state. Opened lazily, because most rules do not need it.
   const ReadRows& state() {
     if (!snapshot_) snapshot_.emplace(whole_state(context_));
     return snapshot_->rows();
@@ -287,12 +287,12 @@ bool may_read_result(const api::Grant& grant, const CatalogResult& result) {
 std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
                                               const Command& command) {
   if (!context.settings->acl.enabled) return std::nullopt;
-  auto kept = grant_now(context, requester);
-  if (!kept.has_value()) return std::unexpected(std::move(kept).error());
-  CommandRules rules(context, *kept->grant);
+  auto cached = grant_now(context, requester);
+  if (!cached.has_value()) return std::unexpected(std::move(cached).error());
+  CommandRules rules(context, *cached->grant);
   auto allowed = visit_body([&](const auto& body) { return rules.check(body); }, command.body);
   if (allowed && !command.lock.empty()) {
-    allowed = kept->grant->check(Resource::key, Level::read, command.lock);
+    allowed = cached->grant->check(Resource::key, Level::read, command.lock);
   }
   if (!allowed.has_value()) return std::unexpected(std::move(allowed).error());
   if (rules.errors().empty()) return std::nullopt;

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Who may do what a command does, which write.h asks before it proposes one; and what the audit
-/// log says of it (audited_changes.cc).
+/// Authorizes commands before write.h proposes them, and records them in the audit log
+/// (audited_changes.cc).
 
 #include <optional>
 #include <vector>
@@ -14,24 +14,24 @@
 
 namespace conclave::daemon {
 
-/// The answer to a requester who may not do it: an Error, or of a transaction the outcome with an
-/// error for each operation. nullopt: he may.
+/// Returns nullopt if the command is allowed. Otherwise returns an Error, or for a transaction an
+/// Outcome with one error per denied operation.
 std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
                                               const Command& command);
 
-/// What of a transaction may not be done, by operation.
+/// Returns one error per denied operation of the transaction.
 std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,
                                         const Txn& txn);
 
-/// Takes out of a transaction's results what may not be seen. True if there was something.
+/// Removes the transaction results that the token may not read. Returns true if it removed any.
 bool hide_results(const api::Grant& grant, Outcome& outcome);
 
-// For the audit log; nothing without one.
-/// Before it is known whether the requester may do it.
+// These update the request's audit entry, and do nothing if auditing is off.
+/// Records the command's changes. Called before authorization.
 void note_changes(const Requester& requester, const CommandBody& body);
-/// He may not do it.
+/// Records that the request was denied.
 void note_refusal(const Requester& requester);
-/// The revision that the command made, if it did anything.
+/// Records the command's revision, if it changed anything.
 void note_outcome(const Requester& requester, const Result<Outcome>& outcome);
 
 }  // namespace conclave::daemon

@@ -15,13 +15,13 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Consul knows these as names of its own.
+/// Consul reserves these names for its root ACLs.
 constexpr std::array<std::string_view, 3> reserved_secrets = {"allow", "deny", "manage"};
 
 void add_policy(TokenParts& parts, api::AclPolicy policy) {
   const auto same = std::ranges::find(parts.policies, policy.id, &api::AclPolicy::id);
   if (same == parts.policies.end()) return parts.policies.push_back(std::move(policy));
-  // An identity may be given for several datacenters one by one.
+  // The same identity may be listed several times, with different datacenters.
   if (same->datacenters.empty()) return;
   if (policy.datacenters.empty()) return same->datacenters.clear();
   std::ranges::copy(policy.datacenters, std::back_inserter(same->datacenters));
@@ -48,7 +48,7 @@ Result<api::SharedGrant> grant_of_holder(const ReadRows& rows, api::AclToken tok
   for (const api::AclPolicy& policy : parts_of(rows, token).policies) {
     if (!applies_in(policy, settings.datacenter)) continue;
     auto parsed = api::parse_rules(policy.rules);
-    // Without it the token might have rights that the policy denies.
+    // Skipping the policy could give the token permissions that the policy denies.
     if (!parsed) return fail("policy " + policy.name, parsed.error());
     std::ranges::move(*parsed, std::back_inserter(rules));
   }
@@ -58,8 +58,8 @@ Result<api::SharedGrant> grant_of_holder(const ReadRows& rows, api::AclToken tok
                  .expires_at = token.expires_at == Nanos{} ? Nanos::max() : token.expires_at});
 }
 
-/// As in Consul, the recovery token may read nodes. The agent can replace the token without a
-/// change of the state, so the grant is looked up again soon.
+/// As in Consul, the recovery token may read nodes. The agent can replace the token without a state
+/// change, so the grant expires quickly and is then looked up again.
 api::SharedGrant grant_of_recovery_token(Nanos now) {
   const std::vector<api::Rule> rules{
       {.resource = api::Resource::node, .is_prefix = true, .name = "", .level = api::Level::read}};
@@ -115,15 +115,16 @@ Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
                 "ACL system must be bootstrapped before making any requests that require "
                 "authorization: ACL not found");
   }
-  // Until a leader has written it.
+  // Use the default anonymous token until a leader has stored it.
   if (!token) token = api::anonymous_token(now);
   return grant_of_holder(rows, std::move(*token), settings);
 }
 
-Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_view kept,
+Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_view reference,
                                             const GrantSettings& settings, Nanos now) {
-  if (!settings.enabled || !is_token_reference(kept)) return grant_of(rows, kept, settings, now);
-  auto token = find_referenced_token(rows, kept);
+  if (!settings.enabled || !is_token_reference(reference))
+    return grant_of(rows, reference, settings, now);
+  auto token = find_referenced_token(rows, reference);
   if (!token || !is_live(rows, *token, now)) return token_not_found();
   return grant_of_holder(rows, std::move(*token), settings);
 }

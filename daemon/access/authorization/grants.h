@@ -1,7 +1,7 @@
 #pragma once
 
-/// Whom a secret makes its holder: the one place where tokens are looked up. Everything that a
-/// requester reads or writes is decided by the Grant that comes out of here.
+/// Resolves a token's secret to a Grant. This is the only place where tokens are looked up, and the
+/// Grant authorizes all reads and writes of a requester.
 
 #include <functional>
 #include <optional>
@@ -18,11 +18,11 @@
 namespace conclave::daemon {
 
 struct GrantSettings {
-  bool enabled = false;                      ///< False: everybody may do everything.
-  api::Level otherwise = api::Level::write;  ///< deny or write: for names without a rule.
+  bool enabled = false;                      ///< False: ACLs are off; everything is allowed.
+  api::Level otherwise = api::Level::write;  ///< Default for names without a rule: deny or write.
   bool key_list_policy = false;              ///< Listing keys needs `list`, not `read`.
-  std::string_view datacenter;               ///< Policies may be for some datacenters only.
-  /// Knows the recovery token of this server's own agent; nullptr: there is none.
+  std::string_view datacenter;               ///< A policy may apply to some datacenters only.
+  /// Recognizes the recovery token of this server's own agent; nullptr = no recovery token.
   const std::function<bool(std::string_view secret)>* is_recovery = nullptr;
 };
 
@@ -31,28 +31,28 @@ inline std::unexpected<Error> token_not_found() {
   return fail(ErrorCode::denied, Reason::token_not_found, "ACL not found");
 }
 
-/// What the token with this secret grants, as of `rows`; "" = the anonymous token. Depends on its
-/// arguments only, so that a blocking query can decide again after each change. `now` is Unix time.
-/// ErrorCode::denied `ACL not found` for a secret that nobody has, or whose time is over.
+/// Resolves a secret against `rows`; "" = the anonymous token. Depends only on its arguments, so a
+/// blocking query can re-authorize after each change. `now` is Unix time. Fails with
+/// ErrorCode::denied `ACL not found` for an unknown or expired token.
 Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
                                   const GrantSettings& settings, Nanos now);
 
-/// The same for the token that an object of the state names: daemon/tables/acl.h,
-/// token_reference().
-Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_view kept,
+/// Like grant_of(), for a token reference stored in the state (token_reference() in
+/// daemon/tables/acl.h).
+Result<api::SharedGrant> grant_of_reference(const ReadRows& rows, std::string_view reference,
                                             const GrantSettings& settings, Nanos now);
 
-/// The same for a token by its AccessorID.
+/// Like grant_of(), but looks the token up by its AccessorID.
 Result<api::SharedGrant> grant_of_accessor(const ReadRows& rows, std::string_view accessor_id,
                                            const GrantSettings& settings, Nanos now);
 
-/// The token with this secret, if it is good for anything: its time is not over, and the auth
-/// method by which its holder logged in is still there.
+/// Returns the token with this secret if it is valid: it has not expired, and the auth method that
+/// issued it still exists.
 std::optional<api::AclToken> live_token(const ReadRows& rows, std::string_view secret, Nanos now);
 bool is_live(const ReadRows& rows, const api::AclToken& token, Nanos now);
 
-/// All that a token links to, each once, for every datacenter: its own policies and those of its
-/// roles, then what their identities stand for.
+/// Everything a token links to, deduplicated and for all datacenters: its own policies, those of
+/// its roles, then the synthetic policies of their identities.
 struct TokenParts {
   std::vector<api::AclPolicy> policies;
   std::vector<api::AclRole> roles;

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What the token of a requester grants him now. Reads and commits ask by themselves (read.h,
-/// write.h); this is for what is neither.
+/// Explicit permission checks for a requester's token. Reads and commits authorize themselves
+/// (read.h, write.h); other operations use these functions.
 
 #include <string_view>
 
@@ -15,16 +15,16 @@
 
 namespace conclave::daemon {
 
-/// Requires: there is access control. Errors as in grants.h. `now` is Unix time.
+/// Requires that ACLs are enabled. Fails like grant_of() in grants.h. `now` is Unix time.
 Result<CachedGrant> grant_at(AccessContext& context, const Requester& requester, Nanos now);
 Result<CachedGrant> grant_now(AccessContext& context, const Requester& requester);
 
-/// ErrorCode::denied in Consul's words. Without access control everybody may do everything.
+/// Fails with ErrorCode::denied and Consul's message. Always succeeds if ACLs are disabled.
 Result<void> check_permission(AccessContext& context, const Requester& requester,
                               api::Resource resource, api::Level level, std::string_view name = {});
 
-/// The state past all rules, for what is looked up on the way and not shown to the requester, or
-/// after he has been asked for his right to the whole.
+/// The state without ACL filtering. Use it for internal lookups that the requester does not see, or
+/// after checking the requester's permission on the whole result.
 ReadSnapshot whole_state(const AccessContext& context);
 
 }  // namespace conclave::daemon

@@ -17,7 +17,7 @@ Evaluation evaluate_permitted(const PermittedRows& rows, bool has_token,
 
 TokenHolder::TokenHolder(AccessContext& context, const Requester& requester)
     : secret_(requester.token), settings_(context.settings), clock_(&context.clock) {
-  if (auto kept = grant_now(context, requester)) kept_ = std::move(*kept);
+  if (auto cached = grant_now(context, requester)) cached_ = std::move(*cached);
 }
 
 Evaluation TokenHolder::evaluate(const ReadRows& rows,
@@ -25,16 +25,16 @@ Evaluation TokenHolder::evaluate(const ReadRows& rows,
   const Nanos now = clock_->wall_now();
   const GrantSettings settings = settings_->grant_settings();
   const std::uint64_t acl_index = read_meta(rows).acl_index;
-  bool is_news = false;
-  if (acl_index != kept_.acl_index || expires_at() <= now) {
+  bool permissions_changed = false;
+  if (acl_index != cached_.acl_index || expires_at() <= now) {
     auto grant = grant_of(rows, secret_, settings, now);
     if (!grant.has_value()) return Evaluation::refused(std::move(grant).error());
-    is_news = !kept_.grant || (*grant)->permissions != kept_.grant->permissions;
-    kept_ = {.grant = std::move(*grant), .acl_index = acl_index};
+    permissions_changed = !cached_.grant || (*grant)->permissions != cached_.grant->permissions;
+    cached_ = {.grant = std::move(*grant), .acl_index = acl_index};
   }
-  const PermittedRows permitted(rows, *kept_.grant, settings, now);
+  const PermittedRows permitted(rows, *cached_.grant, settings, now);
   Evaluation found = evaluate_permitted(permitted, !secret_.empty(), ask);
-  found.is_news = is_news;
+  found.permissions_changed = permissions_changed;
   return found;
 }
 

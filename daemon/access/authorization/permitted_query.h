@@ -1,8 +1,8 @@
 #pragma once
 
-/// A query in the name of a requester, for those who evaluate it again after each change: it always
-/// finds what he may see by then. If his token is gone that is an Evaluation::error; if it grants
-/// something else than before, that is news to him like a change of the data.
+/// A query that is re-evaluated after each change with the requester's current permissions. A
+/// deleted token yields an Evaluation::error. A change of permissions notifies the subscriber just
+/// like a change of the data.
 
 #include <cstdint>
 #include <functional>
@@ -19,28 +19,28 @@
 
 namespace conclave::daemon {
 
-struct Question;
+struct SubscriptionQuery;
 
-/// What `ask` finds in the rows that a token's holder may see. `has_token`: he is told if something
-/// was left out; others do not learn that there is more.
+/// Runs `ask` on ACL-filtered rows. `has_token`: only a client that sent a token learns that
+/// results were filtered out.
 Evaluation evaluate_permitted(const PermittedRows& rows, bool has_token,
                               FunctionRef<Evaluation(const PermittedRows&)> ask);
 
-/// Decides again and again what one token grants. Belongs to one evaluation at a time.
+/// Re-resolves a token when the ACLs change or the token expires. Used by one evaluation at a time.
 class TokenHolder {
  public:
   TokenHolder(AccessContext& context, const Requester& requester);
 
   Evaluation evaluate(const ReadRows& rows, FunctionRef<Evaluation(const PermittedRows&)> ask);
   const std::string& secret() const { return secret_; }
-  /// Unix time.
-  Nanos expires_at() const { return kept_.grant ? kept_.grant->expires_at : Nanos{}; }
+  /// The token's expiry, in Unix time.
+  Nanos expires_at() const { return cached_.grant ? cached_.grant->expires_at : Nanos{}; }
 
  private:
   std::string secret_;
   std::shared_ptr<const ServerSettings> settings_;
   const Clock* clock_;
-  CachedGrant kept_;
+  CachedGrant cached_;
 };
 
 class PermittedQuery {
@@ -55,7 +55,7 @@ class PermittedQuery {
       return;
     }
     TokenHolder holder(context, requester);
-    is_judged_ = true;
+    has_acl_ = true;
     token_ = holder.secret();
     expires_at_ = holder.expires_at();
     evaluate_ = [query = std::move(query), holder = std::move(holder)](const ReadRows& rows,
@@ -66,12 +66,12 @@ class PermittedQuery {
   }
 
  private:
-  friend void subscribe(AccessContext& context, Subscriber& subscriber, Question question,
-                        Known known, bool is_large);
+  friend void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery question,
+                        WakeCondition known, bool is_large);
 
   Evaluate evaluate_;
-  // With access control:
-  bool is_judged_ = false;
+  // Set only if ACLs are enabled:
+  bool has_acl_ = false;
   std::string token_;
   Nanos expires_at_{};  ///< Unix time.
 };

@@ -41,7 +41,7 @@ namespace {
 
 using api::Resource;
 
-/// A row that is decoded only if somebody has to look into it.
+/// A row that is decoded only if a rule needs its fields.
 template <class T>
 class Stored {
  public:
@@ -54,20 +54,20 @@ class Stored {
 
 }  // namespace
 
-/// Who may see what: one overload for each type of row in registry.h. Without it a new table does
-/// not compile.
+/// Read authorization, with one overload per row type in registry.h. A new table does not compile
+/// until it has an overload here.
 struct RowRules {
   const PermittedRows& to;
   std::string_view key;
 
-  // Shown to everybody, or needed by every read.
+  // Public, or needed by every read.
   bool may_see(Stored<Meta>) const { return true; }
   bool may_see(Stored<TimeRow>) const { return true; }
   bool may_see(Stored<IndexRow>) const { return true; }
   bool may_see(Stored<Tombstone>) const { return true; }
   bool may_see(Stored<api::CaRoot>) const { return true; }
 
-  // Not for reads.
+  // Internal rows, never visible to reads.
   bool may_see(Stored<LockDelay>) const { return false; }
   bool may_see(Stored<ChangeRow>) const { return false; }
   bool may_see(Stored<KeyVersionRow>) const { return false; }
@@ -148,7 +148,7 @@ struct RowRules {
   bool may_see(Stored<api::AclBindingRule>) const { return to.allow_all(Resource::acl); }
   bool may_see(Stored<AclNameRef>) const { return to.allow_all(Resource::acl); }
 
-  // Locks with a queue go by the rules for keys of their names.
+  // A fair lock uses the ACL rules of the key with the same name.
   bool may_see(Stored<LockRow> row) const {
     return allow_named<&LockRow::name>(row, Resource::key);
   }
@@ -167,7 +167,7 @@ struct RowRules {
     return allow_named<&OnceRow::name>(row, Resource::key);
   }
 
-  // So do queues of tasks.
+  // A task queue uses the ACL rules of the key with the same name.
   bool may_see(Stored<QueueRow> row) const {
     return allow_named<&QueueRow::name>(row, Resource::key);
   }
@@ -184,7 +184,7 @@ struct RowRules {
   bool may_see(Stored<Deadline>) const { return false; }
 
  private:
-  /// For rows whose rule is about the name in that member.
+  /// For rows that are authorized by the resource name in the field `name`.
   template <auto name>
   bool allow_named(const auto& row, Resource resource) const {
     return to.allow_all(resource) ||
@@ -238,12 +238,12 @@ const api::Grant& PermittedRows::grant() const {
 }
 
 bool PermittedRows::allow_all(api::Resource resource) const {
-  Known& known = all_[static_cast<std::size_t>(resource)];
-  if (known == Known::no_answer) {
+  Tristate& known = all_[static_cast<std::size_t>(resource)];
+  if (known == Tristate::unknown) {
     const bool all = grant_->permissions.allow_all(resource, api::Level::read);
-    known = all ? Known::yes : Known::no;
+    known = all ? Tristate::yes : Tristate::no;
   }
-  return known == Known::yes;
+  return known == Tristate::yes;
 }
 
 }  // namespace conclave::daemon

@@ -1,11 +1,11 @@
 #pragma once
 
-/// The rows that a requester may see. What reads rows for him is given these, and so need not think
-/// of rules: lists lack what he may not see, and look-ups do not find it. An index row is seen by
-/// those who see the row that it refers to, so that tables and their indexes still fit together.
+/// The rows that a requester may read. Queries run on these and so need no ACL logic: lists omit
+/// denied rows, and lookups do not find them. An index row is visible exactly when the row it
+/// refers to is, so tables and indexes stay consistent.
 ///
-/// Unlike others, these rows can be visited by prefix only: scan() ends with the first row that
-/// does not begin with its `from`. To begin in the middle there is scan_prefix_from().
+/// Unlike other ReadRows, these can be scanned by prefix only: scan() stops at the first key that
+/// does not begin with `from`. Use scan_prefix_from() to start in the middle of a prefix.
 
 #include <array>
 #include <cstdint>
@@ -23,7 +23,7 @@ namespace conclave::daemon {
 
 class PermittedRows final : public ReadRows {
  public:
-  /// All of them: without access control.
+  /// No filtering: for when ACLs are disabled.
   explicit PermittedRows(const ReadRows& rows) : rows_(rows) {}
   /// `now` is Unix time. All references must outlive this object.
   PermittedRows(const ReadRows& rows, const api::Grant& grant, const GrantSettings& settings,
@@ -40,30 +40,30 @@ class PermittedRows final : public ReadRows {
   void scan_prefix_from(std::string_view prefix, std::string_view from,
                         Visitor visit) const override;
 
-  /// For what is refused as a whole, where leaving rows out is not enough.
+  /// For queries that must be denied outright instead of filtered.
   Result<void> check(api::Resource resource, api::Level level, std::string_view name = {}) const {
     return grant_ == nullptr ? Result<void>() : grant_->check(resource, level, name);
   }
-  /// Without access control one that allows everything.
+  /// If ACLs are disabled, returns a grant that allows everything.
   const api::Grant& grant() const;
-  /// Whether all rows of that kind are here, whatever their names.
+  /// Whether every row of this resource type is visible, regardless of its name.
   bool shows_all(api::Resource resource) const { return grant_ == nullptr || allow_all(resource); }
 
-  /// True: he would have got more if he had the right to.
+  /// Whether any row was filtered out.
   bool left_out() const { return left_out_; }
-  /// The largest ModifyIndex of the keys that were left out, 0 = none: a list has the same index
-  /// for everybody.
+  /// The largest ModifyIndex among the filtered-out keys, or 0. It gives a list the same index for
+  /// every token.
   std::uint64_t left_out_index() const { return left_out_index_; }
 
-  /// The rows past all rules: for what is looked up on the way and not shown.
+  /// The unfiltered rows, for internal lookups that the requester does not see.
   const ReadRows& all() const { return rows_; }
-  /// What a token grants in the same state that an object of it names. Errors as in grants.h.
-  Result<api::SharedGrant> grant_of_token(std::string_view kept) const {
-    return grant_of_reference(rows_, kept, settings_, now_);
+  /// Resolves a token reference stored in these rows. Fails like grant_of() in grants.h.
+  Result<api::SharedGrant> grant_of_token(std::string_view reference) const {
+    return grant_of_reference(rows_, reference, settings_, now_);
   }
-  /// What `ask` answers, called with other rows of which he may see as much: the same state's past.
+  /// Calls `ask` with `others`, an earlier revision of the state, filtered by the same permissions.
   template <class Ask>
-  auto ask_of(const ReadRows& others, Ask ask) const {
+  auto evaluate_on(const ReadRows& others, Ask ask) const {
     PermittedRows permitted(others);
     permitted.grant_ = grant_;
     permitted.settings_ = settings_;
@@ -72,7 +72,7 @@ class PermittedRows final : public ReadRows {
     left_out_ |= permitted.left_out_;
     return answer;
   }
-  /// The same rows for the holder of another token. `grant` must outlive them.
+  /// The same rows, filtered for another token. `grant` must outlive the result.
   PermittedRows for_holder(const api::Grant& grant) const {
     return settings_.enabled ? PermittedRows(rows_, grant, settings_, now_) : PermittedRows(rows_);
   }
@@ -80,18 +80,18 @@ class PermittedRows final : public ReadRows {
  private:
   friend struct RowRules;
 
-  /// True: he may read everything of that kind, so that nobody has to look into rows.
+  /// Whether the token may read the whole resource type, so that rows need not be decoded.
   bool allow_all(api::Resource resource) const;
   bool may_see(std::string_view key, std::string_view row) const;
   void leave_out(std::string_view key, std::string_view row) const;
 
-  enum class Known : std::uint8_t { no_answer, yes, no };
+  enum class Tristate : std::uint8_t { unknown, yes, no };
 
   const ReadRows& rows_;
   const api::Grant* grant_ = nullptr;  ///< nullptr: everything is allowed.
   GrantSettings settings_;
   Nanos now_{};
-  mutable std::array<Known, api::resource_count> all_{};  ///< Answers of allow_all().
+  mutable std::array<Tristate, api::resource_count> all_{};  ///< Caches allow_all().
   mutable bool left_out_ = false;
   mutable std::uint64_t left_out_index_ = 0;
 };

@@ -45,7 +45,7 @@ bool links_management(const std::vector<api::AclLink>& policies) {
          policies.end();
 }
 
-/// A token of a login goes with its auth method, so an operator cannot rely on it.
+/// A login token is deleted with its auth method, so an operator cannot rely on it.
 bool is_management_token(const ReadRows& rows, const api::AclToken& token, Nanos now) {
   const bool has_expired = token.expires_at != Nanos{} && token.expires_at <= now;
   if (has_expired || !token.auth_method.empty() || is_anonymous(token)) return false;
@@ -56,20 +56,20 @@ bool is_management_token(const ReadRows& rows, const api::AclToken& token, Nanos
          });
 }
 
-/// Changes the snapshot's rows through the state machine, so that their indexes follow.
+/// Edits the snapshot's rows through the state machine, which keeps the index rows consistent.
 class AccessMerge {
  public:
   AccessMerge(const MemoryRows& snapshot, const RestoreTarget& target)
       : snapshot_(snapshot), target_(target), rows_(snapshot) {}
 
   RestoredAccess run() {
-    const Tokens theirs = tokens_in(snapshot_);
-    if (std::ranges::all_of(theirs, is_anonymous) && !tokens_in(target_.rows).empty()) {
+    const Tokens in_snapshot = tokens_in(snapshot_);
+    if (std::ranges::all_of(in_snapshot, is_anonymous) && !tokens_in(target_.rows).empty()) {
       keep_all();
-    } else if (!theirs.empty()) {
-      note_source(theirs);
-      keep_node_secrets(theirs);
-      keep_management(theirs);
+    } else if (!in_snapshot.empty()) {
+      note_source(in_snapshot);
+      keep_node_secrets(in_snapshot);
+      keep_management(in_snapshot);
       keep_anonymous();
       note_policies();
     }
@@ -82,15 +82,15 @@ class AccessMerge {
     ChangeSet ignored;
     return apply(command, ApplyTime{}, rows_, ignored).done;
   }
-  /// False if its secret belongs to another token, or a link leads nowhere.
+  /// Returns false if the secret belongs to another token, or if a link is dangling.
   bool put(api::AclToken token) {
     const auto before = find_acl_token(rows_, token.accessor_id);
     token.modify_index = before ? before->modify_index : 0;
     api::set_hash(token);
     return write({.objects = {std::move(token)}});
   }
-  /// Adds a policy of this cluster that the snapshot lacks. False if its id or name stands for
-  /// other rules there.
+  /// Adds a policy of this cluster that the snapshot lacks. Returns false if the snapshot has
+  /// different rules under its ID or name.
   bool add_policy(api::AclLink& link) {
     auto policy = find_acl_policy(target_.rows, link.id);
     if (!policy) return false;
@@ -109,7 +109,7 @@ class AccessMerge {
     notes_.emplace_back("The snapshot has no tokens: this cluster keeps its tokens and policies.");
   }
 
-  void note_source(const Tokens& theirs) {
+  void note_source(const Tokens& in_snapshot) {
     const auto missing_in = [](const ReadRows& rows, const Tokens& tokens) {
       return std::ranges::count_if(tokens, [&](const api::AclToken& token) {
         return node_of_token(token) == nullptr && !is_anonymous(token) &&
@@ -117,18 +117,21 @@ class AccessMerge {
       });
     };
     notes_.push_back(fmt::format(
-        "Tokens and policies are the snapshot's. Tokens that only the snapshot has, and that work "
-        "afterwards: {}. Tokens that only this cluster has: {}; they end unless named below.",
-        missing_in(target_.rows, theirs), missing_in(snapshot_, tokens_in(target_.rows))));
+        "Tokens and policies come from the snapshot. Tokens that exist only in the snapshot and "
+        "become valid: {}. Tokens that exist only in this cluster: {}; they are deleted unless "
+        "listed below.",
+        missing_in(target_.rows, in_snapshot), missing_in(snapshot_, tokens_in(target_.rows))));
     if (target_.has_access_control) return;
     notes_.emplace_back(
-        "This cluster has no access control, so they have no effect yet and every client may read "
-        "everything. `conclave cluster secure` will need a management token of the snapshot.");
+        "This cluster has no access control, so the restored tokens have no effect yet and every "
+        "client may read everything. `conclave cluster secure` will need a management token from "
+        "the snapshot.");
   }
 
-  /// A node keeps the services that either state lets it write.
-  void keep_node_secrets(const Tokens& theirs) {
-    for (api::AclToken token : theirs) {
+  /// A node's token may write the services that it could write in either the snapshot or the
+  /// cluster.
+  void keep_node_secrets(const Tokens& in_snapshot) {
+    for (api::AclToken token : in_snapshot) {
       const std::string* node = node_of_token(token);
       if (node == nullptr || find_acl_token(target_.rows, token.accessor_id)) continue;
       const bool is_revoked = std::ranges::any_of(
@@ -137,7 +140,7 @@ class AccessMerge {
         write({.removed = {{AclKind::token, token.accessor_id}}});
         continue;
       }
-      // No secret has this hash. The leader makes a new one when the node asks for its token.
+      // No secret has this hash. The leader creates a new one when the node requests its token.
       token.secret_hash.data = token.accessor_id.substr(0, token.secret_hash.data.size());
       token.sealed_secret = {};
       put(std::move(token));
@@ -155,63 +158,64 @@ class AccessMerge {
     }
   }
 
-  void keep_management(const Tokens& theirs) {
-    const bool has_any = std::ranges::any_of(theirs, [&](const auto& token) {
+  void keep_management(const Tokens& in_snapshot) {
+    const bool has_any = std::ranges::any_of(in_snapshot, [&](const auto& token) {
       return is_management_token(snapshot_, token, target_.now);
     });
     const std::string own_hash = hash_of_secret(target_.operator_token);
-    std::vector<std::string> kept;
+    std::vector<std::string> retained;
     for (api::AclToken token : tokens_in(target_.rows)) {
       const bool is_own = token.secret_hash.data == own_hash;
       if (!is_management_token(target_.rows, token, target_.now) || (has_any && !is_own)) continue;
-      const auto theirs_too = find_acl_token(snapshot_, token.accessor_id);
-      if (theirs_too && theirs_too->secret_hash == token.secret_hash &&
-          is_management_token(snapshot_, *theirs_too, target_.now)) {
+      const auto snapshot_token = find_acl_token(snapshot_, token.accessor_id);
+      if (snapshot_token && snapshot_token->secret_hash == token.secret_hash &&
+          is_management_token(snapshot_, *snapshot_token, target_.now)) {
         continue;
       }
       api::AclLink management{.id = std::string(api::management_policy_id)};
       add_policy(management);
       token.policies = {std::move(management)};
       token.roles.clear();
-      if (put(token)) kept.push_back(token.accessor_id);
+      if (put(token)) retained.push_back(token.accessor_id);
     }
-    if (!kept.empty())
-      notes_.push_back("Management tokens of this cluster that stay: " + some_of(kept) + ".");
+    if (!retained.empty())
+      notes_.push_back("Management tokens kept from this cluster: " + some_of(retained) + ".");
     if (!target_.has_access_control) return;
     const auto own = find_acl_token_by_secret(rows_, target_.operator_token);
-    notes_.emplace_back(own ? "The token of this request goes on working."
-                            : "The token of this request ends: use a management token afterwards.");
+    notes_.emplace_back(own ? "The token of this request remains valid."
+                            : "The token of this request will be deleted: use a management token "
+                              "after the restore.");
   }
 
-  /// DNS depends on it.
+  /// Preserves the anonymous token's permissions, because DNS depends on them.
   void keep_anonymous() {
-    auto ours = find_acl_token(target_.rows, api::anonymous_token_id);
-    const auto theirs = find_acl_token(snapshot_, api::anonymous_token_id);
-    if (theirs && has_permissions(*theirs)) {
-      notes_.emplace_back("Requests without a token may do what the snapshot allows them.");
+    auto in_cluster = find_acl_token(target_.rows, api::anonymous_token_id);
+    const auto in_snapshot = find_acl_token(snapshot_, api::anonymous_token_id);
+    if (in_snapshot && has_permissions(*in_snapshot)) {
+      notes_.emplace_back(
+          "Requests without a token get the permissions of the snapshot's anonymous token.");
       return;
     }
-    if (!ours || ours->policies.empty()) return;
+    if (!in_cluster || in_cluster->policies.empty()) return;
     std::vector<api::AclLink> policies;
-    for (api::AclLink link : ours->policies) {
+    for (api::AclLink link : in_cluster->policies) {
       if (!find_acl_policy(target_.rows, link.id)) continue;
-      // Without one of them, which may deny something, the others could allow too much.
+      // The missing policy may contain deny rules, so the others alone could allow too much.
       if (!add_policy(link)) {
         notes_.emplace_back(
-            "Requests without a token lose their permissions, so DNS may find nothing: the "
-            "snapshot "
-            "has other rules for a policy of the anonymous token.");
+            "Requests without a token lose their permissions, so DNS lookups may fail: the "
+            "snapshot has different rules for a policy of the anonymous token.");
         return;
       }
       policies.push_back(std::move(link));
     }
-    if (!ours->roles.empty()) {
+    if (!in_cluster->roles.empty()) {
       notes_.emplace_back(
           "Requests without a token lose their permissions: the anonymous token has roles.");
       return;
     }
-    ours->policies = std::move(policies);
-    if (put(std::move(*ours)))
+    in_cluster->policies = std::move(policies);
+    if (put(std::move(*in_cluster)))
       notes_.emplace_back("Requests without a token keep their permissions.");
   }
 
@@ -222,12 +226,11 @@ class AccessMerge {
       return true;
     });
     if (unreadable.empty()) return;
-    notes_.push_back(
-        "Policies whose rules cannot be read; their tokens fail until you write them again: " +
-        some_of(unreadable) + ".");
+    notes_.push_back("Policies with invalid rules (their tokens fail until you update them): " +
+                     some_of(unreadable) + ".");
   }
 
-  /// Takes back what the writes above did besides their rows.
+  /// Undoes the side effects that the merge's writes had on the changes table and on Meta.
   void finish_meta() {
     std::vector<std::string> changes;
     rows_.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view) {
@@ -236,9 +239,9 @@ class AccessMerge {
     });
     for (const std::string& key : changes) rows_.erase(key);
     Meta meta = read_meta(snapshot_);
-    const Meta ours = read_meta(target_.rows);
-    if (meta.acl_bootstrap_index == 0) meta.acl_bootstrap_index = ours.acl_bootstrap_index;
-    if (meta.acl_index == 0 && ours.acl_index != 0) {
+    const Meta in_cluster = read_meta(target_.rows);
+    if (meta.acl_bootstrap_index == 0) meta.acl_bootstrap_index = in_cluster.acl_bootstrap_index;
+    if (meta.acl_index == 0 && in_cluster.acl_index != 0) {
       meta.acl_index = meta.revision;
       meta.feature_level = std::max(meta.feature_level, access_control_level);
     }

@@ -1,18 +1,17 @@
 #pragma once
 
-/// Which tokens and policies count after a restore. They are content, and come from the snapshot,
-/// but some of them are the identity of this cluster, and stay:
+/// Decides which tokens and policies apply after a restore. They come from the snapshot, but the
+/// cluster keeps what belongs to its own identity:
 ///
-///   - all of them, if the snapshot has no tokens;
-///   - the secrets of the nodes' own tokens. No secret of a node comes from a snapshot;
-///   - the management token of the operator that restores, and all management tokens if the
-///   snapshot
-///     has none;
-///   - the anonymous token's policies, if the snapshot gives it no permission;
-///   - that `acl bootstrap` was used.
+///   - all tokens and policies, if the snapshot has no tokens;
+///   - the secrets of node tokens, which never come from a snapshot;
+///   - the management token of the operator that runs the restore, and all management
+///     tokens if the snapshot has none;
+///   - the anonymous token's policies, if the snapshot gives it no permissions;
+///   - the fact that `acl bootstrap` was used.
 ///
-/// The server that receives the snapshot decides this once and writes it into the file, so all
-/// servers apply the same rows, whatever their version. Pure.
+/// The server that receives the snapshot decides this once and writes the result into the file, so
+/// all servers apply the same rows, whatever their version. The functions are pure.
 
 #include <string>
 #include <vector>
@@ -23,9 +22,9 @@
 
 namespace conclave::daemon {
 
-/// The cluster that is restored into.
+/// The cluster that the snapshot is restored into.
 struct RestoreTarget {
-  MemoryRows rows;  ///< Meta and the tables of access control.
+  MemoryRows rows;  ///< Meta and the ACL tables.
   std::vector<api::RevokedNode> revoked;
   bool has_access_control = false;
   std::string operator_token;  ///< Secret.
@@ -33,14 +32,14 @@ struct RestoreTarget {
 };
 
 struct RestoredAccess {
-  MemoryRows rows;                 ///< In place of the snapshot's.
+  MemoryRows rows;                 ///< Replace the snapshot's ACL rows.
   std::vector<std::string> notes;  ///< For api::RestorePlan.
 };
 
-/// `snapshot`: its Meta and its tables of access control.
+/// `snapshot` holds the snapshot's Meta and ACL tables.
 RestoredAccess restore_access(const MemoryRows& snapshot, const RestoreTarget& target);
 
-/// "a, b and 7 more", for notes.
+/// Abbreviates a list of names for the restore notes: "a, b and 7 more".
 std::string some_of(const std::vector<std::string>& names);
 
 }  // namespace conclave::daemon

@@ -1,6 +1,6 @@
 #pragma once
 
-/// What tokens grant, kept by a loop, so that it does not have to be looked up for each request.
+/// A per-loop cache of resolved tokens, which saves a token lookup on each request.
 
 #include <cstddef>
 #include <cstdint>
@@ -14,25 +14,26 @@
 
 namespace conclave::daemon {
 
-/// What a token lets its holder see of nodes, services and checks: the same object for equal
-/// permissions. nullptr: everything.
+/// A token's permissions on nodes, services and checks. Tokens with equal permissions share one
+/// object. nullptr = may read everything.
 using RegistryView = std::shared_ptr<const api::Permissions>;
 
 struct CachedGrant {
   api::SharedGrant grant;
-  std::uint64_t acl_index = 0;  ///< Meta::acl_index of the state that it was made of.
-  RegistryView view = nullptr;  ///< Put in by keep().
+  std::uint64_t acl_index = 0;  ///< Meta::acl_index when the token was resolved.
+  RegistryView view = nullptr;  ///< Set by TokenCache.
 };
 
 class TokenCache {
  public:
-  /// If there are more, all are forgotten.
+  /// The cache is cleared when it reaches this many tokens.
   static constexpr std::size_t capacity = 4096;
-  /// The same for views. Equal permissions may then have two for a while.
+  /// The list of RegistryViews is cleared at this size. Equal permissions may then have two objects
+  /// for a while.
   static constexpr std::size_t views_max = 256;
 
-  /// nullptr: it has to be looked up. `changes`: how often anything of access control has changed;
-  /// what was kept before the last time does not count any more. `now` is Unix time.
+  /// Returns nullptr on a miss. `changes` counts ACL changes; a new value invalidates the whole
+  /// cache. `now` is Unix time.
   const CachedGrant* find(const std::string& secret, std::uint64_t changes, Nanos now);
   const CachedGrant& keep(const std::string& secret, CachedGrant grant);
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Who may see an object, wherever it comes from.
+/// Read authorization for decoded objects, wherever they come from.
 
 #include "api/acl/grant.h"
 #include "api/model/catalog.h"
@@ -22,12 +22,12 @@ inline bool may_read(const api::Grant& grant, const api::HealthCheck& check) {
           grant.allows(api::Resource::service, api::Level::read, check.service_name));
 }
 
-/// One without a name belongs to nobody: rules cannot speak of it.
+/// An unnamed query has no owner, because no ACL rule can match it.
 inline bool has_owner(const api::PreparedQuery& query) {
   return !query.name.empty() || query.is_template();
 }
 
-/// Whoever knows the id of one without an owner may see it.
+/// Any client that knows the ID of an unnamed query may read it.
 inline bool may_read(const api::Grant& grant, const api::PreparedQuery& query) {
   return !has_owner(query) || grant.allows(api::Resource::query, api::Level::read, query.name) ||
          grant.allows(api::Resource::acl, api::Level::write);

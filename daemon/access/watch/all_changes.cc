@@ -11,7 +11,7 @@ namespace conclave::daemon {
 
 namespace {
 
-/// A state of one row, so that the rules for rows can be asked about it.
+/// A state with a single row, so that PermittedRows can authorize that row.
 class OneRow final : public ReadRows {
  public:
   std::optional<std::string_view> get(std::string_view key) const override {
@@ -36,21 +36,21 @@ bool sees_everything(const PermittedRows& rows) {
 
 }  // namespace
 
-void on_changes(AccessContext& context, std::function<void()> told) {
-  Guard::open(context.hub).follow(std::move(told));
+void on_changes(AccessContext& context, std::function<void()> callback) {
+  Guard::open(context.hub).on_publish(std::move(callback));
 }
 
-Result<void> look_as(AccessContext& context, const Requester& requester,
-                     FunctionRef<void(MaySee may_see)> look) {
+Result<void> with_read_filter(AccessContext& context, const Requester& requester,
+                              FunctionRef<void(MaySee may_see)> use) {
   if (!context.settings->acl.enabled) {
-    look([](std::string_view, std::string_view, std::string_view) { return true; });
+    use([](std::string_view, std::string_view, std::string_view) { return true; });
     return {};
   }
-  CONCLAVE_TRY_ASSIGN(const CachedGrant kept, grant_now(context, requester));
+  CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
   OneRow one;
-  const PermittedRows permitted(one, *kept.grant, context.settings->grant_settings(),
+  const PermittedRows permitted(one, *cached.grant, context.settings->grant_settings(),
                                 context.clock.wall_now());
-  look([&](std::string_view key, std::string_view row, std::string_view node) {
+  use([&](std::string_view key, std::string_view row, std::string_view node) {
     if (row.empty()) return sees_everything(permitted);
     one.show(key, row);
     return permitted.get(key).has_value() &&

@@ -1,7 +1,7 @@
 #pragma once
 
-/// For those who follow everything that changes (daemon/stream): when there is something new in the
-/// changes table, and what of it a requester may see. Loop of the context.
+/// Hooks for the change stream (daemon/stream): notification of new rows in the changes table, and
+/// ACL filtering for them. Use on the context's loop.
 
 #include <functional>
 #include <string_view>
@@ -13,16 +13,17 @@
 
 namespace conclave::daemon {
 
-/// `told` is called after each batch of commands that was applied. Replaces an earlier one.
-void on_changes(AccessContext& context, std::function<void()> told);
+/// Calls `callback` after each applied batch of commands. Replaces the previous callback.
+void on_changes(AccessContext& context, std::function<void()> callback);
 
-/// Whether somebody may see an object that is or was this row of the state. `node`: he has to see
-/// that node, too; "" = none. An empty row, of which nothing is known, is seen by those who may see
-/// everything.
+/// Whether the requester may read the object that is or was stored in this row. `node`: a node that
+/// it must also be allowed to read; "" = none. An empty row (an unknown object) is visible only to
+/// a token that may read everything.
 using MaySee = FunctionRef<bool(std::string_view key, std::string_view row, std::string_view node)>;
 
-/// Calls `look` with what the requester may see now. ErrorCode::denied if his token is gone.
-Result<void> look_as(AccessContext& context, const Requester& requester,
-                     FunctionRef<void(MaySee may_see)> look);
+/// Calls `use` with a filter for the requester's current permissions. Fails with ErrorCode::denied
+/// if the token no longer exists.
+Result<void> with_read_filter(AccessContext& context, const Requester& requester,
+                              FunctionRef<void(MaySee may_see)> use);
 
 }  // namespace conclave::daemon

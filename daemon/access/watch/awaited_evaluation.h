@@ -16,7 +16,7 @@ class AwaitedEvaluation final : public Subscriber {
  public:
   explicit AwaitedEvaluation(Loop& loop) : arrived_(loop) {}
 
-  /// nullptr after give_up().
+  /// Returns nullptr after give_up().
   Task<std::shared_ptr<const Evaluation>> wait() {
     await_next();
     while (found_ == nullptr && !is_given_up_) co_await arrived_.wait_for(std::chrono::hours(1));

@@ -19,7 +19,7 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Deadlines this close together are met together.
+/// Deadlines within this interval fire together.
 constexpr std::chrono::milliseconds deadline_slack{1};
 
 std::uint64_t revision_now(Reader& reader) { return read_meta(reader.open().rows()).revision; }
@@ -29,79 +29,79 @@ std::uint64_t revision_now(Reader& reader) { return read_meta(reader.open().rows
 using DirtyHook =
     boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
 
-/// An evaluation by LargeReads, as far as the hub has to know.
-struct Errand {
-  SharedQuery* query = nullptr;  ///< nullptr once it has no subscribers any more.
-  std::uint64_t number = 0;      ///< Of the evaluation; 0 before its snapshot was opened.
-  std::uint64_t revision = 0;    ///< Of its snapshot.
+/// The hub's record of an evaluation that runs in LargeReads.
+struct LargeJob {
+  SharedQuery* query = nullptr;  ///< nullptr once the query has no subscribers.
+  std::uint64_t number = 0;      ///< The evaluation's number; 0 until its snapshot is opened.
+  std::uint64_t revision = 0;    ///< The snapshot's revision.
   std::shared_ptr<std::atomic<bool>> abandoned = std::make_shared<std::atomic<bool>>(false);
 };
 
-/// All subscribers of one identity: evaluated once for all.
-/// Linked while it stands in the hub's queue of queries to evaluate.
+/// A query shared by all subscribers with the same identity, and evaluated once for all of them.
+/// The hook is linked while the query is in the hub's dirty list.
 struct SharedQuery : DirtyHook {
-  SharedQuery(WatchedQuery watched, std::uint64_t of_era, std::uint64_t of_acl_changes)
-      : query(std::move(watched)), era(of_era), acl_changes(of_acl_changes) {}
+  SharedQuery(WatchedQuery watched, std::uint64_t of_epoch, std::uint64_t of_acl_changes)
+      : query(std::move(watched)), epoch(of_epoch), acl_changes(of_acl_changes) {}
 
   const WatchedQuery query;
-  const std::uint64_t era;          ///< Watches::era when it was made,
-  const std::uint64_t acl_changes;  ///< and Watches::acl_changes.
-  Subscriber::List waiting;         ///< Those who called await_next().
-  std::uint32_t subscribers = 0;    ///< Those who did not, too.
-  bool large = false;               ///< Evaluated by LargeReads, since it did not fit here once.
-  bool again = false;               ///< Something changed since the errand's snapshot was opened.
-  bool missed = false;              ///< Something changed while nobody waited.
-  std::uint64_t evaluations = 0;    ///< Begun, that is with their snapshots open.
-  /// The first evaluation of a state that a snapshot put in place: news to everybody.
+  const std::uint64_t epoch;        ///< Watches::epoch at creation.
+  const std::uint64_t acl_changes;  ///< Watches::acl_changes at creation.
+  Subscriber::List waiting;         ///< Subscribers that called await_next().
+  std::uint32_t subscribers = 0;    ///< All subscribers, waiting or not.
+  bool large = false;               ///< Exceeded the loop's budget once, so LargeReads runs it.
+  bool again = false;               ///< Changed since the large job's snapshot was opened.
+  bool missed = false;              ///< Changed while no subscriber was waiting.
+  std::uint64_t evaluations = 0;    ///< Counted when their snapshots are opened.
+  /// The first evaluation after a snapshot restore, which is delivered to all subscribers.
   std::uint64_t replaced_at = 0;
-  std::shared_ptr<Errand> errand;  ///< While it is evaluated elsewhere.
+  std::shared_ptr<LargeJob> job;  ///< Set while LargeReads evaluates the query.
 };
 
 class Watches : public std::enable_shared_from_this<Watches> {
  public:
   Watches(Loop& on_loop, Reader& from_reader, LargeReads& large, Metrics& metrics)
-      : answers_kept(revision_now(from_reader), metrics),
+      : cache(revision_now(from_reader), metrics),
         loop(on_loop),
         reader(from_reader),
         large_reads(large),
         clock(system_clock()),
         timer(on_loop.executor()),
-        waiters(metrics.gauge("consul.watch.waiters", "Blocking queries that wait on this hub.")),
+        waiters(metrics.gauge("consul.watch.waiters", "Blocking queries currently waiting.")),
         evaluations(metrics.counter("consul.watch.evaluations",
                                     "Evaluations of blocking queries after a change.")),
         answers(metrics.counter("consul.watch.answers", "Blocking queries answered.")) {}
 
   void publish(const ChangeSet& changes);
   void end_waits();
-  void enlist(Subscriber& subscriber, WatchedQuery query, const Known& known);
-  void enlist_large(Subscriber& subscriber, WatchedQuery query, const Known& known);
+  void enlist(Subscriber& subscriber, WatchedQuery query, const WakeCondition& known);
+  void enlist_large(Subscriber& subscriber, WatchedQuery query, const WakeCondition& known);
   void await_next(Subscriber& subscriber);
-  /// It is being destroyed.
+  /// Called by the subscriber's destructor.
   void dismiss(Subscriber& subscriber);
 
-  ResponseCache answers_kept;
+  ResponseCache cache;
   std::uint64_t count = 0;
   std::uint64_t acl_changes = 0;
-  std::uint64_t era = 0;  ///< How often all waits were ended.
-  std::function<void()> follower = [] {};
+  std::uint64_t epoch = 0;  ///< Incremented by end_waits().
+  std::function<void()> publish_callback = [] {};
 
  private:
-  /// Has it evaluated at the end of the turn.
+  /// Schedules the query for evaluation at the end of the loop iteration.
   void mark(SharedQuery& query);
   void schedule();
   void run_slice();
-  /// False: it is too large for this loop.
+  /// Returns false if the query exceeds this loop's budget.
   bool evaluate(SharedQuery& query, const ReadRows& rows);
-  /// Whether its answer is the one that is kept, if any is.
-  bool uses_kept(const SharedQuery& query) const;
-  bool answer_with_kept(SharedQuery& query, const ReadRows& rows);
-  /// `revision`: of the rows that it was found in.
-  void keep(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
-            std::uint64_t revision);
+  /// Whether the query may use the response cache.
+  bool uses_cache(const SharedQuery& query) const;
+  bool deliver_cached(SharedQuery& query, const ReadRows& rows);
+  /// `revision`: the revision that was evaluated.
+  void cache_result(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
+                    std::uint64_t revision);
   void evaluate_elsewhere(SharedQuery& query);
-  std::optional<ReadSnapshot> open_for(Errand& errand);
-  void finish_errand(Errand& errand, Evaluation result);
-  /// Hands the result of evaluation `number` to those to whom it is news.
+  std::optional<ReadSnapshot> open_for(LargeJob& job);
+  void finish_job(LargeJob& job, Evaluation result);
+  /// Queues the result of evaluation `number` for the subscribers that need it.
   void deliver(SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
                std::uint64_t number);
   static bool is_due(const Subscriber& subscriber, const Evaluation& found);
@@ -113,14 +113,14 @@ class Watches : public std::enable_shared_from_this<Watches> {
   LargeReads& large_reads;
   const Clock& clock;
   Timer timer;
-  /// Keys are views of the identities inside.
+  /// The keys point into the queries' identity strings.
   std::unordered_map<std::string_view, std::unique_ptr<SharedQuery>> queries;
   TopicIndex<SharedQuery> topics;
   Subscriber::Deadlines deadlines;
   boost::intrusive::list<SharedQuery, boost::intrusive::base_hook<DirtyHook>,
                          boost::intrusive::constant_time_size<false>>
       dirty;
-  Subscriber::List receivers;  ///< There is news for them that they have not received yet.
+  Subscriber::List receivers;  ///< Subscribers with an undelivered update.
   bool scheduled = false;
   Nanos armed_for{};  ///< Zero: not armed.
   Gauge& waiters;
@@ -129,8 +129,8 @@ class Watches : public std::enable_shared_from_this<Watches> {
 };
 
 void Watches::publish(const ChangeSet& changes) {
-  follower();
-  answers_kept.changed(changes);
+  publish_callback();
+  cache.changed(changes);
   for (const Topic& topic : changes.topics) {
     if (topic.kind == TopicKind::restore || topic.kind == TopicKind::acl) ++acl_changes;
     if (topic.kind == TopicKind::restore) {
@@ -145,8 +145,8 @@ void Watches::publish(const ChangeSet& changes) {
 }
 
 void Watches::end_waits() {
-  ++era;
-  follower();
+  ++epoch;
+  publish_callback();
   for (auto& [identity, query] : queries) {
     for (Subscriber& subscriber : query->waiting) subscriber.is_due_ = true;
     mark(*query);
@@ -161,24 +161,24 @@ void Watches::mark(SharedQuery& query) {
 
 void Watches::schedule() {
   if (std::exchange(scheduled, true)) return;
-  // After the changes of this turn have all been published: one evaluation for many.
+  // Wait until this iteration's changes are all published, so that one evaluation covers them.
   loop.at_end_of_iteration([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->run_slice();
   });
 }
 
 void Watches::run_slice() {
-  TimeSlice share;
+  TimeSlice slice;
   std::optional<ReadSnapshot> snapshot;
   bool more = true;
   do {
     if (!receivers.empty()) {
-      share.note_told();
+      slice.count_notification();
       Subscriber& next = receivers.front();
       receivers.pop_front();
       answers.add();
-      snapshot.reset();                     // Whoever is told may do what needs a commit.
-      next.receive(std::move(next.news_));  // It may be gone after this.
+      snapshot.reset();                        // receive() may do something that needs a commit.
+      next.receive(std::move(next.pending_));  // May destroy the subscriber.
     } else if (!dirty.empty()) {
       SharedQuery& query = dirty.front();
       dirty.pop_front();
@@ -187,40 +187,40 @@ void Watches::run_slice() {
         continue;
       }
       if (!snapshot) snapshot.emplace(reader.open());
-      if (answer_with_kept(query, snapshot->rows())) continue;
+      if (deliver_cached(query, snapshot->rows())) continue;
       if (query.large || !evaluate(query, snapshot->rows())) evaluate_elsewhere(query);
     } else {
       more = false;
     }
-  } while (more && !share.is_used_up());
+  } while (more && !slice.is_used_up());
   scheduled = false;
   if (receivers.empty() && dirty.empty()) return;
   scheduled = true;
-  // Through the queue of the loop: what is ready meanwhile runs first.
+  // Post the rest, so that other ready work on the loop runs first.
   loop.post([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->run_slice();
   });
 }
 
-bool Watches::uses_kept(const SharedQuery& query) const {
+bool Watches::uses_cache(const SharedQuery& query) const {
   const WatchedQuery& watched = query.query;
   if (watched.cache_key.text.empty()) return false;
   return !watched.token_end ||
          (query.acl_changes == acl_changes && clock.boot_now() < *watched.token_end);
 }
 
-bool Watches::answer_with_kept(SharedQuery& query, const ReadRows& rows) {
-  if (!uses_kept(query)) return false;
-  const auto kept = answers_kept.find(query.query.cache_key, read_meta(rows).revision);
-  if (kept == nullptr) return false;
+bool Watches::deliver_cached(SharedQuery& query, const ReadRows& rows) {
+  if (!uses_cache(query)) return false;
+  const auto cached = cache.find(query.query.cache_key, read_meta(rows).revision);
+  if (cached == nullptr) return false;
   query.missed = false;
-  deliver(query, kept, ++query.evaluations);
+  deliver(query, cached, ++query.evaluations);
   return true;
 }
 
-void Watches::keep(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
-                   std::uint64_t revision) {
-  answers_kept.keep(query.query.cache_key, query.query.interest, found, revision);
+void Watches::cache_result(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
+                           std::uint64_t revision) {
+  cache.keep(query.query.cache_key, query.query.interest, found, revision);
 }
 
 bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {
@@ -232,7 +232,7 @@ bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {
   result.body.text = std::make_shared<const std::string>(std::move(output.text()));
   query.missed = false;
   const auto found = std::make_shared<const Evaluation>(std::move(result));
-  if (uses_kept(query)) keep(query, found, read_meta(rows).revision);
+  if (uses_cache(query)) cache_result(query, found, read_meta(rows).revision);
   deliver(query, found, ++query.evaluations);
   return true;
 }
@@ -240,52 +240,52 @@ bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {
 void Watches::evaluate_elsewhere(SharedQuery& query) {
   query.large = true;
   query.again = true;
-  if (query.errand) return;
-  query.errand = std::make_shared<Errand>();
-  query.errand->query = &query;
+  if (query.job) return;
+  query.job = std::make_shared<LargeJob>();
+  query.job->query = &query;
   large_reads.submit(
       {.home = loop,
-       .open = [weak = weak_from_this(), errand = query.errand]() -> std::optional<ReadSnapshot> {
+       .open = [weak = weak_from_this(), job = query.job]() -> std::optional<ReadSnapshot> {
          const auto self = weak.lock();
-         return self ? self->open_for(*errand) : std::nullopt;
+         return self ? self->open_for(*job) : std::nullopt;
        },
        .evaluate = query.query.evaluate,
        .done =
-           [weak = weak_from_this(), errand = query.errand](Evaluation result) {
+           [weak = weak_from_this(), job = query.job](Evaluation result) {
              const auto self = weak.lock();
-             if (self) self->finish_errand(*errand, std::move(result));
+             if (self) self->finish_job(*job, std::move(result));
            },
-       .abandoned = query.errand->abandoned});
+       .abandoned = query.job->abandoned});
 }
 
-std::optional<ReadSnapshot> Watches::open_for(Errand& errand) {
-  if (errand.query == nullptr) return std::nullopt;
-  SharedQuery& query = *errand.query;
+std::optional<ReadSnapshot> Watches::open_for(LargeJob& job) {
+  if (job.query == nullptr) return std::nullopt;
+  SharedQuery& query = *job.query;
   evaluations.add();
-  errand.number = ++query.evaluations;
+  job.number = ++query.evaluations;
   query.again = false;
   query.missed = false;
   ReadSnapshot snapshot = reader.open_lasting();
-  errand.revision = read_meta(snapshot.rows()).revision;
+  job.revision = read_meta(snapshot.rows()).revision;
   return snapshot;
 }
 
-void Watches::finish_errand(Errand& errand, Evaluation result) {
-  if (errand.query == nullptr) return;
-  SharedQuery& query = *errand.query;
-  query.errand.reset();
-  // One that was refused before its turn came is for everybody.
-  const std::uint64_t number = errand.number == 0 ? ++query.evaluations : errand.number;
+void Watches::finish_job(LargeJob& job, Evaluation result) {
+  if (job.query == nullptr) return;
+  SharedQuery& query = *job.query;
+  query.job.reset();
+  // A job that was rejected before it started has no number; its error goes to all subscribers.
+  const std::uint64_t number = job.number == 0 ? ++query.evaluations : job.number;
   const auto found = std::make_shared<const Evaluation>(std::move(result));
   const bool has_changed = query.again || query.missed || query.is_linked();
-  if (!has_changed && uses_kept(query)) keep(query, found, errand.revision);
+  if (!has_changed && uses_cache(query)) cache_result(query, found, job.revision);
   if (query.again) mark(query);
   deliver(query, found, number);
 }
 
 bool Watches::is_due(const Subscriber& subscriber, const Evaluation& found) {
   if (subscriber.is_due_ || found.error) return true;
-  // What was not found and still is not goes on waiting, whatever the index says.
+  // While the object stays missing, keep waiting regardless of the index.
   if (!subscriber.found_ && !found.found) return false;
   return found.is_newer_than(subscriber.index_);
 }
@@ -299,7 +299,7 @@ void Watches::deliver(SharedQuery& query, const std::shared_ptr<const Evaluation
     const bool due = replaced || is_due(subscriber, *found);
     subscriber.found_ = found->found;
     if (!due) continue;
-    subscriber.news_ = found;
+    subscriber.pending_ = found;
     subscriber.after_ = number;
     subscriber.index_ = found->error ? 0 : found->shown_index();
     subscriber.is_due_ = false;
@@ -310,18 +310,18 @@ void Watches::deliver(SharedQuery& query, const std::shared_ptr<const Evaluation
   }
 }
 
-void Watches::enlist(Subscriber& subscriber, WatchedQuery watched, const Known& known) {
+void Watches::enlist(Subscriber& subscriber, WatchedQuery watched, const WakeCondition& known) {
   CONCLAVE_ASSERT(subscriber.query_ == nullptr);
   subscriber.hub_ = weak_from_this();
   subscriber.index_ = known.index;
   subscriber.found_ = known.found;
   subscriber.deadline_ = known.deadline;
-  if (era > 0) watched.identity.append(1, '\0').append(std::to_string(era));
+  if (epoch > 0) watched.identity.append(1, '\0').append(std::to_string(epoch));
   const auto entry = queries.find(watched.identity);
   if (entry != queries.end()) {
     subscriber.query_ = entry->second.get();
   } else {
-    auto fresh = std::make_unique<SharedQuery>(std::move(watched), era, acl_changes);
+    auto fresh = std::make_unique<SharedQuery>(std::move(watched), epoch, acl_changes);
     subscriber.query_ = fresh.get();
     topics.add(fresh.get(), fresh->query.interest);
     const std::string_view identity = fresh->query.identity;
@@ -330,12 +330,13 @@ void Watches::enlist(Subscriber& subscriber, WatchedQuery watched, const Known& 
   subscriber.after_ = subscriber.query_->evaluations;
   ++subscriber.query_->subscribers;
   waiters.set(static_cast<double>(++count));
-  if (known.deadline == Known::never) return;
+  if (known.deadline == WakeCondition::never) return;
   deadlines.insert(subscriber);
   arm_timer();
 }
 
-void Watches::enlist_large(Subscriber& subscriber, WatchedQuery watched, const Known& known) {
+void Watches::enlist_large(Subscriber& subscriber, WatchedQuery watched,
+                           const WakeCondition& known) {
   enlist(subscriber, std::move(watched), known);
   subscriber.query_->large = true;
   mark(*subscriber.query_);
@@ -345,7 +346,7 @@ void Watches::await_next(Subscriber& subscriber) {
   if (subscriber.place_.is_linked()) return;
   SharedQuery& query = *subscriber.query_;
   query.waiting.push_back(subscriber);
-  if (query.era != era) subscriber.is_due_ = true;
+  if (query.epoch != epoch) subscriber.is_due_ = true;
   if (subscriber.is_due_ || query.missed || query.evaluations > subscriber.after_) mark(query);
 }
 
@@ -355,9 +356,9 @@ void Watches::dismiss(Subscriber& subscriber) {
   subscriber.deadline_place_.unlink();
   SharedQuery& query = *subscriber.query_;
   if (--query.subscribers > 0) return;
-  if (query.errand) {
-    query.errand->query = nullptr;
-    *query.errand->abandoned = true;
+  if (query.job) {
+    query.job->query = nullptr;
+    *query.job->abandoned = true;
   }
   topics.remove(&query, query.query.interest);
   const auto entry = queries.find(query.query.identity);
@@ -406,13 +407,15 @@ void WatchHub::publish(const ChangeSet& changes) { watches_->publish(changes); }
 
 void WatchHub::end_waits() { watches_->end_waits(); }
 
-void WatchHub::follow(std::function<void()> told) { watches_->follower = std::move(told); }
+void WatchHub::on_publish(std::function<void()> callback) {
+  watches_->publish_callback = std::move(callback);
+}
 
-void WatchHub::subscribe(Subscriber& subscriber, WatchedQuery query, Known known) {
+void WatchHub::subscribe(Subscriber& subscriber, WatchedQuery query, WakeCondition known) {
   watches_->enlist(subscriber, std::move(query), known);
 }
 
-void WatchHub::subscribe_large(Subscriber& subscriber, WatchedQuery query, Known known) {
+void WatchHub::subscribe_large(Subscriber& subscriber, WatchedQuery query, WakeCondition known) {
   watches_->enlist_large(subscriber, std::move(query), known);
 }
 
@@ -420,6 +423,6 @@ std::uint64_t WatchHub::subscribers() const { return watches_->count; }
 
 std::uint64_t WatchHub::acl_changes() const { return watches_->acl_changes; }
 
-ResponseCache& WatchHub::answers() { return watches_->answers_kept; }
+ResponseCache& WatchHub::response_cache() { return watches_->cache; }
 
 }  // namespace conclave::daemon

@@ -1,12 +1,12 @@
 #pragma once
 
-/// Who is told of which changes; one hub per loop. Subscribers of identical queries share one
-/// evaluation and one rendered body, however many they are. There is no coroutine in it: nothing
-/// can slip in between opening a snapshot and subscribing, so no change is missed.
+/// Dispatches changes to subscribers; one hub per loop. Any number of subscribers to the same query
+/// share one evaluation and one rendered body. Nothing suspends between opening a snapshot and
+/// subscribing, so no change is missed.
 ///
-/// What is too large to be evaluated on the loop is evaluated by LargeReads. Then the order is the
-/// other one: the subscription comes before the snapshot is opened, and what changes after that has
-/// the query evaluated again.
+/// Queries too large for the loop are evaluated by LargeReads. For them the order is reversed: the
+/// subscription comes before the snapshot is opened, and any later change triggers another
+/// evaluation.
 
 #include <cstdint>
 #include <functional>
@@ -28,24 +28,24 @@
 namespace conclave::daemon {
 
 struct WatchedQuery {
-  /// Equal identities share an evaluation: everything that the answer depends on.
+  /// Must encode everything that the result depends on: equal identities share an evaluation.
   std::string identity;
   Interest interest;
   Evaluate evaluate;
-  /// Its answers are kept as this (response_cache.h), if nothing but `interest` can change them.
+  /// If set, results are cached under this key (response_cache.h). Only `interest` may change them.
   ResponseKey cache_key = {};
-  /// Set: `cache_key` is for the holder of a token, and holds while nothing of access control
-  /// changes, until then (boot-time clock).
+  /// Set if `cache_key` depends on a token: the key is valid until this boot time or the next ACL
+  /// change.
   std::optional<Nanos> token_end = std::nullopt;
 };
 
-/// What a subscriber knows when he subscribes.
-struct Known {
+/// When to notify a subscriber: what it has seen so far, and its deadline.
+struct WakeCondition {
   static constexpr Nanos never = Nanos::max();
 
-  std::uint64_t index = 0;  ///< Told of evaluations that are news to this one.
-  bool found = true;        ///< Of the evaluation that he has seen.
-  Nanos deadline = never;   ///< Boot-time clock: told by then, once, whatever is there.
+  std::uint64_t index = 0;  ///< Notify of results newer than this index.
+  bool found = true;        ///< Evaluation::found of the last result it saw.
+  Nanos deadline = never;   ///< Boot time at which to notify once even without a change.
 };
 
 class WatchHub {
@@ -53,31 +53,31 @@ class WatchHub {
   WatchHub(Loop& loop, Reader& reader, LargeReads& large, Metrics& metrics);
   ~WatchHub();
 
-  /// Loop thread: publishes a committed batch; wakes exactly the interested. Evaluation happens at
-  /// the end of the turn, at most 1 ms a slice, so that a storm of wake-ups does not hold up the
-  /// loop.
+  /// Publishes a committed batch and wakes only the interested subscribers. Loop thread only.
+  /// Evaluation runs at the end of the loop iteration, in slices of at most 1 ms, so that a burst
+  /// of wake-ups does not stall the loop.
   void publish(const ChangeSet& changes);
 
-  /// Everybody who waits now is told as if his deadline had come, because queries are permitted by
-  /// other rules from now on, or the server is cut off: a caller that waits on subscribes anew.
+  /// Notifies all current subscribers as if their deadlines had passed. Used when the ACL settings
+  /// change or the server is cut off. A caller that wants to keep waiting subscribes again.
   void end_waits();
 
-  /// `told` is called after each batch that is published, whatever that changed: for one who
-  /// follows everything (all_changes.h). Replaces an earlier one.
-  void follow(std::function<void()> told);
+  /// Calls `callback` for each published batch, whatever it changed (see all_changes.h). Replaces
+  /// the previous callback.
+  void on_publish(std::function<void()> callback);
 
-  /// For those who evaluated the query on this loop, without suspending since they opened their
-  /// snapshot.
-  void subscribe(Subscriber& subscriber, WatchedQuery query, Known known);
-  /// The same for a query that was too large to be evaluated here: it is evaluated elsewhere, by a
+  /// The caller must have evaluated the query on this loop, and must not have suspended since it
+  /// opened its snapshot.
+  void subscribe(Subscriber& subscriber, WatchedQuery query, WakeCondition known);
+  /// Like subscribe(), for a query too large for this loop. LargeReads evaluates it against a
   /// snapshot that is opened after this call.
-  void subscribe_large(Subscriber& subscriber, WatchedQuery query, Known known);
+  void subscribe_large(Subscriber& subscriber, WatchedQuery query, WakeCondition known);
 
   std::uint64_t subscribers() const;
-  /// How often it was told that anything of access control has changed.
+  /// The number of ACL changes published so far.
   std::uint64_t acl_changes() const;
-  /// What need not be evaluated again, whether somebody waits for it or not.
-  ResponseCache& answers();
+  /// This loop's response cache, used by blocking and non-blocking reads.
+  ResponseCache& response_cache();
 
  private:
   std::shared_ptr<Watches> watches_;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// What makes an answer worth making again.
+/// The changes that can affect a query's result.
 
 #include <initializer_list>
 #include <string>
@@ -17,7 +17,7 @@ struct Interest {
   std::vector<std::string> key_prefixes;
 };
 
-/// One topic, or any of several tables.
+/// Builds an Interest in one topic, or in any of several tables.
 Interest wait_for(TopicKind kind, std::string_view name);
 Interest wait_for_tables(std::initializer_list<TopicKind> kinds);
 

@@ -1,17 +1,17 @@
 #pragma once
 
-/// One who is told when the answer to a query changes. Derive from it, subscribe to a WatchHub, and
-/// call await_next() whenever you can take something.
+/// Base class for receiving updates of a query's result. Derive from it, subscribe to a WatchHub,
+/// and call await_next() whenever you are ready for an update.
 ///
 ///   subscribe() → await_next() → receive() → await_next() → receive() → ... → destruction
 ///
-/// A blocking query of HTTP ends after the first receive(); a stream of events goes on. Whoever has
-/// not called await_next() costs nothing: changes are not kept for him, and the next thing that he
-/// receives is the newest state.
+/// An HTTP blocking query ends after the first receive(); an event stream continues. Updates are
+/// not queued for a subscriber that has not called await_next(): its next receive() gets the newest
+/// state.
 ///
-/// All on the loop of the hub. May be destroyed at any time, from within receive() too, and may
-/// outlive the hub, which then says nothing more. One object holds everything, because there may be
-/// a hundred thousand of them.
+/// Use only on the hub's loop. A subscriber may be destroyed at any time, even inside receive(),
+/// and may outlive the hub, after which it receives nothing. All its state is in this one object,
+/// because there may be a hundred thousand subscribers.
 
 #include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
@@ -33,19 +33,19 @@ class Subscriber {
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
 
-  /// Asks for one more receive(), as soon as there is something that was not received yet; never
-  /// from within this call.
+  /// Requests one more receive() as soon as there is an update. Never calls receive()
+  /// synchronously.
   void await_next();
 
  private:
-  /// Something new, or its deadline has come, or Evaluation::error: after an error the next
-  /// evaluation is received whatever it finds.
+  /// Called on a change, at the deadline, or with Evaluation::error. After an error, the next
+  /// evaluation is always delivered.
   virtual void receive(std::shared_ptr<const Evaluation> found) = 0;
 
   friend class Watches;
   friend struct SharedQuery;
 
-  /// Links take themselves out when their subscriber dies.
+  /// The hooks unlink themselves when the subscriber is destroyed.
   using Place = boost::intrusive::list_member_hook<
       boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
   using DeadlinePlace =
@@ -53,18 +53,18 @@ class Subscriber {
                                         boost::intrusive::optimize_size<true>>;
 
   std::weak_ptr<Watches> hub_;
-  SharedQuery* query_ = nullptr;  ///< While the hub lives.
-  std::uint64_t index_ = 0;       ///< The last one that was received.
-  /// Evaluations of the query up to this one do not count.
+  SharedQuery* query_ = nullptr;  ///< Valid while the hub exists.
+  std::uint64_t index_ = 0;       ///< The last index received.
+  /// Evaluations up to this number are ignored.
   std::uint64_t after_ = 0;
   Nanos deadline_{};
-  std::shared_ptr<const Evaluation> news_;  ///< To be received.
-  /// Among those who wait for the query, or who have something to receive.
+  std::shared_ptr<const Evaluation> pending_;  ///< The result to deliver next.
+  /// Hook for either the query's waiting list or the hub's list of receivers.
   Place place_;
   DeadlinePlace deadline_place_;
-  // Last, so that what derives from this begins right behind them.
-  bool found_ = true;    ///< As of the last evaluation.
-  bool is_due_ = false;  ///< The deadline has come.
+  // Last, so that a derived class can use the tail padding.
+  bool found_ = true;    ///< Evaluation::found of the last evaluation.
+  bool is_due_ = false;  ///< The deadline has passed.
 
   struct EarlierDeadline {
     bool operator()(const Subscriber& a, const Subscriber& b) const {

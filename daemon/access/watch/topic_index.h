@@ -1,8 +1,7 @@
 #pragma once
 
-/// Who is interested in what, by exact topic and by key prefix. A changed key finds those who are
-/// interested in prefixes by one look-up per distinct prefix length, however many prefixes there
-/// are.
+/// Indexes subscribers by exact topic and by key prefix. Matching a changed key takes one lookup
+/// per distinct prefix length, regardless of the number of prefixes.
 
 #include <algorithm>
 #include <cstddef>
@@ -19,7 +18,7 @@
 
 namespace conclave::daemon {
 
-/// `T`: of those who are interested. They must stay where they are until they are removed.
+/// `T`: the subscriber type. A subscriber must not move while it is in the index.
 template <class T>
 class TopicIndex {
  public:
@@ -38,8 +37,8 @@ class TopicIndex {
       if (length->second.empty()) prefixes_.erase(length);
     }
   }
-  /// Calls `visit` for each that stands on the topic; possibly twice for one that does so in two
-  /// ways. Nothing may be added or removed meanwhile.
+  /// Calls `visit` for each subscriber to the topic, once per matching interest. `visit` must not
+  /// add or remove subscribers.
   void visit(const Topic& topic, FunctionRef<void(T*)> visit) const {
     const auto visit_named = [&](const ByName& names, std::string_view name) {
       const auto entry = names.find(name);
@@ -64,7 +63,7 @@ class TopicIndex {
       return std::hash<std::string_view>{}(text);
     }
   };
-  /// Mostly one a name: a vector of one pointer.
+  /// Most names have a single subscriber.
   using ByName = std::unordered_map<std::string, std::vector<T*>, Hash, std::equal_to<>>;
 
   static void erase(ByName& names, const std::string& name, T* one) {
@@ -79,7 +78,7 @@ class TopicIndex {
   }
 
   std::map<TopicKind, ByName> exact_;
-  std::map<std::size_t, ByName> prefixes_;  ///< By their length.
+  std::map<std::size_t, ByName> prefixes_;  ///< Grouped by prefix length.
 };
 
 }  // namespace conclave::daemon

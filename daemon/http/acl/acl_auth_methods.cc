@@ -1,4 +1,4 @@
-// Auth methods, and the binding rules by which their logins get rights.
+// Endpoints for auth methods, and for the binding rules that give permissions to their logins.
 
 #include <fmt/format.h>
 

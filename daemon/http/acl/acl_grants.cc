@@ -1,4 +1,4 @@
-// What tokens allow: for agents and for whoever asks about his own; and the first token of all.
+// Endpoints that report a token's permissions to agents and clients, and ACL bootstrap.
 
 #include <fmt/format.h>
 
@@ -78,7 +78,7 @@ AclAnswer decide_all(const AclView& view, const std::vector<AclQuestion>& questi
   return json + "]";
 }
 
-/// The grant as agents keep it: the rules, not what became of them.
+/// The grant in the form that agents cache: the rules as source text, not compiled.
 AclAnswer describe_grant(const AclView& view) {
   const ServerSettings& settings = *view.context.settings;
   const std::string_view secret = view.secret.empty() ? api::anonymous_secret : view.secret;
@@ -99,7 +99,7 @@ AclAnswer describe_grant(const AclView& view) {
   return json;
 }
 
-// Which rules a token has, and which of them decides
+// Listing a token's rules, and explaining which rule decides
 
 struct RuleShown {
   std::string resource;
@@ -143,7 +143,7 @@ Result<std::vector<api::PolicyRule>> rules_of(const AclView& view, const api::Ac
   return rules;
 }
 
-/// All rules, or the answer to a question with the rules that are about it.
+/// Lists all rules of a token, or answers an authorization query and lists the relevant rules.
 AclAnswer describe_permissions(const AclView& view, const std::string& id,
                                const AclQuestion& question) {
   CONCLAVE_TRY_ASSIGN(const api::AclToken token, token_of_path(view, id));
@@ -176,7 +176,7 @@ AclAnswer describe_permissions(const AclView& view, const std::string& id,
   return json;
 }
 
-// The bootstrap
+// Bootstrap
 
 struct BootstrapBody {
   std::string bootstrap_secret;
@@ -216,8 +216,8 @@ Task<api::Response> acl::grant(ServerContext* context, Requester requester, api:
                         describe_grant);
 }
 
-Task<api::Response> acl::rights(ServerContext* context, Requester requester, api::Request request,
-                                std::string id) {
+Task<api::Response> acl::permissions(ServerContext* context, Requester requester,
+                                     api::Request request, std::string id) {
   const auto given = [&](std::string_view name) {
     return std::string(request.parameter(name).value_or(""));
   };
@@ -229,7 +229,7 @@ Task<api::Response> acl::rights(ServerContext* context, Requester requester, api
                         });
 }
 
-/// At the leader, on whose disk the reset file is.
+/// Runs on the leader, whose data directory may hold the reset file.
 Task<api::Response> acl::bootstrap(ServerContext* context, Requester requester,
                                    api::Request request, std::string) {
   if (!context->settings->acl.enabled) co_return co_await disabled(context, {}, {}, {});
@@ -241,12 +241,12 @@ Task<api::Response> acl::bootstrap(ServerContext* context, Requester requester,
   std::string json;
   api::JsonObject object(json);
   object.add("ID", secret);
-  add_token_members(object, token, secret);
+  add_token_fields(object, token, secret);
   object.end();
   co_return api::json_response(std::move(json));
 }
 
-/// There is one datacenter, so nothing is copied from another.
+/// There is only one datacenter, so replication is always off.
 Task<api::Response> acl::replication(ServerContext* context, Requester, api::Request, std::string) {
   if (!context->settings->acl.enabled) return disabled(context, {}, {}, {});
   return answered(api::json_response(

@@ -1,4 +1,4 @@
-// Logins: from who somebody is to a token.
+// The login and logout endpoints.
 
 #include <fmt/format.h>
 

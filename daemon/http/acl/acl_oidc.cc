@@ -1,5 +1,5 @@
-// Logins by the web page of an issuer (OpenID Connect): the first request says where the person has
-// to go, the second one brings what he came back with.
+// The endpoints of an OIDC browser login. The first returns the issuer's login URL, and the second
+// exchanges the authorization code for a token.
 
 #include <chrono>
 #include <string>

@@ -30,7 +30,7 @@ std::string show_role(const api::AclObject& written) {
   return api::to_json(std::get<api::AclRole>(written));
 }
 
-/// `id` "" = a new one.
+/// An empty `id` creates a new policy.
 Task<api::Response> write_policy(ServerContext* context, Requester requester, api::Request request,
                                  std::string id) {
   if (!context->settings->acl.enabled) {
@@ -70,7 +70,7 @@ Task<api::Response> write_role(ServerContext* context, Requester requester, api:
       show_role);
 }
 
-/// A list has neither the rules nor the members that are usually empty.
+/// A list entry omits the policy's rules.
 void add_to_list(std::string& json, const api::AclPolicy& policy) {
   if (json.size() > 1) json += ',';
   api::JsonObject object(json);

@@ -25,21 +25,21 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Few wait for changes of access control, so they look now and then.
-constexpr Nanos look_again = std::chrono::milliseconds(200);
+/// Blocking queries on ACL objects are rare, so they poll.
+constexpr Nanos acl_poll_interval = std::chrono::milliseconds(200);
 constexpr ReadStyle acl_style{};
 
 api::Response disabled() { return api::text_response(401, "ACL support disabled"); }
 
-/// What one look at the state found.
+/// The result of one ACL read.
 struct AclFound {
   AclAnswer answer;
   std::uint64_t index = 0;
-  bool refused = false;  ///< Before anything was looked for.
+  bool refused = false;  ///< Denied before the read ran.
 };
 
-AclFound look(ServerContext& context, const Requester& requester, AclNeed need,
-              const AclRead& read) {
+AclFound read_acl_once(ServerContext& context, const Requester& requester, AclNeed need,
+                       const AclRead& read) {
   AclFound found;
   const auto allowed = read_acl(context, requester, need, [&](const AclView& view) {
     found = {.answer = read(view), .index = read_meta(view.rows).acl_index};
@@ -48,7 +48,7 @@ AclFound look(ServerContext& context, const Requester& requester, AclNeed need,
   return found;
 }
 
-/// Only what can be waited for has the headers of a read.
+/// `is_read`: only requests that support blocking get the index headers.
 api::Response respond(AclFound found, ReadBarrier barrier, bool is_read) {
   api::Response response;
   if (!found.answer) {
@@ -77,11 +77,11 @@ Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
   for (;;) {
     const auto barrier = co_await await_barrier(context, &requester, *options);
     if (!barrier) co_return api::error_response(barrier.error());
-    AclFound found = look(*context, requester, need, read);
-    const bool is_news = options->index == 0 || !found.answer || found.index > options->index;
-    if (is_news || context->clock.boot_now() >= deadline)
+    AclFound found = read_acl_once(*context, requester, need, read);
+    const bool has_changed = options->index == 0 || !found.answer || found.index > options->index;
+    if (has_changed || context->clock.boot_now() >= deadline)
       co_return respond(std::move(found), *barrier, request.method == api::Method::get);
-    co_await sleep_for(context->loop, look_again);
+    co_await sleep_for(context->loop, acl_poll_interval);
   }
 }
 
@@ -109,8 +109,8 @@ Result<api::JsonValue> parse_acl_body(std::string_view what, std::string_view bo
   return json;
 }
 
-void add_token_members(api::JsonObject& object, const api::AclToken& token,
-                       std::string_view secret) {
+void add_token_fields(api::JsonObject& object, const api::AclToken& token,
+                      std::string_view secret) {
   const auto add_list = [&](std::string_view name, const auto& list) {
     if (!list.empty()) object.add(name, list);
   };
@@ -139,7 +139,7 @@ std::string acl_json(const ReadRows& rows, api::AclToken token, std::string_view
 std::string acl_json(const api::AclToken& token, std::string_view secret) {
   std::string json;
   api::JsonObject object(json);
-  add_token_members(object, token, secret);
+  add_token_fields(object, token, secret);
   object.end();
   return json;
 }

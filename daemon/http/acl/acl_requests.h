@@ -1,7 +1,7 @@
 #pragma once
 
-/// What the endpoints of /v1/acl share. Each is a plain function of an AclView: the state as it is,
-/// and what the requester may do in it. It answers 401 without access control.
+/// Shared code of the /v1/acl endpoints. Each endpoint is a plain function of an AclView: the
+/// current state and the requester's permissions. All return 401 if ACLs are disabled.
 
 #include <chrono>
 #include <cstdint>
@@ -26,23 +26,23 @@
 
 namespace conclave::daemon {
 
-/// A body in JSON; nullopt: there is no such thing (404 without a body).
+/// A JSON body; nullopt = not found (404 without a body).
 using AclAnswer = Result<std::optional<std::string>>;
 using AclRead = std::function<AclAnswer(const AclView& view)>;
-/// Waits for a change if the request says so.
+/// Serves an ACL read, as a blocking query if the request has an index.
 Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
                                    api::Request request, AclNeed need, AclRead read);
 
-/// The answer about the first object that was written.
+/// Renders the first written object as the response body.
 using AclShow = std::function<std::string(const api::AclObject& written)>;
 
-/// Answers with the object that was written, or with `true` if something was removed.
+/// Responds with the written object, or with `true` for a deletion.
 Task<api::Response> serve_acl_change(ServerContext* context, Requester requester,
                                      api::Request request, AclNeed need, AclChange change,
                                      AclShow show = {});
 
-/// The body of a request as a T, strictly. `what` is at the beginning of errors: "Policy decoding
-/// failed". Members that clients send back as they read them are passed over.
+/// Parses a request body strictly. `what` prefixes errors: "Policy decoding failed". Ignores
+/// read-only fields, which clients send back after reading an object.
 Result<api::JsonValue> parse_acl_body(std::string_view what, std::string_view body);
 template <class T>
 Result<T> read_acl_body(std::string_view what, std::string_view body) {
@@ -54,19 +54,18 @@ Result<T> read_acl_body(std::string_view what, std::string_view body) {
   return out;
 }
 
-// Objects as clients see them. `rows` have the names in links.
+// JSON for ACL objects. `rows` is used to fill in the names in links.
 std::string acl_json(const ReadRows& rows, api::AclToken token, std::string_view secret);
-/// For a token whose links are complete.
+/// For a token whose links already have their names.
 std::string acl_json(const api::AclToken& token, std::string_view secret);
 std::string acl_json(const ReadRows& rows, api::AclRole role);
 std::string acl_json(const api::AclPolicy& policy);
-/// `seal`: nullptr = without the secrets in its Config.
+/// `seal` = nullptr redacts the secrets in the Config.
 std::string acl_json(const api::AclAuthMethod& method, const Seal* seal);
-/// The members of a token one by one, for those who add some.
-void add_token_members(api::JsonObject& object, const api::AclToken& token,
-                       std::string_view secret);
+/// Adds a token's fields to `object`, for callers that add fields of their own.
+void add_token_fields(api::JsonObject& object, const api::AclToken& token, std::string_view secret);
 
-/// Shows a token with its secret.
+/// Renders a token, including its secret.
 AclShow show_acl_token(ServerContext* context);
 
 }  // namespace conclave::daemon

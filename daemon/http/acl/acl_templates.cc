@@ -1,4 +1,4 @@
-// Templated policies: what there is, and what becomes of one.
+// Endpoints that list, read and preview templated policies.
 
 #include <string>
 #include <utility>

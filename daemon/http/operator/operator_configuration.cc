@@ -20,19 +20,21 @@ namespace conclave::daemon {
 
 namespace {
 
-/// A server that has stopped responding holds the answer up for this long.
-constexpr Nanos patience = std::chrono::seconds(3);
+/// An unresponsive server delays the response by this long.
+constexpr Nanos settings_timeout = std::chrono::seconds(3);
 
 using Settings = std::map<std::string, std::string>;
 
 Task<Result<Settings>> settings_at(ServerContext* context, std::string address,
                                    api::Request request) {
-  auto response = co_await context->forwarder.ask(std::move(address), std::move(request), patience);
+  auto response =
+      co_await context->forwarder.ask(std::move(address), std::move(request), settings_timeout);
   if (!response) co_return std::unexpected(std::move(response).error());
   const std::string* body = std::get_if<std::string>(&response->body);
   if (body == nullptr || response->status != 200) {
     // Earlier versions do not know the path.
-    co_return fail(ErrorCode::failed, fmt::format("it answers with status {}", response->status));
+    co_return fail(ErrorCode::failed,
+                   fmt::format("the server returned status {}", response->status));
   }
   co_return api::decode_body<Settings>(*body);
 }
@@ -61,7 +63,7 @@ std::vector<api::SettingDifference> differences(const std::map<std::string, Sett
 
 }  // namespace
 
-/// A server that is asked by another one tells its own settings only.
+/// Compares the settings of all servers. For a forwarded request, returns only this server's.
 Task<api::Response> servers::settings(ServerContext* context, Requester, api::Request request,
                                       std::string) {
   const std::shared_ptr<const ServerSettings> own = context->settings;
@@ -71,7 +73,7 @@ Task<api::Response> servers::settings(ServerContext* context, Requester, api::Re
   const RaftConfigurationView view = co_await context->cluster.raft_configuration();
   api::ConfigurationReport report;
   std::map<std::string, Settings> by_node;
-  std::vector<Task<Result<Settings>>> questions;
+  std::vector<Task<Result<Settings>>> calls;
   std::vector<std::size_t> asked;
   for (const RaftServerView& server : view.servers) {
     report.servers.push_back({.id = server.id, .node = server.name, .address = server.address});
@@ -80,15 +82,15 @@ Task<api::Response> servers::settings(ServerContext* context, Requester, api::Re
       continue;
     }
     asked.push_back(report.servers.size() - 1);
-    questions.push_back(settings_at(context, server.address, request));
+    calls.push_back(settings_at(context, server.address, request));
   }
-  auto answers = co_await run_together(&context->loop, "configuration", std::move(questions));
+  auto responses = co_await run_together(&context->loop, "configuration", std::move(calls));
   for (std::size_t n = 0; n < asked.size(); ++n) {
     api::ConfiguredServer& server = report.servers[asked[n]];
-    if (answers[n]) {
-      by_node[server.node] = std::move(*answers[n]);
+    if (responses[n]) {
+      by_node[server.node] = std::move(*responses[n]);
     } else {
-      server.error = answers[n].error().message;
+      server.error = responses[n].error().message;
     }
   }
   report.differences = differences(by_node);

@@ -1,4 +1,5 @@
-// The cluster's feature level: only an operator, or a write that needs it, ends the way back.
+// The cluster's feature level. Raising it rules out a downgrade, so it rises only at an operator's
+// request or for a write that needs it.
 
 #include <string>
 #include <utility>

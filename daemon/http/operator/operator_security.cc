@@ -14,7 +14,7 @@ namespace conclave::daemon {
 namespace {
 
 template <class T>
-Result<T> read_wish(const api::Request& request) {
+Result<T> read_security_body(const api::Request& request) {
   return api::decode_body<T>(request.body.empty() ? "{}" : request.body, api::request_rules);
 }
 
@@ -32,16 +32,16 @@ Task<api::Response> security::report(ServerContext* context, Requester, api::Req
 
 Task<api::Response> security::change(ServerContext* context, Requester, api::Request request,
                                      std::string) {
-  auto wish = read_wish<api::SecurityChange>(request);
-  if (!wish) co_return api::error_response(wish.error());
-  co_return answer_of(co_await context->security->change_security(std::move(*wish)));
+  auto body = read_security_body<api::SecurityChange>(request);
+  if (!body) co_return api::error_response(body.error());
+  co_return answer_of(co_await context->security->change_security(std::move(*body)));
 }
 
 Task<api::Response> security::create_join_token(ServerContext* context, Requester,
                                                 api::Request request, std::string) {
-  auto wish = read_wish<api::JoinTokenRequest>(request);
-  if (!wish) co_return api::error_response(wish.error());
-  const auto made = co_await context->security->create_join_token(std::move(*wish));
+  auto body = read_security_body<api::JoinTokenRequest>(request);
+  if (!body) co_return api::error_response(body.error());
+  const auto made = co_await context->security->create_join_token(std::move(*body));
   if (!made) co_return api::error_response(made.error());
   co_return api::json_response(api::to_json(*made));
 }

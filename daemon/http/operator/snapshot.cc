@@ -70,7 +70,7 @@ Result<bool> is_for_consul(const api::Request& request) {
   const std::string_view format = request.parameter("format").value_or("conclave");
   if (format == "consul" || format == "conclave") return format == "consul";
   return fail(ErrorCode::bad_request,
-              fmt::format("Invalid format: \"{}\" (it is conclave or consul)", format));
+              fmt::format("Invalid format: \"{}\" (must be conclave or consul)", format));
 }
 
 std::string list(const std::map<std::string, std::uint64_t>& counts) {
@@ -96,7 +96,7 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
   auto arrived = co_await upload->finish(std::move(*target), is_dry_run);
   if (is_dry_run && arrived && !arrived->unused.empty()) {
     arrived->plan.notes.push_back(
-        "Stored without effect, for a later version or for the way back to Consul: " +
+        "Stored but not used, for a later version or a migration back to Consul: " +
         list(arrived->unused));
   }
   co_return arrived;

@@ -100,7 +100,7 @@ struct SnapshotUpload::Work {
     note_losses(survey, seal.get(), arrived.plan.notes);
     if (consul && !consul->dropped_tokens().empty()) {
       arrived.plan.notes.push_back(fmt::format(
-          "Not restored: tokens of the kind before Consul 1.4, with rules of their own ({}): {}.",
+          "Not restored: legacy tokens from before Consul 1.4, with embedded rules ({}): {}.",
           consul->dropped_tokens().size(), some_of(consul->dropped_tokens())));
     }
     if (is_dry_run) return {};
@@ -167,7 +167,7 @@ Task<Result<SnapshotUpload::Arrived>> SnapshotUpload::finish(RestoreTarget targe
   const auto self = shared_from_this();
   while (busy_ || !waiting_.empty()) {
     if (!co_await idle_.wait_for(drain_max)) {
-      co_return fail(ErrorCode::unavailable, "the disk did not take the snapshot in time");
+      co_return fail(ErrorCode::unavailable, "timed out writing the snapshot to disk");
     }
   }
   if (!work_->result) co_return std::unexpected(work_->result.error());
@@ -216,7 +216,7 @@ Task<Result<void>> SnapshotUpload::on_worker(std::function<Result<void>(Work&)> 
   });
   while (busy_) {
     if (!co_await idle_.wait_for(drain_max)) {
-      co_return fail(ErrorCode::unavailable, "the disk did not take the snapshot in time");
+      co_return fail(ErrorCode::unavailable, "timed out writing the snapshot to disk");
     }
   }
   co_return work_->result;
