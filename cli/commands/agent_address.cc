@@ -16,22 +16,22 @@ std::unexpected<Error> bad_address(std::string_view address, std::string_view wh
               fmt::format("\"{}\" is not an agent address: {}", address, why));
 }
 
-/// "host", "host:port" or "[v6]:port".
-Result<void> check_ca(std::string_view ca) {
-  if (ca.empty()) return bad_address(ca, "write host:port");
-  if (ca.starts_with('[')) return {};
-  if (std::ranges::count(ca, ':') > 1) {
-    return bad_address(ca, "write an IPv6 address in brackets: [::1]:8500");
+/// Validates "host", "host:port" or "[v6]:port".
+Result<void> check_url_authority(std::string_view authority) {
+  if (authority.empty()) return bad_address(authority, "expected host:port");
+  if (authority.starts_with('[')) return {};
+  if (std::ranges::count(authority, ':') > 1) {
+    return bad_address(authority, "put an IPv6 address in brackets: [::1]:8500");
   }
-  const std::string_view host = ca.substr(0, ca.find(':'));
-  if (parse_u64(host)) return bad_address(ca, "write host:port");
-  // "http:/host" would send the request to a host named "http", which nobody means without a port.
-  const bool has_port = host.size() + 1 < ca.size();
+  const std::string_view host = authority.substr(0, authority.find(':'));
+  if (parse_u64(host)) return bad_address(authority, "expected host:port");
+  // Catch the typo "http:/host", which would otherwise be read as a host named "http".
+  const bool has_port = host.size() + 1 < authority.size();
   if (!has_port && (equal_ignoring_case(host, "http") || equal_ignoring_case(host, "https"))) {
-    return bad_address(ca, "write host:port, https://host:port or unix:///path");
+    return bad_address(authority, "expected host:port, https://host:port or unix:///path");
   }
   if (is_misspelt_address(host)) {
-    return bad_address(ca, "an IPv4 address is four decimal numbers");
+    return bad_address(authority, "an IPv4 address is four decimal numbers");
   }
   return {};
 }
@@ -46,20 +46,20 @@ Result<std::string> agent_url(std::string_view address, bool ssl) {
     rest.remove_prefix(end + 3);
     if (scheme == "unix") return fmt::format("unix://{}", rest);
     if (scheme != "http" && scheme != "https" && scheme != "tcp") {
-      return bad_address(address, "write host:port, https://host:port or unix:///path");
+      return bad_address(address, "expected host:port, https://host:port or unix:///path");
     }
     ssl = ssl || scheme == "https";
   }
   while (rest.ends_with('/')) rest.remove_suffix(1);
-  const std::string_view ca = rest.substr(0, rest.find('/'));
-  const std::string_view place = ca.substr(ca.rfind('@') + 1);
+  const std::string_view authority = rest.substr(0, rest.find('/'));
+  const std::string_view place = authority.substr(authority.rfind('@') + 1);
   const bool this_host = place.starts_with(':') && std::ranges::count(place, ':') == 1;
   if (this_host) {
     return fmt::format("{}://{}127.0.0.1{}", ssl ? "https" : "http",
-                       ca.substr(0, ca.size() - place.size()),
-                       rest.substr(ca.size() - place.size()));
+                       authority.substr(0, authority.size() - place.size()),
+                       rest.substr(authority.size() - place.size()));
   }
-  CONCLAVE_TRY(check_ca(place));
+  CONCLAVE_TRY(check_url_authority(place));
   return fmt::format("{}://{}", ssl ? "https" : "http", rest);
 }
 

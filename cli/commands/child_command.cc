@@ -39,7 +39,7 @@ Result<CommandLine> read_command_line(const ParsedFlags& flags, const Terminal& 
   if (words.empty()) return refuse("Missing COMMAND");
   if (words.front().starts_with('-')) {
     return refuse("The command begins with " + in_quotes(words.front()) +
-                  ": flags must stand before the name");
+                  ": flags must come before the name");
   }
   const bool shell = !is_literal && flags.value("shell").value_or("true") == "true";
   return CommandLine{child_argv(words, shell, terminal), is_literal,
@@ -90,7 +90,7 @@ Task<void> ChildCommand::wait() {
 
 Task<void> ChildCommand::watch_terminal(pid_t child) {
   while (runs_ && pid() == child) {
-    terminal_->look();
+    terminal_->resume_if_stopped();
     co_await sleep_for(loop_, std::chrono::milliseconds(100));
   }
 }

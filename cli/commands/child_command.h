@@ -57,8 +57,8 @@ inline constexpr int exit_too_late = 124;
 inline constexpr int exit_not_run = 125;
 
 /// For commands that wait for their turn.
-inline const FlagSpec conflict_exit_flag = {"conflict-exit-code", false,
-                                            "exit with this if another host has the turn [124]"};
+inline const FlagSpec conflict_exit_flag = {
+    "conflict-exit-code", false, "exit code to use if another client has the lock or slot [124]"};
 Result<int> read_conflict_exit_code(const ParsedFlags& flags);
 
 /// A command that may have to be ended. Loop thread only; must outlive its tasks.

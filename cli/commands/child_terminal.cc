@@ -12,31 +12,31 @@ namespace conclave::cli {
 ChildTerminal::ChildTerminal(pid_t group)
     : group_(group), terminal_(::open("/dev/tty", O_RDWR | O_CLOEXEC)) {}
 
-void ChildTerminal::look() {
+void ChildTerminal::resume_if_stopped() {
   siginfo_t stop{};
   const bool has_stopped =
       ::waitid(P_PID, static_cast<id_t>(group_), &stop, WSTOPPED | WNOHANG) == 0 &&
       stop.si_pid != 0;
-  if (has_stopped) wants_it_ = stop.si_status == SIGTTIN || stop.si_status == SIGTTOU;
-  if (wants_it_ && ::tcgetpgrp(terminal_.get()) == ::getpgrp() && give_to(group_)) {
-    wants_it_ = false;
+  if (has_stopped) needs_terminal_ = stop.si_status == SIGTTIN || stop.si_status == SIGTTOU;
+  if (needs_terminal_ && ::tcgetpgrp(terminal_.get()) == ::getpgrp() && give_to(group_)) {
+    needs_terminal_ = false;
     ::kill(-group_, SIGCONT);
   } else if (has_stopped) {
-    take_back();
+    reclaim();
     const std::string_view why =
-        wants_it_
+        needs_terminal_
             ? "conclave: the command is stopped because it needs the terminal: bring it to the "
               "foreground\n"
             : "conclave: the command is stopped: continue it with SIGCONT, or end it with Ctrl-C\n";
-    [[maybe_unused]] const auto said = write_all(STDERR_FILENO, why, "standard error");
+    [[maybe_unused]] const auto written = write_all(STDERR_FILENO, why, "standard error");
   }
 }
 
-void ChildTerminal::take_back() {
+void ChildTerminal::reclaim() {
   if (exists() && ::tcgetpgrp(terminal_.get()) == group_) give_to(::getpgrp());
 }
 
-/// A process in the background is stopped for this, unless it blocks SIGTTOU.
+/// Blocks SIGTTOU, which would otherwise stop a background process that calls tcsetpgrp().
 bool ChildTerminal::give_to(pid_t group) const {
   sigset_t blocked;
   sigset_t before;

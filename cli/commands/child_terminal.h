@@ -1,7 +1,8 @@
 #pragma once
 
-/// A command in a process group of its own is stopped when it asks at the terminal, as sudo and ssh
-/// do. This gives it the terminal then, and takes it back at the end. Loop thread only.
+/// A command in its own process group is stopped when it prompts on the terminal, as sudo and ssh
+/// do. This class then hands it the terminal, and reclaims the terminal at the end. Loop thread
+/// only.
 
 #include <sys/types.h>
 
@@ -11,24 +12,25 @@ namespace conclave::cli {
 
 class ChildTerminal {
  public:
-  /// `group`: the command's pid, and that of its group.
+  /// `group` is the command's PID, which is also its process group ID.
   explicit ChildTerminal(pid_t group);
-  ~ChildTerminal() { take_back(); }
+  ~ChildTerminal() { reclaim(); }
   ChildTerminal(const ChildTerminal&) = delete;
   ChildTerminal& operator=(const ChildTerminal&) = delete;
 
-  /// False under cron and systemd.
+  /// Whether there is a controlling terminal. False under cron and systemd.
   bool exists() const { return static_cast<bool>(terminal_); }
-  /// If the command has been stopped, lets it go on with the terminal, or says why it cannot.
-  void look();
+  /// If the command is stopped, hands it the terminal and resumes it, or prints why that is not
+  /// possible.
+  void resume_if_stopped();
 
  private:
-  void take_back();
+  void reclaim();
   bool give_to(pid_t group) const;
 
   const pid_t group_;
   const Descriptor terminal_;
-  bool wants_it_ = false;  ///< The command is stopped until it gets the terminal.
+  bool needs_terminal_ = false;  ///< The command is stopped until it gets the terminal.
 };
 
 }  // namespace conclave::cli

@@ -10,7 +10,7 @@
 
 namespace conclave::cli {
 
-// acl.cc: one function for all commands that make, show and change objects of access control.
+// acl.cc: one function implements all commands that create, read and change ACL objects.
 enum class AclAction : std::uint8_t { create, read, update, erase, list, clone };
 int run_acl(AclKind kind, AclAction action, Terminal& terminal, const Arguments& arguments);
 template <AclKind kind, AclAction action>
@@ -18,8 +18,7 @@ int run_acl(Terminal& terminal, const Arguments& arguments) {
   return run_acl(kind, action, terminal, arguments);
 }
 // acl_usage.cc
-/// The first part of the help of `acl token create` and the like: what the command does, and an
-/// example.
+/// Returns the description and example that start the help of an `acl` subcommand.
 std::string acl_usage(AclKind kind, AclAction action);
 // acl_agent.cc
 CommandFunction run_acl_bootstrap;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Lists, sizes and times as a person says them, for commands that answer in sentences.
+/// Human-readable formatting of lists, sizes and durations.
 
 #include <cstddef>
 #include <string>
@@ -11,14 +11,15 @@
 
 namespace conclave::cli {
 
-/// "a", "a and b", "a, b, c and 7 more". Control characters are shown escaped.
+/// Joins names: "a", "a and b", "a, b, c and 7 more". Escapes control characters.
 std::string in_words(const std::vector<std::string>& names, std::size_t shown_max = 4);
-/// "512 B", "1.4 GB": powers of 1000, as disks are sold.
+/// Formats a size in powers of 1000: "512 B", "1.4 GB".
 std::string bytes_in_words(double bytes);
-/// "3 days", "5 hours", "12 minutes", "1 second": the largest unit that fits at least twice, or 1.
+/// Formats a duration in the largest unit that fits at least twice, else in seconds: "3 days", "12
+/// minutes", "1 second".
 std::string time_in_words(Nanos time);
 
-/// One word of a command that somebody copies into a shell: in single quotes unless it is plain.
+/// Quotes `text` as one shell word, unless it has no special characters.
 std::string shell_word(std::string_view text);
 
 }  // namespace conclave::cli

@@ -11,7 +11,7 @@
 namespace conclave::cli {
 namespace {
 
-/// A key, and what it was called before Consul 1.4; "" = it has no older name.
+/// A configuration key and its name before Consul 1.4 ("" if it had none).
 struct AclKey {
   std::string_view path;
   std::string_view older;
@@ -27,7 +27,7 @@ struct TokenKey {
   std::string_view path;
 };
 
-/// Of several names for one use, the last that is set counts.
+/// If several keys set the same token, the last one in this table wins.
 constexpr TokenKey token_keys[] = {
     {agent::TokenUse::initial_management, "acl_master_token"},
     {agent::TokenUse::initial_management, "acl.tokens.master"},
@@ -45,7 +45,7 @@ constexpr TokenKey token_keys[] = {
     {agent::TokenUse::config_files, "acl.tokens.config_file_service_registration"},
 };
 
-/// The path under which the key was set, for values and errors.
+/// Returns whichever name, current or legacy, the key was set under.
 std::string_view set_path(const Settings& settings, const AclKey& key) {
   const bool is_new = settings.text(key.path).has_value() || !settings.text(key.older).has_value();
   return is_new ? key.path : key.older;
@@ -81,20 +81,20 @@ Result<agent::DownPolicy> read_down_policy(const Settings& settings) {
                   settings.place_of(path), policy));
 }
 
-/// Naming a datacenter for access control is how it was enabled before there was acl.enabled.
+/// Before acl.enabled existed, setting acl_datacenter enabled ACLs.
 bool is_acl_enabled(const Settings& settings) {
   const bool by_datacenter = !settings.text("acl_datacenter").value_or("").empty();
   return settings.boolean("acl.enabled").value_or(by_datacenter);
 }
 
-/// Tokens of another datacenter would have to be copied from there.
+/// Rejects a different primary datacenter, because token replication is not supported.
 Result<void> check_primary(const Settings& settings, const AgentConfig& config) {
   for (const std::string_view path : {"primary_datacenter", "acl_datacenter"}) {
     const std::string primary = to_lower_ascii(settings.text(path).value_or(""));
     if (primary.empty() || primary == config.datacenter) continue;
     return refuse(
-        fmt::format("{} must be \"{}\", this datacenter, if there is access control: "
-                    "tokens cannot be copied from another one",
+        fmt::format("{} must be \"{}\", this datacenter, when ACLs are enabled: tokens cannot be "
+                    "replicated from another datacenter",
                     settings.place_of(path), config.datacenter));
   }
   return {};

@@ -50,7 +50,7 @@ constexpr AgentFlag flags[] = {
     {"https-port", setting, "ports.https", "port for HTTPS [-1: off]"},
     {"join", setting, "start_join", "address of a node to join, tried only once; may be repeated"},
     {"join-token", setting, "join_token",
-     "joins a closed cluster, with a token from `conclave cluster join-token`; used once"},
+     "joins a secured cluster, with a token from `conclave cluster join-token`; used once"},
     {"join-wan", setting, "start_join_wan",
      "accepted without effect: there is only one datacenter"},
     {"log-file", setting, "log_file",
@@ -94,8 +94,7 @@ constexpr AgentFlag flags[] = {
      "accepted without effect: logs are written to standard output only"},
     {"ui", toggle, "ui_config.enabled", "serve the web interface [with -dev]"},
     {"ui-content-path", setting, "ui_config.content_path", "path of the web interface [/ui/]"},
-    {"ui-dir", setting, "ui_config.dir",
-     "accepted without effect: the web interface is in the program"},
+    {"ui-dir", setting, "ui_config.dir", "accepted without effect: the web interface is built in"},
 };
 
 }  // namespace

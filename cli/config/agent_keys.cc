@@ -65,7 +65,7 @@ constexpr KeyEntry agent_entries[] = {
     {"ui_config.content_path", text, implemented, "\"/ui/\"", "path of the web interface"},
     {"ui_config.dashboard_url_templates", any, later, "", "links to dashboards", no_ui},
     {"ui_config.dir", text, later, "", "directory with another user interface",
-     "the web interface is in the program"},
+     "the web interface is built in"},
     {"ui_config.enabled", boolean, implemented, "false",
      "serve the web interface; on by default with -dev"},
     {"ui_config.metrics_provider", text, later, "", "source of metrics for the user interface",
@@ -76,7 +76,7 @@ constexpr KeyEntry agent_entries[] = {
      no_ui},
     {"ui_config.metrics_proxy", any, later, "", "proxy for the metrics provider", no_ui},
     {"ui_content_path", text, implemented, "\"/ui/\"", "old name of ui_config.content_path"},
-    {"ui_dir", text, later, "", "old name of ui_config.dir", "the web interface is in the program"},
+    {"ui_dir", text, later, "", "old name of ui_config.dir", "the web interface is built in"},
     {"watches", definitions, implemented, "", "commands to run after changes, see below"},
 };
 

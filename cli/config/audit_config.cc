@@ -20,7 +20,7 @@ namespace {
 
 using api::JsonValue;
 
-/// `audit.sink "name" { ... }`
+/// The body of an `audit.sink "name" { ... }` block.
 struct SinkBody {
   std::string type = "file";
   std::string format = "json";
@@ -77,7 +77,7 @@ JsonValue with_joined_sinks(const JsonValue& given) {
   return audit;
 }
 
-/// "0640"
+/// Parses an octal file mode such as "0640".
 Result<std::uint32_t> parse_mode(const std::string& text) {
   constexpr std::uint32_t mode_max = 0777;
   std::uint32_t mode = 0;
@@ -140,7 +140,7 @@ Result<api::AuditSinkOptions> read_sink(const std::string& name, const SinkBody&
   return sink;
 }
 
-/// What `audit { enabled = true }` stands for: it cannot fill the disk that the state is on.
+/// The default sink for `audit { enabled = true }`. Rotation keeps it from filling the data disk.
 api::AuditSinkOptions standard_sink(const AgentConfig& config) {
   api::AuditSinkOptions sink;
   sink.name = "file";
@@ -172,7 +172,8 @@ Result<void> fill_audit(const Settings& settings, AgentConfig& config) {
     config.audit.sinks.push_back(std::move(*options));
   }
   if (config.audit.sinks.empty()) {
-    if (config.data_dir.empty()) return refuse(place + ": without a data_dir it needs a sink");
+    if (config.data_dir.empty())
+      return refuse(place + ": a sink is required when data_dir is not set");
     config.audit.sinks.push_back(standard_sink(config));
   }
   return {};

@@ -40,8 +40,8 @@ constexpr KeyEntry dns_entries[] = {
     {"dns_config.udp_answer_limit", integer, implemented, "3",
      "maximum number of records in an answer over UDP without EDNS; at most 8"},
     {"dns_config.udp_rate_limit", integer, implemented, "1000",
-     "Conclave only: answers a second over UDP to a network (/24, IPv6 /56) that is not private; "
-     "beyond that it is told to ask over TCP. 0: no limit"},
+     "Conclave only: UDP responses per second to each public network (/24, IPv6 /56); beyond that, "
+     "clients are told to retry over TCP. 0: no limit"},
     {"dns_config.use_cache", boolean, moot, "false",
      "answer from the agent's cache, which Conclave keeps up to date"},
     {"domain", text, implemented, "\"consul.\"", "DNS domain"},

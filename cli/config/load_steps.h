@@ -1,6 +1,6 @@
 #pragma once
 
-/// The steps of loading a configuration that have files of their own.
+/// Configuration loading steps that are implemented in their own source files.
 
 #include "base/core/result.h"
 #include "cli/config/agent_config.h"
@@ -25,7 +25,7 @@ Result<void> fill_acl(const Settings& settings, AgentConfig& config);
 Result<void> fill_ui(const Settings& settings, AgentConfig& config);
 
 /// Sets `config.audit` from the key `audit`. `config.data_dir` must be set. Errors never contain
-/// what authorises at an HTTP sink.
+/// the credentials of an HTTP sink.
 Result<void> fill_audit(const Settings& settings, AgentConfig& config);
 
 /// Sets `config.request_limits` from the key `limits.request_limits`.
@@ -34,14 +34,13 @@ Result<void> fill_request_limits(const Settings& settings, AgentConfig& config);
 /// Sets `config.key_quotas` from the keys `storage.key_quotas` and `storage.token_quotas`.
 Result<void> fill_key_quotas(const Settings& settings, AgentConfig& config);
 
-/// What servers should have alike: each setting that has an effect, by its key, as text. Without
-/// what every node has of its own, such as names and addresses, and without secrets.
+/// Returns the settings that should match on all servers, as text by key. Omits secrets, settings
+/// without effect, and per-node settings such as names and addresses.
 TextMap shared_settings(const Settings& settings);
 
 /// Prepares http_config.response_headers. Trims the values, because heredocs end with a newline.
-/// Fails for what is not a valid header (RFC 9110 section 5), and for headers about the length or
-/// encoding of a response, which would make it unreadable. Drops headers that every response sets
-/// itself, with a warning.
+/// Rejects invalid headers (RFC 9110 section 5), and length or encoding headers, which would make
+/// responses unreadable. Drops headers that every response sets itself, with a warning.
 Result<void> settle_response_headers(Settings& settings, TextMap& headers);
 
 /// Checks the values before anything is opened. Each error is one sentence; `settings` tells where

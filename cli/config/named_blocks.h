@@ -1,6 +1,6 @@
 #pragma once
 
-/// Groups of objects with names, such as `sink "a" { ... } sink "b" { ... }`.
+/// Helpers for labelled blocks, such as `sink "a" { ... } sink "b" { ... }`.
 
 #include <utility>
 
@@ -8,8 +8,8 @@
 
 namespace conclave::cli {
 
-/// JSON has one object with a member for each name. HCL makes a list with an object for each block:
-/// this is the one object that they stand for. Everything else stays as it is.
+/// Merges HCL's list of labelled blocks into one object with a field per label, which is the form
+/// that JSON uses. Any other value is returned unchanged.
 inline api::JsonValue joined_blocks(const api::JsonValue& given) {
   const auto* blocks = given.if_array();
   if (blocks == nullptr) return given;

@@ -14,7 +14,7 @@
 namespace conclave::cli {
 namespace {
 
-/// `named`: the member that a block's name is.
+/// Adds the quotas under `path`. `named` is the field that receives each block's label.
 Result<void> add_quotas(const Settings& settings, std::string_view path,
                         std::string api::KeyQuota::* named, AgentConfig& config) {
   using Quotas = std::map<std::string, api::KeyQuota>;
@@ -27,7 +27,7 @@ Result<void> add_quotas(const Settings& settings, std::string_view path,
   if (!read) return fail(place, read.error());
   for (auto& [name, quota] : quotas) {
     if (quota.keys == 0 && quota.bytes == 0) {
-      return refuse(fmt::format("{}[{}]: set keys or bytes to what is allowed", place, name));
+      return refuse(fmt::format("{}[{}]: set a limit for keys or bytes", place, name));
     }
     if (named == &api::KeyQuota::prefix && (name.starts_with('/') || name.ends_with('*'))) {
       return refuse(

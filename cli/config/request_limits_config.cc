@@ -12,7 +12,7 @@
 namespace conclave::cli {
 namespace {
 
-/// Rates of -1 are no limit.
+/// The limits.request_limits block. A rate of -1 means unlimited.
 struct LimitsBody {
   std::string mode = "disabled";
   double read_rate = -1;

@@ -26,10 +26,10 @@ bool is_field_value(std::string_view text) {
   });
 }
 
-/// Headers that determine the length and encoding of a response. A second one makes it unreadable.
+/// Headers that determine the length and encoding of a response. A duplicate makes it unreadable.
 constexpr std::string_view framing_headers[] = {"Content-Length", "Transfer-Encoding", "Trailer",
                                                 "Content-Encoding"};
-/// Every response sets these itself.
+/// Headers that the server sets on every response.
 constexpr std::string_view own_headers[] = {"Content-Type", "Date"};
 
 bool is_one_of(std::span<const std::string_view> names, std::string_view name) {

@@ -16,8 +16,8 @@ struct SecuredKey {
   api::SecurityStep since;
   std::string_view path;
   std::string_view value;
-  std::string_view older = "";  ///< An older name of the key.
-  /// The node has not taken the step if its operator wants it otherwise.
+  std::string_view older = "";  ///< Legacy name of the key.
+  /// If true, a conflicting operator setting keeps the node from applying the step.
   bool is_needed = true;
 };
 
@@ -28,14 +28,14 @@ constexpr SecuredKey secured_keys[] = {
     {closed, "acl.default_policy", "deny", "acl_default_policy"},
 };
 
-/// For the port between nodes, if the certificates are those of the cluster.
+/// Keys for the internal RPC port. They apply only when it uses cluster-issued certificates.
 constexpr SecuredKey node_keys[] = {
     {encrypted, "tls.internal_rpc.verify_outgoing", "true"},
     {encrypted, "tls.internal_rpc.verify_server_hostname", "true"},
     {enclosed, "tls.internal_rpc.verify_incoming", "true"},
 };
 
-/// The text of a key, whatever its type.
+/// Returns a key's value as text, whatever its type.
 std::string shown(const Settings& settings, std::string_view path) {
   const KeyRule* rule = find_key_rule(path);
   if (rule->type == KeyType::boolean) {
@@ -45,7 +45,8 @@ std::string shown(const Settings& settings, std::string_view path) {
   return settings.text(path).value_or("");
 }
 
-/// Where the operator has set it; "" = nowhere. Templates often leave an empty string.
+/// Returns the name under which the operator set the key, or "". An empty string, which templates
+/// often leave, counts as unset.
 std::string_view set_at(const Settings& settings, const SecuredKey& key) {
   for (const std::string_view path : {key.path, key.older}) {
     if (!path.empty() && settings.has(path) && !shown(settings, path).empty()) return path;
@@ -55,19 +56,20 @@ std::string_view set_at(const Settings& settings, const SecuredKey& key) {
 
 void set(Settings& settings, std::string_view path, std::string_view value) {
   const auto done = settings.set_text(path, value, "the cluster");
-  CONCLAVE_ASSERT_WHY(done.has_value(), "these are keys and values that there are");
+  CONCLAVE_ASSERT_WHY(done.has_value(), "the built-in keys and values are valid");
 }
 
-void add(const SecuredKey& key, api::SecurityStep step, Settings& settings, TextList& objections) {
+void add(const SecuredKey& key, api::SecurityStep step, Settings& settings, TextList& conflicts) {
   if (step < key.since) return;
   const std::string_view path = set_at(settings, key);
   if (path.empty()) return set(settings, key.path, key.value);
   if (!key.is_needed || shown(settings, path) == key.value) return;
-  objections.push_back(fmt::format("{} = {}, but its cluster needs {} here: remove it",
-                                   settings.place_of(path), shown(settings, path), key.value));
+  conflicts.push_back(
+      fmt::format("{} = {}, but the secured cluster requires {}: remove the setting",
+                  settings.place_of(path), shown(settings, path), key.value));
 }
 
-/// Where the operator has set one of these keys for a listener; "" = nowhere.
+/// Returns where the operator set any of these TLS keys for a listener; "" if none is set.
 std::string place_of_any(const Settings& settings, std::string_view listener,
                          std::initializer_list<std::string_view> names) {
   for (const std::string& section :
@@ -82,28 +84,28 @@ std::string place_of_any(const Settings& settings, std::string_view listener,
 
 }  // namespace
 
-TextList secure(const ClusterPart& told, Settings& settings) {
-  TextList objections;
-  if (told.step == open) return objections;
+TextList secure(const ClusterPart& cluster, Settings& settings) {
+  TextList conflicts;
+  if (cluster.step == open) return conflicts;
   if (place_of_any(settings, "https", {"cert_file", "key_file"}).empty()) {
-    set(settings, "tls.https.cert_file", told.cert_file);
-    set(settings, "tls.https.key_file", told.key_file);
+    set(settings, "tls.https.cert_file", cluster.cert_file);
+    set(settings, "tls.https.key_file", cluster.key_file);
   }
   const std::string place =
       place_of_any(settings, "internal_rpc", {"cert_file", "key_file", "ca_file", "ca_path"});
   if (!place.empty()) {
-    objections.push_back(
-        fmt::format("{} is set, but this node needs the certificate that its cluster gives it: "
+    conflicts.push_back(
+        fmt::format("{} is set, but this node must use the certificate issued by its cluster: "
                     "remove the certificates from `tls`",
                     place));
   } else {
-    set(settings, "tls.internal_rpc.ca_file", told.ca_file);
-    set(settings, "tls.internal_rpc.cert_file", told.cert_file);
-    set(settings, "tls.internal_rpc.key_file", told.key_file);
-    for (const SecuredKey& key : node_keys) add(key, told.step, settings, objections);
+    set(settings, "tls.internal_rpc.ca_file", cluster.ca_file);
+    set(settings, "tls.internal_rpc.cert_file", cluster.cert_file);
+    set(settings, "tls.internal_rpc.key_file", cluster.key_file);
+    for (const SecuredKey& key : node_keys) add(key, cluster.step, settings, conflicts);
   }
-  for (const SecuredKey& key : secured_keys) add(key, told.step, settings, objections);
-  return objections;
+  for (const SecuredKey& key : secured_keys) add(key, cluster.step, settings, conflicts);
+  return conflicts;
 }
 
 }  // namespace conclave::cli

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What a node is configured with because its cluster is being closed (api/model/security.h): keys
-/// as its operator could have written them. What he did write stays, as a flag stays before a file.
+/// Settings that a node derives from its cluster's security step (api/model/security.h). They are
+/// ordinary configuration keys, and the operator's own settings take precedence.
 
 #include <functional>
 #include <string>
@@ -12,20 +12,20 @@
 
 namespace conclave::cli {
 
-/// What the cluster has told this node.
+/// The security state that this node received from the cluster.
 struct ClusterPart {
   api::SecurityStep step = api::SecurityStep::open;
   std::string ca_file;
   std::string cert_file;
   std::string key_file;
-  std::string token;  ///< Secret, for what the agent itself writes; "" = none.
+  std::string token;  ///< Secret of the agent's own token; "" = none.
 };
 
-/// By the data directory; "" if none is configured.
+/// Loads the ClusterPart from a data directory. `data_dir` is "" if none is configured.
 using ReadClusterPart = std::function<Result<ClusterPart>(const std::string& data_dir)>;
 
-/// Adds the keys of that step. Returns what the operator has set that keeps the node from it: one
-/// sentence each, with the place and what to do.
-TextList secure(const ClusterPart& told, Settings& settings);
+/// Adds the keys for the cluster's step. Returns one message per conflicting operator setting, with
+/// its location and the fix.
+TextList secure(const ClusterPart& cluster, Settings& settings);
 
 }  // namespace conclave::cli

@@ -12,12 +12,11 @@ constexpr std::string_view no_auto_config = "automatic configuration is not supp
 
 constexpr KeyEntry security_entries[] = {
     {"acl.default_policy", text, implemented, "\"allow\"",
-     "what is allowed if no rule applies: \"allow\" or \"deny\""},
+     "policy if no rule matches: \"allow\" or \"deny\""},
     {"acl.disabled_ttl", duration, moot, "", "servers are asked again after acl.token_ttl"},
     {"acl.down_policy", text, implemented, "\"extend-cache\"",
-     "what is allowed at an agent while no server can be reached: what was allowed before "
-     "(\"extend-cache\", or \"async-cache\", which never waits for servers), \"allow\" or "
-     "\"deny\""},
+     "policy of an agent while no server is reachable: use cached tokens (\"extend-cache\", or "
+     "\"async-cache\", which never waits for servers), \"allow\" or \"deny\""},
     {"acl.enable_key_list_policy", boolean, implemented, "false",
      "require the list rule for listing keys"},
     {"acl.enable_token_persistence", boolean, implemented, "false",
@@ -27,14 +26,14 @@ constexpr KeyEntry security_entries[] = {
     {"acl.enabled", boolean, implemented, "false", "enable access control"},
     {"acl.msp_disable_bootstrap", boolean, later, "false", "disable the bootstrap endpoint",
      enterprise},
-    {"acl.policy_ttl", duration, moot, "\"30s\"", "policies are as old as their token"},
-    {"acl.role_ttl", duration, moot, "\"0s\"", "roles are as old as their token"},
+    {"acl.policy_ttl", duration, moot, "\"30s\"", "policies are cached with their token"},
+    {"acl.role_ttl", duration, moot, "\"0s\"", "roles are cached with their token"},
     {"acl.token_replication", boolean, later, "false", "old name of enable_token_replication",
      one_datacenter},
     {"acl.token_ttl", duration, implemented, "\"30s\"",
-     "how long an agent goes by what a server said of a token"},
+     "how long an agent caches a resolved token"},
     {"acl.tokens.agent", text, implemented, "",
-     "token for what the agent itself reads and writes [acl.tokens.default]"},
+     "token for the agent's own requests [acl.tokens.default]"},
     {"acl.tokens.agent_master", text, implemented, "", "old name of agent_recovery"},
     {"acl.tokens.agent_recovery", text, implemented, "",
      "token for the agent's endpoints while no server can be reached"},
@@ -43,7 +42,7 @@ constexpr KeyEntry security_entries[] = {
     {"acl.tokens.default", text, implemented, "", "token for requests without one"},
     {"acl.tokens.dns", text, implemented, "", "token for DNS [acl.tokens.default]"},
     {"acl.tokens.initial_management", text, implemented, "",
-     "first token of a new cluster, which may do everything"},
+     "initial management token of a new cluster"},
     {"acl.tokens.managed_service_provider", any, later, "", "tokens of a service provider",
      enterprise},
     {"acl.tokens.master", text, implemented, "", "old name of initial_management"},
@@ -64,9 +63,8 @@ constexpr KeyEntry security_entries[] = {
     {"acl_token", text, implemented, "", "old name of acl.tokens.default"},
     {"acl_ttl", duration, implemented, "\"30s\"", "old name of acl.token_ttl"},
     {"audit", any, implemented, "",
-     "[audit log](security.md#audit-log): enabled, and a sink for each place that it is written "
-     "to. "
-     "Changes need a restart"},
+     "[audit log](security.md#audit-log): enabled, and one sink per destination. Changes need a "
+     "restart"},
     {"auto_config.authorization.enabled", boolean, refused, "false",
      "let agents get their configuration from this server", no_auto_config},
     {"auto_config.authorization.static", any, later, "", "which agents are authorised",
@@ -102,7 +100,7 @@ constexpr KeyEntry security_entries[] = {
     {"tls_min_version", text, implemented, "\"TLSv1_2\"",
      "old name of tls.defaults.tls_min_version"},
     {"tls_prefer_server_cipher_suites", boolean, moot, "false",
-     "the server's order of cipher suites always counts"},
+     "the server's order of cipher suites always applies"},
     {"verify_incoming", boolean, implemented, "false", "old name of tls.defaults.verify_incoming"},
     {"verify_incoming_https", boolean, implemented, "false",
      "old name of tls.https.verify_incoming"},

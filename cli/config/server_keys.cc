@@ -29,8 +29,9 @@ constexpr KeyEntry server_entries[] = {
     {"http_config.block_endpoints", text_list, implemented, "",
      "path prefixes that are refused with 403"},
     {"http_config.host_names", text_list, implemented, "",
-     "Conclave only: domains by whose names browsers may use this agent, besides its addresses, "
-     "`domain`, its node name, and names that nobody can register. Programs may use any name"},
+     "Conclave only: domains that browsers may use to reach this agent, besides its addresses, "
+     "`domain`, its node name, and names that cannot be registered publicly. Other clients may use "
+     "any name"},
     {"http_config.idle_timeout", duration, moot, "\"2m\"", "Conclave has its own timeouts"},
     {"http_config.max_header_bytes", integer, implemented, "0",
      "maximum size of the headers of a request in bytes; 0: 64 KiB"},
@@ -44,11 +45,11 @@ constexpr KeyEntry server_entries[] = {
      "maximum number of connections from one IP address; further ones are refused with 429. 0: no "
      "limit"},
     {"limits.https_handshake_timeout", duration, implemented, "\"5s\"",
-     "how long a client may take for TLS's handshake. Changes need a restart"},
+     "how long a client may take for the TLS handshake. Changes need a restart"},
     {"limits.kv_max_value_size", integer, implemented, "524288",
      "maximum size of a value in bytes"},
     {"limits.request_limits", any, implemented, "",
-     "how many [requests a second](#request-limits) are answered"},
+     "limits on [requests per second](#request-limits)"},
     {"limits.rpc_client_timeout", any, later, "\"60s\"", "how long an agent waits for a response",
      own_timeouts},
     {"limits.rpc_handshake_timeout", any, later, "\"5s\"", "timeout of a handshake between nodes",
@@ -108,15 +109,15 @@ constexpr KeyEntry server_entries[] = {
     {"storage.free_space_min_bytes", integer, implemented, "67108864",
      "Conclave only: refuse writes if less disk space is free, in bytes"},
     {"storage.key_quotas", any, implemented, "",
-     "Conclave only: [how many keys and bytes](#quotas-of-keys) there may be below prefixes"},
+     "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per prefix"},
     {"storage.quota_bytes", integer, implemented, "0",
      "Conclave only: refuse writes that add data if the state is larger, in bytes; at least 64 "
      "MiB, or 0: no limit"},
     {"storage.sync", text, implemented, "\"checkpoint\"",
      "Conclave only: with \"full\", also sync the state to disk after every batch"},
     {"storage.token_quotas", any, implemented, "",
-     "Conclave only: [how many keys and bytes](#quotas-of-keys) there may be that tokens may "
-     "write"},
+     "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per token, for the keys that it "
+     "may write"},
     {"use_streaming_backend", boolean, moot, "true", "blocking queries are always efficient"},
 };
 

@@ -8,7 +8,7 @@
 namespace conclave::cli {
 namespace {
 
-/// What each node has of its own: keys that begin or end so.
+/// Prefixes and suffixes of per-node keys, which are expected to differ between servers.
 constexpr std::string_view own_beginnings[] = {"addresses.",
                                                "advertise_addr",
                                                "auto_encrypt.dns_san",
@@ -35,7 +35,7 @@ bool is_secret(const KeyEntry& entry) {
          (entry.path.contains("token") || entry.path.ends_with("encrypt"));
 }
 
-/// Equal durations may be written differently.
+/// Normalises durations, since equal ones can be written differently.
 std::string text_of(const KeyEntry& entry, std::string text) {
   if (entry.type != KeyType::duration) return text;
   const auto duration = parse_duration(text);
@@ -69,7 +69,7 @@ std::string default_of(const KeyEntry& entry) {
 std::string text_in_force(const KeyEntry& entry, const Settings& settings) {
   const SettingValue* given = settings.value(entry.path);
   std::string text = given == nullptr ? "" : std::visit(AsText{}, *given);
-  // An audit log may need a password at the place that it is sent to.
+  // Hide the value: an audit sink may contain credentials.
   if (entry.path == "audit") return text.empty() ? "" : "set";
   return text_of(entry, text.empty() ? default_of(entry) : std::move(text));
 }

@@ -10,7 +10,7 @@ namespace conclave::cli {
 namespace {
 
 struct SuiteName {
-  std::string_view standard;  ///< In IANA's registry and in Go.
+  std::string_view standard;  ///< Name used by IANA and Go.
   std::string_view openssl;
 };
 
@@ -35,7 +35,7 @@ constexpr SuiteName suite_names[] = {
 
 struct VersionName {
   std::string_view name;
-  std::string_view older;  ///< Still taken at the top level.
+  std::string_view older;  ///< Legacy name, accepted only in the top-level key.
   TlsVersion version;
 };
 
@@ -45,7 +45,7 @@ constexpr VersionName version_names[] = {
     {"TLSv1_3", "tls13", TlsVersion::v1_3},
 };
 
-/// Keys of the top level, and where they are now.
+/// Maps a deprecated top-level key to its replacement.
 struct MovedKey {
   std::string_view path;
   std::string_view now;
@@ -65,14 +65,14 @@ constexpr MovedKey moved_keys[] = {
     {"verify_server_hostname", "tls.internal_rpc.verify_server_hostname"},
 };
 
-/// What is said about one listener: in its own section, else in `tls.defaults`, each of them in the
-/// new place before the older one.
+/// The TLS settings of one listener. Lookup tries the listener's own section, then `tls.defaults`;
+/// within each, the current key wins over the deprecated one.
 class Section {
  public:
   Section(const Settings& settings, std::string_view listener)
       : settings_(settings), listener_(listener) {}
 
-  /// Where text() finds it; "" = it is not set.
+  /// Returns the path that text() reads `key` from; "" if it is not set.
   std::string path_of(std::string_view key) const {
     for (std::string& path : places(key)) {
       if (const auto value = settings_.text(path); value && !value->empty()) return std::move(path);
@@ -80,7 +80,7 @@ class Section {
     return {};
   }
   std::string text(std::string_view key) const { return settings_.text(path_of(key)).value_or(""); }
-  /// For errors.
+  /// Returns where `key` was set, for error messages.
   std::string place_of(std::string_view key) const { return settings_.place_of(path_of(key)); }
   bool is_on(std::string_view key) const {
     for (const std::string& path : places(key)) {
@@ -118,7 +118,7 @@ Result<TlsVersion> read_version(const Section& section) {
                   section.place_of("tls_min_version"), word));
 }
 
-/// "A,B" in the names of Go to "a:b" in those of OpenSSL.
+/// Converts a cipher suite list from Go's names ("A,B") to OpenSSL's ("a:b").
 Result<std::string> read_suites(const Section& section, TlsVersion oldest) {
   const std::string given = section.text("tls_cipher_suites");
   if (given.empty()) return std::string();
@@ -183,18 +183,18 @@ Result<void> fill_auto_encrypt(const Settings& settings, AgentConfig& config) {
     return refuse("auto_encrypt.tls can only be used on a client.");
   }
   NodeTlsOptions& nodes = config.rpc_tls;
-  // Whom it asks for a certificate, it has to know.
+  // The agent must verify the server from which it requests a certificate.
   const bool has_ca = !nodes.tls.ca_file.empty() || !nodes.tls.ca_path.empty();
   if (auto_encrypt.tls && has_ca) nodes.verify_outgoing = true;
   if (!auto_encrypt.allow_tls) return {};
   if (nodes.tls.certificate_file.empty() || nodes.tls.key_file.empty()) {
     config.warnings.emplace_back(
-        "auto_encrypt.allow_tls is set, but this server has no certificate that agents could know "
-        "it by: set tls.internal_rpc.cert_file and key_file");
+        "auto_encrypt.allow_tls is set, but this server has no certificate for agents to verify: "
+        "set tls.internal_rpc.cert_file and key_file");
   } else if (!nodes.verify_incoming) {
     config.warnings.emplace_back(
-        "auto_encrypt.allow_tls is set, but not tls.internal_rpc.verify_incoming: agents get "
-        "certificates, and nobody asks to see them");
+        "auto_encrypt.allow_tls is set without tls.internal_rpc.verify_incoming: agents get "
+        "certificates, but this server does not require them");
   }
   return {};
 }

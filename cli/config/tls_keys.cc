@@ -56,7 +56,7 @@ constexpr KeyEntry tls_entries[] = {
     {"tls.https.verify_incoming", boolean, implemented, "false",
      "HTTPS: require client certificates"},
     {"tls.https.verify_outgoing", boolean, moot, "false",
-     "HTTPS: no effect, because listeners call nobody"},
+     "HTTPS: no effect, because listeners make no outgoing connections"},
     {"tls.https.verify_server_hostname", boolean, implemented, "false",
      "HTTPS: not allowed, only in internal_rpc"},
     {"tls.internal_rpc.ca_file", text, implemented, "",
@@ -76,8 +76,8 @@ constexpr KeyEntry tls_entries[] = {
     {"tls.internal_rpc.verify_outgoing", boolean, implemented, "false",
      "RPC between nodes: verify the certificates of servers"},
     {"tls.internal_rpc.verify_server_hostname", boolean, implemented, "false",
-     "RPC between nodes: only who has a certificate for server.<datacenter>.<domain> may act as a "
-     "server"},
+     "RPC between nodes: only a node with a certificate for server.<datacenter>.<domain> may act "
+     "as a server"},
 };
 
 }  // namespace

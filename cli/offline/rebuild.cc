@@ -149,10 +149,10 @@ void Survivor::judge_log() {
   findings_.last_index = state;
   findings_.last_term = {store_->applied().term};
   if (summary.last_index() < state) {
-    findings_.left_out =
-        fmt::format("the log ends with entry {}, before the state", summary.last_index().value);
+    findings_.left_out = fmt::format("the log ends at entry {}, which is behind the state",
+                                     summary.last_index().value);
   } else if (summary.base_index() > state) {
-    findings_.left_out = fmt::format("the log begins after entry {}, and the state ends before",
+    findings_.left_out = fmt::format("the log starts after entry {}, leaving a gap after the state",
                                      summary.base_index().value);
   } else if (summary.term_at(state) != findings_.last_term && state.value > 0) {
     findings_.left_out = "the log and the state have different histories";

@@ -23,7 +23,7 @@ void print_members(std::ostream& out, const Survivor::Findings& found) {
   for (const raft::Server& server : found.configuration.servers) {
     const bool self = server.id.value == found.node_id;
     out << line("Member", fmt::format("{} ({}){}{}", server.id.value, server.address,
-                                      server.suffrage == raft::Suffrage::voter ? "" : ", no voter",
+                                      server.suffrage == raft::Suffrage::voter ? "" : ", non-voter",
                                       self ? ", this server" : ", will be refused from now on"));
   }
 }
@@ -47,12 +47,13 @@ void print_findings(std::ostream& out, const std::string& data_dir,
   if (found.damage)
     out << "The log is damaged, and the rest of it is not read: " << *found.damage << "\n";
   if (found.left_out) out << "The log's entries are not used: " << *found.left_out << ".\n";
-  out << "The present data is kept beside the new. Do not copy this server's data to the others: "
-         "let them\njoin again with empty data directories.\n";
+  out << "The current data is kept as a backup. Do not copy this server's data to the others: let "
+         "them\n"
+         "join again with empty data directories.\n";
 }
 
 bool is_confirmed(Terminal& terminal) {
-  terminal.out << fmt::format("\nType \"{}\" to go on: ", confirmation) << std::flush;
+  terminal.out << fmt::format("\nType \"{}\" to continue: ", confirmation) << std::flush;
   std::string answer;
   std::getline(terminal.in, answer);
   return answer == confirmation;
@@ -67,8 +68,8 @@ int failed(Terminal& terminal, const Error& error) {
 
 int run_operator_recover(Terminal& terminal, const Arguments& arguments) {
   const std::vector<FlagSpec> specs = {
-      {"data-dir", false, "data directory of the stopped server that is left"},
-      {"yes", true, "do not ask"}};
+      {"data-dir", false, "data directory of the surviving server, which must be stopped"},
+      {"yes", true, "do not ask for confirmation"}};
   auto flags = parse_flags(specs, arguments);
   if (!flags) {
     terminal.err << flags.error().message << "\n" << recover_usage << "\n";

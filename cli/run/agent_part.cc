@@ -138,7 +138,7 @@ Task<Result<void>> AgentPart::reload_now() {
   config_ = std::move(*loaded);
   const std::string former_token = tokens_.secret_for(agent::TokenUse::agent);
   if (const auto kept = tokens_.reconfigure(config_.acl); !kept) {
-    log_error("agent", "The tokens of this agent are not kept: {}", kept.error().message);
+    log_error("agent", "Cannot persist this agent's tokens: {}", kept.error().message);
   }
   if (tokens_.secret_for(agent::TokenUse::agent) != former_token) syncer_.sync_soon();
   grants_.reconfigure(grant_options(config_));

@@ -118,8 +118,9 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
           },
           metrics) {
   certificates_->on_tightened([this] { rpc_client_.renew_connections(); });
-  security_.set_way_back(
-      [this] { return renew_ended(main_, config_, identity_, servers_.addresses()); });
+  security_.set_expiry_handler([this] {
+    return renew_expired_certificate(main_, config_, identity_, servers_.addresses());
+  });
   if (keyring_ == nullptr) return;
   rpc_server_.add(api::exchange_keyring,
                   [this](api::RpcPeer, std::string body) -> Task<Result<std::string>> {
@@ -195,7 +196,7 @@ Task<Result<void>> ClientPart::greet(std::string address) {
 
 Task<Result<daemon::SecurityReply>> ClientPart::tell(std::string server,
                                                      daemon::SecurityCall call) {
-  call.more = names_wished(config_);
+  call.more = requested_names(config_);
   const auto reply = co_await rpc_client_.call(std::move(server), api::RpcMethod::tell_security,
                                                api::encode_record(call), exchange_timeout);
   if (!reply) co_return std::unexpected(reply.error());

@@ -20,7 +20,7 @@
 namespace conclave::cli {
 namespace {
 
-/// Smaller than on servers, because each view of an existing subject is a blocking query.
+/// Smaller than on servers, because each cache entry for an existing subject is a blocking query.
 constexpr dns::ViewLimits view_limits{
     .found_max = 1'024, .fleeting_max = 1'024, .found_bytes_max = 32ull << 20};
 

@@ -26,25 +26,25 @@ class Probe {
 
   bool run(const std::vector<std::string>& addresses) {
     signals_.async_wait([this](const boost::system::error_code&, int) { loop_.stop(); });
-    for (const std::string& address : addresses) loop_.spawn("cluster probe", ask(address));
+    for (const std::string& address : addresses) loop_.spawn("cluster probe", probe(address));
     loop_.run();
-    return lives_;
+    return has_leader_;
   }
 
  private:
-  Task<void> ask(std::string address) {
-    const std::string question = api::encode_record(daemon::ReadIndexCall{.consistent = true});
-    std::string said;
+  Task<void> probe(std::string address) {
+    const std::string request = api::encode_record(daemon::ReadIndexCall{.consistent = true});
+    std::string last_error;
     while (true) {
       const auto answer =
-          co_await rpc_.call(address, api::RpcMethod::read_index, question, answer_max);
+          co_await rpc_.call(address, api::RpcMethod::read_index, request, answer_max);
       if (answer) break;
-      if (std::exchange(said, answer.error().message) != answer.error().message) {
-        log_warn("server", "{}: {}", address, said);
+      if (std::exchange(last_error, answer.error().message) != answer.error().message) {
+        log_warn("server", "{}: {}", address, last_error);
       }
       co_await sleep_for(loop_, retry_interval);
     }
-    lives_ = true;
+    has_leader_ = true;
     loop_.stop();
   }
 
@@ -52,7 +52,7 @@ class Probe {
   Metrics metrics_;
   boost::asio::signal_set signals_;
   api::RpcClient rpc_;
-  bool lives_ = false;
+  bool has_leader_ = false;
 };
 
 }  // namespace

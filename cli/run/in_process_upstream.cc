@@ -70,7 +70,8 @@ Task<api::Response> InProcessUpstream::answer(api::Request request, std::shared_
       wait->waiter.notify_all();
     });
     while (!due && !wait->abandoned) co_await wait->waiter.wait_for(look_for_answer_again);
-    if (!due) co_return api::text_response(500, "nobody waits for this answer any more");
+    if (!due)
+      co_return api::text_response(500, "the caller is no longer waiting for this response");
     response = std::move(*due);
   }
   co_return response;

@@ -33,7 +33,7 @@ std::string domain_of(const AgentConfig& config) {
   return domain;
 }
 
-daemon::CertificateNames names_wished(const AgentConfig& config) {
+daemon::CertificateNames requested_names(const AgentConfig& config) {
   if (!config.auto_encrypt.tls) return {};
   return {.names = config.auto_encrypt.names, .addresses = config.auto_encrypt.addresses};
 }

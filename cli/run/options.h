@@ -34,7 +34,7 @@ std::string known_servers_path(const std::string& data_dir);
 /// Of DNS, without the dot at the end that it may have.
 std::string domain_of(const AgentConfig& config);
 /// What an agent with `auto_encrypt` wants in its certificate.
-daemon::CertificateNames names_wished(const AgentConfig& config);
+daemon::CertificateNames requested_names(const AgentConfig& config);
 
 /// Fails for invalid address ranges.
 Result<api::RouterOptions> router_options(const AgentConfig& config);

@@ -65,7 +65,7 @@ Result<void> begin_anew(const std::string& data_dir, Introducer introducer, cons
   std::vector<std::string> addresses = std::move(introducer.join_lists);
   addresses.insert(addresses.end(), others.begin(), others.end());
   CONCLAVE_TRY(wait_for_cluster(introducer.self, addresses, std::move(introducer.tls)));
-  log_warn("server", "This server starts again without data and gets everything from {}",
+  log_warn("server", "This server is restarting with empty state and will resync from {}",
            fmt::join(others, ", "));
   CONCLAVE_TRY(
       write_file_atomically(note_path(data_dir), fmt::format("{}\n", fmt::join(others, "\n"))));

@@ -14,7 +14,7 @@
 namespace conclave::cli {
 namespace {
 
-constexpr Nanos look_interval = std::chrono::seconds(1);
+constexpr Nanos gauge_update_interval = std::chrono::seconds(1);
 constexpr int rest_per_work = 100;
 constexpr double unknown = std::numeric_limits<double>::quiet_NaN();
 
@@ -26,19 +26,21 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
       clock_(clock),
       metrics_(metrics),
       subjects_(subjects),
-      healthy_(metrics.gauge("consul.autopilot.healthy",
-                             "1: all servers are healthy, 0: not; known to the leader alone")),
-      failure_tolerance_(metrics.gauge("consul.autopilot.failure_tolerance",
-                                       "Voting servers that may fail without a loss of the quorum; "
-                                       "known to the leader alone")),
-      peers_(metrics.gauge("consul.raft.peers", "Servers of the quorum, with this one")),
-      last_contact_(metrics.histogram("consul.raft.leader.lastContact",
-                                      "Time since the leader and a follower last heard each "
-                                      "other")),
+      healthy_(
+          metrics.gauge("consul.autopilot.healthy",
+                        "1 if all servers are healthy, 0 if not; reported only by the leader")),
+      failure_tolerance_(metrics.gauge(
+          "consul.autopilot.failure_tolerance",
+          "Voting servers that can fail without losing quorum; reported only by the leader")),
+      peers_(metrics.gauge("consul.raft.peers",
+                           "Servers in the Raft configuration, including this one")),
+      last_contact_(
+          metrics.histogram("consul.raft.leader.lastContact",
+                            "Time since the last contact between the leader and a follower")),
       state_bytes_(metrics.gauge("conclave.state.bytes", "Size of the state")),
       feature_level_(
           metrics.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
-  metrics.gauge("conclave.state.quota_bytes", "Size that the state may have; 0: any")
+  metrics.gauge("conclave.state.quota_bytes", "Maximum size of the state; 0: unlimited")
       .set(static_cast<double>(config.quota_bytes));
   metrics
       .gauge("conclave.disk.reserved_bytes",
@@ -46,7 +48,7 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
       .set(static_cast<double>(config.free_space_min_bytes));
   healthy_.set(unknown);
   failure_tolerance_.set(unknown);
-  // Dashboards have panels for these, but there are no tokens until there is access control.
+  // Register these up front: dashboards have panels for them even when ACLs are disabled.
   metrics.histogram("consul.acl.ResolveToken", "Time to look up a token");
   metrics.histogram("consul.acl.apply", "Time to write a token, role or policy");
   const auto add = [&](const char* group, const char* name, const char* help) {
@@ -59,41 +61,41 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
   add("state", "kv_entries", "Keys in the key-value store");
   add("state", "sessions", "Sessions");
   add("members", "servers", "Members that are servers and have not left");
-  add("members", "clients", "Members that are agents without a state and have not left");
+  add("members", "clients", "Members that are client agents and have not left");
   for (const char* status : {"passing", "warning", "critical"}) {
     checks_[status] = &metrics.gauge("conclave.state.checks", "Health checks in the catalog",
                                      {{"datacenter", config.datacenter}, {"status", status}});
   }
 }
 
-void ServerGauges::start() { main_.spawn("gauges", look_every_second()); }
+void ServerGauges::start() { main_.spawn("gauges", update_every_second()); }
 
 void ServerGauges::stop() {
   stopped_ = true;
   thread_.stop();
 }
 
-Task<void> ServerGauges::look_every_second() {
+Task<void> ServerGauges::update_every_second() {
   while (!stopped_) {
-    co_await look_at_cluster();
-    look_at_contact();
+    co_await update_cluster();
+    update_last_contact();
     state_bytes_.set(static_cast<double>(subjects_.store.usage().data_bytes));
     const std::uint64_t level = daemon::read_meta(reader_->open().rows()).feature_level;
     feature_level_.set(static_cast<double>(level));
     begin_count();
     show_missed_periods();
-    co_await sleep_for(main_, look_interval);
+    co_await sleep_for(main_, gauge_update_interval);
   }
 }
 
-Task<void> ServerGauges::look_at_cluster() {
+Task<void> ServerGauges::update_cluster() {
   peers_.set(static_cast<double>(subjects_.raft.configuration().servers.size()));
   const auto report = co_await subjects_.cluster.autopilot_report();
   healthy_.set(report ? static_cast<double>(report->healthy) : unknown);
   failure_tolerance_.set(report ? static_cast<double>(report->failure_tolerance) : unknown);
 }
 
-void ServerGauges::look_at_contact() {
+void ServerGauges::update_last_contact() {
   if (subjects_.raft.is_leader()) {
     for (const raft::PeerStanding& peer : subjects_.raft.peers()) {
       last_contact_.observe(subjects_.raft.tick_length() *

@@ -1,8 +1,7 @@
 #pragma once
 
-/// The metrics of a server that no other part measures: autopilot's health, peers, members, and the
-/// amount of data. They have the names that dashboards for Consul use, and are described in
-/// docs/metrics.md. Main thread.
+/// Server metrics that no other component reports: autopilot health, peers, members, and data size.
+/// They use the names that Consul dashboards expect; see docs/metrics.md. Main thread.
 
 #include <map>
 #include <memory>
@@ -24,7 +23,7 @@ namespace conclave::cli {
 
 class ServerGauges {
  public:
-  /// What is measured. All must outlive the gauges.
+  /// The components being measured. All must outlive the gauges.
   struct Subjects {
     daemon::GenerationStore& store;
     daemon::Replica& replica;
@@ -39,11 +38,11 @@ class ServerGauges {
   void stop();
 
  private:
-  Task<void> look_every_second();
-  Task<void> look_at_cluster();
-  void look_at_contact();
-  /// Counts on a thread of its own, if something was applied since the last count. Counting takes
-  /// at most a hundredth of the time.
+  Task<void> update_every_second();
+  Task<void> update_cluster();
+  void update_last_contact();
+  /// Counts the state's objects on a separate thread, if anything was applied since the last count.
+  /// Counting is throttled to 1% of the time.
   void begin_count();
   void show(const daemon::StateCounts& counts);
   void show_missed_periods();
@@ -59,10 +58,10 @@ class ServerGauges {
   Gauge& state_bytes_;
   Gauge& feature_level_;
   const std::unique_ptr<daemon::Reader> reader_ = subjects_.store.make_reader();
-  std::map<std::string, Gauge*, std::less<>> counts_;  ///< By the last part of their names.
+  std::map<std::string, Gauge*, std::less<>> counts_;  ///< By the last part of the metric name.
   std::map<std::string, Gauge*, std::less<>> checks_;  ///< By status.
   std::vector<daemon::OnceRow> once_jobs_;             ///< As of the last count.
-  std::map<std::string, Gauge*, std::less<>> missed_;  ///< By job; 0 for one that is forgotten.
+  std::map<std::string, Gauge*, std::less<>> missed_;  ///< By job; 0 for a deleted job.
   bool stopped_ = false;
   bool counting_ = false;
   Nanos next_count_{};

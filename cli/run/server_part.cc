@@ -44,7 +44,7 @@ Result<std::optional<raft::Wal::Opened>> open_log(const Identity& identity,
     CONCLAVE_TRY_ASSIGN(auto log,
                         raft::Wal::open(options, raft::Index{applied.index}, main, metrics, base));
     if (log.recovered.was_behind) {
-      log_info("raft", "the log begins again after the snapshot that the state is");
+      log_info("raft", "the log was behind the state; restarting it after the state's snapshot");
     }
     return log;
   }
@@ -267,7 +267,7 @@ void ServerPart::reconfigure(const agent::AccessOptions& acl) {
 
 Task<void> ServerPart::hand_over() {
   if (!raft_.is_leader()) co_return;
-  log_info("server", "handing leadership over before the end");
+  log_info("server", "transferring leadership before shutdown");
   const Nanos deadline = clock_.boot_now() + hand_over_max;
   while (raft_.is_leader() && clock_.boot_now() < deadline) {
     // Given up after a while, and then tried with who is there.

@@ -156,7 +156,8 @@ Result<void> ServerRole::start() {
     return started;
   }
   if (server_->log_was_torn()) {
-    log_info("raft", "the end of an unfinished write was cut off the log: nothing acknowledged");
+    log_info("raft",
+             "truncated an incomplete write at the end of the log; no acknowledged data was lost");
   }
   return {};
 }

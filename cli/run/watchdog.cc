@@ -37,7 +37,7 @@ Task<void> feed_watchdog(Loop& main, std::vector<Loop*> loops, Nanos limit, cons
       notify_systemd("WATCHDOG=1");
     } else {
       log_warn("agent",
-               "Loops do not respond, so the watchdog gets no sign of life: loops={} of={}",
+               "Event loops are unresponsive, so no watchdog heartbeat is sent: loops={} of={}",
                loops.size() - *turned, loops.size());
     }
   }

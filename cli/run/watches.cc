@@ -193,7 +193,7 @@ void Watches::follow(const std::vector<WatchDefinition>& definitions) {
   std::vector<std::shared_ptr<Watch>> before = std::move(watches_);
   watches_.clear();
   if (api_.base_url.empty() && !definitions.empty()) {
-    log_error("agent", "Watches do not run: they need an HTTP or HTTPS address");
+    log_error("agent", "Watches are disabled: they need an HTTP or HTTPS address");
   }
   for (const WatchDefinition& definition : definitions) {
     if (api_.base_url.empty()) break;

@@ -20,16 +20,16 @@ using enum AclKind;
 bool has_id(AclKind kind) { return kind != auth_method; }
 bool has_name(AclKind kind) { return kind == policy || kind == role || kind == auth_method; }
 
-/// The flags that say which one is meant.
+/// Adds the flags that select an object.
 void add_which(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) {
   if (kind == token) {
-    specs.push_back({"id", false, "its AccessorID, or the beginning of it"});
-    specs.push_back({"accessor-id", false, "the same"});
+    specs.push_back({"id", false, "AccessorID, or a unique prefix of it"});
+    specs.push_back({"accessor-id", false, "alias for -id"});
   } else if (has_id(kind)) {
-    specs.push_back({"id", false, "its ID, or the beginning of it"});
+    specs.push_back({"id", false, "ID, or a unique prefix of it"});
   }
   // `update` has -name among the settings.
-  if (has_name(kind) && action != update) specs.push_back({"name", false, "its name"});
+  if (has_name(kind) && action != update) specs.push_back({"name", false, "name of the object"});
 }
 
 void add_settings(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) {
@@ -43,15 +43,18 @@ void add_settings(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) 
   }
   if (action != update) return;
   if (kind != token) {
-    specs.push_back({"no-merge", true, "start anew instead of keeping what no flag names"});
+    specs.push_back(
+        {"no-merge", true, "replace the object instead of keeping the fields that no flag sets"});
     return;
   }
   for (const AclSetting& one : acl_settings(kind)) {
     if (!one.is_list()) continue;
-    specs.push_back({"append-" + std::string(one.flag), false, "the same, added to what it has"});
+    specs.push_back({"append-" + std::string(one.flag), false,
+                     "like the flag without append-, but adds to the existing list"});
   }
   for (const AclMerge& merge : acl_merges) {
-    specs.push_back({std::string(merge.flag), true, "older way to add instead of replacing"});
+    specs.push_back(
+        {std::string(merge.flag), true, "legacy flag: add to the list instead of replacing it"});
   }
 }
 
@@ -60,11 +63,11 @@ std::vector<FlagSpec> flags_of(AclKind kind, AclAction action) {
   if (action != create && action != list) add_which(kind, action, specs);
   if (action == create || action == update || action == clone) add_settings(kind, action, specs);
   if (kind == token && action == read) {
-    specs.push_back({"self", true, "the token of the request"});
-    specs.push_back({"expanded", true, "with the rules of all its policies and roles"});
+    specs.push_back({"self", true, "show the token used for this request"});
+    specs.push_back({"expanded", true, "include the rules of all its policies and roles"});
   }
   if (kind == binding_rule && action == list) {
-    specs.push_back({"method", false, "only those of this auth method"});
+    specs.push_back({"method", false, "list only the rules of this auth method"});
   }
   if (action == erase) return specs;
   specs.push_back({"format", false, "pretty or json [pretty]"});
@@ -72,7 +75,7 @@ std::vector<FlagSpec> flags_of(AclKind kind, AclAction action) {
   return specs;
 }
 
-/// One command while it runs.
+/// State of one running `acl` command.
 struct Call {
   Terminal& terminal;
   const AclObjects& objects;
@@ -103,14 +106,14 @@ struct Call {
 };
 
 /// Whether the flags name an object. The -name of `role update` is the new one.
-bool says_which(const Call& call, AclAction action) {
+bool selects_object(const Call& call, AclAction action) {
   const AclKind kind = call.objects.kind;
   const bool by_name = has_name(kind) && !(kind == role && action == update);
   return !call.id().empty() || (by_name && !call.flag("name").empty()) || call.flags.is_on("self");
 }
 
-/// `Must specify the -id parameter`, or that of an update.
-std::string says_not_which(AclKind kind, AclAction action) {
+/// Returns the error for a missing -id or -name. Updates word it differently.
+std::string missing_selector_message(AclKind kind, AclAction action) {
   const std::string_view flag = has_id(kind) ? "id" : "name";
   if ((action == update && kind != policy) || action == clone) {
     const std::string_view noun = acl_objects(kind).noun;
@@ -121,7 +124,7 @@ std::string says_not_which(AclKind kind, AclAction action) {
   return fmt::format("Must specify the -{} parameter", flag);
 }
 
-/// One object, or null if there is none: some kinds are a 404 then, others an error.
+/// Fetches one object, or null on a 404. For some kinds a missing object is an error instead.
 Result<JsonValue> fetch(const Call& call, const std::string& path) {
   CONCLAVE_TRY_ASSIGN(const auto response, call.client.call("GET", path));
   if (response.status == 404) return JsonValue();
@@ -136,7 +139,7 @@ Result<JsonValue> fetch_by_name(const Call& call, const std::string& name) {
                                               call.objects.noun, name, found.error().message));
 }
 
-/// The id for paths of the object that the flags name.
+/// Resolves the object selected by the flags to the ID used in URL paths.
 Result<std::string> find_id(const Call& call) {
   std::string name = call.flag("name");
   if (call.objects.kind == auth_method) return name;
@@ -147,7 +150,7 @@ Result<std::string> find_id(const Call& call) {
               fmt::format("No such {} with name {}", call.objects.noun, name));
 }
 
-std::string says_not_found(const Call& call, const std::string& word, bool by_name) {
+std::string not_found_message(const Call& call, const std::string& word, bool by_name) {
   return fmt::format("{} not found with {} {}", call.capital_noun(), by_name ? "name" : "ID",
                      in_quotes(word));
 }
@@ -179,7 +182,7 @@ int run_read(const Call& call) {
     return call.complain(fmt::format("Error reading {} {}: {}", noun,
                                      in_quotes(std::string(prefix) + word), found.error().message));
   }
-  if (found->is_null()) return call.complain(says_not_found(call, word, by_name));
+  if (found->is_null()) return call.complain(not_found_message(call, word, by_name));
   if (!expanded || call.format.json) return call.print(*found);
   call.terminal.out << show_expanded_token(*found, call.format);
   return exit_ok;
@@ -216,7 +219,7 @@ int run_delete(const Call& call) {
   return exit_ok;
 }
 
-/// Sends an object and prints what became of it. `failed` begins the complaint.
+/// PUTs an object and prints the stored result. `failed` is the prefix of the error message.
 int write(const Call& call, const std::string& path, const JsonValue::Object& object,
           const std::string& failed) {
   for (const auto& [name, value] : object) {
@@ -232,14 +235,14 @@ int write(const Call& call, const std::string& path, const JsonValue::Object& ob
   return call.print(*written);
 }
 
-/// A token or a role without any right is a mistake.
+/// Returns an error if a new token or role would have no permissions.
 std::optional<std::string> grants_nothing(const Call& call) {
   if (call.objects.kind != token && call.objects.kind != role) return std::nullopt;
   std::vector<std::string> flags;
   for (const AclSetting& one : acl_settings(call.objects.kind)) {
     if (!one.is_list()) continue;
     if (call.flags.value(one.flag)) return std::nullopt;
-    // The sentence is Consul's, and older than templates.
+    // Consul's message predates templated policies and does not list their flags.
     if (one.member != "TemplatedPolicies") flags.push_back("-" + std::string(one.flag));
   }
   flags.back() = "or " + flags.back();
@@ -263,24 +266,24 @@ int run_create(const Call& call) {
   if (const auto complaint = grants_nothing(call)) return call.complain(*complaint);
   JsonValue::Object object;
   set_defaults(call, object);
-  const auto made = apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
-                                       AclLists::replace, object);
-  if (!made) return call.complain(made.error().message);
+  const auto applied = apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
+                                          AclLists::replace, object);
+  if (!applied) return call.complain(applied.error().message);
   return write(call, std::string(call.objects.path), object,
                fmt::format("Failed to create new {}", call.objects.noun));
 }
 
-/// What an update begins with: the object as it is, or with -no-merge only what cannot change.
+/// Returns the base of an update: the current object, or with -no-merge only its immutable fields.
 JsonValue::Object begin_update(const Call& call, const JsonValue& current) {
   JsonValue::Object object = *current.if_object();
-  const bool anew = call.flags.is_on("no-merge");
+  const bool no_merge = call.flags.is_on("no-merge");
   std::erase_if(object, [&](const JsonValue::Member& member) {
     const bool fixed = member.first == call.objects.id || member.first == "Name" ||
                        member.first == "AuthMethod" || member.first == "Type";
-    // The secret need not travel, and hash and indexes are the server's.
-    return member.first == "SecretID" || member.first == "Hash" || (anew && !fixed);
+    // Do not send the secret back. The server computes the hash.
+    return member.first == "SecretID" || member.first == "Hash" || (no_merge && !fixed);
   });
-  if (anew) set_defaults(call, object);
+  if (no_merge) set_defaults(call, object);
   return object;
 }
 
@@ -296,13 +299,13 @@ int run_update(const Call& call) {
         fmt::format("Error when retrieving current {}: {}", noun, current.error().message));
   }
   if (current->if_object() == nullptr) {
-    return call.complain(says_not_found(call, *id, !has_id(call.objects.kind)));
+    return call.complain(not_found_message(call, *id, !has_id(call.objects.kind)));
   }
   JsonValue::Object object = begin_update(call, *current);
-  const auto made =
+  const auto applied =
       apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
                          call.objects.kind == role ? AclLists::add : AclLists::replace, object);
-  if (!made) return call.complain(made.error().message);
+  if (!applied) return call.complain(applied.error().message);
   return write(call, call.path_of(*id), object,
                fmt::format("Error updating {} {}", noun, in_quotes(*id)));
 }
@@ -332,7 +335,7 @@ int run_acl(AclKind kind, AclAction action, Terminal& terminal, const Arguments&
   const Call call{terminal, acl_objects(kind), *command.client, *command.flags, *format};
   if (action == create) return run_create(call);
   if (action == list) return run_list(call);
-  if (!says_which(call, action)) return call.complain(says_not_which(kind, action));
+  if (!selects_object(call, action)) return call.complain(missing_selector_message(kind, action));
   if (action == read) return run_read(call);
   if (action == erase) return run_delete(call);
   return action == update ? run_update(call) : run_clone(call);

@@ -16,37 +16,38 @@ namespace {
 
 constexpr std::string_view bootstrap_usage = R"(Usage: conclave acl bootstrap [flags] [FILE]
 
-  Makes the first token. It may do everything, and its secret is shown only now: keep it well. This
-  works once. Should the secret be lost, the error of a second attempt has a reset index: write it
-  to the file acl-bootstrap-reset in the leader's data directory and try again.
+  Creates the initial management token, which has all permissions. Its secret is shown only once, so
+  store it safely. Bootstrapping works only once. If you lose the secret, run this again: the error
+  contains a reset index. Write that index to the file acl-bootstrap-reset in the leader's data
+  directory and retry.
 
-  FILE, or - for standard input, holds the secret that the token should have: a UUID.
+  To choose the secret, put a UUID in FILE, or pass - to read it from standard input.
 
       $ conclave acl bootstrap)";
 
 constexpr std::string_view set_agent_token_usage =
     R"(Usage: conclave acl set-agent-token [flags] TYPE TOKEN
 
-  Gives the agent a token for its own requests. It keeps it over a restart only with
-  acl.enable_token_persistence. TOKEN is the secret, @file, or - for standard input; with an empty
-  one the agent has none.
+  Sets a token that the agent uses for its own requests. The token survives a restart only with
+  acl.enable_token_persistence. TOKEN is the secret, @file, or - for standard input. An empty TOKEN
+  clears it.
 
-    default                   for requests that come without a token, DNS, and what has no other
-    agent                     to register its node and to keep it up to date
-    recovery                  may use this agent's own endpoints while no server can be reached
+    default                   for requests without a token and DNS; fallback for other types
+    agent                     for registering the agent's node and keeping it up to date
+    recovery                  for this agent's own endpoints while no server is reachable
     config_file_registration  for the services in its configuration
     replication               accepted without effect: there is only one datacenter
 
       $ conclave acl set-agent-token agent c4d0f8df-3aba-4ab6-a7a0-35b760dc29a1)";
 
-/// The kinds of tokens as users and as paths name them.
+/// Maps token types on the command line to their names in URL paths.
 constexpr std::pair<std::string_view, std::string_view> agent_tokens[] = {
     {"default", "default"},         {"agent", "agent"},
     {"recovery", "agent_recovery"}, {"config_file_registration", "config_file_registration"},
     {"replication", "replication"},
 };
 
-/// The body of the request; "" for a random secret.
+/// Returns the request body; "" asks for a random secret.
 Result<std::string> bootstrap_body(const ParsedFlags& flags, Terminal& terminal) {
   const auto& words = flags.positionals();
   if (words.empty()) return "";

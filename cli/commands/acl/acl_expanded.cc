@@ -41,7 +41,7 @@ class Writer {
  public:
   explicit Writer(const JsonValue& token) : token_(token) {}
 
-  /// What a token or a role has.
+  /// Writes the policies and identities of a token or role.
   void write_permissions(const JsonValue& owner, const std::string& indent,
                          const std::string& inner) {
     write_list(owner, "Policies", "Policies", indent, [&](const JsonValue& link) {
@@ -79,7 +79,7 @@ class Writer {
     for (const JsonValue& one : entries) write(one);
   }
 
-  /// An identity stands for a policy that nobody wrote.
+  /// Writes each identity with the synthetic policy that it implies.
   template <class Identity>
   void write_identities(const JsonValue& owner, std::string_view member, std::string_view title,
                         const std::string& indent, const std::string& inner) {
@@ -96,7 +96,7 @@ class Writer {
                    const std::string& rules) {
     out_ +=
         fmt::format("{0}\tDescription: {1}\n{0}\tRules:\n{0}\t\t", indent, printable(description));
-    // Those of identities begin with an empty line.
+    // The rules of synthetic policies start with an empty line.
     for (const char c : printable_lines(rules.substr(rules.starts_with('\n') ? 1 : 0))) {
       out_ += c;
       if (c == '\n') out_ += indent + "\t\t";
@@ -116,7 +116,7 @@ std::string show_expanded_token(const JsonValue& token, const AclFormat& format)
     return std::ranges::find(lists, member.first) != std::end(lists);
   });
   std::string out = show_acl_object(acl_objects(AclKind::token), JsonValue(head), format);
-  out.pop_back();  // The empty line after it.
+  out.pop_back();  // Drop the trailing blank line.
   Writer writer(token);
   writer.write_permissions(token, "", "\t");
   writer.write_roles();

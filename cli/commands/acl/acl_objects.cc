@@ -148,7 +148,7 @@ bool is_empty(const JsonValue& object, std::string_view member) {
   return text != nullptr && text->empty();
 }
 
-/// `2026-01-31T12:00:00.5Z` as `2026-01-31 12:00:00.5 +0000 UTC`.
+/// Converts `2026-01-31T12:00:00.5Z` to Go's format, `2026-01-31 12:00:00.5 +0000 UTC`.
 std::string go_time(std::string text) {
   if (const auto date_ends = text.find('T'); date_ends != std::string::npos) text[date_ends] = ' ';
   if (text.ends_with('Z')) text.replace(text.size() - 1, 1, " +0000 UTC");
@@ -164,7 +164,7 @@ std::string joined(std::span<const JsonValue> texts) {
   return all;
 }
 
-/// Members in the order of the alphabet at every level, as Go prints a map.
+/// Sorts JSON fields by name at every level, as Go does when it prints a map.
 JsonValue sorted(const JsonValue& value) {
   if (const auto* list = value.if_array()) {
     JsonValue::Array entries;
@@ -179,7 +179,7 @@ JsonValue sorted(const JsonValue& value) {
   return JsonValue(std::move(members));
 }
 
-/// Indented by two spaces, without the last newline.
+/// Formats JSON with a two-space indent and no trailing newline.
 std::string indent_by_two(const JsonValue& value) {
   const std::string by_four = api::indent_json(api::to_json(sorted(value)));
   std::string text;
@@ -192,7 +192,7 @@ std::string indent_by_two(const JsonValue& value) {
   return text;
 }
 
-/// What stands behind the label.
+/// Formats the value that follows a line's label.
 std::string show_value(const AclLine& line, const JsonValue& object) {
   std::string value = acl_text(object, line.member);
   switch (line.style) {
@@ -323,7 +323,7 @@ Result<AclFormat> read_acl_format(const ParsedFlags& flags) {
   const std::string word = flags.value("format").value_or("pretty");
   if (word != "pretty" && word != "json") {
     return fail(ErrorCode::bad_request,
-                fmt::format("Unknown format: {}; write pretty or json", word));
+                fmt::format("Unknown format: {}; use pretty or json", word));
   }
   return AclFormat{.json = word == "json", .meta = flags.is_on("meta")};
 }

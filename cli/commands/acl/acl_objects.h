@@ -1,7 +1,7 @@
 #pragma once
 
-/// The objects of access control as the command line knows them. One table has all that differs
-/// between the five kinds, because their commands are alike.
+/// ACL objects as the CLI handles them. The five kinds share their commands, and one table holds
+/// the differences.
 
 #include <cstdint>
 #include <map>
@@ -18,24 +18,24 @@ namespace conclave::cli {
 
 enum class AclKind : std::uint8_t { token, policy, role, auth_method, binding_rule };
 
-/// How a member is printed.
+/// How a field is printed.
 enum class AclStyle : std::uint8_t {
   text,
-  time,        ///< As Go prints one: `2026-01-31 12:00:00 +0000 UTC`.
-  hash,        ///< Base64 in the answer, hexadecimal on the screen.
-  names,       ///< A list of texts with commas.
+  time,        ///< Go's format: `2026-01-31 12:00:00 +0000 UTC`.
+  hash,        ///< Base64 in the response, printed as hex.
+  names,       ///< A comma-separated list of strings.
   method,      ///< The auth method that a token came from.
-  links,       ///< Lines `ID - Name`.
-  identities,  ///< Lines as acl_identity() makes them.
-  block,       ///< Below the label, as it is.
-  json,        ///< Below the label, indented.
+  links,       ///< One `ID - Name` line per entry.
+  identities,  ///< One acl_identity() line per entry.
+  block,       ///< Verbatim text below the label.
+  json,        ///< Indented JSON below the label.
 };
 
-/// Which of the outputs show a member.
+/// Selects the outputs that show a field.
 enum class AclShown : std::uint8_t {
   always,
-  alone,  ///< Not in lists.
-  meta,   ///< With -meta.
+  alone,  ///< Only for a single object, not in lists.
+  meta,   ///< Only with -meta.
 };
 
 struct AclLine {
@@ -43,67 +43,66 @@ struct AclLine {
   std::string_view member;
   AclStyle style = AclStyle::text;
   AclShown shown = AclShown::always;
-  bool if_any = false;  ///< Left out when the member is absent or empty.
+  bool if_any = false;  ///< Omit the line if the field is absent or empty.
 };
 
-/// A member of -format=json.
+/// A field of the -format=json output.
 struct AclMember {
   std::string_view name;
-  std::string_view if_absent = {};  ///< JSON to show then; "" leaves the member out.
+  std::string_view if_absent = {};  ///< JSON shown if the field is absent; "" omits it.
 };
 
 struct AclObjects {
   AclKind kind;
-  std::string_view noun;       ///< "binding rule", as sentences call one.
-  std::string_view path;       ///< Where one is written, and read with its id behind.
-  std::string_view list_path;  ///< Where all are read.
-  std::string_view id;         ///< The member that paths name it by.
-  std::string_view heading;  ///< The member in front of each in lists; "" = none, and a blank line
-                             ///< between them.
-  std::size_t label_width;   ///< Of one alone; it is 14 in lists with headings.
+  std::string_view noun;       ///< Name in messages, such as "binding rule".
+  std::string_view path;       ///< URL path for creating; append the ID to read.
+  std::string_view list_path;  ///< URL path that lists all objects.
+  std::string_view id;         ///< The field that identifies an object in URL paths.
+  std::string_view heading;    ///< Field that heads each list entry; "" = blank line instead.
+  std::size_t label_width;     ///< For a single object; lists with headings use 14.
   std::span<const AclLine> lines;
   std::span<const AclMember> members;
-  /// A name that may stand for the id of a built-in object.
+  /// An alias for the ID of a built-in object.
   std::string_view built_in;
   std::string_view built_in_id;
 };
 
 const AclObjects& acl_objects(AclKind kind);
 
-/// The id of which `begins` is the beginning. The error says that there is none, or more than one.
+/// Expands the ID prefix `begins` to a full ID. Fails if no ID or more than one matches.
 Result<std::string> complete_acl_id(const AgentClient& client, AclKind kind,
                                     const std::string& begins);
 
-/// -format and -meta.
+/// The values of -format and -meta.
 struct AclFormat {
   bool json = false;
   bool meta = false;
 };
-/// An unknown format is an error, found before anything is changed.
+/// Fails for an unknown format. Call it before changing anything.
 Result<AclFormat> read_acl_format(const ParsedFlags& flags);
 
-/// An object, or a list of them, as the commands print it, with the last newline.
+/// Formats an object or a list of objects for output, including the trailing newline.
 std::string show_acl_object(const AclObjects& objects, const api::JsonValue& object,
                             const AclFormat& format);
 std::string show_acl_list(const AclObjects& objects, const api::JsonValue& list,
                           const AclFormat& format);
 
 // acl_expanded.cc
-/// `acl token read -expanded`: a token with the rules of everything that it has.
+/// Formats a token with the rules of all its policies, for `acl token read -expanded`.
 std::string show_expanded_token(const api::JsonValue& token, const AclFormat& format);
 
-/// The text of a member; "" if there is none.
+/// Returns a field as text; "" if it is absent.
 std::string acl_text(const api::JsonValue& object, std::string_view member);
-/// The entries of a member that is a list; none if there is no such member.
+/// Returns the elements of an array field; empty if the field is absent.
 std::span<const api::JsonValue> acl_entries(const api::JsonValue& object, std::string_view member);
-/// `web (Datacenters: all)` or `n1 (Datacenter: dc1)`.
+/// Formats an identity: `web (Datacenters: all)` or `n1 (Datacenter: dc1)`.
 std::string acl_identity(const api::JsonValue& identity);
-/// `printable`, but lines and tabs stay.
+/// Like printable(), but keeps newlines and tabs.
 std::string printable_lines(std::string_view text);
 
 // login_oidc.cc
-/// Shows where the person has to log in, waits until his browser comes back to `listen`
-/// ("localhost:8550", an address of this machine), and returns his new token.
+/// Prints the login URL, waits for the browser to be redirected to `listen` (a local address such
+/// as "localhost:8550"), and returns the new token.
 Result<api::JsonValue> log_in_with_browser(Terminal& terminal, const AgentClient& client,
                                            const std::string& method, const std::string& listen,
                                            const std::map<std::string, std::string>& meta);

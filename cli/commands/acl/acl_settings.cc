@@ -18,68 +18,71 @@ using api::JsonValue;
 using Object = JsonValue::Object;
 using enum AclValue;
 
-// In the order in which Consul writes them into an object.
+// Settings are listed in the order of Consul's JSON fields.
 constexpr AclSetting token_settings[] = {
-    {"accessor", "AccessorID", text, "its AccessorID, a UUID [random]", false, true},
-    {"secret", "SecretID", text, "its SecretID, a UUID [random]", false, true},
-    {"description", "Description", text, "what it is for"},
-    {"local", "Local", on, "only for this datacenter", false, true},
-    {"expires-ttl", "ExpirationTTL", text, "it ends after this time, such as 8h [never]", false,
-     true},
+    {"accessor", "AccessorID", text, "AccessorID of the token, a UUID [random]", false, true},
+    {"secret", "SecretID", text, "SecretID of the token, a UUID [random]", false, true},
+    {"description", "Description", text, "free-form description"},
+    {"local", "Local", on, "make the token local to this datacenter", false, true},
+    {"expires-ttl", "ExpirationTTL", text,
+     "expire the token after this duration, such as 8h [never]", false, true},
     {"policy-name", "Policies", link_name, "name of a policy; repeatable"},
-    {"policy-id", "Policies", link_id, "ID of a policy, or its beginning; repeatable"},
+    {"policy-id", "Policies", link_id, "ID of a policy, or a unique prefix; repeatable"},
     {"role-name", "Roles", link_name, "name of a role; repeatable"},
-    {"role-id", "Roles", link_id, "ID of a role, or its beginning; repeatable"},
+    {"role-id", "Roles", link_id, "ID of a role, or a unique prefix; repeatable"},
     {"service-identity", "ServiceIdentities", service_identity,
-     "a service that it may register, SERVICE or SERVICE:DATACENTER,...; repeatable"},
+     "service identity to grant, SERVICE or SERVICE:DATACENTER,...; repeatable"},
     {"node-identity", "NodeIdentities", node_identity,
-     "a node that it may register, NODE:DATACENTER; repeatable"},
+     "node identity to grant, NODE:DATACENTER; repeatable"},
     {"templated-policy", "TemplatedPolicies", policy_template,
      "a built-in template, such as builtin/service, with the variables of -var"},
-    {"templated-policy-file", "TemplatedPolicies", template_file, "a file that names several"},
+    {"templated-policy-file", "TemplatedPolicies", template_file,
+     "file that lists templated policies"},
 };
 constexpr AclSetting policy_settings[] = {
-    {"name", "Name", text, "its name", true},
-    {"description", "Description", text, "what it is for"},
-    {"rules", "Rules", data, "its rules: the text, @file, or - for standard input"},
-    {"valid-datacenter", "Datacenters", texts, "a datacenter that it holds in [all]; repeatable"},
+    {"name", "Name", text, "name of the object", true},
+    {"description", "Description", text, "free-form description"},
+    {"rules", "Rules", data, "policy rules: inline text, @file, or - for standard input"},
+    {"valid-datacenter", "Datacenters", texts,
+     "datacenter in which the policy applies [all]; repeatable"},
 };
 constexpr AclSetting role_settings[] = {
-    {"name", "Name", text, "its name", true},
-    {"description", "Description", text, "what it is for"},
+    {"name", "Name", text, "name of the object", true},
+    {"description", "Description", text, "free-form description"},
     {"policy-name", "Policies", link_name, "name of a policy; repeatable"},
-    {"policy-id", "Policies", link_id, "ID of a policy, or its beginning; repeatable"},
+    {"policy-id", "Policies", link_id, "ID of a policy, or a unique prefix; repeatable"},
     {"service-identity", "ServiceIdentities", service_identity,
-     "a service that it may register, SERVICE or SERVICE:DATACENTER,...; repeatable"},
+     "service identity to grant, SERVICE or SERVICE:DATACENTER,...; repeatable"},
     {"node-identity", "NodeIdentities", node_identity,
-     "a node that it may register, NODE:DATACENTER; repeatable"},
+     "node identity to grant, NODE:DATACENTER; repeatable"},
     {"templated-policy", "TemplatedPolicies", policy_template,
      "a built-in template, such as builtin/service, with the variables of -var"},
-    {"templated-policy-file", "TemplatedPolicies", template_file, "a file that names several"},
+    {"templated-policy-file", "TemplatedPolicies", template_file,
+     "file that lists templated policies"},
 };
 constexpr AclSetting auth_method_settings[] = {
     {"type", "Type", text, "jwt, kubernetes, oidc or tls", true, true},
-    {"name", "Name", text, "its name", true},
-    {"display-name", "DisplayName", text, "a name to show instead"},
-    {"description", "Description", text, "what it is for"},
-    {"max-token-ttl", "MaxTokenTTL", text, "tokens end after this time, such as 8h [never]"},
+    {"name", "Name", text, "name of the object", true},
+    {"display-name", "DisplayName", text, "name to display instead of -name"},
+    {"description", "Description", text, "free-form description"},
+    {"max-token-ttl", "MaxTokenTTL", text, "tokens expire after this duration, such as 8h [never]"},
     {"token-locality", "TokenLocality", text, "kind of tokens: local or global [local]"},
-    {"config", "Config", json, "its configuration: JSON, @file, or - for standard input"},
+    {"config", "Config", json, "auth method configuration: JSON, @file, or - for standard input"},
     {"kubernetes-host", "Host", config, "address of the Kubernetes API server"},
-    {"kubernetes-ca-cert", "CACert", config, "its CA certificate in PEM, or @file"},
+    {"kubernetes-ca-cert", "CACert", config, "CA certificate of the API server in PEM, or @file"},
     {"kubernetes-service-account-jwt", "ServiceAccountJWT", config,
      "token of a service account that may review tokens"},
 };
 constexpr AclSetting binding_rule_settings[] = {
     {"method", "AuthMethod", text, "name of the auth method", true, true},
-    {"description", "Description", text, "what it is for"},
+    {"description", "Description", text, "free-form description"},
     {"bind-type", "BindType", text,
-     "what a login gets: service, node, role, policy or templated-policy [service]", false, false,
+     "what to bind to: service, node, role, policy or templated-policy [service]", false, false,
      "service"},
-    {"bind-name", "BindName", text, "its name; may contain ${...}", true},
+    {"bind-name", "BindName", text, "name to bind to; may contain ${...}", true},
     {"bind-vars", "BindVars", variable,
      "variables of a templated policy, as name=value; may contain ${...}"},
-    {"selector", "Selector", text, "for which logins, as a filter expression [all]"},
+    {"selector", "Selector", text, "filter expression that selects the matching logins [all]"},
 };
 
 constexpr std::span<const AclSetting> all_settings[] = {
@@ -135,7 +138,7 @@ Result<JsonValue> read_entry(const AgentClient& client, const ParsedFlags& flags
   return JsonValue(std::move(identity));
 }
 
-/// Whether both are for the same policy, role, service, node or datacenter.
+/// Whether two entries refer to the same policy, role, service, node or datacenter.
 bool is_same(const JsonValue& old, const JsonValue& given) {
   const auto* members = given.if_object();
   if (members == nullptr) return api::to_json(old) == api::to_json(given);
@@ -228,16 +231,16 @@ void set_member(Object& object, std::string_view name, JsonValue value) {
 
 Result<void> apply_acl_settings(Terminal& terminal, const AgentClient& client, AclKind kind,
                                 const ParsedFlags& flags, AclLists lists, Object& object) {
-  std::set<std::string_view> kept;  // Lists that the flags add to.
+  std::set<std::string_view> appended;  // Lists to append to instead of replacing.
   for (const AclMerge& merge : acl_merges) {
-    if (lists == AclLists::add || flags.is_on(merge.flag)) kept.insert(merge.member);
+    if (lists == AclLists::add || flags.is_on(merge.flag)) appended.insert(merge.member);
   }
   for (const AclSetting& setting : acl_settings(kind)) {
     if (!setting.is_list()) {
       CONCLAVE_TRY(apply_value(terminal, flags, setting, object));
       continue;
     }
-    if (flags.value(setting.flag) && kept.insert(setting.member).second) {
+    if (flags.value(setting.flag) && appended.insert(setting.member).second) {
       set_member(object, setting.member, JsonValue(JsonValue::Array()));
     }
     CONCLAVE_TRY(apply_list(client, flags, setting, object));

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The flags that describe an object of access control, and what they make of its JSON.
+/// The flags that describe an ACL object, and how they map to its JSON.
 
 #include <cstdint>
 #include <span>
@@ -15,17 +15,17 @@ namespace conclave::cli {
 enum class AclValue : std::uint8_t {
   text,
   on,                ///< A flag without a value.
-  data,              ///< The text itself, @file, or - for standard input.
-  json,              ///< The same, and JSON.
-  config,            ///< The same, a member of Config.
+  data,              ///< Inline text, @file, or - for standard input.
+  json,              ///< Like `data`, parsed as JSON.
+  config,            ///< Like `data`, stored as a field of Config.
   variable,          ///< `name=web`
-  texts,             ///< From here on lists: the flag may be repeated.
+  texts,             ///< This and all later kinds are lists: the flag is repeatable.
   link_name,         ///< {"Name": value}
-  link_id,           ///< {"ID": value}; the beginning of an id is enough.
+  link_id,           ///< {"ID": value}; an ID prefix is enough.
   service_identity,  ///< `web`, or `web:dc1,dc2`.
   node_identity,     ///< `n1:dc1`
-  policy_template,   ///< The name of one, with the variables of -var.
-  template_file,     ///< A file with several.
+  policy_template,   ///< A template name; -var supplies its variables.
+  template_file,     ///< A file that lists templated policies.
 };
 
 struct AclSetting {
@@ -33,21 +33,21 @@ struct AclSetting {
   std::string_view member;
   AclValue value;
   std::string_view help;
-  bool required = false;            ///< To create one.
+  bool required = false;            ///< Required by `create`.
   bool only_created = false;        ///< Cannot be changed later.
-  std::string_view otherwise = {};  ///< Of a new one.
+  std::string_view otherwise = {};  ///< Default value for a new object.
 
   bool is_list() const { return value >= AclValue::texts; }
 };
 
 std::span<const AclSetting> acl_settings(AclKind kind);
 
-/// The templated policy `name` with the variables of the flags -var, each `name:value`.
+/// Builds the templated policy `name` from the -var flags, each `name:value`.
 Result<api::JsonValue> read_policy_template(const ParsedFlags& flags, const std::string& name);
-/// Those in a file: `TemplatedPolicy "builtin/service" { Name = "web" }`.
+/// Reads templated policies from a file: `TemplatedPolicy "builtin/service" { Name = "web" }`.
 Result<api::JsonValue::Array> read_template_file(const std::string& path);
 
-/// Older flags of `token update`: with them the others add to a list instead of replacing it.
+/// Legacy -merge-* flags of `token update`, which make list flags append instead of replace.
 struct AclMerge {
   std::string_view flag;
   std::string_view member;
@@ -59,16 +59,16 @@ inline constexpr AclMerge acl_merges[] = {
     {"merge-node-identities", "NodeIdentities"},
 };
 
-/// What becomes of the entries that a list has, when a flag for it is given.
+/// Whether a list flag replaces the existing entries or adds to them.
 enum class AclLists : std::uint8_t { replace, add };
 
-/// Changes `object` as the flags say; what no flag names stays. `-append-x` always adds. An entry
-/// for the same policy, role, service or node is replaced.
+/// Applies the flags to `object`; fields without a flag are unchanged. `-append-x` always appends.
+/// An entry for the same policy, role, service or node is replaced.
 Result<void> apply_acl_settings(Terminal& terminal, const AgentClient& client, AclKind kind,
                                 const ParsedFlags& flags, AclLists lists,
                                 api::JsonValue::Object& object);
 
-/// Sets a member, or adds it.
+/// Sets a JSON field, adding it if it is absent.
 void set_member(api::JsonValue::Object& object, std::string_view name, api::JsonValue value);
 
 }  // namespace conclave::cli

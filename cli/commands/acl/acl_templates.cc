@@ -1,4 +1,4 @@
-// Templated policies: as flags and files name them, and the commands that show them.
+// Parses templated policies from flags and files, and implements `acl templated-policy`.
 
 #include <fmt/format.h>
 
@@ -21,23 +21,23 @@ using api::JsonValue;
 
 constexpr std::string_view list_usage = R"(Usage: conclave acl templated-policy list [flags]
 
-  Lists the built-in templates of policies.)";
+  Lists the built-in policy templates.)";
 
 constexpr std::string_view read_usage = R"(Usage: conclave acl templated-policy read [flags]
 
-  Shows what a template is for, and what it needs.
+  Shows the description and input variables of a template.
 
       $ conclave acl templated-policy read -name builtin/service)";
 
 constexpr std::string_view preview_usage = R"(Usage: conclave acl templated-policy preview [flags]
 
-  Shows the policy that a template makes.
+  Shows the policy that a template generates.
 
       $ conclave acl templated-policy preview -name builtin/service -var name:shop)";
 
 constexpr std::string_view template_path = "/v1/acl/templated-policy";
 
-/// Servers know them in small letters.
+/// Builds a templated policy. Servers expect variable names in lower case.
 JsonValue make_template(std::string name, const JsonValue::Object& variables) {
   JsonValue::Object policy{{"TemplateName", JsonValue(std::move(name))}};
   JsonValue::Object lowered;
@@ -48,7 +48,7 @@ JsonValue make_template(std::string name, const JsonValue::Object& variables) {
   return JsonValue(std::move(policy));
 }
 
-/// The bodies below a label, or a list of them.
+/// Collects the templates in a labelled HCL block, or in a list of such blocks.
 void add_templates(const JsonValue& value, const std::string& name, JsonValue::Array& found) {
   if (const auto* list = value.if_array()) {
     for (const JsonValue& one : *list) add_templates(one, name, found);
@@ -63,7 +63,7 @@ void add_templates(const JsonValue& value, const std::string& name, JsonValue::A
   for (const auto& [label, body] : *members) add_templates(body, label, found);
 }
 
-/// What `preview` is asked for.
+/// Returns the templates that -name or -file selects for `preview`.
 Result<JsonValue::Array> named_templates(const ParsedFlags& flags) {
   const std::string name = flags.value("name").value_or("");
   const std::string file = flags.value("file").value_or("");
@@ -93,7 +93,7 @@ Result<JsonValue> read_policy_template(const ParsedFlags& flags, const std::stri
     const auto colon = word.find(':');
     if (colon == std::string::npos) {
       return fail(ErrorCode::bad_request,
-                  fmt::format("Malformed -var argument: {}; write name:value", in_quotes(word)));
+                  fmt::format("Malformed -var argument: {}; expected name:value", in_quotes(word)));
     }
     set_member(variables, word.substr(0, colon), JsonValue(word.substr(colon + 1)));
   }
@@ -108,7 +108,7 @@ Result<JsonValue::Array> read_template_file(const std::string& file) {
   if (const JsonValue* policies = document->find("TemplatedPolicy")) {
     add_templates(*policies, "", found);
   }
-  if (found.empty()) return refuse(file + ": there is no TemplatedPolicy in it");
+  if (found.empty()) return refuse(file + ": no TemplatedPolicy block found");
   return found;
 }
 
@@ -135,7 +135,7 @@ int run_acl_template_list(Terminal& terminal, const Arguments& arguments) {
 
 int run_acl_template_read(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(terminal, read_usage,
-                                      {{"name", false, "its name"},
+                                      {{"name", false, "name of the template"},
                                        {"format", false, "pretty or json [pretty]"},
                                        {"meta", true, "show schema and rules too"}},
                                       arguments);
@@ -161,7 +161,7 @@ int run_acl_template_read(Terminal& terminal, const Arguments& arguments) {
 int run_acl_template_preview(Terminal& terminal, const Arguments& arguments) {
   auto command =
       begin_client_command(terminal, preview_usage,
-                           {{"name", false, "its name"},
+                           {{"name", false, "name of the template"},
                             {"var", false, "a variable, as name:value; repeatable"},
                             {"file", false, "a file that names the template and its variables"},
                             {"format", false, "pretty or json [pretty]"}},
@@ -180,13 +180,13 @@ int run_acl_template_preview(Terminal& terminal, const Arguments& arguments) {
       fmt::format("{}/preview/{}", template_path, escape_path(acl_text(policy, "TemplateName")));
   const auto answer = command.client->expect_ok(
       "POST", where, {}, variables == nullptr ? "{}" : api::to_json(*variables));
-  const auto made = answer ? decode_answer<JsonValue>(*answer)
-                           : Result<JsonValue>(std::unexpected(answer.error()));
-  if (!made) {
+  const auto preview = answer ? decode_answer<JsonValue>(*answer)
+                              : Result<JsonValue>(std::unexpected(answer.error()));
+  if (!preview) {
     return complain(terminal, "Failed to generate the templated policy preview: " +
-                                  printable(made.error().message));
+                                  printable(preview.error().message));
   }
-  terminal.out << show_acl_object(acl_objects(AclKind::policy), *made, *format);
+  terminal.out << show_acl_object(acl_objects(AclKind::policy), *preview, *format);
   return exit_ok;
 }
 

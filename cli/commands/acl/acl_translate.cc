@@ -19,22 +19,22 @@ using api::hcl::TokenKind;
 
 constexpr std::string_view translate_usage = R"(Usage: conclave acl translate-rules RULES
 
-  Rewrites rules from before Consul 1.4, where every name was a prefix. Comments and lines stay as
-  they are. RULES is the text, @file, or - for standard input.
+  Translates rules from before Consul 1.4, where every name was a prefix. Comments and line breaks
+  are preserved. RULES is inline text, @file, or - for standard input.
 
       $ conclave acl translate-rules @old.hcl > new.hcl
 )";
 
-/// What has a form for prefixes.
+/// Resources that have a `_prefix` rule.
 constexpr std::array<std::string_view, 7> prefixed = {"agent", "event",   "key",    "node",
                                                       "query", "service", "session"};
 
-/// Finds the words that begin rules: those on the outermost level that stand for no value.
+/// Finds the keywords that start rules: top-level words that are not values.
 class RuleWords {
  public:
   explicit RuleWords(bool is_json) : outermost_(is_json ? 1 : 0) {}
 
-  /// Whether this token, the next one of the text, is such a word.
+  /// Consumes the next token and returns whether it starts a rule.
   bool take(const Token& token) {
     const bool is_word = token.kind == TokenKind::identifier || token.kind == TokenKind::text;
     const bool begins_rule = is_word && begins_ && depth_ == outermost_;

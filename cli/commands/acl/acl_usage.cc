@@ -13,25 +13,25 @@ using enum AclKind;
 struct Usage {
   AclKind kind;
   AclAction action;
-  std::string_view text;  ///< What the help says after the first line.
+  std::string_view text;  ///< Help text, without the "Usage: conclave " prefix.
 };
 
 constexpr Usage usages[] = {
     {token, create, R"(acl token create [flags]
 
-  Makes a token and shows it with its secret. It may do what its policies, roles and identities
-  allow together, so it needs at least one.
+  Creates a token and prints it with its secret. The token has the combined permissions of its
+  policies, roles and identities, and needs at least one of them.
 
       $ conclave acl token create -description "the shop" -policy-name shop)"},
     {token, read, R"(acl token read [flags]
 
-  Shows a token: that with an AccessorID, or with -self the one that makes the request.
+  Shows the token with the given AccessorID, or with -self the token used for the request.
 
       $ conclave acl token read -id 4be56c77 -expanded)"},
     {token, update, R"(acl token update [flags]
 
-  Changes a token. What no flag names stays as it is. -policy-name, -role-name and the others
-  replace what the token has, with `append-` in front they add to it.
+  Updates a token. Fields without a flag are unchanged. -policy-name, -role-name and the other list
+  flags replace the existing list; their `append-` variants add to it.
 
       $ conclave acl token update -id 4be56c77 -append-policy-name orders)"},
     {token, erase, R"(acl token delete [flags]
@@ -44,12 +44,12 @@ constexpr Usage usages[] = {
   Lists all tokens.)"},
     {token, clone, R"(acl token clone [flags]
 
-  Makes another token that may do the same.
+  Creates a new token with the same permissions as an existing one.
 
       $ conclave acl token clone -id 4be56c77 -description "the second shop")"},
     {policy, create, R"(acl policy create [flags]
 
-  Makes a policy: rules with a name, for tokens and roles.
+  Creates a policy: a named set of rules that can be attached to tokens and roles.
 
       $ conclave acl policy create -name shop -rules 'key_prefix "shop/" { policy = "write" }')"},
     {policy, read, R"(acl policy read [flags]
@@ -59,12 +59,12 @@ constexpr Usage usages[] = {
       $ conclave acl policy read -name shop)"},
     {policy, update, R"(acl policy update [flags]
 
-  Changes a policy. What no flag names stays as it is, except with -no-merge.
+  Updates a policy. Fields without a flag are unchanged, unless -no-merge is given.
 
       $ conclave acl policy update -name shop -rules @shop.hcl)"},
     {policy, erase, R"(acl policy delete [flags]
 
-  Deletes a policy. Tokens and roles that have it lose it.
+  Deletes a policy. It is removed from all tokens and roles.
 
       $ conclave acl policy delete -name shop)"},
     {policy, list, R"(acl policy list [flags]
@@ -72,7 +72,8 @@ constexpr Usage usages[] = {
   Lists all policies, without their rules.)"},
     {role, create, R"(acl role create [flags]
 
-  Makes a role: policies and identities with a name, for many tokens. It needs at least one.
+  Creates a role: a named set of policies and identities that tokens can share. It needs at least
+  one policy or identity.
 
       $ conclave acl role create -name developers -policy-name shop)"},
     {role, read, R"(acl role read [flags]
@@ -82,12 +83,13 @@ constexpr Usage usages[] = {
       $ conclave acl role read -name developers)"},
     {role, update, R"(acl role update [flags]
 
-  Changes a role. Policies and identities are added to those that it has, except with -no-merge.
+  Updates a role. Policies and identities are added to the existing ones, unless -no-merge is
+  given.
 
       $ conclave acl role update -id c630d4ef -policy-name orders)"},
     {role, erase, R"(acl role delete [flags]
 
-  Deletes a role. Tokens that have it lose it.
+  Deletes a role. It is removed from all tokens.
 
       $ conclave acl role delete -name developers)"},
     {role, list, R"(acl role list [flags]
@@ -95,8 +97,8 @@ constexpr Usage usages[] = {
   Lists all roles.)"},
     {auth_method, create, R"(acl auth-method create [flags]
 
-  Makes an auth method: whose word counts when somebody logs in. What a login may do, binding rules
-  say.
+  Creates an auth method, which defines a trusted identity provider for logins. Binding rules
+  determine the permissions that a login gets.
 
       $ conclave acl auth-method create -name ci -type jwt -max-token-ttl 1h -config @ci.json)"},
     {auth_method, read, R"(acl auth-method read [flags]
@@ -106,13 +108,13 @@ constexpr Usage usages[] = {
       $ conclave acl auth-method read -name ci)"},
     {auth_method, update, R"(acl auth-method update [flags]
 
-  Changes an auth method. What no flag names stays as it is, except with -no-merge. -config replaces
-  the whole configuration.
+  Updates an auth method. Fields without a flag are unchanged, unless -no-merge is given. -config
+  replaces the whole configuration.
 
       $ conclave acl auth-method update -name ci -max-token-ttl 30m)"},
     {auth_method, erase, R"(acl auth-method delete [flags]
 
-  Deletes an auth method, its binding rules and all tokens that it gave.
+  Deletes an auth method, its binding rules and all tokens that it issued.
 
       $ conclave acl auth-method delete -name ci)"},
     {auth_method, list, R"(acl auth-method list [flags]
@@ -120,7 +122,7 @@ constexpr Usage usages[] = {
   Lists all auth methods.)"},
     {binding_rule, create, R"(acl binding-rule create [flags]
 
-  Makes a binding rule: what those get who log in with an auth method.
+  Creates a binding rule, which grants permissions to logins through an auth method.
 
       $ conclave acl binding-rule create -method ci -bind-type role -bind-name 'ci-${value.team}' \
           -selector 'value.branch == main')"},
@@ -131,12 +133,12 @@ constexpr Usage usages[] = {
       $ conclave acl binding-rule read -id 43cb72df)"},
     {binding_rule, update, R"(acl binding-rule update [flags]
 
-  Changes a binding rule. What no flag names stays as it is, except with -no-merge.
+  Updates a binding rule. Fields without a flag are unchanged, unless -no-merge is given.
 
       $ conclave acl binding-rule update -id 43cb72df -bind-name deployers)"},
     {binding_rule, erase, R"(acl binding-rule delete [flags]
 
-  Deletes a binding rule. Tokens that it gave stay.
+  Deletes a binding rule. Existing tokens are not affected.
 
       $ conclave acl binding-rule delete -id 43cb72df)"},
     {binding_rule, list, R"(acl binding-rule list [flags]

@@ -15,39 +15,39 @@ namespace {
 
 constexpr std::string_view login_usage = R"(Usage: conclave login [flags]
 
-  Gets a token from an auth method for somebody whom it knows: the bearer token is his proof, for
-  instance that of a CI job or of a Kubernetes service account. The secret of the new token is
-  written to a file that only its owner can read. `conclave logout` deletes the token.
+  Exchanges a bearer token, such as that of a CI job or a Kubernetes service account, for an ACL
+  token from an auth method. The new token's secret is written to a file that only its owner can
+  read. `conclave logout` deletes the token.
 
       $ conclave login -method ci -bearer-token-file job.jwt -token-sink-file token
       $ conclave kv get -token-file token shop/motd
       $ conclave logout -token-file token
 
-  With -type=oidc a person logs in with a browser, and with -type=tls the client certificate is the
-  proof.
+  With -type=oidc you log in with a browser. With -type=tls the client certificate is the
+  credential.
 
       $ conclave login -type oidc -method people -token-sink-file token)";
 
 constexpr std::string_view logout_usage = R"(Usage: conclave logout [flags]
 
-  Deletes the token of the request, which `conclave login` made.
+  Deletes the token used for the request. It must have been created by `conclave login`.
 
       $ conclave logout -token-file token)";
 
-/// The values of -meta.
+/// Parses the key=value pairs of -meta.
 Result<std::map<std::string, std::string>> read_meta(const ParsedFlags& flags) {
   std::map<std::string, std::string> meta;
   for (const std::string& pair : flags.all("meta")) {
     const auto equals = pair.find('=');
     if (equals == std::string::npos) {
-      return fail(ErrorCode::bad_request, fmt::format("-meta={}: write key=value", pair));
+      return fail(ErrorCode::bad_request, fmt::format("-meta={}: expected key=value", pair));
     }
     meta.insert_or_assign(pair.substr(0, equals), pair.substr(equals + 1));
   }
   return meta;
 }
 
-/// What there is instead of a bearer token.
+/// The kind of credential that a login presents.
 enum class Proof : std::uint8_t { bearer_token, browser, certificate };
 
 Proof proof_of(const ParsedFlags& flags) {
@@ -83,13 +83,13 @@ int run_login(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, login_usage,
       {{"method", false, "name of the auth method"},
-       {"type", false, "oidc or tls for those; every other auth method knows its type"},
-       {"bearer-token-file", false, "file with the proof"},
+       {"type", false, "oidc or tls; not needed for other types of auth method"},
+       {"bearer-token-file", false, "file that contains the bearer token"},
        {"token-sink-file", false, "file for the secret of the new token"},
        {"oidc-callback-listen-addr", false,
-        "where the browser comes back to, on this machine [localhost:8550]"},
+        "local address that the browser is redirected to [localhost:8550]"},
        {"oidc-skip-browser", true, "accepted without effect: no browser is started"},
-       {"meta", false, "a word for the token's description, as key=value; repeatable"}},
+       {"meta", false, "metadata for the token's description, as key=value; repeatable"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;

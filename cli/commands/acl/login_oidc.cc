@@ -1,4 +1,4 @@
-// Logins with a browser: `conclave login -type=oidc`.
+// Browser login: `conclave login -type=oidc`.
 
 #include <fmt/format.h>
 
@@ -24,17 +24,17 @@ using api::JsonValue;
 
 constexpr std::string_view callback_path = "/oidc/callback";
 constexpr Nanos login_time_max = std::chrono::minutes(10);
-/// For the last page to reach the browser.
-constexpr Nanos farewell_time = std::chrono::seconds(2);
+/// Time allowed for the final page to reach the browser.
+constexpr Nanos callback_drain_time = std::chrono::seconds(2);
 
-/// What the browser brings back.
+/// Query parameters of the OIDC callback.
 struct Returned {
   std::string state;
   std::string code;
   std::string error;
 };
 
-/// A web server for one request.
+/// An HTTP server that handles a single OIDC callback.
 class Callback final : public api::HttpServer::Handler {
  public:
   explicit Callback(int listening)
@@ -42,7 +42,7 @@ class Callback final : public api::HttpServer::Handler {
     server_.serve(listening);
   }
 
-  /// nullopt: nobody came in time.
+  /// Waits for the callback; nullopt on timeout.
   std::optional<Returned> wait() {
     loop_.spawn("login", give_up(this));
     loop_.run();
@@ -63,7 +63,7 @@ class Callback final : public api::HttpServer::Handler {
     returned_ = Returned{.state = value("state"),
                          .code = value("code"),
                          .error = value("error_description") + value("error")};
-    page.body = std::string("Go on in your terminal. This page may be closed.\n");
+    page.body = std::string("You can close this page and return to your terminal.\n");
     loop_.spawn("login", end(this));
     co_return page;
   }
@@ -76,7 +76,7 @@ class Callback final : public api::HttpServer::Handler {
 
  private:
   static Task<void> end(Callback* self) {
-    co_await self->server_.stop(farewell_time);
+    co_await self->server_.stop(callback_drain_time);
     self->loop_.stop();
   }
   static Task<void> give_up(Callback* self) {
@@ -95,7 +95,7 @@ struct Place {
   std::uint16_t port = 0;
 };
 
-/// The browser is on this machine, and so must be whoever listens for it.
+/// Parses the callback address. It must be a loopback address, because the browser runs locally.
 Result<Place> read_place(const std::string& text) {
   const auto colon = text.rfind(':');
   const auto port = colon == text.npos ? std::nullopt : parse_u64(text.substr(colon + 1));
@@ -104,7 +104,7 @@ Result<Place> read_place(const std::string& text) {
     return Place{host, static_cast<std::uint16_t>(*port)};
   }
   return refuse("-oidc-callback-listen-addr=" + text +
-                ": write localhost and a port, such as localhost:8550");
+                ": expected localhost and a port, such as localhost:8550");
 }
 
 Result<JsonValue> post(const AgentClient& client, const std::string& path, std::string body) {
@@ -135,9 +135,9 @@ Result<JsonValue> log_in_with_browser(Terminal& terminal, const AgentClient& cli
                << printable(acl_text(begun, "AuthURL")) << "\n\n"
                << std::flush;
   const auto returned = callback.wait();
-  if (!returned) return fail(ErrorCode::failed, "nobody came back from the browser in time");
+  if (!returned) return fail(ErrorCode::failed, "timed out waiting for the browser login");
   if (returned->code.empty()) {
-    return fail(ErrorCode::denied, "the issuer refuses the login: " + returned->error);
+    return fail(ErrorCode::denied, "the identity provider rejected the login: " + returned->error);
   }
   body.clear();
   api::JsonObject(body)

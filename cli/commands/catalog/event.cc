@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view event_usage = R"(Usage: conclave event -name=NAME [flags] [PAYLOAD]
 
-  Fires a user event: a name and a small payload for everyone who watches events (`conclave watch
+  Fires a user event: a name and a small payload for all event watchers (`conclave watch
   -type=event`). The cluster keeps the last 256. With -node, -service and -tag only matching agents
   see it. An event is limited to 512 bytes in all: store larger data in a key.
 

@@ -78,7 +78,7 @@ Result<std::pair<std::string, std::string>> split_pair(const std::string& flag,
                                                        const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0) {
-    return fail(ErrorCode::bad_request, fmt::format("-{}={}: write key=value", flag, text));
+    return fail(ErrorCode::bad_request, fmt::format("-{}={}: expected key=value", flag, text));
   }
   return std::pair(text.substr(0, equals), text.substr(equals + 1));
 }

@@ -36,15 +36,15 @@ constexpr std::string_view force_leave_usage = R"(Usage: conclave force-leave [f
 
 constexpr std::string_view status_usage = R"(Usage: conclave cluster status [flags]
 
-  Shows how far the cluster is closed, which step each node has taken, when its certificate ends,
-  and what keeps a node from going on. Exit code 2 while a living node is behind.
+  Shows the cluster's security step and, for each node, the step it has applied, when its
+  certificate expires, and what is blocking it. Exits with 2 while a live node is behind.
 
       $ conclave cluster status)";
 
 constexpr std::string_view join_token_usage = R"(Usage: conclave cluster join-token [flags]
 
-  Makes a token with which new hosts join a closed cluster: each gets a certificate for its own
-  name, which it renews by itself. The token is shown only now.
+  Creates a token that lets new hosts join a secured cluster. Each host gets a certificate for its
+  own name and renews it automatically. The token is shown only once.
 
       $ conclave cluster join-token -ttl 1h
       $ conclave agent -data-dir /var/lib/conclave -join-token TOKEN)";
@@ -107,7 +107,7 @@ int run_force_leave(Terminal& terminal, const Arguments& arguments) {
   const auto report = read_security_report(*command.client);
   if (report && std::ranges::find(report->revoked, names[0]) != report->revoked.end()) {
     terminal.out << fmt::format(
-        "The certificates and the token of {} are revoked. It needs a join token to come back.\n",
+        "The certificates and the token of {} are revoked. It needs a join token to rejoin.\n",
         printable(names[0]));
   }
   return exit_ok;
@@ -128,7 +128,7 @@ int run_cluster_status(Terminal& terminal, const Arguments& arguments) {
   }
   terminal.out << "Step: " << printable(report->step) << "\n\n" << align_columns(std::move(rows));
   if (!report->rotation.empty()) {
-    terminal.out << "\nThe replacement of the CA is in phase \"" << printable(report->rotation)
+    terminal.out << "\nCA rotation is in phase \"" << printable(report->rotation)
                  << "\", and the old CA is still trusted: run `conclave cluster rotate-ca`.\n";
   }
   return report->is_done ? exit_ok : exit_nothing_matched;
@@ -137,10 +137,10 @@ int run_cluster_status(Terminal& terminal, const Arguments& arguments) {
 int run_cluster_join_token(Terminal& terminal, const Arguments& arguments) {
   auto command =
       begin_client_command(terminal, join_token_usage,
-                           {{"server", true, "for new servers, too"},
+                           {{"server", true, "also allow new servers to join"},
                             {"uses", false, "how many nodes may join with it [0: any number]"},
-                            {"ttl", false, "how long it is good, e.g. 1h [24h]"},
-                            {"description", false, "a note for `/v1/operator/security`"}},
+                            {"ttl", false, "how long the token is valid, e.g. 1h [24h]"},
+                            {"description", false, "description shown by `/v1/operator/security`"}},
                            arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
@@ -157,7 +157,7 @@ int run_cluster_join_token(Terminal& terminal, const Arguments& arguments) {
                            : Result<api::NewJoinToken>(std::unexpected(answer.error()));
   if (!pass) return complain(terminal, printable(pass.error().message));
   terminal.out << printable(pass->token) << "\n";
-  terminal.err << "Good until " << printable(pass->expires)
+  terminal.err << "Valid until " << printable(pass->expires)
                << ". On the new host: conclave agent -data-dir DIRECTORY -join-token TOKEN\n";
   return exit_ok;
 }

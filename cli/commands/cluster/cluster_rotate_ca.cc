@@ -16,11 +16,11 @@ namespace {
 
 constexpr std::string_view rotate_ca_usage = R"(Usage: conclave cluster rotate-ca [flags]
 
-  Replaces the cluster's CA, the key that seals secrets, and the tokens of the nodes, while the
-  cluster serves. Use it when a server's disk may be in other hands. All nodes should run: one that
-  is away needs a join token afterwards. If it is interrupted, run it again.
+  Rotates the cluster's CA, the key that seals secrets, and the node tokens, without downtime. Use
+  it if a server's disk may have been compromised. All nodes should be running: a node that is down
+  needs a join token afterwards. If the command is interrupted, run it again.
 
-  HTTPS clients must trust the new CA before it signs. To hand it out in between:
+  HTTPS clients must trust the new CA before it starts signing. To pause and distribute it:
 
       $ conclave cluster rotate-ca -pause
       $ cp /var/lib/conclave/security/authorities.pem ...
@@ -34,14 +34,14 @@ struct RotationStep {
   std::string_view doing;
 };
 constexpr RotationStep rotation_steps[] = {
-    {"", "trusted", "Every node learns to trust the new CA"},
-    {"trusted", "signing", "Every node gets a certificate of the new CA"},
-    {"signing", "done", "Every node stops trusting the old CA, and gets a new token"},
+    {"", "trusted", "Adding the new CA to every node's trust bundle"},
+    {"trusted", "signing", "Issuing every node a certificate from the new CA"},
+    {"signing", "done", "Removing the old CA from every node and issuing new node tokens"},
 };
 
-/// Returns when the cluster is past `step` and every living node has followed.
-Result<void> carry_out_rotation(const AgentClient& client, const RotationStep& step,
-                                Nanos timeout) {
+/// Advances the rotation past `step` and waits until every live node has applied it.
+Result<void> apply_rotation_step(const AgentClient& client, const RotationStep& step,
+                                 Nanos timeout) {
   const Nanos deadline = system_clock().boot_now() + timeout;
   for (;;) {
     std::string waits_for;
@@ -50,8 +50,8 @@ Result<void> carry_out_rotation(const AgentClient& client, const RotationStep& s
       if (report.error().code == ErrorCode::denied) return std::unexpected(report.error());
       waits_for = report.error().message;
     } else if (!report->rotation_waits_for.empty()) {
-      waits_for =
-          fmt::format("no new certificate at {}", fmt::join(report->rotation_waits_for, ", "));
+      waits_for = fmt::format("waiting for a new certificate on {}",
+                              fmt::join(report->rotation_waits_for, ", "));
     } else if (report->rotation != step.from) {
       return {};
     } else {
@@ -73,8 +73,8 @@ Result<void> carry_out_rotation(const AgentClient& client, const RotationStep& s
 int run_cluster_rotate_ca(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, rotate_ca_usage,
-      {{"pause", true, "stop when the new CA is trusted, before it signs"},
-       {"force", true, "go on although nodes are away"},
+      {{"pause", true, "pause once the new CA is trusted, before it starts signing"},
+       {"force", true, "continue even if nodes are down"},
        {"timeout", false, "how long to wait for the nodes in each phase [2m]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
@@ -85,9 +85,9 @@ int run_cluster_rotate_ca(Terminal& terminal, const Arguments& arguments) {
   if (!timeout) return complain(terminal, "-timeout: " + printable(timeout.error().message));
   const auto report = read_security_report(*command.client);
   if (!report) return complain(terminal, printable(report.error().message));
-  if (const std::string away = who_is_missing(*report);
-      !away.empty() && !command.flags->is_on("force")) {
-    return complain(terminal, "These nodes would need a join token afterwards: " + printable(away) +
+  if (const std::string down = missing_nodes(*report);
+      !down.empty() && !command.flags->is_on("force")) {
+    return complain(terminal, "These nodes would need a join token afterwards: " + printable(down) +
                                   ". Start them, remove them with force-leave, or use -force.");
   }
   bool has_begun = false;
@@ -95,18 +95,19 @@ int run_cluster_rotate_ca(Terminal& terminal, const Arguments& arguments) {
     has_begun = has_begun || step.from == report->rotation;
     if (!has_begun) continue;
     if (step.from == "trusted" && command.flags->is_on("pause")) {
-      terminal.out << "Paused. security/authorities.pem in each data directory has both CAs now.\n";
+      terminal.out
+          << "Paused. security/authorities.pem in each data directory now contains both CAs.\n";
       return exit_ok;
     }
     terminal.out << step.doing << " ... " << std::flush;
-    if (const auto done = carry_out_rotation(*command.client, step, *timeout); !done) {
+    if (const auto done = apply_rotation_step(*command.client, step, *timeout); !done) {
       terminal.out << "\n";
       return complain(terminal, "Stopped: " + printable(done.error().message));
     }
     terminal.out << "done\n";
   }
-  terminal.out << "The CA is replaced. Join tokens have ended. Other tokens have not changed: if a "
-                  "disk was stolen, replace them too.\n";
+  terminal.out << "The CA has been rotated and all join tokens are invalid. Other tokens are "
+                  "unchanged: if a disk was stolen, rotate them too.\n";
   return exit_ok;
 }
 

@@ -1,4 +1,4 @@
-// Closing a cluster and opening it again. What the steps are: api/model/security.h.
+// `cluster secure` and `cluster open`. api/model/security.h defines the steps.
 
 #include <fmt/format.h>
 
@@ -29,45 +29,46 @@ using api::SecurityStep;
 
 constexpr std::string_view secure_usage = R"(Usage: conclave cluster secure [flags]
 
-  Closes a running cluster: certificates and TLS between all nodes, HTTPS, and access control. It
-  says first what it will do and asks. No node restarts, and clients are served all the time.
+  Secures a running cluster: enables certificates and TLS between all nodes, HTTPS, and access
+  control. It prints its plan and asks for confirmation first. There is no downtime, and no node
+  restarts.
 
-  It may be stopped at any time. Run it again to go on, or `conclave cluster open` to go back. Only
-  the last step refuses anything: requests without a token. To give tokens to your programs first,
-  stop before it with -until known.
+  You can interrupt it at any time. Run it again to continue, or run `conclave cluster open` to roll
+  back. Only the last step affects clients: it denies requests without a token. To give tokens to
+  your applications first, stop before that step with -until known.
 
       $ conclave cluster secure -dry-run
       $ conclave cluster secure)";
 
 constexpr std::string_view open_usage = R"(Usage: conclave cluster open [flags]
 
-  Takes back what `conclave cluster secure` did, step by step, without interrupting anybody.
-  Afterwards whoever reaches the cluster may read and change everything. Tokens and policies are
-  kept, and count again when the cluster is closed again.
+  Undoes `conclave cluster secure` step by step, without downtime. Afterwards any client that can
+  reach the cluster can read and change everything. Tokens and policies are kept, and apply again
+  when the cluster is next secured.
 
-  If only programs without a token are the trouble, -until known lets them in again and keeps TLS.
+  To allow requests without a token again but keep TLS, use -until known.
 
       $ conclave cluster open -until known)";
 
 constexpr std::size_t secret_bytes_max = 4'096;
 constexpr Nanos timeout_default = std::chrono::minutes(5);
 
-/// One row for each step: what happens when the cluster takes it, and when it goes back from it.
+/// Describes a step in both directions: applying it and rolling it back.
 struct StepText {
-  std::string_view closing;
+  std::string_view securing;
   std::string_view opening;
 };
 
 constexpr StepText step_texts[] = {
     {"", ""},
-    {"every node gets a certificate from the cluster's own authority",
-     "nodes lay their certificates aside"},
-    {"nodes call each other with TLS only, and HTTPS opens on port 8501",
-     "calls in the clear are possible again"},
-    {"nodes refuse callers without a certificate", "callers need no certificate any more"},
-    {"access control is switched on, and allows everything; the first token is made",
-     "access control is switched off"},
-    {"requests without a token are refused", "requests without a token are allowed again"},
+    {"issue every node a certificate from the cluster's CA", "stop using node certificates"},
+    {"use TLS for all traffic between nodes, and enable HTTPS on port 8501",
+     "allow plaintext traffic between nodes"},
+    {"require a certificate for connections between nodes",
+     "allow connections between nodes without a certificate"},
+    {"enable access control with default allow, and create the management token",
+     "disable access control"},
+    {"deny requests without a token", "allow requests without a token"},
 };
 static_assert(std::size(step_texts) == api::enum_end<SecurityStep>);
 
@@ -86,22 +87,22 @@ constexpr std::string_view see_services = "see-services";
 constexpr std::string_view see_services_rules =
     R"(node_prefix "" { policy = "read" } service_prefix "" { policy = "read" })";
 
-/// What both directions are told by flags.
-struct Journey {
+/// Options shared by `cluster secure` and `cluster open`.
+struct StepOptions {
   SecurityStep target = SecurityStep::open;
-  Nanos patience{};
+  Nanos timeout{};
   bool is_dry = false;
   bool asks = true;
 };
 
-std::vector<FlagSpec> journey_flags(std::string_view end) {
-  return {{"dry-run", true, "only say what would happen"},
-          {"yes", true, "do not ask"},
-          {"until", false, fmt::format("the last step to take, by its name [{}]", end)},
+std::vector<FlagSpec> step_flags(std::string_view end) {
+  return {{"dry-run", true, "print the plan without changing anything"},
+          {"yes", true, "do not ask for confirmation"},
+          {"until", false, fmt::format("name of the step to stop at [{}]", end)},
           {"timeout", false, "how long to wait for the nodes at each step [5m]"}};
 }
 
-Result<Journey> read_journey(const ParsedFlags& flags, SecurityStep end) {
+Result<StepOptions> read_step_options(const ParsedFlags& flags, SecurityStep end) {
   if (!flags.positionals().empty()) return refuse("Too many arguments (expected 0)");
   const std::string word = flags.value("until").value_or(std::string(api::step_text(end)));
   const auto target = api::parse_step(word);
@@ -111,19 +112,19 @@ Result<Journey> read_journey(const ParsedFlags& flags, SecurityStep end) {
                     "enclosed, known and closed",
                     printable(word)));
   }
-  Journey journey{.target = *target,
-                  .patience = timeout_default,
-                  .is_dry = flags.is_on("dry-run"),
-                  .asks = !flags.is_on("yes")};
+  StepOptions steps{.target = *target,
+                    .timeout = timeout_default,
+                    .is_dry = flags.is_on("dry-run"),
+                    .asks = !flags.is_on("yes")};
   if (const auto given = flags.value("timeout")) {
-    const auto patience = parse_duration(*given);
-    if (!patience) return fail("-timeout", patience.error());
-    journey.patience = *patience;
+    const auto parsed = parse_duration(*given);
+    if (!parsed) return fail("-timeout", parsed.error());
+    steps.timeout = *parsed;
   }
-  return journey;
+  return steps;
 }
 
-/// "3 servers and 12 other nodes"
+/// Returns a phrase such as "3 servers and 12 other nodes".
 std::string describe_members(const SecurityReport& report) {
   const auto servers = std::ranges::count(report.nodes, true, &api::NodeSecurityReport::server);
   const auto others = std::ssize(report.nodes) - servers;
@@ -133,9 +134,9 @@ std::string describe_members(const SecurityReport& report) {
   return count(servers, "server") + (others == 0 ? "" : " and " + count(others, "other node"));
 }
 
-/// Only "yes" is one.
-bool is_agreed(Terminal& terminal, std::string_view question) {
-  terminal.out << question << " Only 'yes' goes on: " << std::flush;
+/// Asks for confirmation. Only "yes" confirms.
+bool is_confirmed(Terminal& terminal, std::string_view question) {
+  terminal.out << question << " Type 'yes' to continue: " << std::flush;
   std::string answer;
   std::getline(terminal.in, answer);
   const bool agreed = trim_spaces(answer) == "yes";
@@ -144,49 +145,50 @@ bool is_agreed(Terminal& terminal, std::string_view question) {
 }
 
 void show_steps(Terminal& terminal, SecurityStep from, SecurityStep to) {
-  const bool is_closing = from < to;
+  const bool is_securing = from < to;
   int number = 0;
-  for (SecurityStep step = from; step != to; step = is_closing ? after(step) : before(step)) {
-    terminal.out << fmt::format("  {}. {}\n", ++number,
-                                is_closing ? text_of(after(step)).closing : text_of(step).opening);
+  for (SecurityStep step = from; step != to; step = is_securing ? after(step) : before(step)) {
+    terminal.out << fmt::format(
+        "  {}. {}\n", ++number,
+        is_securing ? text_of(after(step)).securing : text_of(step).opening);
   }
 }
 
 void show_missing(Terminal& terminal, const SecurityReport& report) {
-  const std::string missing = who_is_missing(report);
+  const std::string missing = missing_nodes(report);
   if (missing.empty()) return;
   terminal.out
-      << "\nNot there: " << printable(missing)
-      << ".\nA node that misses a step cannot come back by itself: bring it back first, or "
-         "remove it with\n`conclave force-leave`.\n";
+      << "\nUnreachable nodes: " << printable(missing)
+      << ".\n"
+         "A node that misses a step cannot rejoin on its own. Start it first, or remove it with\n"
+         "`conclave force-leave`.\n";
 }
 
-/// An error with how to go on from here.
+/// Prints an error and how to resume.
 int stop_at(Terminal& terminal, SecurityStep step, const Error& error) {
-  return complain(
-      terminal,
-      fmt::format(
-          "\nStopped at the step '{}': {}\nThe cluster works as it is. Run this again to go "
-          "on; `conclave cluster status` shows each node.",
-          api::step_text(step), printable(error.message)));
+  return complain(terminal,
+                  fmt::format("\nStopped at step '{}': {}\n"
+                              "The cluster keeps working in its current state. Run this command "
+                              "again to continue; `conclave cluster status` shows each node.",
+                              api::step_text(step), printable(error.message)));
 }
 
 // -------------------------------------------------------------------------------------------------
-// The first token
+// The management token
 
-/// Where the secret goes.
+/// Destination for the secret of the management token.
 struct TokenSink {
   Terminal& terminal;
-  std::string file;  ///< "" = it is shown.
+  std::string file;  ///< "" = print the secret instead.
 
-  /// Finds out whether it can be written before there is something to lose.
+  /// Checks that the file is writable before the token is created, so the secret cannot be lost.
   Result<void> prepare() const {
     if (file.empty() || path_exists(file)) return {};
     CONCLAVE_TRY(write_file_atomically(file, ""));
     return remove_file(file);
   }
-  /// What an earlier attempt has left; "" = nothing.
-  std::string kept() const {
+  /// Returns the secret saved by an earlier run; "" if there is none.
+  std::string saved_secret() const {
     if (file.empty() || !path_exists(file)) return {};
     return std::string(trim_spaces(read_file(file, secret_bytes_max).value_or("")));
   }
@@ -194,19 +196,19 @@ struct TokenSink {
     if (!file.empty()) {
       const auto written = write_file_atomically(file, secret + "\n");
       if (written) {
-        terminal.out << "\n     The token that may do everything is in " << file << ".\n\n";
+        terminal.out << "\n     The management token was saved to " << file << ".\n\n";
         return;
       }
       terminal.err << printable(written.error().message) << "\n";
     }
     terminal.out
-        << "\n     The token that may do everything. Keep it well, it is shown only now:\n\n"
+        << "\n     Management token (all permissions). Store it safely; it is shown only once:\n\n"
            "         export CONSUL_HTTP_TOKEN="
         << secret << "\n\n";
   }
 };
 
-/// The client with a token that may change access control.
+/// Bootstraps ACLs if needed, and returns a client whose token may manage them.
 Result<AgentClient> bootstrap(const AgentClient& client, const TokenSink& sink) {
   const auto answer = client.call("PUT", "/v1/acl/bootstrap");
   if (!answer) return std::unexpected(answer.error());
@@ -214,23 +216,24 @@ Result<AgentClient> bootstrap(const AgentClient& client, const TokenSink& sink) 
     CONCLAVE_TRY_ASSIGN(const auto token, decode_answer<api::JsonValue>(answer->body));
     const api::JsonValue* secret = token.find("SecretID");
     if (secret == nullptr || secret->if_string() == nullptr) {
-      return fail(ErrorCode::failed, "the answer to the bootstrap has no SecretID");
+      return fail(ErrorCode::failed, "the bootstrap response has no SecretID");
     }
     sink.take(*secret->if_string());
     return client.with_token(*secret->if_string());
   }
-  // 401: this server has not taken the step, so it asks nobody for a token.
+  // 401 means that this server has not enabled ACLs yet, so it requires no token.
   if (answer->status == 401) return client;
   if (answer->status != 403) return std::unexpected(unexpected_response(*answer));
   if (client.has_token()) return client;
-  if (std::string kept = sink.kept(); !kept.empty()) return client.with_token(std::move(kept));
-  return fail(
-      ErrorCode::denied,
-      "the first token was made before: set CONSUL_HTTP_TOKEN to it, or to another that may "
-      "change access control");
+  if (std::string saved = sink.saved_secret(); !saved.empty())
+    return client.with_token(std::move(saved));
+  return fail(ErrorCode::denied,
+              "ACLs are already bootstrapped: set CONSUL_HTTP_TOKEN to the management token, or to "
+              "another token that may manage ACLs");
 }
 
-/// Lets every client go on finding services, over DNS too. The anonymous token keeps what it has.
+/// Keeps service discovery, including DNS, working without a token. Existing policies of the
+/// anonymous token are preserved.
 Result<void> show_services_to_all(const AgentClient& client) {
   const std::string path = fmt::format("/v1/acl/token/{}", api::anonymous_token_id);
   CONCLAVE_TRY_ASSIGN(auto anonymous, client.get<api::AclToken>(path));
@@ -244,10 +247,11 @@ Result<void> show_services_to_all(const AgentClient& client) {
       .add("Description", std::string_view("Find nodes and services"))
       .add("Rules", see_services_rules)
       .end();
-  const auto made = client.expect_ok("PUT", "/v1/acl/policy", {}, std::move(policy));
+  const auto created = client.expect_ok("PUT", "/v1/acl/policy", {}, std::move(policy));
   const auto found =
-      made ? made : client.expect_ok("GET", fmt::format("/v1/acl/policy/name/{}", see_services));
-  if (!found) return std::unexpected(made.error());
+      created ? created
+              : client.expect_ok("GET", fmt::format("/v1/acl/policy/name/{}", see_services));
+  if (!found) return std::unexpected(created.error());
   anonymous.policies.push_back({.id = {}, .name = std::string(see_services)});
   std::string token = api::to_json(anonymous);
   CONCLAVE_TRY(client.expect_ok("PUT", path, {}, std::move(token)));
@@ -255,38 +259,36 @@ Result<void> show_services_to_all(const AgentClient& client) {
 }
 
 // -------------------------------------------------------------------------------------------------
-// Closing
+// Securing the cluster
 
-struct Closing {
-  Journey journey;
+struct SecurePlan {
+  StepOptions steps;
   TokenSink sink;
   bool hides_services = false;
 };
 
 void show_plan(Terminal& terminal, const SecurityReport& report, SecurityStep from,
-               const Closing& closing) {
-  const SecurityStep target = closing.journey.target;
-  terminal.out << "This closes the cluster of " << describe_members(report)
-               << ". Clients are served all the time, and no node restarts.\n\n";
+               const SecurePlan& plan) {
+  const SecurityStep target = plan.steps.target;
+  terminal.out << "This will secure the cluster of " << describe_members(report)
+               << ". There is no downtime, and no node restarts.\n\n";
   show_steps(terminal, from, target);
   terminal.out << "\nAfterwards:\n\n";
   if (target == SecurityStep::closed) {
     terminal.out
-        << "  - Programs need a token to use keys, sessions and locks, and to register "
-           "services.\n"
-        << (closing.hides_services
-                ? "  - Nodes and services are found only with a token, and DNS answers "
-                  "nothing without one.\n"
-                : "  - Nodes and services are found without one, over DNS too "
-                  "(-hide-services ends that).\n")
-        << "  - Agents go on keeping the services up to date that they have now. Each may write "
-           "those\n    names on any node: check them with `conclave catalog services -node "
-           "NAME`.\n"
+        << "  - Clients need a token to use keys, sessions and locks, and to register services.\n"
+        << (plan.hides_services ? "  - Discovering nodes and services needs a token; DNS returns "
+                                  "nothing without one.\n"
+                                : "  - Discovering nodes and services, including DNS, needs no "
+                                  "token (see -hide-services).\n")
+        << "  - Agents keep syncing the services they have now. Each agent may write those "
+           "service\n"
+           "    names on any node: review them with `conclave catalog services -node NAME`.\n"
            "  - /metrics needs a token with `agent_prefix \"\" { policy = \"read\" }`.\n";
   }
   terminal.out << "  - New hosts need a join token: conclave cluster join-token\n"
-                  "  - HTTP on port 8500 stays as it is, for who reaches it now.\n"
-                  "\nTo go back, at any time: conclave cluster open\n";
+                  "  - Plain HTTP on port 8500 stays enabled, on the same addresses.\n\n"
+                  "To roll back at any time: conclave cluster open\n";
   std::vector<std::string> trusted;
   for (const api::NodeSecurityReport& node : report.nodes) {
     if (node.status == "alive") trusted.push_back(node.name);
@@ -295,126 +297,128 @@ void show_plan(Terminal& terminal, const SecurityReport& report, SecurityStep fr
   show_missing(terminal, report);
 }
 
-int close_cluster(Terminal& terminal, const AgentClient& operator_client, SecurityStep step,
-                  const Closing& closing) {
-  const Journey& journey = closing.journey;
+int secure_cluster(Terminal& terminal, const AgentClient& operator_client, SecurityStep step,
+                   const SecurePlan& plan) {
+  const StepOptions& steps = plan.steps;
   std::optional<AgentClient> manager;
   const auto client = [&]() -> const AgentClient& { return manager ? *manager : operator_client; };
-  while (step < journey.target) {
+  while (step < steps.target) {
     const SecurityStep next = after(step);
     if (next == SecurityStep::closed) {
-      const auto found = bootstrap(operator_client, closing.sink);
+      const auto found = bootstrap(operator_client, plan.sink);
       if (!found) return stop_at(terminal, step, found.error());
       manager.emplace(*found);
-      if (!closing.hides_services) {
+      if (!plan.hides_services) {
         const auto shown = show_services_to_all(client());
         if (!shown) return stop_at(terminal, step, shown.error());
       }
-      if (journey.asks &&
-          !is_agreed(terminal,
-                     "Now requests without a token will be refused. To give tokens to "
-                     "programs first,\nstop here and run this again later.")) {
-        terminal.out << "Stopped before the last step. Everything is allowed still.\n";
+      if (steps.asks &&
+          !is_confirmed(
+              terminal,
+              "The next step denies requests without a token. To give tokens to your applications\n"
+              "first, stop here and run this command again later.")) {
+        terminal.out << "Stopped before the last step. All requests are still allowed.\n";
         return exit_ok;
       }
     }
-    terminal.out << fmt::format("{:>9}  {} ... ", api::step_text(next), text_of(next).closing)
+    terminal.out << fmt::format("{:>9}  {} ... ", api::step_text(next), text_of(next).securing)
                  << std::flush;
-    if (const auto done = take_step(client(), next, journey.patience); !done) {
+    if (const auto done = take_step(client(), next, steps.timeout); !done) {
       return stop_at(terminal, next, done.error());
     }
     terminal.out << "done\n";
     step = next;
   }
   if (step == SecurityStep::known) {
-    // Stopped here on purpose: tokens can be made now.
-    const auto found = bootstrap(operator_client, closing.sink);
+    // The operator chose to stop at this step. Bootstrap now, so that tokens can be created.
+    const auto found = bootstrap(operator_client, plan.sink);
     if (!found) return stop_at(terminal, step, found.error());
   }
-  terminal.out
-      << (step == SecurityStep::closed
-              ? "\nThe cluster is closed. Tokens for programs: conclave acl token create -h\n"
-              : "\nDone. Run this again to go on.\n");
+  terminal.out << (step == SecurityStep::closed ? "\nThe cluster is secured. To create application "
+                                                  "tokens, see: conclave acl token create -h\n"
+                                                : "\nDone. Run this command again to continue.\n");
   return exit_ok;
 }
 
 }  // namespace
 
 int run_cluster_secure(Terminal& terminal, const Arguments& arguments) {
-  std::vector<FlagSpec> flags = journey_flags("closed");
-  flags.push_back({"hide-services", true, "nodes and services are found only with a token"});
+  std::vector<FlagSpec> flags = step_flags("closed");
+  flags.push_back({"hide-services", true, "require a token to discover nodes and services"});
   flags.push_back(
-      {"token-sink-file", false, "file for the secret of the first token, instead of showing it"});
+      {"token-sink-file", false, "write the management token to this file instead of printing it"});
   auto command = begin_client_command(terminal, secure_usage, std::move(flags), arguments);
   if (command.exit_code) return *command.exit_code;
-  const auto journey = read_journey(*command.flags, SecurityStep::closed);
-  if (!journey) return complain(terminal, journey.error().message);
-  const Closing closing{.journey = *journey,
+  const auto steps = read_step_options(*command.flags, SecurityStep::closed);
+  if (!steps) return complain(terminal, steps.error().message);
+  const SecurePlan plan{.steps = *steps,
                         .sink = {terminal, command.flags->value("token-sink-file").value_or("")},
                         .hides_services = command.flags->is_on("hide-services")};
   const auto report = read_security_report(*command.client);
   const auto step = report ? step_of(*report) : std::unexpected(report.error());
   if (!step) return complain(terminal, printable(step.error().message));
-  if (*step >= journey->target) {
-    terminal.out << fmt::format("The cluster has taken the step '{}': there is nothing to do.\n",
+  if (*step >= steps->target) {
+    terminal.out << fmt::format("The cluster has already reached step '{}': nothing to do.\n",
                                 api::step_text(*step));
     return exit_ok;
   }
-  show_plan(terminal, *report, *step, closing);
-  if (journey->is_dry) return exit_ok;
+  show_plan(terminal, *report, *step, plan);
+  if (steps->is_dry) return exit_ok;
   terminal.out << "\n";
-  if (journey->asks && !is_agreed(terminal, "Begin?")) {
+  if (steps->asks && !is_confirmed(terminal, "Proceed?")) {
     terminal.out << "Nothing was changed.\n";
     return exit_failed;
   }
-  if (const auto writable = closing.sink.prepare(); !writable) {
+  if (const auto writable = plan.sink.prepare(); !writable) {
     return complain(terminal, printable(writable.error().message));
   }
-  // A node may still be about to take the present step.
+  // Some nodes may not have applied the current step yet.
   if (*step != SecurityStep::open) {
-    const auto settled = take_step(*command.client, *step, journey->patience);
+    const auto settled = take_step(*command.client, *step, steps->timeout);
     if (!settled) return stop_at(terminal, *step, settled.error());
   }
-  return close_cluster(terminal, *command.client, *step, closing);
+  return secure_cluster(terminal, *command.client, *step, plan);
 }
 
 int run_cluster_open(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, open_usage, journey_flags("open"), arguments);
+  auto command = begin_client_command(terminal, open_usage, step_flags("open"), arguments);
   if (command.exit_code) return *command.exit_code;
-  const auto journey = read_journey(*command.flags, SecurityStep::open);
-  if (!journey) return complain(terminal, journey.error().message);
+  const auto steps = read_step_options(*command.flags, SecurityStep::open);
+  if (!steps) return complain(terminal, steps.error().message);
   const auto report = read_security_report(*command.client);
   const auto step = report ? step_of(*report) : std::unexpected(report.error());
   if (!step) return complain(terminal, printable(step.error().message));
-  if (*step <= journey->target) {
-    terminal.out << fmt::format("The cluster is at the step '{}': there is nothing to do.\n",
+  if (*step <= steps->target) {
+    terminal.out << fmt::format("The cluster is already at step '{}': nothing to do.\n",
                                 api::step_text(*step));
     return exit_ok;
   }
-  terminal.out << "This opens the cluster of " << describe_members(*report)
-               << ". Clients are served all the time, and no node restarts.\n\n";
-  show_steps(terminal, *step, journey->target);
-  terminal.out << "\nTokens and policies are kept. To close it again: conclave cluster secure\n";
+  terminal.out << "This will roll back security on the cluster of " << describe_members(*report)
+               << ". There is no downtime, and no node restarts.\n\n";
+  show_steps(terminal, *step, steps->target);
+  terminal.out
+      << "\nTokens and policies are kept. To secure the cluster again: conclave cluster secure\n";
   show_missing(terminal, *report);
-  if (journey->is_dry) return exit_ok;
+  if (steps->is_dry) return exit_ok;
   terminal.out << "\n";
-  if (journey->asks && !is_agreed(terminal, "Begin?")) {
+  if (steps->asks && !is_confirmed(terminal, "Proceed?")) {
     terminal.out << "Nothing was changed.\n";
     return exit_failed;
   }
-  // Only who may change access control may go on, and closing may have stopped before there was a
-  // token.
+  // Rolling back needs permission to manage ACLs, and `cluster secure` may have stopped before it
+  // created a token.
   const auto manager = *step >= SecurityStep::known ? bootstrap(*command.client, {terminal, ""})
                                                     : Result<AgentClient>(*command.client);
   if (!manager) return stop_at(terminal, *step, manager.error());
-  for (SecurityStep at = *step; at > journey->target; at = before(at)) {
+  for (SecurityStep at = *step; at > steps->target; at = before(at)) {
     terminal.out << text_of(at).opening << " ... " << std::flush;
-    if (const auto done = take_step(*manager, before(at), journey->patience); !done) {
+    if (const auto done = take_step(*manager, before(at), steps->timeout); !done) {
       return stop_at(terminal, before(at), done.error());
     }
     terminal.out << "done\n";
   }
-  if (journey->target == SecurityStep::open) terminal.out << "\nThe cluster is open.\n";
+  if (steps->target == SecurityStep::open)
+    terminal.out << "\nThe cluster is open: security is disabled.\n";
   return exit_ok;
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* security_path = "/v1/operator/security";
 constexpr Nanos poll_interval = std::chrono::milliseconds(200);
-/// An agent that restarts may accept a request and never answer it.
+/// Request timeout: a restarting agent may accept a request and never respond.
 constexpr Nanos request_max = std::chrono::seconds(10);
 constexpr std::size_t names_max = 10;
 
@@ -28,13 +28,13 @@ std::string finish_names(std::string names, std::size_t count) {
   return names;
 }
 
-/// What became of a request: it may be worth another try.
+/// Outcome of a request. Unless `is_final` is set, a failure can be retried.
 struct Try {
   Result<void> result;
   bool is_final = false;
 };
 
-Try ask_for(const AgentClient& client, api::SecurityStep step) {
+Try request_step(const AgentClient& client, api::SecurityStep step) {
   api::ClientRequest request =
       client.request("PUT", security_path, {},
                      api::to_json(api::SecurityChange{std::string(api::step_text(step))}));
@@ -53,7 +53,8 @@ Result<api::SecurityReport> read_security_report(const AgentClient& client) {
   CONCLAVE_TRY_ASSIGN(const api::ClientResponse answer, client.send(request));
   if (answer.status == 404) {
     return fail(ErrorCode::denied,
-                "this cluster cannot close itself yet: update all servers to this version first");
+                "this cluster does not support `cluster secure` yet: upgrade all servers to this "
+                "version first");
   }
   if (answer.status >= 400 && answer.status < 500) {
     return fail(ErrorCode::denied, unexpected_response(answer).message);
@@ -64,11 +65,11 @@ Result<api::SecurityReport> read_security_report(const AgentClient& client) {
 
 Result<api::SecurityStep> step_of(const api::SecurityReport& report) {
   if (const auto step = api::parse_step(report.step)) return *step;
-  return fail(ErrorCode::failed, "the servers have a later version than this program: step " +
+  return fail(ErrorCode::failed, "the servers run a newer version than this program: step " +
                                      report.step + " is unknown here");
 }
 
-std::string who_is_missing(const api::SecurityReport& report) {
+std::string missing_nodes(const api::SecurityReport& report) {
   std::string names;
   std::size_t count = 0;
   for (const api::NodeSecurityReport& node : report.nodes) {
@@ -79,7 +80,7 @@ std::string who_is_missing(const api::SecurityReport& report) {
   return finish_names(std::move(names), count);
 }
 
-std::string who_is_behind(const api::SecurityReport& report) {
+std::string lagging_nodes(const api::SecurityReport& report) {
   std::string names;
   std::size_t count = 0;
   for (const api::NodeSecurityReport& node : report.nodes) {
@@ -89,9 +90,9 @@ std::string who_is_behind(const api::SecurityReport& report) {
   return finish_names(std::move(names), count);
 }
 
-Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nanos patience) {
+Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nanos timeout) {
   const Clock& clock = system_clock();
-  const Nanos deadline = clock.boot_now() + patience;
+  const Nanos deadline = clock.boot_now() + timeout;
   for (;;) {
     std::string waits_for;
     const auto report = read_security_report(client);
@@ -99,18 +100,18 @@ Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nano
       if (report.error().code == ErrorCode::denied) return std::unexpected(report.error());
       waits_for = report.error().message;
     } else if (report->step != api::step_text(target)) {
-      const Try asked = ask_for(client, target);
-      if (asked.is_final) return asked.result;
-      if (asked.result) continue;
-      waits_for = asked.result.error().message;
+      const Try attempt = request_step(client, target);
+      if (attempt.is_final) return attempt.result;
+      if (attempt.result) continue;
+      waits_for = attempt.result.error().message;
     } else if (report->is_done) {
       return {};
     } else {
-      waits_for = who_is_behind(*report);
+      waits_for = lagging_nodes(*report);
     }
     if (clock.boot_now() >= deadline) {
       return fail(ErrorCode::unavailable,
-                  waits_for.empty() ? "some nodes have not answered yet" : waits_for);
+                  waits_for.empty() ? "some nodes have not responded yet" : waits_for);
     }
     std::this_thread::sleep_for(poll_interval);
   }

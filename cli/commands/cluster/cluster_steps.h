@@ -1,6 +1,6 @@
 #pragma once
 
-/// Leads a cluster from step to step while it is closed or opened again (api/model/security.h).
+/// Moves a cluster through the steps of `cluster secure` and `cluster open` (api/model/security.h).
 
 #include <string>
 
@@ -12,19 +12,18 @@
 
 namespace conclave::cli {
 
-/// GET /v1/operator/security. ErrorCode::denied if asking again is of no use.
+/// Calls GET /v1/operator/security. Fails with ErrorCode::denied if retrying cannot help.
 Result<api::SecurityReport> read_security_report(const AgentClient& client);
-/// The step that all nodes are told to take.
+/// Returns the cluster's current target step.
 Result<api::SecurityStep> step_of(const api::SecurityReport& report);
 
-/// Nodes that a change would have to wait for, "host-7 (failed)": "" = none.
-std::string who_is_missing(const api::SecurityReport& report);
-/// Nodes that have not taken the present step, with their reasons; "" = all have.
-std::string who_is_behind(const api::SecurityReport& report);
+/// Lists the nodes that are not alive, such as "host-7 (failed)"; "" if there are none.
+std::string missing_nodes(const api::SecurityReport& report);
+/// Lists the live nodes that have not applied the current step, with reasons; "" if there are none.
+std::string lagging_nodes(const api::SecurityReport& report);
 
-/// Has the cluster take the next step on its way to `target`, which is one away, and returns when
-/// every living node has. Asks again while servers cannot be reached. The error after `patience`
-/// says what was waited for.
-Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nanos patience);
+/// Moves the cluster to `target`, an adjacent step, and waits until every live node has applied it.
+/// Retries while servers are unreachable. After `timeout`, the error says what is still pending.
+Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nanos timeout);
 
 }  // namespace conclave::cli

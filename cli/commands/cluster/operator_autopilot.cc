@@ -83,8 +83,8 @@ constexpr std::string_view get_config_usage =
 constexpr std::string_view set_config_usage =
     R"(Usage: conclave operator autopilot set-config [flags]
 
-  Changes the configuration of autopilot. Settings without a flag keep their value. If somebody else
-  changes the configuration at the same time, the command fails and changes nothing.
+  Changes the configuration of autopilot. Settings without a flag keep their value. If another
+  client changes the configuration at the same time, the command fails and changes nothing.
 
       $ conclave operator autopilot set-config -cleanup-dead-servers=false)";
 
@@ -117,8 +117,9 @@ int run_operator_autopilot_set_config(Terminal& terminal, const Arguments& argum
       terminal, set_config_usage,
       {{"cleanup-dead-servers", true, "remove failed servers automatically"},
        {"last-contact-threshold", false,
-        "a server without contact to the leader for longer is unhealthy, e.g. 200ms"},
-       {"max-trailing-logs", false, "a server that lacks more log entries is unhealthy"},
+        "a server with no leader contact for longer than this is unhealthy, e.g. 200ms"},
+       {"max-trailing-logs", false,
+        "a server that is more than this many log entries behind is unhealthy"},
        {"min-quorum", false, "keep failed servers if fewer voters than this would remain"},
        {"server-stabilization-time", false,
         "how long a new server must be healthy before it votes"},

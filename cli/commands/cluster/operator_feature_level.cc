@@ -12,9 +12,9 @@ namespace {
 constexpr std::string_view feature_level_usage =
     R"(Usage: conclave operator feature-level [flags]
 
-  Shows which features the cluster's data may use. After an upgrade the level stays as it was, so
-  that you can go back. Raise it when all servers are upgraded and you will stay with this release:
-  earlier releases cannot open the data afterwards.
+  Shows the feature level, which determines the features that the cluster's data may use. An upgrade
+  does not change the level, so you can still downgrade. Raise it once all servers are upgraded and
+  you will not roll back: older releases cannot open the data afterwards.
 
       $ conclave operator feature-level
       $ conclave operator feature-level -raise)";
@@ -22,9 +22,9 @@ constexpr std::string_view feature_level_usage =
 }  // namespace
 
 int run_operator_feature_level(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, feature_level_usage,
-                           {{"raise", true, "raise it to the highest level, for good"}}, arguments);
+  auto command = begin_client_command(
+      terminal, feature_level_usage,
+      {{"raise", true, "raise the level to the highest supported; cannot be undone"}}, arguments);
   if (command.exit_code) return *command.exit_code;
   if (const auto alone = refuse_arguments(*command.flags); !alone) {
     return complain(terminal, alone.error().message);
@@ -33,7 +33,7 @@ int run_operator_feature_level(Terminal& terminal, const Arguments& arguments) {
                                                 "/v1/operator/feature-level");
   if (!answer && answer.error().message.contains("code: 404")) {
     return complain_of_error(terminal,
-                             "The server has an earlier release: upgrade all servers first");
+                             "The server runs an older release: upgrade all servers first");
   }
   if (!answer) return complain_of_error(terminal, answer.error().message);
   const auto report = decode_answer<api::FeatureLevelReport>(*answer);

@@ -17,7 +17,7 @@ constexpr const char* path = "/v1/operator/history";
 
 constexpr std::string_view usage = R"(Usage: conclave operator history [flags]
 
-  Shows how much of the past is kept, or changes it.
+  Shows or changes the history retention settings.
 
       $ conclave operator history
       $ conclave operator history -bytes 1073741824 -age 720h -without-values secret/,tokens/
@@ -35,7 +35,7 @@ void print(std::ostream& out, const api::HistoryConfig& config) {
   }
 }
 
-/// "1048576", "512M", "1GiB". Every unit is a power of 1024.
+/// Parses a size such as "1048576", "512M" or "1GiB". All units are powers of 1024.
 std::optional<std::uint64_t> parse_size(std::string_view text) {
   constexpr std::pair<std::string_view, int> units[] = {
       {"", 0}, {"K", 10}, {"KiB", 10}, {"M", 20}, {"MiB", 20}, {"G", 30}, {"GiB", 30}};
@@ -49,7 +49,7 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
   return std::nullopt;
 }
 
-/// Of all changes, or of those of a prefix.
+/// Applies -bytes and -age to the global limits or to those of a retained prefix.
 Result<void> apply_limits(const ParsedFlags& flags, auto& limits) {
   if (const auto bytes = flags.value("bytes")) {
     const auto number = parse_size(*bytes);
@@ -68,7 +68,8 @@ Result<void> apply_to_prefix(const ParsedFlags& flags, const std::string& prefix
                              std::vector<api::PrefixHistory>& all) {
   auto known = std::ranges::find(all, prefix, &api::PrefixHistory::prefix);
   if (flags.is_on("forget")) {
-    if (known == all.end()) return refuse(in_quotes(prefix) + " has no past of its own");
+    if (known == all.end())
+      return refuse(in_quotes(prefix) + " has no retention settings of its own");
     all.erase(known);
     return {};
   }
@@ -76,7 +77,7 @@ Result<void> apply_to_prefix(const ParsedFlags& flags, const std::string& prefix
   return apply_limits(flags, *known);
 }
 
-/// True if a flag has changed something.
+/// Applies the flags to `config`. Returns true if any setting was given.
 Result<bool> apply_flags(const ParsedFlags& flags, api::HistoryConfig& config) {
   const auto prefix = flags.value("prefix");
   if (!prefix && flags.is_on("forget")) return refuse("-forget needs -prefix");
@@ -99,11 +100,13 @@ Result<bool> apply_flags(const ParsedFlags& flags, api::HistoryConfig& config) {
 int run_operator_history(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, usage,
-      {{"age", false, "changes go when they are as old; 0s: at any age"},
-       {"bytes", false, "the oldest changes go when all have more bytes"},
-       {"prefix", false, "these keys keep their changes longer: -age and -bytes are theirs"},
-       {"forget", true, "with -prefix: they do not any more"},
-       {"without-values", false, "prefixes of keys whose values are not kept, with commas"}},
+      {{"age", false, "drop changes older than this; 0s: no age limit"},
+       {"bytes", false, "drop the oldest changes when the history exceeds this size"},
+       {"prefix", false,
+        "retain history longer for this key prefix; -age and -bytes then apply to it"},
+       {"forget", true, "with -prefix: remove the retention settings of that prefix"},
+       {"without-values", false,
+        "comma-separated key prefixes whose values are left out of the history"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   if (const auto alone = refuse_arguments(*command.flags); !alone) {
@@ -119,7 +122,7 @@ int run_operator_history(Terminal& terminal, const Arguments& arguments) {
                                   api::to_json(api::settings_of(*config)));
     if (!done) return complain_of_error(terminal, done.error().message);
     if (!done->contains("true")) {
-      return complain_of_error(terminal, "Somebody else has changed it meanwhile: try again");
+      return complain_of_error(terminal, "The settings were changed concurrently: try again");
     }
   }
   print(terminal.out, *config);

@@ -97,7 +97,7 @@ int run_operator_raft_remove_peer(Terminal& terminal, const Arguments& arguments
 int run_operator_raft_transfer_leader(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, transfer_usage,
-      {{"id", false, "id of the new leader [the server that has most of the log]"}}, arguments);
+      {{"id", false, "id of the new leader [the most up-to-date server]"}}, arguments);
   if (command.exit_code) return *command.exit_code;
   if (const auto alone = refuse_arguments(*command.flags); !alone) {
     return complain(terminal, alone.error().message);

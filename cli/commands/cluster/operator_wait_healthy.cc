@@ -19,15 +19,15 @@ namespace {
 constexpr std::string_view operator_wait_healthy_usage =
     R"(Usage: conclave operator wait-healthy [flags]
 
-  Waits until all servers are healthy and vote, and the queried server has caught up with the
-  leader. Run it after each server of a rolling restart. Exit codes: 0 healthy; 1 the token lacks a
-  right; 2 timeout, with the reason on standard error.
-  Progress is shown only on a terminal.
+  Waits until all servers are healthy voters, and the queried server has caught up with the
+  leader. Run it after each server of a rolling restart. Exit codes: 0 healthy; 1 the token
+  lacks permission; 2 timeout, with the reason on standard error. Progress is shown only on a
+  terminal.
 
       $ systemctl restart conclave-server && conclave operator wait-healthy)";
 
 constexpr Nanos health_poll_interval = std::chrono::milliseconds(500);
-/// An agent that restarts may accept a request and never answer it.
+/// A restarting agent may accept a request and never respond.
 constexpr Nanos health_request_timeout = std::chrono::seconds(10);
 
 /// Why the cluster is not ready yet, "" when it is.
@@ -38,7 +38,7 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
   }
   if (!unhealthy.empty()) return fmt::format("unhealthy servers: {}", fmt::join(unhealthy, ", "));
   const auto learner = std::ranges::find(health.servers, false, &api::AutopilotHealthServer::voter);
-  if (learner != health.servers.end()) return printable(learner->name) + " does not vote yet";
+  if (learner != health.servers.end()) return printable(learner->name) + " is not a voter yet";
   if (!health.healthy) return "autopilot reports the cluster as unhealthy";
   const auto leader = std::ranges::find(health.servers, true, &api::AutopilotHealthServer::leader);
   if (leader == health.servers.end()) return "there is no leader";
@@ -52,7 +52,8 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
   return fmt::format("this server is {} entries behind the leader", leader->last_index - index);
 }
 
-/// Decodes the answer to a GET. Its status may be 429, autopilot's for an unhealthy cluster.
+/// Sends a GET and decodes the response. Accepts 429, which autopilot returns for an unhealthy
+/// cluster.
 template <class T>
 Result<T> fetch(Terminal& terminal, const AgentClient& client, const std::string& path) {
   api::ClientRequest request = client.request("GET", path);
@@ -64,16 +65,16 @@ Result<T> fetch(Terminal& terminal, const AgentClient& client, const std::string
   return decode_answer<T>(response.body);
 }
 
-std::string look(Terminal& terminal, const AgentClient& client) {
+std::string check_cluster_health(Terminal& terminal, const AgentClient& client) {
   const auto health =
       fetch<api::AutopilotHealth>(terminal, client, "/v1/operator/autopilot/health");
   if (!health) return health.error().message;
-  // In this order, so that a busy leader does not stay ahead forever.
+  // Read the leader's index before our own, or a busy leader would always appear to be ahead.
   const auto self = fetch<api::JsonValue>(terminal, client, "/v1/agent/self");
   return self ? missing(*health, *self) : self.error().message;
 }
 
-/// A line that is rewritten on a terminal, and not shown elsewhere.
+/// A progress line that is redrawn in place. It is shown only on a terminal.
 class LiveLine {
  public:
   explicit LiveLine(std::ostream& err)
@@ -105,7 +106,7 @@ int run_operator_wait_healthy(Terminal& terminal, const Arguments& arguments) {
   const Nanos begin = clock.boot_now();
   LiveLine line(terminal.err);
   for (;;) {
-    const std::string why = look(terminal, *command.client);
+    const std::string why = check_cluster_health(terminal, *command.client);
     const Nanos waited = clock.boot_now() - begin;
     if (why.empty()) {
       line.show("All servers are healthy.\n");

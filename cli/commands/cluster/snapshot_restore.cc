@@ -19,9 +19,10 @@ namespace {
 
 constexpr std::string_view snapshot_restore_usage = R"(Usage: conclave snapshot restore [flags] FILE
 
-  Replaces the content of the cluster with a snapshot that was saved by `snapshot save` here or by
-  Consul. FILE may be - for standard input. The cluster keeps its members, its CA and the tokens of
-  its nodes. The command says which tokens count afterwards, and what it could not restore.
+  Replaces the content of the cluster with a snapshot that was saved by `snapshot save` here or
+  by Consul. FILE may be - for standard input. The cluster keeps its members, its CA and the
+  tokens of its nodes. The command reports which tokens are valid afterwards, and what it could
+  not restore.
 
       $ conclave snapshot restore -dry-run backup.snap
       $ conclave snapshot restore backup.snap)";
@@ -118,7 +119,7 @@ int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
   terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
                               : "Restored snapshot\n");
   if (const std::string_view unused = response->header("x-conclave-unused"); !unused.empty()) {
-    terminal.out << "Stored without effect, for a later version or for the way back to Consul: "
+    terminal.out << "Stored without effect, for a later version or for a migration back to Consul: "
                  << unused << "\n";
   }
   // Scripts compare the output of a restore with Consul's.

@@ -11,8 +11,9 @@ namespace {
 
 constexpr std::string_view ca_usage = R"(Usage: conclave tls ca create [flags]
 
-  Makes a certificate authority for a cluster: consul-agent-ca.pem, which all agents and clients
-  need, and consul-agent-ca-key.pem, which only signs new certificates and is best kept elsewhere.
+  Creates a certificate authority (CA) for a cluster. All agents and clients need
+  consul-agent-ca.pem. consul-agent-ca-key.pem is only used to sign new certificates, so store it
+  somewhere safe, off the cluster.
 
       $ conclave tls ca create
       ==> Saved consul-agent-ca.pem
@@ -28,30 +29,30 @@ constexpr Nanos days_of_zero = std::chrono::hours(24 * 365);
 std::vector<FlagSpec> ca_flags() {
   return {
       {"additional-name-constraint", false,
-       "with -name-constraint: another domain that it may sign for; may be repeated"},
+       "with -name-constraint: another domain that the CA may sign for; may be repeated"},
       {"cluster-id", false, "ID of the cluster, for the URI spiffe://<id>.<domain>"},
-      {"common-name", false, "common name of the authority"},
-      {"days", false, "for how many days it is valid [1825]"},
+      {"common-name", false, "common name of the CA"},
+      {"days", false, "validity period in days [1825]"},
       {"domain", false, "domain of the cluster [consul]"},
-      {"name-constraint", true, "let it sign for localhost and the domain only"},
+      {"name-constraint", true, "restrict the CA to localhost and the domain"},
   };
 }
 
-Result<CaRequest> read_wish(const ParsedFlags& flags, const std::string& domain) {
-  CaRequest wish;
-  wish.common_name = flags.value("common-name").value_or("");
+Result<CaRequest> read_ca_request(const ParsedFlags& flags, const std::string& domain) {
+  CaRequest request;
+  request.common_name = flags.value("common-name").value_or("");
   const std::string cluster = flags.value("cluster-id").value_or("");
-  if (!cluster.empty()) wish.uri = "spiffe://" + cluster + "." + domain;
-  wish.domains = flags.all("additional-name-constraint");
+  if (!cluster.empty()) request.uri = "spiffe://" + cluster + "." + domain;
+  request.domains = flags.all("additional-name-constraint");
   if (flags.is_on("name-constraint")) {
-    wish.domains.insert(wish.domains.end(), {domain, "localhost"});
-  } else if (!wish.domains.empty()) {
+    request.domains.insert(request.domains.end(), {domain, "localhost"});
+  } else if (!request.domains.empty()) {
     return refuse("-additional-name-constraint needs -name-constraint");
   }
-  CONCLAVE_TRY_ASSIGN(wish.valid_for, read_days(flags, ca_days));
-  // As Consul understands it.
-  if (wish.valid_for == Nanos{}) wish.valid_for = days_of_zero;
-  return wish;
+  CONCLAVE_TRY_ASSIGN(request.valid_for, read_days(flags, ca_days));
+  // Like Consul, treat -days=0 as one year.
+  if (request.valid_for == Nanos{}) request.valid_for = days_of_zero;
+  return request;
 }
 
 }  // namespace
@@ -75,11 +76,11 @@ int run_tls_ca_create(Terminal& terminal, const Arguments& arguments) {
   if (!flags->positionals().empty()) {
     return complain(terminal, "Unexpected extra argument: " + flags->positionals().front());
   }
-  const auto wish = read_wish(*flags, domain);
-  if (!wish) return complain(terminal, wish.error().message);
-  const auto made = make_ca(*wish, system_clock().wall_now());
-  if (!made) return complain(terminal, made.error().message);
-  const auto saved = save(*made, names, terminal.out);
+  const auto request = read_ca_request(*flags, domain);
+  if (!request) return complain(terminal, request.error().message);
+  const auto created = make_ca(*request, system_clock().wall_now());
+  if (!created) return complain(terminal, created.error().message);
+  const auto saved = save(*created, names, terminal.out);
   return saved ? exit_ok : complain(terminal, saved.error().message);
 }
 

@@ -15,8 +15,8 @@ namespace {
 constexpr std::string_view certificate_usage =
     R"(Usage: conclave tls cert create -server|-client|-cli [flags]
 
-  Makes a certificate that the authority of `conclave tls ca create` signs. Servers need their own
-  kind: with verify_server_hostname nobody else may act as a server.
+  Creates a certificate signed by the CA from `conclave tls ca create`. Servers need a -server
+  certificate: with verify_server_hostname, only its holders may act as servers.
 
       $ conclave tls cert create -server
       $ conclave tls cert create -client
@@ -38,17 +38,17 @@ constexpr std::uint64_t days_of_certificate = 365;
 
 std::vector<FlagSpec> certificate_flags() {
   return {
-      {"additional-dnsname", false, "another DNS name of the holder; may be repeated"},
-      {"additional-ipaddress", false, "another IP address of the holder; may be repeated"},
-      {"ca", false, "file of the authority [<domain>-agent-ca.pem]"},
-      {"cli", true, "for the command line"},
-      {"client", true, "for an agent that is not a server"},
-      {"days", false, "for how many days it is valid [365]"},
+      {"additional-dnsname", false, "additional DNS name for the certificate; may be repeated"},
+      {"additional-ipaddress", false, "additional IP address for the certificate; may be repeated"},
+      {"ca", false, "CA certificate file [<domain>-agent-ca.pem]"},
+      {"cli", true, "create a certificate for the CLI"},
+      {"client", true, "create a certificate for a client agent"},
+      {"days", false, "validity period in days [365]"},
       {"dc", false, "datacenter [dc1]"},
       {"domain", false, "domain of the cluster [consul]"},
-      {"key", false, "file of the authority's key [<domain>-agent-ca-key.pem]"},
+      {"key", false, "CA key file [<domain>-agent-ca-key.pem]"},
       {"node", false, "with -server: name of the node, for <node>.server.<dc>.<domain>"},
-      {"server", true, "for a server"},
+      {"server", true, "create a certificate for a server"},
   };
 }
 
@@ -72,7 +72,7 @@ Result<std::string> read_pem(const std::string& path, std::string_view what) {
       missing ? "open " + path + ": no such file or directory" : bytes.error().message));
 }
 
-/// The first number that no earlier certificate has.
+/// Returns file names with the lowest sequence number that is not in use.
 TlsFileNames free_names(const std::string& prefix) {
   for (std::size_t n = 0;; ++n) {
     TlsFileNames names{fmt::format("{}-{}.pem", prefix, n),
@@ -83,19 +83,19 @@ TlsFileNames free_names(const std::string& prefix) {
 
 LeafRequest leaf_request_for(const std::string& kind, const std::string& place,
                              const ParsedFlags& flags) {
-  LeafRequest wish;
-  wish.common_name = kind + "." + place;
-  wish.names = flags.all("additional-dnsname");
+  LeafRequest request;
+  request.common_name = kind + "." + place;
+  request.names = flags.all("additional-dnsname");
   if (const auto node = flags.value("node"); node && !node->empty()) {
-    wish.names.push_back(*node + "." + wish.common_name);
+    request.names.push_back(*node + "." + request.common_name);
   }
-  wish.names.insert(wish.names.end(), {wish.common_name, "localhost"});
-  wish.addresses = flags.all("additional-ipaddress");
-  if (kind == "cli") return wish;
-  wish.addresses.emplace_back("127.0.0.1");
-  wish.use =
+  request.names.insert(request.names.end(), {request.common_name, "localhost"});
+  request.addresses = flags.all("additional-ipaddress");
+  if (kind == "cli") return request;
+  request.addresses.emplace_back("127.0.0.1");
+  request.use =
       kind == "server" ? CertificateUse::server_and_client : CertificateUse::client_and_server;
-  return wish;
+  return request;
 }
 
 Result<void> create_certificate(const std::string& kind, const ParsedFlags& flags,
@@ -104,16 +104,16 @@ Result<void> create_certificate(const std::string& kind, const ParsedFlags& flag
   const std::string dc = flags.value("dc").value_or("dc1");
   const std::string ca_file = flags.value("ca").value_or(domain + "-agent-ca.pem");
   const std::string key = flags.value("key").value_or(domain + "-agent-ca-key.pem");
-  LeafRequest wish = leaf_request_for(kind, dc + "." + domain, flags);
-  CONCLAVE_TRY_ASSIGN(wish.valid_for, read_days(flags, days_of_certificate));
+  LeafRequest request = leaf_request_for(kind, dc + "." + domain, flags);
+  CONCLAVE_TRY_ASSIGN(request.valid_for, read_days(flags, days_of_certificate));
   CertifiedKey ca;
   CONCLAVE_TRY_ASSIGN(ca.certificate, read_pem(ca_file, "CA"));
   CONCLAVE_TRY_ASSIGN(ca.key, read_pem(key, "CA key"));
   if (kind == "server") out << server_warning;
   out << fmt::format("==> Using {} and {}\n", ca_file, key);
-  CONCLAVE_TRY_ASSIGN(const CertifiedKey made,
-                      make_certificate(wish, ca, system_clock().wall_now()));
-  return save(made, free_names(fmt::format("{}-{}-{}", dc, kind, domain)), out);
+  CONCLAVE_TRY_ASSIGN(const CertifiedKey created,
+                      make_certificate(request, ca, system_clock().wall_now()));
+  return save(created, free_names(fmt::format("{}-{}-{}", dc, kind, domain)), out);
 }
 
 }  // namespace

@@ -11,7 +11,7 @@
 namespace conclave::cli {
 namespace {
 
-/// X.509 has four digits for the year.
+/// Upper limit for -days, because X.509 years have four digits.
 constexpr std::uint64_t days_max = 365 * 1000;
 
 Result<void> write_new(const std::string& path, const std::string& bytes, mode_t mode) {
@@ -21,10 +21,10 @@ Result<void> write_new(const std::string& path, const std::string& bytes, mode_t
 
 }  // namespace
 
-Result<void> save(const CertifiedKey& made, const TlsFileNames& names, std::ostream& out) {
-  CONCLAVE_TRY(write_new(names.certificate, made.certificate, 0644));
+Result<void> save(const CertifiedKey& created, const TlsFileNames& names, std::ostream& out) {
+  CONCLAVE_TRY(write_new(names.certificate, created.certificate, 0644));
   out << "==> Saved " << names.certificate << "\n";
-  CONCLAVE_TRY(write_new(names.key, made.key, 0600));
+  CONCLAVE_TRY(write_new(names.key, created.key, 0600));
   out << "==> Saved " << names.key << "\n";
   return {};
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Files of `conclave tls`: names, and keys that only their owner may read.
+/// Writes the output files of `conclave tls`. Key files are readable only by their owner.
 
 #include <cstdint>
 #include <optional>
@@ -18,10 +18,10 @@ struct TlsFileNames {
   std::string key;
 };
 
-/// Writes both files, which must not exist, and says so on `out`.
-Result<void> save(const CertifiedKey& made, const TlsFileNames& names, std::ostream& out);
+/// Writes both files, which must not exist yet, and reports their names on `out`.
+Result<void> save(const CertifiedKey& created, const TlsFileNames& names, std::ostream& out);
 
-/// The value of -days.
+/// Parses -days; `otherwise` is the default.
 Result<Nanos> read_days(const ParsedFlags& flags, std::uint64_t otherwise);
 
 }  // namespace conclave::cli

@@ -1,4 +1,4 @@
-// Asks the agent, looks at the files of this host, and says what is wrong.
+// `conclave doctor`: queries the agent, inspects local files, and reports problems.
 
 #include <fmt/format.h>
 #include <pwd.h>
@@ -26,21 +26,21 @@ namespace {
 
 constexpr std::string_view doctor_usage = R"(Usage: conclave doctor [flags]
 
-  Says what is wrong with the cluster and this host, the most urgent first, and which command mends
-  it. Looks at configuration, disk, clocks, certificates, versions, servers and services. Exit
-  codes: 0 nothing is wrong, 2 something is.
+  Reports problems with the cluster and this host, most urgent first, each with a command to fix or
+  investigate it. Checks configuration, disk space, clocks, certificates, versions, servers and
+  services. Exit codes: 0 no problems, 2 problems found.
 
       $ conclave doctor
       $ conclave doctor -servers -http-addr=10.0.0.1:8500)";
 
-/// An agent that is in trouble may accept a request and never answer it.
+/// An unhealthy agent may accept a request and never respond.
 constexpr Nanos doctor_timeout = std::chrono::seconds(10);
 constexpr std::string_view usual_configuration = "/etc/conclave";
 constexpr std::string_view usual_data_dir = "/var/lib/conclave";
-/// Of a data directory; a larger one is not looked through to the end.
+/// Maximum number of files checked in a data directory.
 constexpr int files_max = 10'000;
 
-/// What a header `Date` says; it has whole seconds.
+/// Parses an HTTP `Date` header, which has a resolution of one second.
 std::optional<Nanos> read_date(std::string_view text) {
   std::tm parts{};
   if (::strptime(std::string(text).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) == nullptr) {
@@ -49,7 +49,7 @@ std::optional<Nanos> read_date(std::string_view text) {
   return std::chrono::seconds(::timegm(&parts));
 }
 
-/// How far a clock is ahead that showed `date` at some time between `before` and `after`.
+/// Returns the smallest possible offset of a clock that read `date` between `before` and `after`.
 Nanos certainly_ahead(Nanos date, Nanos before, Nanos after) {
   const Nanos at_least = date - after;
   const Nanos at_most = date + std::chrono::seconds(1) - before;
@@ -62,7 +62,7 @@ std::string owner_name(uid_t user) {
   return entry == nullptr ? std::to_string(user) : entry->pw_name;
 }
 
-void look_at_owners(LocalFiles& files) {
+void check_owners(LocalFiles& files) {
   struct stat own{};
   if (::stat(files.data_dir.c_str(), &own) != 0) return;
   files.owner = owner_name(own.st_uid);
@@ -85,23 +85,24 @@ class Examination {
   DoctorFacts run() {
     facts_.now = system_clock().wall_now();
     facts_.agent = client_.address();
-    look_at_agent();
-    look_at_files();
+    check_agent();
+    check_files();
     return std::move(facts_);
   }
 
  private:
-  Result<api::ClientResponse> ask(const AgentClient& client, const std::string& path) {
+  Result<api::ClientResponse> send_get(const AgentClient& client, const std::string& path) {
     api::ClientRequest request = client.request("GET", path);
     request.timeout = doctor_timeout;
     return terminal_.http(request);
   }
 
-  /// Decodes an answer of the agent. `what` begins a sentence about it, should it fail.
+  /// Queries the agent and decodes the response. `what` names the data in the finding if that
+  /// fails.
   template <class T>
   std::optional<T> read(const std::string& path, std::string_view what) {
-    const auto response = ask(client_, path);
-    // Earlier versions do not know all paths.
+    const auto response = send_get(client_, path);
+    // Older versions lack some endpoints.
     if (response && response->status == 404) return std::nullopt;
     auto decoded = !response ? Result<T>(std::unexpected(response.error()))
                    : response->status != 200
@@ -114,8 +115,8 @@ class Examination {
     return std::nullopt;
   }
 
-  void look_at_agent() {
-    const auto leader = ask(client_, "/v1/status/leader");
+  void check_agent() {
+    const auto leader = send_get(client_, "/v1/status/leader");
     if (!leader) {
       facts_.silence = leader.error().message;
       return;
@@ -126,15 +127,15 @@ class Examination {
       facts_.has_leader = decode_answer<std::string>(leader->body).value_or("") != "";
     }
     const auto self = read<api::JsonValue>("/v1/agent/self", "The agent");
-    if (self) look_at_self(*self);
-    if (auto unseen = look_at_node(client_, name_)) facts_.unseen.push_back(std::move(*unseen));
+    if (self) read_self(*self);
+    if (auto failure = check_node(client_, name_)) facts_.unseen.push_back(std::move(*failure));
     facts_.members = read<std::vector<api::AgentMember>>("/v1/agent/members", "The list of members")
                          .value_or(std::vector<api::AgentMember>{});
     if (!facts_.cut_off.empty()) return;
     facts_.peers = read<std::vector<std::string>>("/v1/status/peers", "The list of servers")
                        .value_or(std::vector<std::string>{});
-    if (flags_.is_on("servers")) look_at_servers();
-    // Without a leader, the rest would wait for one and fail.
+    if (flags_.is_on("servers")) check_servers();
+    // Without a leader, the remaining queries would block and then fail.
     if (!facts_.has_leader) return;
     facts_.servers =
         read<api::AutopilotState>("/v1/operator/autopilot/state", "The health of the servers");
@@ -144,7 +145,8 @@ class Examination {
     if (configuration) facts_.differences = configuration->differences;
     facts_.services = read<std::vector<ServiceState>>("/v1/internal/ui/services", "Services")
                           .value_or(std::vector<ServiceState>{});
-    // Earlier releases do not answer the first, and what a token may not see was named above.
+    // Ignore errors here: older releases lack the feature-level endpoint, and missing permissions
+    // were already reported.
     const auto levels = client_.get<api::FeatureLevelReport>("/v1/operator/feature-level");
     if (levels) facts_.feature_level = *levels;
     const auto alive = client_.get<std::vector<api::HealthCheck>>(
@@ -153,7 +155,7 @@ class Examination {
     for (const api::HealthCheck& check : *alive) facts_.nodes_shown_alive.push_back(check.node);
   }
 
-  void look_at_self(const api::JsonValue& self) {
+  void read_self(const api::JsonValue& self) {
     const auto text = [&](const char* group, const char* name) -> std::string {
       const api::JsonValue* in = self.find(group);
       const api::JsonValue* value = in == nullptr ? nullptr : in->find(name);
@@ -165,15 +167,15 @@ class Examination {
     facts_.files.data_dir = text("DebugConfig", "DataDir");
   }
 
-  /// Returns why it did not tell; nullopt: it did.
-  std::optional<Unseen> look_at_node(const AgentClient& client, const std::string& name) {
+  /// Reads a node's metrics and clock. Returns the reason on failure, nullopt on success.
+  std::optional<FailedRead> check_node(const AgentClient& client, const std::string& name) {
     const Nanos before = system_clock().wall_now();
-    const auto response = ask(client, "/metrics");
+    const auto response = send_get(client, "/metrics");
     const Nanos after = system_clock().wall_now();
     if (!response || response->status != 200) {
       const Error why = response ? unexpected_response(*response) : response.error();
       const bool is_denied = response && response->status == 403;
-      return Unseen{.what = "Metrics", .why = why.message, .is_denied = is_denied};
+      return FailedRead{.what = "Metrics", .why = why.message, .is_denied = is_denied};
     }
     const auto date = read_date(response->header("date"));
     facts_.nodes.push_back({.name = name,
@@ -182,26 +184,26 @@ class Examination {
     return std::nullopt;
   }
 
-  void look_at_servers() {
+  void check_servers() {
     for (const api::AgentMember& member : facts_.members) {
       const auto role = member.tags.find("role");
       const bool is_server = role != member.tags.end() && role->second == "consul";
       const bool is_alive = member.status == static_cast<std::uint64_t>(api::MemberStatus::alive);
       if (!is_server || !is_alive || member.name == name_) continue;
       const AgentClient server = client_.at_host(member.address);
-      const auto unseen = look_at_node(server, member.name);
-      if (!unseen) continue;
-      terminal_.err << fmt::format("{} does not answer at {}: {}\n", printable(member.name),
-                                   server.address(), printable(unseen->why));
+      const auto failure = check_node(server, member.name);
+      if (!failure) continue;
+      terminal_.err << fmt::format("{} is not responding at {}: {}\n", printable(member.name),
+                                   server.address(), printable(failure->why));
     }
   }
 
-  void look_at_files() {
+  void check_files() {
     LocalFiles& files = facts_.files;
     files.configuration = flags_.value("config").value_or(std::string(usual_configuration));
     if (path_exists(files.configuration) && terminal_.check_configuration) {
       const Result<void> checked = terminal_.check_configuration(files.configuration);
-      // What we may not read says nothing about the agent, which is another user.
+      // Ignore I/O errors: the agent runs as another user and may be able to read the files.
       const bool is_refused = !checked && checked.error().code != ErrorCode::io;
       if (is_refused) files.configuration_error = checked.error().message;
     }
@@ -215,10 +217,10 @@ class Examination {
     }
     if (!path_exists(files.data_dir)) return;
     if (const auto free = free_disk_bytes(files.data_dir)) files.free_bytes = *free;
-    look_at_owners(files);
+    check_owners(files);
   }
 
-  /// The agent may be on another host, which has a directory of the same name.
+  /// Whether `data_dir` on this host belongs to the queried agent, which may run on another host.
   bool is_here(const std::string& data_dir) const {
     const auto id = read_file(data_dir + "/node-id");
     return id && !id_.empty() && equal_ignoring_case(trim_spaces(*id), id_);
@@ -237,7 +239,7 @@ class Examination {
 int run_doctor(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, doctor_usage,
-      {{"servers", true, "also ask the HTTP APIs of the other servers, at the port of -http-addr"},
+      {{"servers", true, "also query the other servers over HTTP, on the port of -http-addr"},
        {"config", false, "configuration file or directory of this host [/etc/conclave]"},
        {"data-dir", false, "data directory of this host [that of the agent]"},
        {"format", false, "pretty or json [pretty]"}},
@@ -255,7 +257,7 @@ int run_doctor(Terminal& terminal, const Arguments& arguments) {
   if (format == "json") {
     terminal.out << api::indent_json(api::to_json(findings));
   } else if (findings.empty()) {
-    terminal.out << "Nothing is wrong: " << summary_of(facts) << ".\n";
+    terminal.out << "No problems found: " << summary_of(facts) << ".\n";
   }
   if (format == "pretty") {
     for (const Finding& finding : findings) {

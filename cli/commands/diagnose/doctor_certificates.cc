@@ -10,13 +10,13 @@
 namespace conclave::cli {
 namespace {
 
-/// These limits are those of packaging/prometheus/alerts.yml, where it has one.
+/// These thresholds match packaging/prometheus/alerts.yml, where it has a corresponding alert.
 constexpr Nanos own_certificate_min = std::chrono::hours(24 * 14);
 constexpr Nanos renewed_certificate_min = std::chrono::hours(12);
-/// A metric that differs by less from what the node has reported is about the same certificate.
-constexpr Nanos same_end_slack = std::chrono::minutes(1);
+/// If the metric and the node's report agree within this time, they describe the same certificate.
+constexpr Nanos same_expiry_slack = std::chrono::minutes(1);
 
-/// By node, what is left of the certificates that the cluster has issued.
+/// Returns the remaining lifetime of each live node's cluster-issued certificate.
 std::map<std::string, Nanos> issued_certificates(const DoctorFacts& facts) {
   std::map<std::string, Nanos> issued;
   if (!facts.security) return issued;
@@ -29,23 +29,23 @@ std::map<std::string, Nanos> issued_certificates(const DoctorFacts& facts) {
 
 }  // namespace
 
-std::vector<CertificateEnd> certificates_that_end(const DoctorFacts& facts) {
+std::vector<CertificateExpiry> expiring_certificates(const DoctorFacts& facts) {
   using enum CertificateTrouble;
-  std::map<std::string, CertificateEnd> ends;
+  std::map<std::string, CertificateExpiry> ends;
   const auto add = [&](const std::string& node, Nanos left, bool is_renewed) {
-    // They are renewed when half of their time is over.
+    // Cluster-issued certificates are renewed halfway through their lifetime.
     const Nanos ttl =
         is_renewed ? parse_duration(facts.security->certificate_ttl).value_or(Nanos{}) : Nanos{};
     if (left >= (is_renewed ? std::min(renewed_certificate_min, ttl / 4) : own_certificate_min))
       return;
-    const CertificateEnd end{node, left,
-                             left <= Nanos{} ? ended
-                             : is_renewed    ? not_renewed
-                                             : to_replace};
+    const CertificateExpiry end{node, left,
+                                left <= Nanos{} ? expired
+                                : is_renewed    ? not_renewed
+                                                : to_replace};
     const auto [at, is_new] = ends.try_emplace(node, end);
     if (left < at->second.left) at->second = end;
   };
-  // In an open cluster only agents with auto_encrypt use theirs, as their metrics show.
+  // In an unsecured cluster, only auto_encrypt agents use issued certificates; metrics show which.
   const bool is_secured = facts.security && facts.security->step != "open";
   const std::map<std::string, Nanos> issued = issued_certificates(facts);
   for (const NodeState& node : facts.nodes) {
@@ -53,14 +53,14 @@ std::vector<CertificateEnd> certificates_that_end(const DoctorFacts& facts) {
       const Nanos left = std::chrono::seconds(static_cast<std::int64_t>(reading.value));
       const auto own = issued.find(node.name);
       const bool is_issued =
-          own != issued.end() && std::chrono::abs(own->second - left) < same_end_slack;
+          own != issued.end() && std::chrono::abs(own->second - left) < same_expiry_slack;
       add(node.name, left, is_secured || is_issued);
     }
   }
   for (const auto& [node, left] : issued) {
     if (is_secured) add(node, left, true);
   }
-  std::vector<CertificateEnd> all;
+  std::vector<CertificateExpiry> all;
   all.reserve(ends.size());
   for (auto& [node, end] : ends) all.push_back(std::move(end));
   return all;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Which certificates `conclave doctor` warns of. Pure.
+/// Selects the certificates that `conclave doctor` warns about. Does no I/O.
 
 #include <cstdint>
 #include <string>
@@ -11,18 +11,18 @@
 namespace conclave::cli {
 
 enum class CertificateTrouble : std::uint8_t {
-  ended,
-  not_renewed,  ///< The cluster has issued it, and should have renewed it by now.
-  to_replace,   ///< The operator has issued it.
+  expired,
+  not_renewed,  ///< Issued by the cluster, and overdue for renewal.
+  to_replace,   ///< Issued by the operator, so it must be replaced by hand.
 };
 
-struct CertificateEnd {
+struct CertificateExpiry {
   std::string node;
   Nanos left{};
-  CertificateTrouble trouble = CertificateTrouble::ended;
+  CertificateTrouble trouble = CertificateTrouble::expired;
 };
 
-/// For each node that has any, the one that ends first.
-std::vector<CertificateEnd> certificates_that_end(const DoctorFacts& facts);
+/// Returns, for each node with an expired or expiring certificate, the one that expires first.
+std::vector<CertificateExpiry> expiring_certificates(const DoctorFacts& facts);
 
 }  // namespace conclave::cli

@@ -18,17 +18,17 @@
 namespace conclave::cli {
 namespace {
 
-/// These limits are those of packaging/prometheus/alerts.yml, where it has one.
+/// These thresholds match packaging/prometheus/alerts.yml, where it has a corresponding alert.
 constexpr double free_bytes_min = 2e9;
 constexpr double slow_ms = 500;
 constexpr double quota_share_max = 0.9;
 constexpr Nanos clock_difference_max = std::chrono::seconds(2);
 
-/// What a sentence is about: {0}, {1} and so on.
+/// The arguments for a rule's message: {0}, {1} and so on.
 using Case = std::vector<std::string>;
 using Cases = std::vector<Case>;
 
-/// One case for all names together, with the first of them as {1}.
+/// Combines all names into one case: {0} is the list and {1} is the first name.
 Cases together(const std::vector<std::string>& names) {
   if (names.empty()) return {};
   return {{in_words(names), names.front()}};
@@ -88,7 +88,7 @@ Cases failed_agents(const DoctorFacts& facts) {
   return together(names);
 }
 
-/// Autopilot forgets dead servers, so those that have failed count, too.
+/// Autopilot removes dead servers from its state, so the count includes failed members.
 Cases no_failure_tolerated(const DoctorFacts& facts) {
   if (!facts.servers || facts.servers->failure_tolerance > 0 || count_servers(facts) < 3) return {};
   return {{}};
@@ -146,7 +146,7 @@ Cases full_disks(const DoctorFacts& facts) {
   return cases;
 }
 
-/// All servers have the same state, but each has a quota of its own.
+/// All servers hold the same state, but each has its own quota.
 Cases quotas_taken(const DoctorFacts& facts, double from, double below) {
   for (const NodeState& node : facts.nodes) {
     const double quota = node.metrics.sum("conclave_state_quota_bytes").value_or(0);
@@ -164,13 +164,13 @@ Cases nearly_used_up_quota(const DoctorFacts& facts) {
 
 Cases certificates(const DoctorFacts& facts, CertificateTrouble trouble) {
   Cases cases;
-  for (const CertificateEnd& end : certificates_that_end(facts)) {
+  for (const CertificateExpiry& end : expiring_certificates(facts)) {
     if (end.trouble == trouble) cases.push_back({end.node, time_in_words(end.left)});
   }
   return cases;
 }
-Cases ended_certificates(const DoctorFacts& facts) {
-  return certificates(facts, CertificateTrouble::ended);
+Cases expired_certificates(const DoctorFacts& facts) {
+  return certificates(facts, CertificateTrouble::expired);
 }
 Cases certificates_not_renewed(const DoctorFacts& facts) {
   return certificates(facts, CertificateTrouble::not_renewed);
@@ -198,7 +198,7 @@ Cases blocked_agents(const DoctorFacts& facts) {
   return cases;
 }
 
-/// A restore brings such nodes: nothing checks them any more.
+/// Finds catalog nodes without an agent. A snapshot restore can leave them behind, unchecked.
 Cases nodes_without_agents(const DoctorFacts& facts) {
   if (facts.members.empty()) return {};
   std::set<std::string> members;
@@ -249,7 +249,7 @@ Cases wrong_clocks(const DoctorFacts& facts) {
   return cases;
 }
 
-/// Of servers only: agents may stay behind for as long as anybody likes.
+/// Compares servers only, because client agents may run older versions indefinitely.
 Cases several_versions(const DoctorFacts& facts) {
   std::map<std::string, std::vector<std::string>> nodes;
   if (!facts.security) return {};
@@ -264,11 +264,11 @@ Cases several_versions(const DoctorFacts& facts) {
   return together(versions);
 }
 
-/// "max_query_time (10m0s on a and 5m0s on b)"
+/// Formats a difference: "max_query_time (10m0s on a and 5m0s on b)".
 std::string text_of(const api::SettingDifference& difference) {
   std::vector<std::string> values;
   for (const auto& [node, value] : difference.values) {
-    values.push_back(fmt::format("{} on {}", value.empty() ? "nothing" : value, node));
+    values.push_back(fmt::format("{} on {}", value.empty() ? "unset" : value, node));
   }
   return fmt::format("{} ({})", difference.setting, in_words(values));
 }
@@ -279,15 +279,15 @@ Cases different_settings(const DoctorFacts& facts) {
   return together(settings);
 }
 
-Cases parts_unseen(const DoctorFacts& facts, bool denied) {
+Cases failed_read_cases(const DoctorFacts& facts, bool denied) {
   Cases cases;
-  for (const Unseen& part : facts.unseen) {
+  for (const FailedRead& part : facts.unseen) {
     if (part.is_denied == denied) cases.push_back({part.what, part.why});
   }
   return cases;
 }
-Cases forbidden_parts(const DoctorFacts& facts) { return parts_unseen(facts, true); }
-Cases unread_parts(const DoctorFacts& facts) { return parts_unseen(facts, false); }
+Cases forbidden_parts(const DoctorFacts& facts) { return failed_read_cases(facts, true); }
+Cases unread_parts(const DoctorFacts& facts) { return failed_read_cases(facts, false); }
 
 struct Rule {
   bool is_urgent;
@@ -296,102 +296,104 @@ struct Rule {
   std::string_view command;
 };
 
-/// In order of urgency.
+/// The rules, most urgent first.
 constexpr Rule rules[] = {
-    {true, silent_agent, "The agent at {0} does not answer: {1}.",
+    {true, silent_agent, "The agent at {0} is not responding: {1}.",
      "systemctl status conclave-server conclave-agent"},
-    {true, refused_configuration, "No agent starts with the configuration of this host: {1}",
+    {true, refused_configuration,
+     "The configuration on this host is invalid, so the agent cannot start: {1}",
      "conclave validate {0}"},
     {true, files_of_another_owner,
-     "{0} does not belong to {1}, who owns the data directory, so the program may not write it.",
+     "{0} is not owned by {1}, the owner of the data directory, so the agent may be unable to "
+     "write to it.",
      "chown -R {1} {2}"},
     {true, cut_off_agent,
-     "The agent at {0} reaches no server: {1}. Start them, or name one. If its log "
-     "says that a certificate is revoked or of an unknown authority, start it with -join-token.",
+     "The agent at {0} cannot reach any server: {1}. Start the servers, or join one. If the "
+     "agent's log reports a revoked certificate or an unknown CA, start it with -join-token.",
      "conclave join ADDRESS"},
     {true, missing_leader,
-     "The cluster has no leader, so nothing can be written. {0} of its {1} servers have to run and "
-     "reach each other: {2}. Start those that do not run; one with an empty data directory does "
+     "The cluster has no leader, so writes fail. {0} of its {1} servers must be running and able "
+     "to reach each other: {2}. Start the stopped servers; one with an empty data directory does "
      "not count.",
      "systemctl start conclave-server"},
     {true, used_up_quota,
-     "The state takes {0}, all of its quota: writes that add data are refused. Delete keys, or "
-     "raise storage.quota_bytes.",
+     "The state uses {0} and has reached its quota: writes that add data are rejected. Delete "
+     "keys, or raise storage.quota_bytes.",
      "conclave kv delete -recurse PREFIX"},
     {true, used_up_disks,
-     "The disk of {0} has {1} free, and storage.free_space_min_bytes reserves {2}: while it leads, "
-     "writes that add data are refused.",
+     "{0} has {1} of free disk space, but storage.free_space_min_bytes reserves {2}. While it is "
+     "the leader, writes that add data are rejected.",
      "df -h"},
     {true, full_disks,
-     "The disk of {0} is nearly full: {1} are free. The cluster refuses writes that add data "
-     "before "
-     "nothing is left. See what else is on it.",
+     "{0} is low on disk space: {1} free. The cluster rejects writes that add data before the disk "
+     "is full. Check what else is using the disk.",
      "df -h"},
     {true, failed_servers,
-     "The server {0} ({1}) does not answer. Start it again. If its host is gone for good, start a "
-     "new server, which takes the place.",
+     "Server {0} ({1}) is not responding. Restart it. If its host is permanently lost, start a new "
+     "server to replace it.",
      "systemctl start conclave-server"},
     {true, no_failure_tolerated,
-     "The next failure of a server stops all writes. Bring back what is missing before you restart "
+     "One more server failure will stop all writes. Restore the missing servers before you restart "
      "another one.",
      "conclave operator autopilot state"},
-    {true, ended_certificates, "The certificate of {0} has ended: others refuse this node.",
+    {true, expired_certificates,
+     "The certificate of {0} has expired: other nodes reject its connections.",
      "conclave cluster status"},
     {true, failing_audit_logs,
-     "{0} cannot write its audit log. If that is enforced, the node refuses all writes.",
+     "{0} cannot write its audit log. If delivery is enforced, the node rejects all writes.",
      "conclave monitor"},
     {true, blocked_agents,
      "{0} cannot update the catalog, so its services may be missing or out of date there: {1}",
      "journalctl -u conclave-agent"},
-    {true, services_that_are_gone, "No instance of {0} works.", "conclave why {1}"},
+    {true, services_that_are_gone, "No healthy instances of {0}.", "conclave why {1}"},
     {false, certificates_not_renewed,
-     "The certificate of {0} ends in {1}, and has not been renewed.", "conclave cluster status"},
-    {false, certificates_to_replace, "The certificate of {0} ends in {1}. Replace its files.",
+     "The certificate of {0} expires in {1} and has not been renewed.", "conclave cluster status"},
+    {false, certificates_to_replace,
+     "The certificate of {0} expires in {1}. Replace the certificate files.",
      "conclave tls cert create"},
     {false, unhealthy_servers,
-     "The server {0} lags: it last heard from the leader {1} ago and lacks {2} log entries. See "
-     "what its log says, and what else its host does.",
+     "Server {0} is lagging: it last heard from the leader {1} ago and is {2} log entries behind. "
+     "Check its log and the load on its host.",
      "journalctl -u conclave-server"},
     {false, nearly_used_up_quota,
-     "The state takes {0}, {2} % of its quota. When that is used up, writes that add data are "
-     "refused.",
+     "The state uses {0}, {2}% of its quota. Once the quota is reached, writes that add data are "
+     "rejected.",
      "conclave snapshot save state.snap && conclave snapshot inspect state.snap"},
-    {false, security_problems, "{0} does not do what the cluster told it about security: {1}",
+    {false, security_problems, "{0} has not applied the cluster's security settings: {1}",
      "conclave cluster status"},
     {false, slow_writes,
-     "Some writes take {1} ms, as {0} measures. See what else uses the disk of the leader, then "
-     "the "
+     "The p99 write latency on {0} is {1} ms. Check the load on the leader's disk, then the "
      "network between the servers.",
      "conclave top"},
-    {false, wrong_clocks, "The clock of {0} is {1} {2} the one here.", "timedatectl status"},
-    {false, failed_agents, "No answer comes from {0}.", "conclave why {1}"},
+    {false, wrong_clocks, "The clock on {0} is {1} {2} this host's clock.", "timedatectl status"},
+    {false, failed_agents, "No response from {0}.", "conclave why {1}"},
     {false, nodes_without_agents,
-     "The catalog shows {0} as alive, but no agent of that name is a member, so the services there "
-     "stay in DNS unchecked. Start an agent there, or deregister the node.",
+     "The catalog shows {0} as alive, but no such agent is in the cluster, so its services stay in "
+     "DNS without health checks. Start an agent there, or deregister the node.",
      "conclave why {1}"},
-    {false, services_in_part, "Some instances of {0} do not work.", "conclave why {1}"},
-    {false, several_versions, "The servers have different versions: {0}. Finish the upgrade.",
+    {false, services_in_part, "Some instances of {0} are failing.", "conclave why {1}"},
+    {false, several_versions, "The servers run different versions: {0}. Finish the upgrade.",
      "systemctl restart conclave-server && conclave operator wait-healthy"},
     {false, unfinished_rotation,
-     "The replacement of the CA has stopped in phase {0}, so the old CA is still trusted.",
+     "CA rotation stopped in phase {0}, so the old CA is still trusted.",
      "conclave cluster rotate-ca"},
     {false, low_feature_level,
-     "The cluster is at feature level {0} of {1}, so parts of this release are off. Raise it when "
-     "all servers are upgraded; there is no way back afterwards.",
+     "The cluster is at feature level {0} of {1}, so some features of this release are disabled. "
+     "Raise the level once all servers are upgraded; you cannot downgrade afterwards.",
      "conclave operator feature-level -raise"},
     {false, different_settings,
-     "The servers are not configured alike: {0}. Give all of them the same settings, and restart "
-     "those that a reload does not change.",
+     "Server configurations differ: {0}. Use the same settings on all servers, and restart them if "
+     "a reload does not apply the change.",
      "systemctl reload conclave-server"},
     {false, two_servers,
-     "Two servers are no safer than one: if either fails, nothing can be written. Add a third.",
+     "Two servers are no safer than one: if either fails, writes stop. Add a third.",
      "conclave agent -server -retry-join ADDRESS"},
-    {false, unread_parts, "{0} could not be looked at: {1}", "conclave monitor"},
-    {false, forbidden_parts, "{0} could not be looked at, because this token may not see it.",
+    {false, unread_parts, "{0} could not be checked: {1}", "conclave monitor"},
+    {false, forbidden_parts, "{0} could not be checked: the token lacks permission.",
      "export CONSUL_HTTP_TOKEN=SECRET"},
 };
 
-/// Puts what it is about into a sentence, each text as `quote` makes it.
+/// Formats `sentence` with the arguments in `about`, each escaped by `quote`.
 std::string fill_in(std::string_view sentence, const Case& about,
                     std::string (*quote)(std::string_view)) {
   fmt::dynamic_format_arg_store<fmt::format_context> values;

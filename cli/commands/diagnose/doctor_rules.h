@@ -1,6 +1,6 @@
 #pragma once
 
-/// What `conclave doctor` knows, as plain data, and what it concludes from it. Pure.
+/// The facts that `conclave doctor` collects, and the rules that turn them into findings. No I/O.
 
 #include <cstdint>
 #include <optional>
@@ -20,7 +20,7 @@ namespace conclave::cli {
 struct ServiceState {
   std::string name;
   std::uint64_t instances = 0;
-  std::uint64_t critical = 0;  ///< Instances.
+  std::uint64_t critical = 0;  ///< Number of critical instances.
 
   static constexpr auto fields() {
     using S = ServiceState;
@@ -30,54 +30,54 @@ struct ServiceState {
   }
 };
 
-/// A node whose own HTTP API was asked.
+/// A node whose HTTP API was queried directly.
 struct NodeState {
   std::string name;
   MetricReadings metrics;
-  /// How far its clock is ahead of ours, as far as the time that the answer took cannot explain it.
+  /// How far the node's clock is ahead of ours, beyond what request latency can explain.
   Nanos clock_ahead{};
 };
 
-/// What was found in the files of this host. What could not be read is "".
+/// Results of inspecting this host's files. A field is "" if it could not be read.
 struct LocalFiles {
-  std::string configuration;        ///< The file or directory.
-  std::string configuration_error;  ///< Why an agent would refuse it.
+  std::string configuration;        ///< Path of the file or directory.
+  std::string configuration_error;  ///< Why the configuration is invalid.
   std::string data_dir;
-  std::string owner;     ///< Of the data directory.
-  std::string stranger;  ///< A file in it that belongs to somebody else.
+  std::string owner;     ///< Owner of the data directory.
+  std::string stranger;  ///< A file in the data directory with a different owner.
   std::optional<std::uint64_t> free_bytes;
 };
 
-/// What an agent did not tell.
-struct Unseen {
+/// Data that could not be read from an agent.
+struct FailedRead {
   std::string what;
   std::string why;
-  bool is_denied = false;  ///< By access control.
+  bool is_denied = false;  ///< The token lacks permission.
 };
 
 struct DoctorFacts {
   Nanos now{};          ///< Unix time.
-  std::string agent;    ///< Its address.
-  std::string silence;  ///< Why it does not answer.
-  std::string cut_off;  ///< Why it reaches no server.
+  std::string agent;    ///< Address of the queried agent.
+  std::string silence;  ///< Why the agent is not responding; "" if it is.
+  std::string cut_off;  ///< Why the agent cannot reach a server; "" if it can.
   bool has_leader = true;
   std::vector<std::string> peers;  ///< Addresses of all servers.
   std::vector<api::AgentMember> members;
   std::optional<api::AutopilotState> servers;
   std::optional<api::SecurityReport> security;
-  std::vector<api::SettingDifference> differences;  ///< Of the servers' configuration.
+  std::vector<api::SettingDifference> differences;  ///< Settings that differ by server.
   std::optional<api::FeatureLevelReport> feature_level;
   std::vector<ServiceState> services;
-  std::vector<std::string> nodes_shown_alive;  ///< Their serfHealth is passing.
-  std::vector<NodeState> nodes;  ///< The agent first, then the servers that were asked.
+  std::vector<std::string> nodes_shown_alive;  ///< Nodes whose serfHealth is passing.
+  std::vector<NodeState> nodes;                ///< The agent first, then the queried servers.
   LocalFiles files;
-  std::vector<Unseen> unseen;
+  std::vector<FailedRead> unseen;
 };
 
 struct Finding {
-  bool is_urgent = false;  ///< Something does not work, or stops with the next failure.
-  std::string problem;     ///< Whole sentences.
-  std::string command;     ///< What mends it, or leads on.
+  bool is_urgent = false;  ///< Something is broken, or will be after one more failure.
+  std::string problem;     ///< Description, in full sentences.
+  std::string command;     ///< Command that fixes the problem or helps to investigate it.
 
   friend bool operator==(const Finding&, const Finding&) = default;
   static constexpr auto fields() {
@@ -87,12 +87,12 @@ struct Finding {
   }
 };
 
-/// What is wrong, the most urgent first.
+/// Returns the problems found, most urgent first.
 std::vector<Finding> diagnose(const DoctorFacts& facts);
 
 std::size_t count_servers(const DoctorFacts& facts);
 
-/// "3 servers (1 may fail), 12 agents, 40 services"
+/// Returns a summary such as "3 servers (1 may fail), 12 agents, 40 services".
 std::string summary_of(const DoctorFacts& facts);
 
 }  // namespace conclave::cli

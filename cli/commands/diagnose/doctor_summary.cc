@@ -1,4 +1,4 @@
-/// What `conclave doctor` says about a cluster in which nothing is wrong.
+/// The summary that `conclave doctor` prints for a healthy cluster.
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/// What has changed lately, as /v1/stream tells it, for commands that ask how something came about.
+/// Recent changes from /v1/stream, as `why` and `top` use them.
 
 #include <string>
 #include <string_view>
@@ -10,13 +10,13 @@
 
 namespace conclave::cli {
 
-/// What such a command needs of the object that changed.
+/// The fields of a changed object that the diagnostic commands need.
 struct ChangedObject {
-  std::string node;      ///< Of a check.
-  std::string check_id;  ///< Of a check.
-  std::string name;      ///< Of a check.
-  std::string status;    ///< Of a check.
-  std::string session;   ///< Who holds a key.
+  std::string node;      ///< Set for checks only.
+  std::string check_id;  ///< Set for checks only.
+  std::string name;      ///< Set for checks only.
+  std::string status;    ///< Set for checks only.
+  std::string session;   ///< The session that holds the key.
 
   static constexpr auto fields() {
     using C = ChangedObject;
@@ -28,11 +28,11 @@ struct ChangedObject {
 
 struct HistoryEvent {
   std::string id;      ///< The revision.
-  std::string kind;    ///< "kv", "check"; "bookmark" is the last one.
+  std::string kind;    ///< Such as "kv" or "check". The last event is a "bookmark".
   std::string change;  ///< "set" or "delete".
-  std::string name;    ///< The key; of a check its service, or its node.
+  std::string name;    ///< The key, or for a check its service or node.
   std::string time;
-  std::string by;  ///< Who asked for it: a token's AccessorID or an address; "" = a server did it.
+  std::string by;  ///< AccessorID or address of the client; "" for a change made by a server.
   ChangedObject object;
 
   static constexpr auto fields() {
@@ -44,7 +44,7 @@ struct HistoryEvent {
   }
 };
 
-/// One event a line, the oldest first. What cannot be read is left out.
+/// Parses one event per line, oldest first. Skips malformed lines.
 std::vector<HistoryEvent> read_events(std::string_view lines);
 
 }  // namespace conclave::cli

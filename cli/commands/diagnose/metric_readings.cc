@@ -7,7 +7,7 @@
 namespace conclave::cli {
 namespace {
 
-/// Takes what is before the first of `ends` from the front of `text`, and that character.
+/// Consumes `text` through the first character in `ends`, and returns the part before it.
 std::string_view take_until(std::string_view& text, std::string_view ends) {
   const auto end = text.find_first_of(ends);
   const std::string_view taken = text.substr(0, end);
@@ -15,7 +15,7 @@ std::string_view take_until(std::string_view& text, std::string_view ends) {
   return taken;
 }
 
-/// The value of a label, behind its first quote: takes the closing one, too.
+/// Consumes a label value and its closing quote. `text` starts after the opening quote.
 std::string take_quoted(std::string_view& text) {
   std::string value;
   while (!text.empty()) {
@@ -32,7 +32,7 @@ std::string take_quoted(std::string_view& text) {
   return value;
 }
 
-/// `name{label="value",...} 1.5`
+/// Parses a line such as `name{label="value",...} 1.5`.
 std::optional<std::pair<std::string, MetricReading>> read_line(std::string_view line) {
   if (line.empty() || line.front() == '#') return std::nullopt;
   const bool has_labels = line.find('{') < line.find(' ');

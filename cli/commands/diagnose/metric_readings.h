@@ -1,6 +1,6 @@
 #pragma once
 
-/// What /metrics says, in Prometheus' text format, at one moment.
+/// A parsed scrape of /metrics (Prometheus text format).
 
 #include <map>
 #include <optional>
@@ -18,15 +18,16 @@ struct MetricReading {
 class MetricReadings {
  public:
   MetricReadings() = default;
-  /// Skips lines that are not readings, and numbers that are not known (NaN).
+  /// Skips lines that are not samples, and NaN values.
   explicit MetricReadings(std::string_view text);
 
-  /// All readings with that name, by its labels.
+  /// Returns all samples of a metric, one per label set.
   auto of(std::string_view name) const {
     const auto [first, last] = readings_.equal_range(name);
     return std::ranges::subrange(first, last);
   }
-  /// Their sum; nullopt if there is none. With `label`, only of those that have it with `text`.
+  /// Sums the samples of a metric; nullopt if there are none. If `label` is given, only samples
+  /// where it equals `text` count.
   std::optional<double> sum(std::string_view name, std::string_view label = {},
                             std::string_view text = {}) const;
 

@@ -1,4 +1,4 @@
-// Looks at the agent again and again, and shows what happened meanwhile.
+// `conclave top`: polls the agent and shows the activity between polls.
 
 #include <fmt/format.h>
 #include <sys/ioctl.h>
@@ -22,15 +22,15 @@ namespace {
 
 constexpr std::string_view top_usage = R"(Usage: conclave top [flags]
 
-  Shows leader and servers, rates and latencies, the keys that are written most and by whom, and
-  critical checks, refreshed in place until it is interrupted. Rates and latencies are those of the
-  agent that it asks.
+  Shows the leader and servers, rates and latencies, the most written keys, the busiest writers, and
+  critical checks. The screen refreshes until interrupted. Rates and latencies are those of the
+  queried agent.
 
       $ conclave top
       $ conclave top -once -interval=10s)";
 
 constexpr Nanos interval_min = std::chrono::milliseconds(100);
-/// A screen without an answer is better than none.
+/// Request timeout, so that an unresponsive agent does not freeze the screen.
 constexpr Nanos answer_max = std::chrono::seconds(5);
 
 class TopRun {
@@ -61,15 +61,15 @@ class TopRun {
   Task<int> show() {
     if (!options_.once) make_room();
     for (bool is_first = true;; is_first = false) {
-      const Result<void> looked = co_await look();
-      if (!looked && (options_.once || is_first)) {
-        terminal_.err << "Error: " << printable(looked.error().message) << "\n";
+      const Result<void> polled = co_await poll_metrics();
+      if (!polled && (options_.once || is_first)) {
+        terminal_.err << "Error: " << printable(polled.error().message) << "\n";
         co_return exit_failed;
       }
-      if (!looked) {
-        draw({"No answer: " + printable(looked.error().message), "", "Trying again."});
+      if (!polled) {
+        draw({"No response: " + printable(polled.error().message), "", "Trying again."});
       } else if (!is_first) {
-        co_await look_at_cluster();
+        co_await poll_cluster();
         draw(top_lines(facts_));
         if (options_.once) co_return exit_ok;
       }
@@ -77,19 +77,19 @@ class TopRun {
     }
   }
 
-  Task<Result<void>> look() {
+  Task<Result<void>> poll_metrics() {
     const auto answer = co_await agent_.get("/metrics", {}, answer_max);
     if (!answer) co_return std::unexpected(answer.error());
     const Nanos now = system_clock().boot_now();
     TwoLooks& metrics = facts_.metrics;
     metrics.before = std::exchange(metrics.now, MetricReadings(answer->body));
-    metrics.between = now - std::exchange(looked_at_, now);
-    co_await look_at_changes();
+    metrics.between = now - std::exchange(polled_at_, now);
+    co_await poll_changes();
     co_return Result<void>{};
   }
 
-  /// What has changed since the last look. Older servers do not tell.
-  Task<void> look_at_changes() {
+  /// Fetches the changes since the last poll. Older servers do not provide them.
+  Task<void> poll_changes() {
     AgentTasks::Query query = {{.name = "once", .value = "", .bare = true},
                                {.name = "keys", .value = "", .bare = true}};
     if (!seen_through_.empty()) query.push_back({"after", seen_through_});
@@ -97,11 +97,11 @@ class TopRun {
     facts_.changes.clear();
     if (!answer || !answer->exists) co_return;
     facts_.changes = read_events(answer->body);
-    // The last one is a bookmark.
+    // The last event is a bookmark.
     if (!facts_.changes.empty()) seen_through_ = facts_.changes.back().id;
   }
 
-  Task<void> look_at_cluster() {
+  Task<void> poll_cluster() {
     facts_.now = system_clock().wall_now();
     facts_.servers = co_await read<api::AutopilotState>("/v1/operator/autopilot/state");
     facts_.critical = (co_await read<std::vector<api::HealthCheck>>("/v1/health/state/critical"))
@@ -114,7 +114,7 @@ class TopRun {
     if (name != nullptr && name->if_string() != nullptr) facts_.agent = *name->if_string();
   }
 
-  /// nullopt: it is not known now.
+  /// Fetches and decodes `path`; nullopt on any failure.
   template <class T>
   Task<std::optional<T>> read(std::string path) {
     const auto answer = co_await agent_.get(std::move(path), {}, answer_max);
@@ -131,7 +131,7 @@ class TopRun {
     return size;
   }
 
-  /// Moves what the terminal shows out of the way, where it can be scrolled back to.
+  /// Pushes the current screen contents into the scrollback buffer.
   void make_room() { terminal_.out << std::string(size_of_terminal().ws_row, '\n') << std::flush; }
 
   void draw(const std::vector<std::string>& lines) {
@@ -148,7 +148,7 @@ class TopRun {
   AgentTasks agent_;
   const Options options_;
   boost::asio::signal_set signals_;
-  Nanos looked_at_{};
+  Nanos polled_at_{};
   std::string seen_through_;  ///< The ID of the last change that was counted.
   TopFacts facts_;
 };
@@ -156,11 +156,11 @@ class TopRun {
 }  // namespace
 
 int run_top(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, top_usage,
-                           {{"once", true, "print one screen and end, as without a terminal"},
-                            {"interval", false, "time between two looks [2s; with -once 1s]"}},
-                           arguments);
+  auto command = begin_client_command(
+      terminal, top_usage,
+      {{"once", true, "print one screen and exit; the default without a terminal"},
+       {"interval", false, "refresh interval [2s; with -once 1s]"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   if (!command.flags->positionals().empty()) {
     return complain(terminal, "Too many arguments (expected 0)");
@@ -175,7 +175,7 @@ int run_top(Terminal& terminal, const Arguments& arguments) {
   }
   Loop loop("top");
   TopRun run(loop, terminal, *command.client, {.interval = *interval, .once = once});
-  // Interrupted is how it ends.
+  // An interrupt is the normal way to exit, so it counts as success.
   int exit_code = exit_ok;
   loop.spawn("top", run.run(&exit_code));
   loop.run();

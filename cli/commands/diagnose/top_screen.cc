@@ -33,15 +33,15 @@ constexpr Figure rates[] = {
     {"writes", "consul_raft_apply"},
     {"reads", "consul_rpc_query"},
     {"HTTP requests", "consul_http_requests"},
-    {"DNS questions", "consul_dns_udp_queries"},
-    {"watches answered", "consul_watch_answers"},
-    {"calls between nodes", "consul_rpc_server_calls"},
+    {"DNS queries", "consul_dns_udp_queries"},
+    {"watch responses", "consul_watch_answers"},
+    {"RPCs", "consul_rpc_server_calls"},
 };
 
 constexpr Figure times[] = {
-    {"commit a write", "consul_raft_commitTime"},
-    {"write the log", "consul_raft_wal_write"},
-    {"answer over HTTP", "consul_api_http"},
+    {"Raft commit", "consul_raft_commitTime"},
+    {"log write", "consul_raft_wal_write"},
+    {"HTTP request", "consul_api_http"},
 };
 
 constexpr Figure amounts[] = {
@@ -53,7 +53,7 @@ constexpr Figure amounts[] = {
 };
 
 constexpr Figure sizes[] = {
-    {"of disk space free", "conclave_disk_free_bytes"},
+    {"free on disk", "conclave_disk_free_bytes"},
     {"of state", "conclave_state_bytes"},
     {"of memory in use", "consul_runtime_sys_bytes"},
 };
@@ -77,16 +77,16 @@ Rows server_rows(const std::optional<api::AutopilotState>& state) {
   const auto leader = state->servers.find(state->leader);
   const std::uint64_t newest = leader == state->servers.end() ? 0 : leader->second.last_index;
   for (const auto& [_, server] : state->servers) {
-    const std::string_view health = server.node_status != "alive" ? "no answer"
+    const std::string_view health = server.node_status != "alive" ? "unreachable"
                                     : server.healthy              ? "healthy"
-                                                                  : "not healthy";
+                                                                  : "unhealthy";
     rows.push_back({server.name, server.status, std::string(health), server.last_contact,
                     std::to_string(newest - std::min(newest, server.last_index)), server.version});
   }
   return rows;
 }
 
-/// "120 writes, 900 reads"
+/// Formats metrics as a list, such as "120 writes, 900 reads".
 std::string figures(std::span<const Figure> shown,
                     const std::function<std::optional<double>(std::string_view)>& read) {
   std::string text;
@@ -103,10 +103,10 @@ Rows latencies(const TopFacts& facts) {
   Rows rows;
   for (const Figure& one : times) {
     const std::string name(one.metric);
-    const auto half = facts.metrics.quantile(name, 0.5);
-    if (!half) continue;
-    rows.push_back({std::string(one.title), fmt::format("half within {:g} ms,", *half),
-                    fmt::format("99 % within {:g} ms", *facts.metrics.quantile(name, 0.99))});
+    const auto median = facts.metrics.quantile(name, 0.5);
+    if (!median) continue;
+    rows.push_back({std::string(one.title), fmt::format("p50 <= {:g} ms,", *median),
+                    fmt::format("p99 <= {:g} ms", *facts.metrics.quantile(name, 0.99))});
   }
   return rows;
 }
@@ -135,8 +135,8 @@ Rows critical_checks(const TopFacts& facts) {
   return rows;
 }
 
-/// "12 app/counter, 0.5 app/size": how many changes of that kind each second, the most first, by
-/// what `name` of an event says.
+/// Returns the top change rates per second for events of `kind`, grouped by the field `name`,
+/// highest first: "12 app/counter, 0.5 app/size".
 std::string most_changed(const TopFacts& facts, std::string_view kind,
                          std::string HistoryEvent::* name) {
   std::map<std::string, std::size_t> counts;
@@ -158,7 +158,7 @@ std::string most_changed(const TopFacts& facts, std::string_view kind,
   return text;
 }
 
-/// As much of it as takes so many columns, if no character takes more than one.
+/// Truncates UTF-8 text to `columns`, assuming one column per character.
 std::string_view cut(std::string_view text, std::size_t columns) {
   std::size_t end = 0;
   for (; end < text.size(); ++end) {
@@ -178,7 +178,7 @@ std::optional<double> TwoLooks::rate(std::string_view name) const {
 }
 
 std::optional<double> TwoLooks::quantile(const std::string& name, double share) const {
-  std::map<double, double> up_to;  // By bound, how often it took no longer.
+  std::map<double, double> up_to;  // Cumulative count for each bucket bound.
   const auto add = [&](const MetricReadings& readings, double sign) {
     for (const auto& [_, reading] : readings.of(name + "_bucket")) {
       const auto bound = reading.labels.find("le");
@@ -207,19 +207,19 @@ std::vector<std::string> top_lines(const TopFacts& facts) {
   std::vector<std::string> lines = {head};
   add_table(lines, "Servers:", server_rows(facts.servers));
   lines.emplace_back();
-  lines.push_back(fmt::format("Each second, {} has:", printable(facts.agent)));
+  lines.push_back(fmt::format("Rates per second on {}:", printable(facts.agent)));
   lines.push_back("  " +
                   figures(rates, [&](std::string_view name) { return facts.metrics.rate(name); }));
-  add_table(lines, "It takes time to:", latencies(facts));
+  add_table(lines, "Latency:", latencies(facts));
   lines.emplace_back();
-  lines.emplace_back("Now it has:");
+  lines.emplace_back("Current usage:");
   lines.push_back(
       "  " + figures(amounts, [&](std::string_view name) { return facts.metrics.now.sum(name); }));
   lines.push_back("  " + sizes_of(facts.metrics.now));
   const std::pair<std::string_view, std::string> changed[] = {
-      {"Keys written most, each second:", most_changed(facts, "kv", &HistoryEvent::name)},
-      {"Who changes most, each second:", most_changed(facts, "", &HistoryEvent::by)},
-      {"Checks that change most, each second:", most_changed(facts, "check", &HistoryEvent::name)},
+      {"Most written keys, per second:", most_changed(facts, "kv", &HistoryEvent::name)},
+      {"Busiest writers, per second:", most_changed(facts, "", &HistoryEvent::by)},
+      {"Most updated checks, per second:", most_changed(facts, "check", &HistoryEvent::name)},
   };
   for (const auto& [title, text] : changed) {
     if (!text.empty()) add_table(lines, title, {{text}});

@@ -1,6 +1,6 @@
 #pragma once
 
-/// What `conclave top` shows, from plain data. Pure.
+/// Renders the screen of `conclave top` from plain data. Does no I/O.
 
 #include <cstddef>
 #include <optional>
@@ -16,34 +16,33 @@
 
 namespace conclave::cli {
 
-/// Metrics at two moments; rates are what happened between them.
+/// Two consecutive metric scrapes, from which rates are computed.
 struct TwoLooks {
   MetricReadings before;
   MetricReadings now;
   Nanos between{};
 
-  /// Of a counter, each second; nullopt: it is not there, or the agent has restarted.
+  /// Per-second rate of a counter; nullopt if it is missing or the agent has restarted.
   std::optional<double> rate(std::string_view name) const;
-  /// Of a time, in ms: the bound below which this share of what happened lies. nullopt: nothing
-  /// did.
+  /// Upper bucket bound, in ms, of the `share` quantile of a latency histogram. nullopt if there
+  /// were no samples in the interval.
   std::optional<double> quantile(const std::string& name, double share) const;
 };
 
 struct TopFacts {
-  std::string agent;  ///< The node that was asked.
+  std::string agent;  ///< Name of the queried node.
   Nanos now{};        ///< Unix time.
   TwoLooks metrics;
   std::optional<api::AutopilotState> servers;
   std::vector<api::HealthCheck> critical;
-  std::vector<HistoryEvent>
-      changes;  ///< What was changed between the two looks, in the whole cluster.
+  std::vector<HistoryEvent> changes;  ///< Cluster-wide changes between the two scrapes.
 };
 
-/// Lines without control characters. A title ends with a colon.
+/// Returns the screen as lines without control characters. Titles end with a colon.
 std::vector<std::string> top_lines(const TopFacts& facts);
 
-/// Cut to the size of a terminal, and drawn over what is there without changing any of its modes,
-/// so that nothing has to be undone when the program ends.
+/// Returns output that draws `lines` over the screen, clipped to the terminal size. It changes no
+/// terminal modes, so nothing needs restoring on exit.
 std::string draw_over(const std::vector<std::string>& lines, std::size_t columns, std::size_t rows);
 
 }  // namespace conclave::cli

@@ -1,4 +1,4 @@
-// Finds out what a name stands for, and tells about it.
+// `conclave why`: resolves a name to a service, node, key or lock, and explains its state.
 
 #include <fmt/format.h>
 
@@ -22,9 +22,9 @@ namespace {
 
 constexpr std::string_view why_usage = R"(Usage: conclave why [flags] NAME
 
-  Says in one paragraph why a service or node is critical, who holds a key or lock, or why something
-  is not there. If the name stands for several things, it tells about each; -type chooses one. Exit
-  code 2 if there is nothing of that name.
+  Explains in one paragraph why a service or node is critical, who holds a key or lock, or why
+  something is missing. If the name matches several types, each is explained; -type selects one.
+  Exits with 2 if nothing has that name.
 
       $ conclave why web
       $ conclave why -type=node host-7
@@ -32,10 +32,10 @@ constexpr std::string_view why_usage = R"(Usage: conclave why [flags] NAME
 
 constexpr Nanos why_timeout = std::chrono::seconds(15);
 
-/// Of which the past is asked for at a time.
+/// Maximum number of subjects in one history query.
 constexpr std::size_t subjects_max = 50;
 
-/// The answer of /v1/catalog/node.
+/// The response of /v1/catalog/node.
 struct CatalogNode {
   std::optional<api::Node> node;
   std::map<std::string, api::NodeService> services;
@@ -46,7 +46,7 @@ struct CatalogNode {
   }
 };
 
-/// One kind of thing that a name can stand for.
+/// The explanation for one type of object that matches the name.
 struct Meaning {
   std::string_view type;
   std::string paragraph;
@@ -60,28 +60,28 @@ class Inquiry {
     context_.now = system_clock().wall_now();
   }
 
-  /// Nothing if there is no such thing.
-  Result<std::vector<Meaning>> look(std::string_view type) {
-    using Look = Result<std::string> (Inquiry::*)();
-    constexpr std::array<std::pair<std::string_view, Look>, 4> looks = {{
+  /// Explains each object that matches the name. An empty `type` means all types.
+  Result<std::vector<Meaning>> explain(std::string_view type) {
+    using Lookup = Result<std::string> (Inquiry::*)();
+    constexpr std::array<std::pair<std::string_view, Lookup>, 4> lookups = {{
         {"service", &Inquiry::service},
         {"node", &Inquiry::node},
         {"key", &Inquiry::key},
         {"lock", &Inquiry::lock},
     }};
     std::vector<Meaning> meanings;
-    for (const auto& [kind, look] : looks) {
+    for (const auto& [kind, lookup] : lookups) {
       if (!type.empty() && type != kind) continue;
-      CONCLAVE_TRY_ASSIGN(std::string paragraph, (this->*look)());
+      CONCLAVE_TRY_ASSIGN(std::string paragraph, (this->*lookup)());
       if (!paragraph.empty()) meanings.push_back({kind, std::move(paragraph)});
     }
     return meanings;
   }
 
-  /// Access control kept something from us.
+  /// Whether a request was denied by access control.
   bool is_hidden() const { return is_hidden_; }
 
-  /// ` Did you mean "web"?`, or "".
+  /// Returns a hint such as ` Did you mean "web"?`, or "" if no name is similar.
   std::string suggestion() {
     const auto services =
         find<std::map<std::string, std::vector<std::string>>>("/v1/catalog/services");
@@ -104,13 +104,13 @@ class Inquiry {
   }
 
  private:
-  /// What happened to these lately: kinds and names, as /v1/stream takes them. Nothing from servers
-  /// that do not know it.
-  void learn_events(const std::set<std::string>& subjects) {
+  /// Loads recent events for `subjects` ("kind:name", as /v1/stream takes them). Older servers
+  /// return none.
+  void load_events(const std::set<std::string>& subjects) {
     std::vector<AgentClient::Query> query = {{"after", "1"},
                                              {.name = "once", .value = "", .bare = true}};
     for (const std::string& subject : subjects) {
-      // A star at the end would stand for anything.
+      // A trailing star would act as a wildcard.
       if (!subject.ends_with('*')) query.push_back({"on", subject});
     }
     if (query.size() == 2) return;
@@ -121,7 +121,7 @@ class Inquiry {
     if (response && response->status == 200) context_.events = read_events(response->body);
   }
 
-  /// nullopt: there is no such thing, or it is hidden.
+  /// Fetches and decodes `path`; nullopt if it does not exist or access is denied.
   template <class T>
   Result<std::optional<T>> find(const std::string& path,
                                 std::vector<AgentClient::Query> query = {}) {
@@ -146,7 +146,7 @@ class Inquiry {
         if (is_of_node && subjects.size() < subjects_max) subjects.insert("check:" + check.node);
       }
     }
-    learn_events(subjects);
+    load_events(subjects);
     return why_service(*found, context_);
   }
 
@@ -181,7 +181,7 @@ class Inquiry {
       if (check.status == "passing" || check.service_name.empty()) continue;
       if (subjects.size() < subjects_max) subjects.insert("check:" + check.service_name);
     }
-    learn_events(subjects);
+    load_events(subjects);
     return why_node(story, context_);
   }
 
@@ -197,10 +197,10 @@ class Inquiry {
                                                      "/v1/session/info/" + story.entry.session));
         if (sessions && !sessions->empty()) story.session = sessions->front();
       }
-      learn_events({"kv:" + key});
+      load_events({"kv:" + key});
       return why_key(story, context_);
     }
-    learn_events({"kv:" + name_});
+    load_events({"kv:" + name_});
     return why_no_key(name_, context_);
   }
 
@@ -231,16 +231,16 @@ int run_why(Terminal& terminal, const Arguments& arguments) {
     return complain(terminal, "-type must be service, node, key or lock");
   }
   if (names.size() != 1 || names.front().empty()) {
-    return complain(terminal, "Name one service, node, key or lock");
+    return complain(terminal, "Specify exactly one service, node, key or lock");
   }
   Inquiry inquiry(terminal, *command.client, names.front());
-  const auto meanings = inquiry.look(type);
+  const auto meanings = inquiry.explain(type);
   if (!meanings) return complain(terminal, printable("Error: " + meanings.error().message));
   const std::string name = printable(in_quotes(names.front()));
   if (meanings->empty()) {
     terminal.out << fmt::format(
         "There is no {} called {}{}.{}\n", type.empty() ? "service, node, key or lock" : type, name,
-        inquiry.is_hidden() ? " that this token may see" : "", inquiry.suggestion());
+        inquiry.is_hidden() ? " visible to this token" : "", inquiry.suggestion());
     return exit_nothing_matched;
   }
   if (meanings->size() > 1) {

@@ -21,10 +21,10 @@ namespace {
 constexpr std::string_view agent_check = "serfHealth";
 constexpr std::string_view node_maintenance = "_node_maintenance";
 constexpr std::string_view service_maintenance = "_service_maintenance:";
-/// Of checks that are told about, and of bytes of what each says.
-constexpr std::size_t told_checks_max = 5;
-constexpr std::size_t told_output_max = 240;
-constexpr std::size_t told_events_max = 5;
+/// Limits on the checks, bytes of check output, and events shown.
+constexpr std::size_t explained_checks_max = 5;
+constexpr std::size_t explained_output_max = 240;
+constexpr std::size_t explained_events_max = 5;
 
 bool fails(const api::HealthCheck& check) { return check.status != "passing"; }
 
@@ -33,7 +33,7 @@ bool is_critical(const api::ServiceEntry& instance) {
                              [](const auto& check) { return check.status == "critical"; });
 }
 
-/// On one line, and not too long.
+/// Quotes check output on a single line, truncated if it is long.
 std::string quote_output(std::string_view output) {
   std::string text;
   for (const char c : trim_spaces(output)) {
@@ -41,14 +41,14 @@ std::string quote_output(std::string_view output) {
     if (!is_space) text += c;
     if (is_space && !text.ends_with(' ')) text += ' ';
   }
-  if (text.empty()) return "and says nothing";
-  if (text.size() > told_output_max) {
-    // Not within a character.
-    std::size_t end = told_output_max;
+  if (text.empty()) return "with no output";
+  if (text.size() > explained_output_max) {
+    // Do not cut inside a UTF-8 sequence.
+    std::size_t end = explained_output_max;
     while ((static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;
     text = text.substr(0, end) + "…";
   }
-  return fmt::format("and says \"{}\"", printable(text));
+  return fmt::format("with output \"{}\"", printable(text));
 }
 
 std::string ago(const HistoryEvent& event, const WhyContext& context) {
@@ -56,15 +56,15 @@ std::string ago(const HistoryEvent& event, const WhyContext& context) {
   return time ? time_in_words(std::max(context.now - *time, Nanos{})) + " ago" : "some time ago";
 }
 
-/// ", since 2026-03-01T10:00:00Z (5 minutes ago)"; "" for nullptr: that is not known.
+/// Returns " since 2026-03-01T10:00:00Z (5 minutes ago)", or "" if `event` is null.
 std::string since(const HistoryEvent* event, const WhyContext& context) {
   const auto time = event == nullptr ? refuse("") : parse_utc(event->time);
   if (!time) return "";
-  return fmt::format(", since {} ({})", format_utc(std::chrono::floor<std::chrono::seconds>(*time)),
+  return fmt::format(" since {} ({})", format_utc(std::chrono::floor<std::chrono::seconds>(*time)),
                      ago(*event, context));
 }
 
-/// The events after which a check had another status than before.
+/// Returns the events that changed the status of a check.
 std::vector<const HistoryEvent*> status_changes(const WhyContext& context) {
   std::map<std::pair<std::string, std::string>, std::string> statuses;
   std::vector<const HistoryEvent*> changes;
@@ -88,11 +88,12 @@ const HistoryEvent* cause_of(const api::HealthCheck& check, const WhyContext& co
   return last != nullptr && last->object.status == check.status ? last : nullptr;
 }
 
-/// ` What happened: "port" on host-7 turned critical 5 minutes ago, passing 3 minutes ago.`
-std::string tell_events(const WhyContext& context) {
+/// Lists the latest status changes: ` Recent changes: "port" on host-7 turned critical 5 minutes
+/// ago.`
+std::string describe_status_changes(const WhyContext& context) {
   const std::vector<const HistoryEvent*> changes = status_changes(context);
   std::string text;
-  const std::size_t first = changes.size() - std::min(changes.size(), told_events_max);
+  const std::size_t first = changes.size() - std::min(changes.size(), explained_events_max);
   for (std::size_t n = first; n < changes.size(); ++n) {
     const ChangedObject& object = changes[n]->object;
     text +=
@@ -100,55 +101,54 @@ std::string tell_events(const WhyContext& context) {
                     printable(object.name.empty() ? object.check_id : object.name),
                     printable(object.node), printable(object.status), ago(*changes[n], context));
   }
-  return text.empty() ? "" : fmt::format(" What happened: {}.", text);
+  return text.empty() ? "" : fmt::format(" Recent changes: {}.", text);
 }
 
-/// Why one check fails. `whose`: "web-2 on host-7".
-std::string tell_check(const api::HealthCheck& check, const std::string& whose,
-                       const WhyContext& context) {
+/// Explains one failing check. `whose` names its owner, such as "web-2 on host-7".
+std::string explain_check(const api::HealthCheck& check, const std::string& whose,
+                          const WhyContext& context) {
   const std::string when = since(cause_of(check, context), context);
   if (check.check_id == agent_check) {
-    return fmt::format("The agent of {} does not answer{}.", printable(check.node), when);
+    return fmt::format("The agent on {} is unreachable{}.", printable(check.node), when);
   }
   const bool is_for_service = check.check_id.starts_with(service_maintenance);
   if (is_for_service || check.check_id == node_maintenance) {
     const std::string command =
         is_for_service ? " -service=" + shell_word(check.service_id) : std::string();
     return fmt::format(
-        "{} is in maintenance mode{}: \"{}\". `conclave maint -disable{}` on {} ends it.", whose,
-        when, printable(check.notes), command, printable(check.node));
+        "{} is in maintenance mode{}: \"{}\". To end it, run `conclave maint -disable{}` on {}.",
+        whose, when, printable(check.notes), command, printable(check.node));
   }
   const std::string& name = check.name.empty() ? check.check_id : check.name;
-  return fmt::format("{} fails: its check \"{}\" is {}{}, {}.", whose, printable(name),
+  return fmt::format("{} is failing: check \"{}\" is {}{}, {}.", whose, printable(name),
                      printable(check.status), when,
-                     check.type == "ttl" && check.output.empty()
-                         ? "and nobody has reported otherwise"
-                         : quote_output(check.output));
+                     check.type == "ttl" && check.output.empty() ? "with no TTL update received"
+                                                                 : quote_output(check.output));
 }
 
-/// Sentences, the critical checks first.
+/// Collects one sentence per failing check, critical checks first.
 class Checks {
  public:
   explicit Checks(const WhyContext& context) : context_(context) {}
 
   void add(const api::HealthCheck& check, const std::string& whose) {
-    // One of a node is in the list of each of its instances.
+    // A node check is listed for every instance on that node, so skip duplicates.
     if (!fails(check) || !seen_.insert(check.node + '\0' + check.check_id).second) return;
     auto& list = check.status == "critical" ? critical_ : others_;
-    list.push_back(tell_check(check, whose, context_));
+    list.push_back(explain_check(check, whose, context_));
   }
   std::string text() const {
     std::string text;
-    std::size_t told = 0;
+    std::size_t count = 0;
     for (const auto* list : {&critical_, &others_}) {
       for (const std::string& sentence : *list) {
-        if (told++ < told_checks_max) text += " " + sentence;
+        if (count++ < explained_checks_max) text += " " + sentence;
       }
     }
-    if (told > told_checks_max) {
-      text += fmt::format(" {} more checks fail.", told - told_checks_max);
+    if (count > explained_checks_max) {
+      text += fmt::format(" {} more checks are failing.", count - explained_checks_max);
     }
-    return told == 0 ? "" : text + tell_events(context_);
+    return count == 0 ? "" : text + describe_status_changes(context_);
   }
 
  private:
@@ -181,33 +181,33 @@ std::string why_service(const std::vector<api::ServiceEntry>& instances,
   const auto bad = static_cast<std::size_t>(std::ranges::count_if(instances, is_critical));
   const std::string failures = checks.text();
   if (all == 1) {
-    return fmt::format("The service {} has one instance, {}, which {}.{}", name,
-                       place_of(instances.front()), bad == 0 ? "works" : "does not work", failures);
+    return fmt::format("Service {} has one instance, {}, which {}.{}", name,
+                       place_of(instances.front()), bad == 0 ? "is healthy" : "is failing",
+                       failures);
   }
   if (bad == all) {
-    return fmt::format("None of the {} instances of the service {} works.{}", all, name, failures);
+    return fmt::format("All {} instances of service {} are failing.{}", all, name, failures);
   }
-  return fmt::format("{}{} instances of the service {} work.{}",
+  return fmt::format("{}{} instances of service {} are healthy.{}",
                      bad == 0 ? "All " : fmt::format("{} of the ", all - bad), all, name, failures);
 }
 
 std::string why_node(const NodeStory& story, const WhyContext& context) {
   const std::string name = printable(story.name);
   const std::string services =
-      story.services.empty() ? "" : fmt::format(" It has {}.", in_words(story.services, 10));
+      story.services.empty() ? "" : fmt::format(" Services: {}.", in_words(story.services, 10));
   if (!story.node) {
-    return fmt::format("The node {} has left the cluster. `conclave join` on it brings it back.",
-                       name);
+    return fmt::format("Node {} has left the cluster. To rejoin, run `conclave join` on it.", name);
   }
-  const std::string place = fmt::format("The node {} ({})", name, printable(story.node->address));
+  const std::string place = fmt::format("Node {} ({})", name, printable(story.node->address));
   if (story.membership == api::MemberStatus::failed) {
     const auto own = std::ranges::find(story.checks, agent_check, &api::HealthCheck::check_id);
     const std::string when =
         own == story.checks.end() ? "" : since(cause_of(*own, context), context);
     return fmt::format(
-        "{} does not answer{}: its agent has stopped renewing its lease, so all that it has counts "
-        "as critical.{} Start the agent again, or see whether the host and its network are up. If "
-        "it is gone for good, `conclave force-leave {}` removes it.",
+        "{} is unreachable{}: its agent has stopped renewing its lease, so all its services count "
+        "as critical.{} Restart the agent, or check the host and its network. If the node is "
+        "permanently gone, remove it with `conclave force-leave {}`.",
         place, when, services, shell_word(story.name));
   }
   Checks checks(context);
@@ -216,7 +216,7 @@ std::string why_node(const NodeStory& story, const WhyContext& context) {
   }
   const std::string failures = checks.text();
   const std::string_view kind =
-      story.membership ? "is alive" : "is in the catalog, and runs no agent of this cluster";
+      story.membership ? "is alive" : "is in the catalog but has no agent in this cluster";
   return fmt::format("{} {}{}.{}{}", place, kind,
                      failures.empty() && !story.checks.empty() ? ", and all its checks pass" : "",
                      services, failures);
@@ -232,7 +232,7 @@ const HistoryEvent* last_event(const WhyContext& context) {
   return last;
 }
 
-/// The event with which a session got the key that it holds now.
+/// Returns the event in which `session` acquired the key that it now holds.
 const HistoryEvent* taken_by(const std::string& session, const WhyContext& context) {
   const HistoryEvent* taken = nullptr;
   for (const HistoryEvent& event : context.events) {
@@ -246,8 +246,8 @@ const HistoryEvent* taken_by(const std::string& session, const WhyContext& conte
   return taken;
 }
 
-std::string who_did(const HistoryEvent& event) {
-  return event.by.empty() ? "a server, by itself" : printable(event.by);
+std::string author_of(const HistoryEvent& event) {
+  return event.by.empty() ? "the cluster itself" : printable(event.by);
 }
 
 }  // namespace
@@ -257,9 +257,9 @@ std::string why_no_key(const std::string& key, const WhyContext& context) {
   if (last == nullptr || last->change != "delete") return "";
   const auto revision = parse_u64(last->id.substr(0, last->id.find('-')));
   return fmt::format(
-      "The key {} is not there any more: it was deleted {} ({}) by {}. Its last value: `curl "
+      "Key {} no longer exists: it was deleted {} ({}) by {}. To read its last value: `curl "
       "'{}/v1/kv/{}?raw&at={}'`.",
-      printable(key), ago(*last, context), printable(last->time), who_did(*last), context.agent,
+      printable(key), ago(*last, context), printable(last->time), author_of(*last), context.agent,
       escape_path(key), revision.value_or(1) - 1);
 }
 
@@ -268,15 +268,15 @@ std::string why_key(const KeyStory& story, const WhyContext& context) {
   const std::string key = printable(entry.key);
   if (entry.session.empty()) {
     const HistoryEvent* last = last_event(context);
-    return fmt::format("The key {} is there, and nobody holds it as a lock.{}", key,
+    return fmt::format("Key {} exists and is not locked.{}", key,
                        last == nullptr ? ""
                                        : fmt::format(" It was last written {} by {}.",
-                                                     ago(*last, context), who_did(*last)));
+                                                     ago(*last, context), author_of(*last)));
   }
   const std::string held =
-      fmt::format("The key {} is locked{} by the session {}", key,
+      fmt::format("Key {} is locked{} by session {}", key,
                   since(taken_by(entry.session, context), context), entry.session);
-  if (!story.session) return held + ", of which nothing more is known.";
+  if (!story.session) return held + "; no details of the session are available.";
   const api::Session& session = *story.session;
   std::vector<std::string> ends;
   if (!session.ttl.empty()) {
@@ -288,17 +288,16 @@ std::string why_key(const KeyStory& story, const WhyContext& context) {
     ends.push_back(fmt::format("{} turns critical on {}", in_words(checks), session.node));
   }
   const std::string until =
-      ends.empty() ? "It never ends by itself."
-                   : fmt::format("It ends when {}{}{}.", ends.front(),
+      ends.empty() ? "The session never expires."
+                   : fmt::format("The session ends if {}{}{}.", ends.front(),
                                  ends.size() > 1 ? ", or " : "", ends.size() > 1 ? ends[1] : "");
-  const std::string delay = session.lock_delay == Nanos{}
-                                ? ""
-                                : fmt::format(" After that, nobody gets the lock for another {}.",
-                                              format_duration(session.lock_delay));
+  const std::string delay =
+      session.lock_delay == Nanos{}
+          ? ""
+          : fmt::format(" A lock delay of {} then applies.", format_duration(session.lock_delay));
   return fmt::format(
-      "{}{} of the node {}. {}{} To take it away from its holder: "
-      "`curl -X PUT {}/v1/session/destroy/{}`.",
-      held, session.name.empty() ? "" : fmt::format(" (\"{}\")", printable(session.name)),
+      "{}{} on node {}. {}{} To force a release: `curl -X PUT {}/v1/session/destroy/{}`.", held,
+      session.name.empty() ? "" : fmt::format(" (\"{}\")", printable(session.name)),
       printable(session.node), until, delay, context.agent, entry.session);
 }
 
@@ -306,19 +305,17 @@ namespace {
 
 std::string describe_participant(const api::LockParticipant& participant) {
   if (!participant.owner.empty()) return participant.owner;
-  return participant.text.empty() ? "somebody without a name"
-                                  : fmt::format("\"{}\"", participant.text);
+  return participant.text.empty() ? "an unnamed client" : fmt::format("\"{}\"", participant.text);
 }
 
-/// `web-1 for 3 minutes, until it is not renewed within 30s`
-std::string tell_holder(const api::LockParticipant& participant, Nanos now) {
+/// Describes a holder, such as `web-1 for 3 minutes, with a TTL of 30s`.
+std::string describe_holder(const api::LockParticipant& participant, Nanos now) {
   const auto began = parse_utc(participant.since);
   const std::string how_long =
       began ? " for " + time_in_words(std::max(now - *began, Nanos{})) : "";
-  const std::string end =
-      !participant.session.empty() ? "as long as the session " + participant.session
-      : participant.ttl.empty()    ? "as long as it stays connected"
-                                   : "until it is not renewed within " + participant.ttl;
+  const std::string end = !participant.session.empty() ? "tied to session " + participant.session
+                          : participant.ttl.empty()    ? "tied to its connection"
+                                                       : "with a TTL of " + participant.ttl;
   return describe_participant(participant) + how_long + ", " + end;
 }
 
@@ -327,18 +324,17 @@ std::string tell_holder(const api::LockParticipant& participant, Nanos now) {
 std::string why_lock(const api::LockInfo& lock, const WhyContext& context) {
   const std::string name = printable(lock.lock);
   const std::string queue = lock.queue.empty()
-                                ? "Nobody waits for it."
-                                : fmt::format("{} {} for it, the first is {}.", lock.waiting,
-                                              lock.waiting == 1 ? "waits" : "wait",
+                                ? "It has no waiters."
+                                : fmt::format("It has {} {}; the first is {}.", lock.waiting,
+                                              lock.waiting == 1 ? "waiter" : "waiters",
                                               printable(describe_participant(lock.queue.front())));
-  if (lock.holders.empty()) return fmt::format("The lock {} is free. {}", name, queue);
+  if (lock.holders.empty()) return fmt::format("Lock {} is free. {}", name, queue);
   std::vector<std::string> holders;
   for (const api::LockParticipant& participant : lock.holders) {
-    holders.push_back(tell_holder(participant, context.now));
+    holders.push_back(describe_holder(participant, context.now));
   }
   return fmt::format(
-      "The lock {} is held by {}. {} To take it away from its holder: "
-      "`curl -X DELETE '{}/v1/lock/{}?fence={}'`.",
+      "Lock {} is held by {}. {} To force a release: `curl -X DELETE '{}/v1/lock/{}?fence={}'`.",
       name, in_words(holders, 3), queue, context.agent, escape_path(lock.lock),
       lock.holders.front().fence);
 }

@@ -1,7 +1,6 @@
 #pragma once
 
-/// What `conclave why` says about a service, node, key or lock: one paragraph each, from plain
-/// data. Pure.
+/// Builds the paragraph that `conclave why` prints for a service, node, key or lock. Does no I/O.
 
 #include <optional>
 #include <string>
@@ -16,31 +15,30 @@
 
 namespace conclave::cli {
 
-/// What every answer may need.
+/// Context shared by all explanations.
 struct WhyContext {
-  std::string agent;  ///< Its address, for commands.
-  Nanos now{};        ///< Unix time.
-  std::vector<HistoryEvent>
-      events;  ///< What happened to it, the oldest first, as far as it is known.
+  std::string agent;                 ///< Agent address, used in suggested commands.
+  Nanos now{};                       ///< Unix time.
+  std::vector<HistoryEvent> events;  ///< Known events for the object, oldest first.
 };
 
 std::string why_service(const std::vector<api::ServiceEntry>& instances, const WhyContext& context);
 
 struct NodeStory {
   std::string name;
-  std::optional<api::Node> node;                ///< In the catalog.
+  std::optional<api::Node> node;                ///< The catalog entry, if any.
   std::optional<api::MemberStatus> membership;  ///< nullopt: no agent runs there.
-  std::vector<api::HealthCheck> checks;         ///< Of the node and its services.
-  std::vector<std::string> services;            ///< Names, each once.
+  std::vector<api::HealthCheck> checks;         ///< Node checks and service checks.
+  std::vector<std::string> services;            ///< Unique service names.
 };
 std::string why_node(const NodeStory& story, const WhyContext& context);
 
 struct KeyStory {
   api::KvEntry entry;
-  std::optional<api::Session> session;  ///< The holder; nullopt: it has just ended, or is hidden.
+  std::optional<api::Session> session;  ///< The holder; nullopt if it just ended or is hidden.
 };
 std::string why_key(const KeyStory& story, const WhyContext& context);
-/// Of a key that does not exist. "" if nobody knows that it ever did.
+/// Explains a deleted key. Returns "" if the history has no record of the deletion.
 std::string why_no_key(const std::string& key, const WhyContext& context);
 
 std::string why_lock(const api::LockInfo& lock, const WhyContext& context);

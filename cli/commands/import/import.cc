@@ -16,8 +16,8 @@ constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDR
 
   Copies the cluster at ADDRESS to this agent's cluster over the HTTP API: keys with their flags,
   prepared queries, and catalog nodes without an agent. It then keeps copying changes until you
-  press Ctrl-C, copies what is still missing, compares both clusters and lists every difference.
-  The old cluster is only read; the token for it must be able to read all of that.
+  press Ctrl-C, copies what is still missing, compares both clusters and lists every difference. The
+  old cluster is never modified; its token needs read access to all of this data.
 
   Agents bring their services and checks when they join the new cluster. Sessions and locks are not
   copied: clients must acquire them again.
@@ -27,24 +27,24 @@ constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDR
 
   Exit codes: 0 no differences, 2 differences found, 1 error.)";
 
-/// How long one request to the old cluster blocks, and so how long Ctrl-C may take.
+/// Wait time of blocking queries to the old cluster. It also bounds the reaction time to Ctrl-C.
 constexpr Nanos change_wait = std::chrono::seconds(2);
-/// Catalog and queries are compared once in this many waits.
+/// The catalog and prepared queries are synced once per this many blocking queries.
 constexpr unsigned waits_per_catalog = 5;
 constexpr int exit_differs = 2;
 
-volatile std::sig_atomic_t told_to_end = 0;
+volatile std::sig_atomic_t import_stop_requested = 0;
 
-/// "1 change", "2 changes".
+/// Formats a count with its noun: "1 change", "2 changes".
 std::string counted(std::uint64_t count, std::string_view what) {
   return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
 }
 
 /// The second Ctrl-C ends the program at once.
 void catch_signals() {
-  told_to_end = 0;
+  import_stop_requested = 0;
   struct sigaction action{};
-  action.sa_handler = [](int) { told_to_end = 1; };
+  action.sa_handler = [](int) { import_stop_requested = 1; };
   action.sa_flags = static_cast<int>(SA_RESETHAND) | SA_RESTART;
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
 }
@@ -69,21 +69,23 @@ class Import {
                             from.body));
   }
 
-  Result<ImportEnds::Sight> check_sight() const { return ends_.check_sight(prefix_); }
+  Result<ImportEnds::Visibility> check_visibility() const {
+    return ends_.check_visibility(prefix_);
+  }
 
   Result<std::uint64_t> copy() {
-    CONCLAVE_TRY(check_sight());
+    CONCLAVE_TRY(check_visibility());
     Progress progress(terminal_.err, "Copying");
     CONCLAVE_TRY_ASSIGN(const std::uint64_t keys, keys_.copy(progress));
     CONCLAVE_TRY_ASSIGN(const std::uint64_t others, catalog_.copy());
     return keys + others;
   }
 
-  /// Until Ctrl-C. While either cluster cannot be reached, it keeps trying. It stops when the
-  /// token loses a permission, and before a mass deletion.
-  Result<void> follow() {
-    for (unsigned waits = 1; told_to_end == 0; ++waits) {
-      const Result<std::uint64_t> changes = follow_once(waits % waits_per_catalog == 0);
+  /// Copies changes until Ctrl-C, retrying while either cluster is unreachable. Stops if the token
+  /// loses a permission, and before a mass deletion.
+  Result<void> keep_in_sync() {
+    for (unsigned waits = 1; import_stop_requested == 0; ++waits) {
+      const Result<std::uint64_t> changes = sync_once(waits % waits_per_catalog == 0);
       if (!changes) {
         const ErrorCode code = changes.error().code;
         if (code == ErrorCode::denied || code == ErrorCode::conflict)
@@ -99,7 +101,7 @@ class Import {
     return {};
   }
 
-  /// "12 keys, 1 node and 0 prepared queries"
+  /// Returns a summary such as "12 keys, 1 node and 0 prepared queries".
   std::string compared() const {
     const CatalogImport::Compared others = catalog_.compared();
     return fmt::format("{}, {} and {} prepared {}", counted(keys_.compared(), "key"),
@@ -122,7 +124,7 @@ class Import {
   }
 
  private:
-  Result<std::uint64_t> follow_once(bool with_catalog) {
+  Result<std::uint64_t> sync_once(bool with_catalog) {
     CONCLAVE_TRY(keys_.wait_for_change(change_wait));
     Progress progress(terminal_.err, "Copying");
     CONCLAVE_TRY_ASSIGN(std::uint64_t changes, keys_.copy(progress));
@@ -154,7 +156,7 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
   if (!once) {
     catch_signals();
     terminal.out << "Copying further changes. Press Ctrl-C to finish." << std::endl;
-    CONCLAVE_TRY(job.follow());
+    CONCLAVE_TRY(job.keep_in_sync());
     CONCLAVE_TRY(job.copy());
   }
   CONCLAVE_TRY_ASSIGN(const std::vector<std::string> differences, job.compare());
@@ -166,14 +168,14 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
     terminal.out << fmt::format("Not copied: {} and all locks. Clients must acquire them again.\n",
                                 counted(sessions, "session"));
   }
-  CONCLAVE_TRY_ASSIGN(const ImportEnds::Sight sight, job.check_sight());
-  if (sight == ImportEnds::Sight::by_rules) {
-    terminal.out << "The token for the old cluster is no management token. Consul before 1.11 "
-                    "does not say if a rule hides single names from it.\n";
+  CONCLAVE_TRY_ASSIGN(const ImportEnds::Visibility visibility, job.check_visibility());
+  if (visibility == ImportEnds::Visibility::by_rules) {
+    terminal.out << "The token for the old cluster is not a management token. Consul before 1.11 "
+                    "does not report when ACL rules hide individual names from it.\n";
   }
   terminal.out << fmt::format("Compared {}.\n", job.compared());
   if (differences.empty()) {
-    terminal.out << "Nothing differs.\n";
+    terminal.out << "No differences.\n";
     return exit_ok;
   }
   terminal.out << fmt::format("{}.\n", counted(differences.size(), "difference"));
@@ -192,8 +194,9 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
       terminal, import_usage,
       {{"from-token", false, "token for the old cluster [the value of -token]"},
        {"prefix", false, "copy only keys with this prefix"},
-       {"once", true, "copy and compare once, without following changes"},
-       {"allow-mass-deletion", true, "follow even if more than half of what was copied disappears"},
+       {"once", true, "copy and compare once, without watching for changes"},
+       {"allow-mass-deletion", true,
+        "keep syncing even if more than half of the copied data is deleted"},
        {"dry-run", true, "only count the changes, write nothing"}},
       arguments);
   if (command.exit_code) return *command.exit_code;

@@ -13,7 +13,7 @@
 namespace conclave::cli {
 namespace {
 
-/// The answer of /v1/catalog/node/:node.
+/// The response of /v1/catalog/node/:node.
 struct NodeAnswer {
   std::map<std::string, api::NodeService> services;
   static constexpr auto fields() {
@@ -26,7 +26,8 @@ void forget_indexes(T& value) {
   value.create_index = value.modify_index = 0;
 }
 
-/// The part of a query that can be copied: each cluster gives it another id.
+/// Strips the fields that cannot be copied: the ID and indexes, which each cluster assigns, and the
+/// token.
 api::PreparedQuery comparable(api::PreparedQuery query) {
   forget_indexes(query);
   query.id.clear();
@@ -81,7 +82,7 @@ Result<CatalogImport::Catalog> CatalogImport::read_catalog(Side side) const {
   for (api::HealthCheck& check : checks) {
     const auto node = catalog.external.find(check.node);
     if (node == catalog.external.end()) continue;
-    if (check.check_id == "serfHealth") {  // Every node with an agent has it.
+    if (check.check_id == "serfHealth") {  // Only nodes with an agent have this check.
       catalog.agents.push_back(check.node);
       catalog.external.erase(node);
       continue;
@@ -127,8 +128,8 @@ Result<void> CatalogImport::write_node(const ExternalNode& wanted, const Externa
 Result<std::uint64_t> CatalogImport::copy_nodes() {
   CONCLAVE_TRY_ASSIGN(Catalog from, read_catalog(Side::from));
   CONCLAVE_TRY_ASSIGN(Catalog to, read_catalog(Side::to));
-  // After the reads, so that it covers a token that lost a permission before or between them.
-  CONCLAVE_TRY(ends_.check_sight(prefix_));
+  // Check after the reads, to catch a token that lost a permission before or between them.
+  CONCLAVE_TRY(ends_.check_visibility(prefix_));
   std::vector<std::string> gone;
   for (const auto& [name, node] : copied_) {
     if (from.external.contains(name) || !to.external.contains(name)) continue;

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Copies what no agent maintains from one cluster to another: external nodes with their services
-/// and checks, and prepared queries. The services of agents arrive when the agents move.
+/// Copies the catalog data that no agent maintains: external nodes with their services and checks,
+/// and prepared queries. Agents bring their own services when they move.
 
 #include <map>
 #include <optional>
@@ -25,15 +25,15 @@ struct ExternalNode {
 
 class CatalogImport {
  public:
-  /// `prefix`: of the keys that are imported, for checking the token.
+  /// `prefix` is the imported key prefix, needed to check the token's permissions.
   CatalogImport(ImportEnds& ends, std::string prefix) : ends_(ends), prefix_(std::move(prefix)) {}
 
-  /// Writes what is new or has changed, and removes what an earlier call wrote and the old cluster
-  /// no longer has. Returns the number of changes.
+  /// Writes new and changed objects, and deletes previously copied nodes that the old cluster no
+  /// longer has. Returns the number of changes.
   Result<std::uint64_t> copy();
   /// One line for each difference between the clusters.
   Result<std::vector<std::string>> compare();
-  /// What the old cluster had at the last compare().
+  /// Object counts of the old cluster at the last compare().
   struct Compared {
     std::size_t nodes = 0;
     std::size_t queries = 0;
@@ -56,7 +56,7 @@ class CatalogImport {
   Result<std::vector<std::string>> compare_agents(const Catalog& from, const Catalog& to) const;
   Result<void> write_node(const ExternalNode& wanted, const ExternalNode& present);
   Result<std::uint64_t> copy_nodes();
-  /// Those that can be copied, by name; `unnamed` counts the others.
+  /// Returns the queries that can be copied, by name. `unnamed` counts the others.
   Result<Queries> read_queries(Side side, std::size_t& unnamed) const;
   Result<std::uint64_t> copy_queries();
 

@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds first_retry_pause(100);
 constexpr int call_attempts_max = 8;
 /// Deleting more than this many objects at once, and more than half of all, needs a flag.
 constexpr std::size_t mass_deletion_min = 10;
-/// Ends a name that only a prefix rule can cover.
+/// Suffix for a probe name that only a prefix rule can match.
 constexpr std::string_view any_name = "any-name-for-conclave-import";
 
 bool is_temporary(const api::ClientResponse& response) {
@@ -29,7 +29,7 @@ bool is_temporary(const api::ClientResponse& response) {
          (status == 500 && response.body.contains("No cluster leader"));
 }
 
-/// An element of the answer of /v1/internal/acl/authorize.
+/// An element of the response of /v1/internal/acl/authorize.
 struct Authorization {
   bool allow = false;
   static constexpr auto fields() {
@@ -59,7 +59,8 @@ Result<api::ClientResponse> ImportEnds::call(Side side, const std::string& metho
   for (int attempt = 1;; ++attempt, pause *= 2) {
     auto response = client.call(method, path, query, body);
     if (response && side == Side::from) has_answered_ = true;
-    // A wrong address fails at once. A write that got no answer may have been made.
+    // Fail fast on a wrong address. Never retry a write without a response: it may have been
+    // applied.
     const bool is_transient = response ? is_temporary(*response) : has_answered_ && method == "GET";
     if (!is_transient || attempt == call_attempts_max) return response;
     std::this_thread::sleep_for(pause);
@@ -78,12 +79,13 @@ Result<ImportEnds::Answer> ImportEnds::read(Side side, const std::string& path, 
     return fail(doing, error);
   }
   if (!index && !path.starts_with("/v1/status/") && !path.starts_with("/v1/agent/")) {
-    return fail(ErrorCode::failed,
-                doing + ": the answer has no X-Consul-Index, so it is not from a cluster");
+    return fail(
+        ErrorCode::failed,
+        doing + ": the response has no X-Consul-Index header, so it did not come from a cluster");
   }
   const bool is_counted_only = path == "/v1/session/list";
   if (response.header("x-consul-results-filtered-by-acls") == "true" && !is_counted_only) {
-    return fail(ErrorCode::denied, doing + ": the token may read only a part of it");
+    return fail(ErrorCode::denied, doing + ": ACLs hide some of the results from the token");
   }
   return Answer{.body = is_absent_key ? "null" : std::move(response.body),
                 .index = index.value_or(0)};
@@ -117,14 +119,14 @@ Result<bool> ImportEnds::may_read(std::string_view resource, const std::string& 
   return answers.size() == 1 && answers.front().allow;
 }
 
-Result<ImportEnds::Sight> ImportEnds::check_sight(const std::string& prefix) const {
+Result<ImportEnds::Visibility> ImportEnds::check_visibility(const std::string& prefix) const {
   CONCLAVE_TRY_ASSIGN(const auto self, call(Side::from, "GET", "/v1/acl/token/self"));
   const auto policies = decode_answer<OwnToken>(self.body).value_or(OwnToken{}).policies;
   const bool is_off = self.status == 401 && self.body.contains("ACL support disabled");
-  // Beside it, another policy could deny something.
+  // Require the management policy to be the only one, since another policy could deny access.
   const bool manages = self.status == 200 && policies.size() == 1 &&
                        policies.front().id == api::management_policy_id;
-  if (is_off || manages) return sight_ = Sight::all;
+  if (is_off || manages) return visibility_ = Visibility::all;
   for (const std::string_view resource : {"key", "node", "service", "query"}) {
     const std::string below = resource == "key" ? prefix : "";
     CONCLAVE_TRY_ASSIGN(const bool allowed, may_read(resource, below + std::string(any_name)));
@@ -132,11 +134,11 @@ Result<ImportEnds::Sight> ImportEnds::check_sight(const std::string& prefix) con
     return not_visible(fmt::format("everything: it lacks {}_prefix {} {{ policy = \"read\" }}",
                                    resource, in_quotes(below)));
   }
-  return sight_ = Sight::by_rules;
+  return visibility_ = Visibility::by_rules;
 }
 
 Result<void> ImportEnds::check_may_read(std::string_view resource, const std::string& name) const {
-  if (sight_ == Sight::all) return {};
+  if (visibility_ == Visibility::all) return {};
   CONCLAVE_TRY_ASSIGN(const bool allowed, may_read(resource, name));
   if (allowed) return {};
   return not_visible(fmt::format("the {} {} any more", resource, in_quotes(name)));
@@ -147,7 +149,7 @@ Result<void> ImportEnds::check_deletion(std::size_t gone, std::size_t copied,
   if (options_.allows_mass_deletion || gone <= mass_deletion_min || gone * 2 <= copied) return {};
   return fail(ErrorCode::conflict,
               fmt::format("{} of the {} copied {} are gone from the old cluster. They were not "
-                          "deleted here; with -allow-mass-deletion an import follows such a change",
+                          "deleted here; use -allow-mass-deletion to delete them too",
                           gone, copied, what));
 }
 

@@ -2,9 +2,9 @@
 
 /// The two clusters of an import. The old one is only read.
 ///
-/// An import deletes what the old cluster no longer lists, so an answer counts only if it comes
-/// from a cluster and is complete. Proxies answer 404 for a missing backend, and access control
-/// leaves out what a token may not read.
+/// An import deletes objects that the old cluster no longer lists, so a response counts only if it
+/// comes from a cluster and is complete. Proxies return 404 for a missing backend, and ACLs filter
+/// out data that the token may not read.
 
 #include <cstdint>
 #include <string>
@@ -26,13 +26,13 @@ class ImportEnds {
   ImportEnds(AgentClient from, AgentClient to, Options options)
       : from_(std::move(from)), to_(std::move(to)), options_(options) {}
 
-  /// An answer with its index. The body of a key that does not exist is "null".
+  /// A response body with its index. The body for a missing key is "null".
   struct Answer {
     std::string body;
     std::uint64_t index = 0;
   };
   enum class Side : std::uint8_t { from, to };
-  /// Asks again while the cluster is busy. ErrorCode::denied if the token sees only a part.
+  /// Sends a GET, retrying while the cluster is busy. ErrorCode::denied if ACLs filter the result.
   Result<Answer> read(Side side, const std::string& path, Query query = {}) const;
   template <class T>
   Result<T> get(Side side, const std::string& path, Query query = {}) const {
@@ -44,16 +44,18 @@ class ImportEnds {
   Result<void> write(const std::string& method, const std::string& path, Query query = {},
                      std::string body = {});
 
-  enum class Sight : std::uint8_t {
+  enum class Visibility : std::uint8_t {
     all,      ///< There is no access control, or the token is a management token.
-    by_rules  ///< A rule for single names may hide them, and Consul before 1.11 does not say so.
+    by_rules  ///< Exact-match rules may hide names; Consul before 1.11 does so silently.
   };
   /// ErrorCode::denied unless the old cluster lets the token read the keys below `prefix`, nodes,
   /// services and prepared queries.
-  Result<Sight> check_sight(const std::string& prefix) const;
-  /// The same for one name that has vanished from a list. `resource`: "key", "node" or "service".
+  Result<Visibility> check_visibility(const std::string& prefix) const;
+  /// Like check_visibility(), but for one name that has vanished from a list. `resource` is "key",
+  /// "node" or "service".
   Result<void> check_may_read(std::string_view resource, const std::string& name) const;
-  /// ErrorCode::conflict if `gone` of `copied` objects are too many to delete without being asked.
+  /// Fails with ErrorCode::conflict if deleting `gone` of `copied` objects needs
+  /// -allow-mass-deletion.
   Result<void> check_deletion(std::size_t gone, std::size_t copied, std::string_view what) const;
 
  private:
@@ -64,8 +66,8 @@ class ImportEnds {
   const AgentClient from_;
   const AgentClient to_;
   const Options options_;
-  mutable bool has_answered_ = false;  ///< The old cluster, ever.
-  mutable Sight sight_ = Sight::all;   ///< At the last check.
+  mutable bool has_answered_ = false;  ///< The old cluster has responded at least once.
+  mutable Visibility visibility_ = Visibility::all;  ///< Result of the last check_visibility().
 };
 
 }  // namespace conclave::cli

@@ -12,7 +12,7 @@
 namespace conclave::cli {
 namespace {
 
-/// Keys read by one request.
+/// Maximum number of keys read per request.
 constexpr std::size_t group_keys_max = 128;
 /// The server accepts 64 operations in one transaction, and half a MiB.
 constexpr std::size_t batch_keys_max = 64;
@@ -83,7 +83,7 @@ Result<KeyImport::Group> KeyImport::read(Side side, const KeyGroup& group) const
   return found;
 }
 
-/// Looks at the names only, not at the values.
+/// Checks the group's index with a keys-only query, which transfers no values.
 Result<bool> KeyImport::is_unchanged(const KeyGroup& group) const {
   const auto known = groups_.find(group.prefix);
   if (known == groups_.end() || group.exact) return false;
@@ -112,7 +112,7 @@ Result<std::uint64_t> KeyImport::copy(Progress& progress) {
   }
   std::vector<std::string> gone;
   std::ranges::set_difference(copied_, listed.keys, std::back_inserter(gone));
-  if (!gone.empty()) CONCLAVE_TRY(ends_.check_sight(prefix_));
+  if (!gone.empty()) CONCLAVE_TRY(ends_.check_visibility(prefix_));
   for (const std::string& key : gone) CONCLAVE_TRY(ends_.check_may_read("key", key));
   CONCLAVE_TRY(ends_.check_deletion(gone.size(), copied_.size(), "keys"));
   for (const std::string& key : gone) CONCLAVE_TRY(ends_.write("DELETE", kv_path(key)));

@@ -30,14 +30,14 @@ class KeyImport {
  public:
   KeyImport(ImportEnds& ends, std::string prefix) : ends_(ends), prefix_(std::move(prefix)) {}
 
-  /// Writes what is new or has changed, and removes what an earlier call wrote and the old cluster
-  /// no longer has. Returns the number of changes.
+  /// Writes new and changed keys, and deletes previously copied keys that the old cluster no longer
+  /// has. Returns the number of changes.
   Result<std::uint64_t> copy(Progress& progress);
   /// Blocks until something below the prefix has changed since copy(), for at most `wait`.
   Result<void> wait_for_change(Nanos wait) const;
   /// Reads both clusters. Returns one line for each difference.
   Result<std::vector<std::string>> compare(Progress& progress);
-  /// The keys of the old cluster at the last compare().
+  /// Number of keys in the old cluster at the last compare().
   std::size_t compared() const { return compared_; }
 
  private:

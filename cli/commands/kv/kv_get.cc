@@ -113,15 +113,15 @@ int print_one(Terminal& terminal, const AgentClient& client, const ParsedFlags& 
 }  // namespace
 
 int run_kv_get(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, kv_get_usage,
-                           {{"at", false, "read what was then: a revision, a time, or -10m"},
-                            {"base64", true, "print values in base64"},
-                            {"detailed", true, "print everything about the key"},
-                            {"keys", true, "list only the names of keys below a prefix"},
-                            {"recurse", true, "list all pairs below a prefix"},
-                            {"separator", false, "where -keys cuts the names [/]"}},
-                           arguments);
+  auto command = begin_client_command(
+      terminal, kv_get_usage,
+      {{"at", false, "read as of an earlier point: a revision, a time, or -10m"},
+       {"base64", true, "print values in base64"},
+       {"detailed", true, "print everything about the key"},
+       {"keys", true, "list only the names of keys below a prefix"},
+       {"recurse", true, "list all pairs below a prefix"},
+       {"separator", false, "where -keys cuts the names [/]"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& words = command.flags->positionals();
   if (words.size() > 1) {

@@ -18,32 +18,32 @@ namespace {
 
 constexpr std::string_view history_usage = R"(Usage: conclave kv history [flags] KEY
 
-  Shows the versions of a key, newest first: who wrote them, and when. A deleted key has a history,
-  too.
+  Shows the versions of a key, newest first: who wrote them, and when. This also works for deleted
+  keys.
 
       $ conclave kv history app/limit)";
 
 constexpr std::string_view diff_usage = R"(Usage: conclave kv diff -from POINT [-to POINT] [PREFIX]
 
   Shows which keys below a prefix differ between two points in time. A point is a revision (4711), a
-  time (2026-03-01T10:00:00Z) or how long ago it was (-10m).
+  time (2026-03-01T10:00:00Z) or a relative time (-10m).
 
       $ conclave kv diff -from -10m app/)";
 
 constexpr std::string_view undo_usage = R"(Usage: conclave kv undo [-dry-run] -to POINT PREFIX
 
-  Takes all keys below a prefix back to what they were, and shows the changes. Up to 400 keys are
-  one transaction, more are several. It stops if another client changes one of them meanwhile.
-  Points are as in `conclave kv diff`. A key that a session holds, now or then, is left as it is and
-  named. A key that had a ttl gets it anew.
+  Reverts all keys below a prefix to their state at POINT, and shows the changes. Up to 400 keys are
+  reverted in one transaction; more take several. It stops if another client changes one of the keys
+  meanwhile. See `conclave kv diff` for the format of POINT. Keys locked by a session, now or at
+  POINT, are skipped and listed. A key that had a TTL gets a fresh one.
 
       $ conclave kv undo -dry-run -to -10m app/
       $ conclave kv undo -to 4711 app/)";
 
 constexpr std::string_view purge_usage = R"(Usage: conclave kv purge [-recurse] KEY
 
-  Removes all values of a key from the history, for good; who changed it and when stays. The present
-  value is not touched, so delete or overwrite a secret first.
+  Permanently removes all values of a key from the history. The record of who changed it and when is
+  kept. The current value is not affected, so delete or overwrite a secret first.
 
       $ conclave kv delete app/password && conclave kv purge app/password
       $ conclave kv purge -recurse secrets/)";
@@ -60,7 +60,7 @@ int print_versions(Terminal& terminal, const std::vector<api::KeyVersion>& versi
   for (const api::KeyVersion& version : versions) {
     rows.push_back({std::to_string(version.revision), version.time.empty() ? "-" : version.time,
                     version.by.empty() ? "-" : version.by, version.operation,
-                    version.without_value ? "(not kept)" : shorten(version.value.data)});
+                    version.without_value ? "(not retained)" : shorten(version.value.data)});
   }
   terminal.out << align_columns(std::move(rows));
   return exit_ok;
@@ -79,7 +79,7 @@ void print_differences(std::ostream& out, const std::vector<api::KeyDifference>&
   }
 }
 
-/// A time of the past as one that stays the same however long the command takes.
+/// Converts a relative time such as -10m to an absolute one, so it does not drift between requests.
 Result<std::string> fixed_point(const std::string& text) {
   if (!text.starts_with('-')) return text;
   CONCLAVE_TRY_ASSIGN(const Nanos ago, parse_duration(text));
@@ -88,7 +88,7 @@ Result<std::string> fixed_point(const std::string& text) {
 
 struct Comparison {
   std::vector<api::KeyDifference> differences;
-  std::string revision;  ///< The latest when it was made.
+  std::string revision;  ///< The latest revision at the time of the comparison.
 };
 
 Result<Comparison> compare(const AgentClient& client, const std::string& prefix,
@@ -97,13 +97,13 @@ Result<Comparison> compare(const AgentClient& client, const std::string& prefix,
       const auto response,
       client.call("GET", "/v1/history/diff/" + escape_path(prefix), std::move(points)));
   if (response.status != 200) return std::unexpected(unexpected_response(response));
-  Comparison made{.revision = std::string(response.header("x-consul-index"))};
-  CONCLAVE_TRY_ASSIGN(made.differences,
+  Comparison comparison{.revision = std::string(response.header("x-consul-index"))};
+  CONCLAVE_TRY_ASSIGN(comparison.differences,
                       decode_answer<std::vector<api::KeyDifference>>(response.body));
-  return made;
+  return comparison;
 }
 
-/// The one word of a command, without a slash at its beginning.
+/// Returns the only positional argument without a leading slash; "" unless there is exactly one.
 std::string key_argument(const ParsedFlags& flags) {
   if (flags.positionals().size() != 1) return "";
   std::string key = flags.positionals().front();
@@ -124,7 +124,7 @@ int run_kv_history(Terminal& terminal, const Arguments& arguments) {
       {{"limit", command.flags->value("limit").value_or("100")}});
   if (!versions) return complain_of_error(terminal, versions.error().message);
   if (versions->empty()) {
-    return complain_of_error(terminal, "Nothing is known of a key " + in_quotes(key));
+    return complain_of_error(terminal, "No history for key " + in_quotes(key));
   }
   return print_versions(terminal, *versions);
 }
@@ -132,7 +132,7 @@ int run_kv_history(Terminal& terminal, const Arguments& arguments) {
 int run_kv_diff(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, diff_usage,
-      {{"from", false, "the first point in time"}, {"to", false, "the second one [now]"}},
+      {{"from", false, "start of the comparison"}, {"to", false, "end of the comparison [now]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
@@ -140,16 +140,16 @@ int run_kv_diff(Terminal& terminal, const Arguments& arguments) {
   if (!flags.value("from")) return complain_of_error(terminal, "Missing -from");
   std::vector<AgentClient::Query> points = {{"from", *flags.value("from")}};
   if (const auto to = flags.value("to")) points.push_back({"to", *to});
-  const auto made = compare(*command.client, key_argument(flags), std::move(points));
-  if (!made) return complain_of_error(terminal, made.error().message);
-  print_differences(terminal.out, made->differences);
+  const auto comparison = compare(*command.client, key_argument(flags), std::move(points));
+  if (!comparison) return complain_of_error(terminal, comparison.error().message);
+  print_differences(terminal.out, comparison->differences);
   return exit_ok;
 }
 
 int run_kv_undo(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(terminal, undo_usage,
                                       {{"dry-run", true, "show what would be changed"},
-                                       {"to", false, "the point in time to go back to"}},
+                                       {"to", false, "point in time to revert to"}},
                                       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
@@ -158,20 +158,20 @@ int run_kv_undo(Terminal& terminal, const Arguments& arguments) {
   if (!flags.value("to")) return complain_of_error(terminal, "Missing -to");
   const auto to = fixed_point(*flags.value("to"));
   if (!to) return complain_of_error(terminal, to.error().message);
-  auto made = compare(*command.client, prefix, {{"to", *to}});
-  if (!made) return complain_of_error(terminal, made.error().message);
-  for (const api::KeyDifference& one : made->differences) {
+  auto comparison = compare(*command.client, prefix, {{"to", *to}});
+  if (!comparison) return complain_of_error(terminal, comparison.error().message);
+  for (const api::KeyDifference& one : comparison->differences) {
     if (one.is_of_session())
-      terminal.err << printable(one.key) << " stays: a session holds or held it\n";
+      terminal.err << printable(one.key) << " skipped: it is or was locked by a session\n";
   }
-  std::erase_if(made->differences, [](const auto& one) { return one.is_of_session(); });
-  print_differences(terminal.out, made->differences);
-  if (flags.is_on("dry-run") || made->differences.empty()) return exit_ok;
+  std::erase_if(comparison->differences, [](const auto& one) { return one.is_of_session(); });
+  print_differences(terminal.out, comparison->differences);
+  if (flags.is_on("dry-run") || comparison->differences.empty()) return exit_ok;
   const auto done =
       command.client->expect_ok("PUT", "/v1/history/undo/" + escape_path(prefix),
-                                {{"to", *to}, {"seen", made->revision}, {"batches", "true"}});
-  if (!done) return complain_of_error(terminal, "The undo has failed: " + done.error().message);
-  terminal.out << "Success! Keys taken back: " << *done << "\n";
+                                {{"to", *to}, {"seen", comparison->revision}, {"batches", "true"}});
+  if (!done) return complain_of_error(terminal, "Undo failed: " + done.error().message);
+  terminal.out << "Success! Keys reverted: " << *done << "\n";
   return exit_ok;
 }
 
@@ -192,7 +192,7 @@ int run_kv_purge(Terminal& terminal, const Arguments& arguments) {
   const auto done = command.client->expect_ok(
       "DELETE", path, {{"recurse", command.flags->value("recurse").value_or("false")}});
   if (!done) return complain_of_error(terminal, done.error().message);
-  terminal.out << "Success! The history has no values of: " << printable(key) << "\n";
+  terminal.out << "Success! Purged from the history: " << printable(key) << "\n";
   return exit_ok;
 }
 

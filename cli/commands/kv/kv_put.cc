@@ -16,7 +16,7 @@ constexpr std::string_view kv_put_usage = R"(Usage: conclave kv put [flags] KEY 
   Writes DATA, the contents of a file, or standard input (-) to KEY. Without DATA the value is
   empty. With -cas it writes only if the key has not changed since it was read; with -acquire and
   -release it acquires and releases the key's lock for a session. With -lock and -fence it writes
-  only while that lock with a queue is held with that token.
+  only while that fair lock is held with that fencing token.
 
       $ conclave kv put app/limit 100
       $ conclave kv put -cas -modify-index=123 app/limit 200
@@ -64,8 +64,8 @@ int run_kv_put(Terminal& terminal, const Arguments& arguments) {
       {{"acquire", true, "acquire the key's lock for -session"},
        {"base64", true, "decode DATA from base64"},
        {"cas", true, "write only if the key's ModifyIndex equals -modify-index"},
-       {"fence", false, "the token with which -lock must be held"},
-       {"lock", false, "write only while this lock with a queue is held with -fence"},
+       {"fence", false, "fencing token with which -lock must be held"},
+       {"lock", false, "write only while this fair lock is held with -fence"},
        {"flags", false, "number to store with the value [0]"},
        {"modify-index", false, "the expected ModifyIndex, 0 if the key must not exist; for -cas"},
        {"release", true, "release the key's lock for -session"},

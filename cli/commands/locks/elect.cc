@@ -16,32 +16,32 @@ namespace {
 constexpr std::string_view elect_usage =
     R"(Usage: conclave elect [flags] ELECTION [-- COMMAND [ARGUMENT...]]
 
-  With COMMAND, stands for election and runs COMMAND while this host leads. Only one does at any
-  time. When it fails, the one that has stood longest is next. -value is what everybody sees of the
-  leader, such as its address. If the leadership is lost, the command gets SIGTERM, and SIGKILL
-  after 5 seconds. CONCLAVE_LOCK_FENCE in its environment is a number that grows with every leader.
-  The exit code is that of the command; 124 if it was not elected in time; 125 if anything else went
-  wrong, or the leadership was lost.
+  With COMMAND, joins the election and runs COMMAND while this host is the leader. There is only one
+  leader at a time; when it fails, the longest-waiting candidate takes over. -value is published for
+  the leader, such as its address. If leadership is lost, the command gets SIGTERM, and SIGKILL
+  after 5 seconds. CONCLAVE_LOCK_FENCE in its environment is a fencing token that increases with
+  every leader. The exit code is that of the command; 124 if this host was not elected in time; 125
+  if leadership was lost or anything else went wrong.
 
-  Without COMMAND, prints the leader's value. The exit code is 2 if nobody leads. With -follow,
-  an empty line says that the leader has ended without a successor.
+  Without COMMAND, prints the leader's value, or exits with 2 if there is no leader. With -follow,
+  an empty line means that the leader is gone and has no successor.
 
       $ conclave elect -value=10.0.0.7:8080 leaders/shop -- ./serve
       $ conclave elect leaders/shop
       $ conclave elect -follow leaders/shop | while read -r leader; do ./use "$leader"; done)";
 
 constexpr Nanos leader_wait = std::chrono::minutes(5);
-constexpr std::chrono::seconds ask_leader_again_after{1};
+constexpr std::chrono::seconds leader_retry_interval{1};
 
 struct LeaderSeen {
-  std::uint64_t fence = 0;  ///< 0: nobody leads.
+  std::uint64_t fence = 0;  ///< 0 if there is no leader.
   std::string value;
   std::uint64_t index = 0;
 };
 
-/// Waits for something newer than `index`, unless that is 0.
-Result<LeaderSeen> look_for_leader(const AgentClient& client, const std::string& election,
-                                   std::uint64_t index) {
+/// Reads the current leader. A nonzero `index` makes this a blocking query.
+Result<LeaderSeen> read_leader(const AgentClient& client, const std::string& election,
+                               std::uint64_t index) {
   std::vector<AgentClient::Query> query;
   if (index != 0) {
     query.push_back({"index", std::to_string(index)});
@@ -62,19 +62,19 @@ Result<LeaderSeen> look_for_leader(const AgentClient& client, const std::string&
   return seen;
 }
 
-/// A line for each leader, and whenever it changes its value. Until it is ended.
-int follow_leaders(Terminal& terminal, const AgentClient& client, const std::string& election) {
+/// Prints a line whenever the leader or its value changes, until the process is stopped.
+int watch_leaders(Terminal& terminal, const AgentClient& client, const std::string& election) {
   LeaderSeen last;
   for (;;) {
-    auto seen = look_for_leader(client, election, last.index);
+    auto seen = read_leader(client, election, last.index);
     if (!seen) {
       terminal.err << seen.error().message << std::endl;
-      std::this_thread::sleep_for(ask_leader_again_after);
+      std::this_thread::sleep_for(leader_retry_interval);
       last.index = 0;
       continue;
     }
-    const bool is_news = seen->fence != last.fence || seen->value != last.value;
-    if (is_news) terminal.out << seen->value << std::endl;
+    const bool has_changed = seen->fence != last.fence || seen->value != last.value;
+    if (has_changed) terminal.out << seen->value << std::endl;
     if (!terminal.out) return exit_ok;
     last = std::move(*seen);
   }
@@ -98,9 +98,9 @@ Result<LockOptions> read_candidacy(const ParsedFlags& flags, const Terminal& ter
 int run_elect(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, elect_usage,
-      {{"value", false, "what others see of the leader, such as its address"},
+      {{"value", false, "value to publish while leader, such as an address"},
        {"timeout", false, "give up if not elected within this time, e.g. 10s [0s: never]"},
-       {"follow", true, "print the value of each leader from now on"},
+       {"follow", true, "watch the election and print each leader's value"},
        {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
        {"pass-stdin", true, "without --: pass standard input to the command"},
        {"verbose", true, "print each step"}},
@@ -116,8 +116,8 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
     return exit_not_run;
   }
   const std::string election = api::clean_name(words.front());
-  if (flags.is_on("follow")) return follow_leaders(terminal, *command.client, election);
-  const auto seen = look_for_leader(*command.client, election, 0);
+  if (flags.is_on("follow")) return watch_leaders(terminal, *command.client, election);
+  const auto seen = read_leader(*command.client, election, 0);
   if (!seen) return complain(terminal, seen.error().message);
   if (seen->fence == 0) return exit_nothing_matched;
   terminal.out << seen->value << "\n";

@@ -13,9 +13,9 @@ namespace {
 
 constexpr const char* not_renewed = "it could not be renewed in time";
 constexpr Nanos repeat_after = std::chrono::milliseconds(250);
-/// However short the lease, a request gets so much time.
-constexpr Nanos answer_time_min = std::chrono::seconds(1);
-/// For a signal that has arrived together with the command's end to be seen.
+/// Minimum request timeout, even for a very short lease.
+constexpr Nanos lease_request_timeout_min = std::chrono::seconds(1);
+/// Delay that lets a signal be handled if it arrives just as the command exits.
 constexpr Nanos signal_time = std::chrono::milliseconds(1);
 
 }  // namespace
@@ -40,14 +40,14 @@ LeasedCommand::~LeasedCommand() {
   std::raise(SIGINT);
 }
 
-/// The lease is renewed within a third of its time. The last quarter at most is for ending the
-/// command.
+/// The lease is renewed after a third of its TTL. At most the last quarter is reserved for stopping
+/// the command.
 Task<Result<LeasedCommand::End>> LeasedCommand::run(ProcessOptions process, Lease lease) {
   const Nanos grace = std::min(child_grace, lease.time / 4);
   lost_because_.clear();
   phase_ = Phase::finishing;
   note_granted(lease, lease.asked_at);
-  co_await make_sure_of(&lease);
+  co_await confirm_lease(&lease);
   End end = End::lost;
   if (lost_because_.empty()) {
     const Result<void> started = start(std::move(process), grace);
@@ -65,7 +65,7 @@ Task<Result<LeasedCommand::End>> LeasedCommand::run(ProcessOptions process, Leas
 Result<void> LeasedCommand::start(ProcessOptions process, Nanos grace) {
   if (stopping_) return fail(ErrorCode::failed, "interrupted");
   if (!process.own_group) return child_.start(std::move(process));
-  CONCLAVE_TRY_ASSIGN(Watchdog watchdog, Watchdog::start(good_until_, grace));
+  CONCLAVE_TRY_ASSIGN(Watchdog watchdog, Watchdog::start(valid_until_, grace));
   process.announce_to = watchdog.leash();
   CONCLAVE_TRY(child_.start(std::move(process)));
   watchdog_.emplace(std::move(watchdog));
@@ -73,15 +73,16 @@ Result<void> LeasedCommand::start(ProcessOptions process, Nanos grace) {
 }
 
 void LeasedCommand::note_granted(const Lease& lease, Nanos asked_at) {
-  // SIGKILL takes a moment, too.
-  good_until_ = asked_at + lease.time - std::min(lease.time / 10, repeat_after * 2);
-  if (watchdog_) watchdog_->put_off(good_until_);
+  // Leave a margin for SIGKILL to take effect.
+  valid_until_ = asked_at + lease.time - std::min(lease.time / 10, repeat_after * 2);
+  if (watchdog_) watchdog_->put_off(valid_until_);
 }
 
-/// After a long wait nobody knows when it began: the answer may have been held up until it is over.
-Task<void> LeasedCommand::make_sure_of(const Lease* lease) {
+/// Renews the lease before the command starts, if needed. After a long wait its start time is
+/// unknown: the response may have been delayed until after it expired.
+Task<void> LeasedCommand::confirm_lease(const Lease* lease) {
   const Nanos over_at = clock_.boot_now() + lease->time;
-  for (Nanos pause{}; clock_.boot_now() + lease->time / 2 > good_until_; pause = repeat_after) {
+  for (Nanos pause{}; clock_.boot_now() + lease->time / 2 > valid_until_; pause = repeat_after) {
     if (clock_.boot_now() >= over_at) lose(not_renewed);
     if (stopping_ || !lost_because_.empty()) co_return;
     co_await sleep_for(loop_, pause);
@@ -91,18 +92,18 @@ Task<void> LeasedCommand::make_sure_of(const Lease* lease) {
 
 Task<LeasedCommand::End> LeasedCommand::supervise(Nanos grace) {
   while (child_.runs() && !stopping_ && lost_because_.empty()) {
-    const Nanos left = good_until_ - grace - clock_.boot_now();
+    const Nanos left = valid_until_ - grace - clock_.boot_now();
     if (left <= Nanos{}) {
       lose(not_renewed);
     } else {
       co_await changed_.wait_for(left);
     }
   }
-  // If a signal has ended a shell, what that has started may go on.
+  // If a signal killed a shell, its children may still be running.
   if (child_.runs() || !result() || result()->signal != 0) {
     co_await child_.end(lost_because_.empty() ? child_grace : grace,
                         is_interrupted_ ? SIGINT : SIGTERM);
-    if (clock_.boot_now() >= good_until_) lose(not_renewed);
+    if (clock_.boot_now() >= valid_until_) lose(not_renewed);
   }
   co_await sleep_for(loop_, signal_time);
   if (!lost_because_.empty()) co_return End::lost;
@@ -111,7 +112,7 @@ Task<LeasedCommand::End> LeasedCommand::supervise(Nanos grace) {
 
 Task<void> LeasedCommand::keep_renewing(Lease lease, std::uint64_t run) {
   for (Nanos pause{}; run == runs_ && lost_because_.empty(); pause = repeat_after) {
-    const Nanos due = good_until_ - lease.time + lease.time / 3;
+    const Nanos due = valid_until_ - lease.time + lease.time / 3;
     co_await sleep_for(loop_, std::max(pause, due - clock_.boot_now()));
     if (run == runs_) co_await renew(&lease, run);
   }
@@ -120,7 +121,7 @@ Task<void> LeasedCommand::keep_renewing(Lease lease, std::uint64_t run) {
 Task<void> LeasedCommand::renew(const Lease* lease, std::uint64_t run) {
   const Nanos asked_at = clock_.boot_now();
   const auto renewed = co_await agent_.change("PUT", lease->renewal_path, lease->name, {},
-                                              std::max(answer_time_min, lease->time / 4));
+                                              std::max(lease_request_timeout_min, lease->time / 4));
   if (run != runs_) co_return;
   if (renewed) {
     note_granted(*lease, asked_at);
@@ -132,18 +133,20 @@ Task<void> LeasedCommand::renew(const Lease* lease, std::uint64_t run) {
 Task<Result<void>> LeasedCommand::finish(std::string method, std::string path,
                                          AgentTasks::Query query) {
   for (;;) {
-    const Nanos limit = std::clamp(good_until_ - clock_.boot_now(), answer_time_min, request_limit);
-    const auto told = co_await agent_.change(method, path, query, {}, limit);
-    if (told || !is_transient(told.error()) || clock_.boot_now() >= good_until_) {
+    const Nanos limit =
+        std::clamp(valid_until_ - clock_.boot_now(), lease_request_timeout_min, request_limit);
+    const auto response = co_await agent_.change(method, path, query, {}, limit);
+    if (response || !is_transient(response.error()) || clock_.boot_now() >= valid_until_) {
       phase_ = Phase::without_lease;
-      co_return told ? Result<void>() : std::unexpected(told.error());
+      co_return response ? Result<void>() : std::unexpected(response.error());
     }
     co_await sleep_for(loop_, repeat_after);
   }
 }
 
 Task<void> LeasedCommand::give_up(std::string path, AgentTasks::Query query) {
-  co_await agent_.change("DELETE", std::move(path), std::move(query), {}, answer_time_min);
+  co_await agent_.change("DELETE", std::move(path), std::move(query), {},
+                         lease_request_timeout_min);
 }
 
 void LeasedCommand::lose(std::string why) {
@@ -162,7 +165,7 @@ Task<void> LeasedCommand::take_signals() {
     is_interrupted_ = is_interrupted_ || (is_literal_ && number == SIGINT);
     const bool is_second = std::exchange(stopping_, true);
     changed_.notify_all();
-    // A lease that is just being granted ends by itself.
+    // A lease that is being granted right now will expire on its own.
     if (phase_ == Phase::without_lease || (is_second && !is_running())) loop_.stop();
   }
 }

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Runs a command for as long as a lease lasts, that of a lock or of a task, and no longer: if the
-/// lease cannot be renewed, or this program is killed or suspended, the command has ended before
-/// the servers give the lease to somebody else. Loop thread only; must outlive its tasks.
+/// Runs a command only while a lease on a lock or task is held. If renewal fails, or this process
+/// is killed or suspended, the command is stopped before the servers grant the lease to another
+/// client. Loop thread only; must outlive its tasks.
 
 #include <boost/asio/signal_set.hpp>
 #include <cstdint>
@@ -20,32 +20,34 @@ namespace conclave::cli {
 
 struct Lease {
   std::string renewal_path;
-  AgentTasks::Query name;  ///< What requests name it by.
+  AgentTasks::Query name;  ///< Query parameters that identify the lease.
   Nanos time{};
-  Nanos asked_at{};  ///< Clock::boot_now() before the request that got it.
+  Nanos asked_at{};  ///< Clock::boot_now() just before the lease was requested.
 };
 
 class LeasedCommand {
  public:
-  /// The `forwarded` signals, which outlive this object, are passed on to the command. SIGINT,
-  /// SIGTERM and SIGHUP otherwise end it. Without a lease, all of them stop the loop.
+  /// Signals in `forwarded`, which must outlive this object, are forwarded to the command.
+  /// Otherwise SIGINT, SIGTERM and SIGHUP stop it. While no lease is held, all of them stop the
+  /// loop.
   LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded,
                 const CommandLine& line);
-  /// After SIGINT, a program with a literal command dies of it here: only then does a shell end its
-  /// script too.
+  /// Re-raises a received SIGINT if the command was given after `--`. A calling shell aborts its
+  /// script only if this process dies of the signal.
   ~LeasedCommand();
 
   enum class End : std::uint8_t { by_itself, stopped, lost };
-  /// Fails if the command was not started. Unless the lease is lost, finish() has to follow.
+  /// Fails if the command could not be started. The caller must always call finish() afterwards,
+  /// unless the lease was lost.
   Task<Result<End>> run(ProcessOptions process, Lease lease);
-  /// Gives the lease up with this request, which is repeated until the servers have it or the lease
-  /// is over. A second signal stops the loop.
+  /// Releases the lease with this request, retrying until the servers respond or the lease expires.
+  /// A second signal stops the loop.
   Task<Result<void>> finish(std::string method, std::string path, AgentTasks::Query query);
-  /// One attempt to release a lock that is lost, when the command has ended. After a restore it
-  /// would otherwise keep others out until its time is over.
+  /// Tries once to release a lost lock after the command has exited. After a snapshot restore, the
+  /// lock would otherwise block other clients until it expires.
   Task<void> give_up(std::string path, AgentTasks::Query query);
 
-  /// For who learns of that between two renewals.
+  /// Marks the lease as lost. For callers that detect the loss between renewals.
   void lose(std::string why);
   const std::string& lost_because() const { return lost_because_; }
   bool is_running() const { return phase_ == Phase::running; }
@@ -58,7 +60,7 @@ class LeasedCommand {
 
   Result<void> start(ProcessOptions process, Nanos grace);
   void note_granted(const Lease& lease, Nanos asked_at);
-  Task<void> make_sure_of(const Lease* lease);
+  Task<void> confirm_lease(const Lease* lease);
   Task<End> supervise(Nanos grace);
   Task<void> keep_renewing(Lease lease, std::uint64_t run);
   Task<void> renew(const Lease* lease, std::uint64_t run);
@@ -75,9 +77,9 @@ class LeasedCommand {
   const bool is_literal_;
   bool is_interrupted_ = false;
   Phase phase_ = Phase::without_lease;
-  std::uint64_t runs_ = 0;    ///< That have ended.
-  Nanos good_until_{};        ///< The servers keep the lease at least until then.
-  std::string lost_because_;  ///< "" = it is not lost.
+  std::uint64_t runs_ = 0;    ///< Number of finished runs.
+  Nanos valid_until_{};       ///< The lease is valid at least until this time.
+  std::string lost_because_;  ///< Why the lease was lost; "" if it was not.
   bool stopping_ = false;
 };
 

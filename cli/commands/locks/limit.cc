@@ -21,18 +21,18 @@ namespace {
 constexpr std::string_view limit_usage =
     R"(Usage: conclave limit [flags] NAME -- COMMAND [ARGUMENT...]
 
-  Runs COMMAND as soon as fewer than -n commands with this NAME began within the last -per, wherever
-  in the cluster. Those who wait are served in order. The exit code is that of the command; 124 if
-  it could not begin in time; 125 if anything else went wrong.
+  Rate-limits COMMAND across the cluster: it starts as soon as fewer than -n commands with this NAME
+  have started within the last -per. Waiters are served in order. The exit code is that of the
+  command; 124 if it could not start in time; 125 if anything else went wrong.
 
-  With -burst it is a token bucket: so many may begin at once after a rest, and then -n in each
-  -per, evenly spaced.
+  With -burst the limit is a token bucket: up to -burst commands may start at once after an idle
+  period, then -n per -per, evenly spaced.
 
       $ conclave limit -n=5 mails -- ./send-mail ann@example.com
       $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder -- ./look-up Berlin
       $ conclave limit -n=10 -burst=50 sms -- ./send-sms 555-0100)";
 
-/// Of a bucket: the time in which one more may begin.
+/// Returns the time that the token bucket needs to refill one token.
 Result<Nanos> refill_time(const std::string& count, const std::string& period) {
   const auto number = parse_i64(count);
   if (!number || *number < 1) return refuse("-n takes a number, 1 or greater");
@@ -40,19 +40,19 @@ Result<Nanos> refill_time(const std::string& count, const std::string& period) {
   return time / *number;
 }
 
-Task<void> ask(Loop* loop, Task<Result<api::ClientResponse>> request,
-               Result<api::ClientResponse>* answer) {
+Task<void> run_limit_request(Loop* loop, Task<Result<api::ClientResponse>> request,
+                             Result<api::ClientResponse>* answer) {
   *answer = co_await std::move(request);
   loop->stop();
 }
 
-Result<api::ClientResponse> await_barrier(const Terminal& terminal, const AgentClient& client,
-                                          const std::string& path, const AgentTasks::Query& query,
-                                          Nanos wait) {
+Result<api::ClientResponse> await_admission(const Terminal& terminal, const AgentClient& client,
+                                            const std::string& path, const AgentTasks::Query& query,
+                                            Nanos wait) {
   Loop loop("limit");
   AgentTasks agent(loop, terminal, client);
   Result<api::ClientResponse> answer;
-  loop.spawn("limit", ask(&loop, agent.put_and_wait(path, query, wait), &answer));
+  loop.spawn("limit", run_limit_request(&loop, agent.put_and_wait(path, query, wait), &answer));
   loop.run();
   return answer;
 }
@@ -62,11 +62,11 @@ Result<api::ClientResponse> await_barrier(const Terminal& terminal, const AgentC
 int run_limit(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, limit_usage,
-      {{"n", false, "so many may begin [1]"},
-       {"per", false, "in this time, at least 1s [1s]"},
-       {"burst", false, "so many may begin at once, the others evenly spaced"},
-       {"timeout", false, "give up if it cannot begin within this time [24h]"},
-       {"no-wait", true, "give up at once if it cannot begin, like -timeout=0"},
+      {{"n", false, "number of starts allowed per period [1]"},
+       {"per", false, "length of the period, at least 1s [1s]"},
+       {"burst", false, "token bucket size: number of starts allowed at once"},
+       {"timeout", false, "give up if the command cannot start within this time [24h]"},
+       {"no-wait", true, "give up at once if the command cannot start, like -timeout=0"},
        conflict_exit_flag,
        {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"}},
       arguments);
@@ -99,23 +99,23 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
     time = std::to_string(refill->count()) + "ns";
   }
 
-  const auto turn =
-      await_barrier(terminal, *command.client, "/v1/lock/" + escape_path(*name),
-                    {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}}, wait);
-  if (!turn && turn.error().code == ErrorCode::exists) {
-    terminal.err << "not begun: too many others were first\n";
+  const auto admission =
+      await_admission(terminal, *command.client, "/v1/lock/" + escape_path(*name),
+                      {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}}, wait);
+  if (!admission && admission.error().code == ErrorCode::exists) {
+    terminal.err << "not started: rate limit exceeded\n";
     return *conflict_exit_code;
   }
-  if (!turn) return refuse_run(turn.error().message);
-  if (turn->status != 200) return refuse_run(unexpected_response(*turn).message);
+  if (!admission) return refuse_run(admission.error().message);
+  if (admission->status != 200) return refuse_run(unexpected_response(*admission).message);
 
-  // The command takes the place of this program, with its exit code and signals.
+  // exec() the command, so that its exit code and signals are those of this process.
   const std::vector<std::string>& argv = line->argv;
   std::vector<char*> pointers;
   for (const std::string& word : argv) pointers.push_back(const_cast<char*>(word.c_str()));
   pointers.push_back(nullptr);
   terminal.out.flush();
-  std::signal(SIGPIPE, SIG_DFL);  // We ignore it, and the command would, too.
+  std::signal(SIGPIPE, SIG_DFL);  // The command would inherit our SIG_IGN.
   ::execvp(pointers.front(), pointers.data());
   const int error = errno;
   terminal.err << "cannot run " << argv.front() << ": " << std::strerror(error) << "\n";

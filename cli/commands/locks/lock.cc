@@ -32,7 +32,8 @@ constexpr std::string_view lock_usage =
   command gets SIGTERM, and SIGKILL after 5 seconds, so that it does not run beside the next holder.
   SIGINT and SIGTERM to this program end the command in the same way.
 
-  The words behind -- are run as they are. Without --, they are joined and given to a shell.
+  The arguments after -- are executed directly. Without --, they are joined and passed to a
+  shell.
 
   The command also gets CONCLAVE_LOCK_FENCE (not with -n), a number that grows with every new
   holder. Pass it to the resource that the lock protects, and have the resource refuse numbers
@@ -44,11 +45,12 @@ constexpr std::string_view lock_usage =
       $ conclave lock -n=3 builders -- make -j4
 
   With -fair, waiting programs get the lock in the order in which they asked, the next one at once
-  when it is released. These are other locks than those without -fair: the two do not exclude each
-  other. The exit code is then that of the command; 124 if another client has the lock; 125 if the
-  cluster cannot say, the lock was lost, or anything else went wrong; 126 or 127 if the command
-  cannot be started. Such a lock has no session: it lasts for -ttl, and is renewed. The command is
-  also ended if this program is killed or suspended. CONCLAVE_LOCK is the name of the lock.
+  when it is released. Fair locks are separate from locks taken without -fair: the two kinds do not
+  exclude each other. The exit code is then that of the command; 124 if another client has the lock;
+  125 if the cluster is unavailable, the lock was lost, or anything else went wrong; 126 or 127 if
+  the command cannot be started. Such a lock has no session: it lasts for -ttl, and is renewed. The
+  command is also ended if this program is killed or suspended. CONCLAVE_LOCK is the name of the
+  lock.
 
       $ conclave lock -fair -timeout=1m deploy/shop -- ./deploy.sh
       $ conclave lock -fair -no-wait -with=db/shop backup -- ./backup.sh
@@ -282,9 +284,9 @@ Result<void> read_fair_options(const ParsedFlags& flags, LockOptions& options) {
   options.with = flags.all("with");
   options.is_shared = flags.is_on("shared");
   options.waits = !flags.is_on("no-wait");
-  if (options.is_shared && flags.value("n")) return refuse("-shared and -n exclude each other");
+  if (options.is_shared && flags.value("n")) return refuse("-shared and -n are mutually exclusive");
   if (!options.waits && options.timeout > Nanos{})
-    return refuse("-no-wait and -timeout exclude each other");
+    return refuse("-no-wait and -timeout are mutually exclusive");
   return {};
 }
 
@@ -371,11 +373,11 @@ int run_lock(Terminal& terminal, const Arguments& arguments) {
        {"monitor-retry", false,
         "without -fair: how often checking the lock may fail, 1s apart, before it is lost [3]"},
        {"child-exit-code", true, "exit with 2 if the command fails"},
-       {"fair", true, "wait in a queue, and exit as the command does"},
-       {"text", false, "with -fair: what others see of the holder, such as its address"},
-       {"label", false, "with -fair: the holder's name in refusals and lists"},
+       {"fair", true, "wait in FIFO order, and exit with the command's exit code"},
+       {"text", false, "with -fair: value to publish while holding the lock, such as an address"},
+       {"label", false, "with -fair: the holder's name in errors and lists"},
        {"no-wait", true, "with -fair: give up at once if the lock is taken"},
-       {"shared", true, "with -fair: hold it together with all others that say -shared"},
+       {"shared", true, "with -fair: share the lock with other holders that use -shared"},
        {"with", false, "with -fair: another lock to take at the same time; can be repeated"},
        {"ttl", false, "with -fair: if this host fails, the lock is free after this time [20s]"},
        conflict_exit_flag,

@@ -1,5 +1,6 @@
-// `lock -fair` and `elect`: a command under a lock with a queue. The lock has a time of its own. A
-// session would end when its agent stops, and the next holder would begin while the command runs.
+// `lock -fair` and `elect`: run a command under a fair lock. The lock has its own TTL instead of a
+// session, because a session ends when its agent stops, and the next holder would then start while
+// the command is still running.
 
 #include <algorithm>
 #include <chrono>
@@ -16,10 +17,10 @@
 namespace conclave::cli {
 namespace {
 
-/// If a server fails, the place in the queue is kept for longer than this.
-constexpr Nanos ask_again_after = std::chrono::seconds(1);
-/// After -timeout, for the server's last word.
-constexpr Nanos last_word_time = std::chrono::seconds(5);
+/// Retry interval. After a server failure, a waiter keeps its queue position for longer than this.
+constexpr Nanos lock_retry_interval = std::chrono::seconds(1);
+/// Extra time after -timeout for the server's final response to arrive.
+constexpr Nanos final_response_time = std::chrono::seconds(5);
 constexpr Nanos watch_time = std::chrono::minutes(5);
 
 class FairRun {
@@ -35,7 +36,7 @@ class FairRun {
         command_(loop, agent_, forwarded_signals, options.command) {}
 
   Task<void> run(int* exit_code) {
-    tell("Attempting lock acquisition");
+    print_verbose("Attempting lock acquisition");
     auto lease = co_await acquire();
     if (lease) {
       *exit_code = co_await hold(std::move(*lease));
@@ -48,8 +49,8 @@ class FairRun {
   }
 
  private:
-  /// ErrorCode::exists: -timeout has passed, and the cluster says that another client has the lock.
-  /// Who asks again as the same owner, because his server is gone, finds his place as he left it.
+  /// Fails with ErrorCode::exists if -timeout has passed and another client holds the lock. A retry
+  /// after a server failure uses the same owner, so it keeps its position in the queue.
   Task<Result<Lease>> acquire() {
     const Nanos began = clock_.boot_now();
     const auto time_left = [&] {
@@ -60,8 +61,9 @@ class FairRun {
     for (;;) {
       const Nanos asked_at = clock_.boot_now();
       const Nanos wait = std::min(time_left(), server_wait_max);
-      const Nanos limit = options_.waits ? wait + last_word_time : request_limit;
-      const auto taken = co_await agent_.change("PUT", path_, wish(wait), options_.text, limit);
+      const Nanos limit = options_.waits ? wait + final_response_time : request_limit;
+      const auto taken =
+          co_await agent_.change("PUT", path_, acquire_query(wait), options_.text, limit);
       if (taken) {
         co_return Lease{.renewal_path = path_ + "/renew",
                         .name = {{"fence", std::string(trim_spaces(*taken))}},
@@ -71,11 +73,11 @@ class FairRun {
       const Error& error = taken.error();
       if (error.code != ErrorCode::exists && !is_transient(error)) co_return std::unexpected(error);
       if (time_left() <= Nanos{}) co_return std::unexpected(error);
-      if (is_transient(error)) co_await sleep_for(loop_, ask_again_after);
+      if (is_transient(error)) co_await sleep_for(loop_, lock_retry_interval);
     }
   }
 
-  AgentTasks::Query wish(Nanos wait) const {
+  AgentTasks::Query acquire_query(Nanos wait) const {
     AgentTasks::Query query = {{"ttl", format_duration(options_.ttl)}, {"owner", owner_}};
     if (options_.is_shared) {
       query.push_back({.name = "shared", .value = "", .bare = true});
@@ -89,7 +91,7 @@ class FairRun {
   }
 
   Task<int> hold(Lease lease) {
-    tell("Starting handler");
+    print_verbose("Starting handler");
     AgentTasks::Query release = lease.name;
     release.push_back({.name = "all", .value = "", .bare = true});
     const std::string fence = lease.name.front().value;
@@ -104,9 +106,10 @@ class FairRun {
       co_await command_.give_up(path_, std::move(release));
       co_return exit_not_run;
     }
-    tell("Child terminated, releasing lock");
+    print_verbose("Child terminated, releasing lock");
     const auto released = co_await command_.finish("DELETE", path_, std::move(release));
-    // It is free all the same: its time is over, or an earlier attempt has arrived.
+    // ErrorCode::exists means the lock is already released: it expired, or an earlier attempt
+    // succeeded.
     if (!released && released.error().code != ErrorCode::exists) {
       complain("Lock release failed: " + released.error().message);
     }
@@ -119,7 +122,7 @@ class FairRun {
     co_return result ? result->exit_code : exit_not_run;
   }
 
-  void tell(std::string_view sentence) {
+  void print_verbose(std::string_view sentence) {
     if (options_.verbose) terminal_.out << sentence << std::endl;
   }
   void complain(std::string_view sentence) { terminal_.err << sentence << std::endl; }
@@ -150,15 +153,15 @@ Task<void> watch_lock(Loop* loop, AgentTasks* agent, LeasedCommand* command, std
     return one.fence == fence && !one.revoked;
   };
   for (std::uint64_t index = 0;;) {
-    // Of many holders only the first are listed, but an owner is always told its place.
+    // The holder list may be truncated, but the response always includes this owner's position.
     AgentTasks::Query query = {{"owner", owner}, {.name = "consistent", .value = "", .bare = true}};
     const auto found = co_await agent->get_newer(path, std::move(query), index, watch_time);
     const auto info = decode_answer<api::LockInfo>(found ? found->body : "");
     if (info && info->place != 0 && std::ranges::none_of(info->holders, is_ours)) {
-      co_return command->lose("it has ended, or another client released it");
+      co_return command->lose("it expired, or another client released it");
     }
     index = info ? found->index : 0;
-    if (!info) co_await sleep_for(*loop, ask_again_after);
+    if (!info) co_await sleep_for(*loop, lock_retry_interval);
   }
 }
 

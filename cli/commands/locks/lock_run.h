@@ -1,6 +1,6 @@
 #pragma once
 
-/// Running a command while holding a lock: what `lock` and `elect` have in common.
+/// Code shared by `lock` and `elect` to run a command while holding a lock.
 
 #include <chrono>
 #include <cstdint>
@@ -14,25 +14,26 @@
 
 namespace conclave::cli {
 
-/// 15 seconds without a renewal, as for the session of other locks, and the command's grace.
+/// Default TTL: 15 seconds, like the session of a session-based lock, plus the command's grace
+/// period.
 inline constexpr Nanos lease_time_standard = std::chrono::seconds(15) + child_grace;
 
-/// The flag -ttl.
+/// Parses the -ttl flag.
 Result<Nanos> read_lease_time(const ParsedFlags& flags);
 
 struct LockOptions {
   std::string prefix;
   CommandLine command;
-  std::string name;  ///< Of the session, or with -fair of the owner; "" = any.
-  std::string text;  ///< With -fair: what the holder says about himself.
+  std::string name;  ///< Session name, or with -fair the owner name; "" = default.
+  std::string text;  ///< With -fair: the value that the holder publishes.
   std::uint64_t holders_max = 1;
   std::uint64_t monitor_retries = 3;
-  Nanos timeout{};  ///< For acquiring the lock; 0 = none.
+  Nanos timeout{};  ///< Timeout for acquiring the lock; 0 = none.
   bool pass_stdin = false;
   bool verbose = false;
   bool child_exit_code = false;
   // Only with -fair.
-  std::vector<std::string> with;  ///< More locks.
+  std::vector<std::string> with;  ///< Additional locks to acquire at the same time.
   std::string label;
   Nanos ttl = lease_time_standard;
   int conflict_exit_code = exit_too_late;
@@ -40,16 +41,16 @@ struct LockOptions {
   bool waits = true;
 };
 
-/// The command of a holder. `fence`: "" = the lock has none.
+/// Returns the process options for the command run under the lock. `fence` is "" if there is none.
 ProcessOptions locked_process(const LockOptions& options, const std::string& fence,
                               const Terminal& terminal);
 
-/// Notices at once if a lock with a queue is released by another client or revoked. `owner`: ""
-/// = it is the only holder. Failures are the lease's business.
+/// Watches a fair lock and stops `command` at once if another client releases or revokes it.
+/// `owner` may be "" for a sole holder. Request failures are left to lease renewal to detect.
 Task<void> watch_lock(Loop* loop, AgentTasks* agent, LeasedCommand* command, std::string path,
                       std::uint64_t fence, std::string owner);
 
-/// Under a lock with a queue (/v1/lock). Returns the exit code; what went wrong has been printed.
+/// Runs the command under a fair lock (/v1/lock). Prints any error and returns the exit code.
 int run_under_fair_lock(Terminal& terminal, const AgentClient& client, const LockOptions& options);
 
 }  // namespace conclave::cli

@@ -1,4 +1,5 @@
-// `once`: a command on one host, once in each period. daemon/state/locks/once.h has the rules.
+// `conclave once`: runs a command on one host, once per period. See daemon/state/locks/once.h for
+// the rules.
 
 #include "api/model/once.h"
 
@@ -28,27 +29,27 @@ constexpr std::string_view once_usage =
        conclave once -forget NAME
 
   Put the same line into the crontab or timer of every host. The first host in each period runs
-  COMMAND, and the others exit with 124. Periods are counted in UTC by the clock of the host: with
-  -per 24h they begin at midnight. Runs never overlap: while the previous one lasts, this waits.
+  COMMAND, and the others exit with 124. Periods are aligned to UTC, using the host's clock: with
+  -per 24h they start at midnight. Runs never overlap: a new run waits for the previous one.
 
-  If the command fails or its host dies, the period has had its run. With -retry the other hosts
-  wait for the outcome instead, and then the next one tries.
+  If the command fails or its host dies, it is not run again in that period. With -retry, the other
+  hosts wait for the outcome, and the next one runs the command if it failed.
 
-  The exit code is that of the command; 124 if it is not this host's turn; 125 if the cluster cannot
-  say, the lock was lost, or anything else went wrong; 126 or 127 if the command cannot be started.
-  The command runs under the lock NAME, as with `conclave lock -fair`, and CONCLAVE_PERIOD in its
-  environment is the start of the period.
+  The exit code is that of the command; 124 if another host has the run; 125 if the cluster is
+  unavailable, the lock was lost, or anything else went wrong; 126 or 127 if the command cannot be
+  started. The command runs under the lock NAME, as with `conclave lock -fair`, and CONCLAVE_PERIOD
+  in its environment is the start of the period.
 
       $ conclave once -per 24h backup/shop -- ./backup.sh
       $ conclave once -per 1h -retry reports -- ./report.sh --hourly
       $ conclave once -list backup/shop)";
 
 constexpr Nanos once_pause = std::chrono::milliseconds(500);
-/// For so long the cluster may fail to answer.
+/// How long to keep retrying while the cluster is unavailable.
 constexpr Nanos outage_max = std::chrono::minutes(1);
 
 struct OnceOptions {
-  LockOptions lock;  ///< Its label is the host.
+  LockOptions lock;  ///< `lock.label` is the host name.
   Nanos per{};
   Nanos offset{};
   bool retries = false;
@@ -73,14 +74,14 @@ class OnceRun {
         command_(loop, agent_, forwarded_signals, options.lock.command) {}
 
   Task<void> run(int* exit_code) {
-    auto lease = co_await await_turn();
+    auto lease = co_await acquire_run();
     if (lease) {
       *exit_code = co_await hold(std::move(*lease));
     } else {
-      const bool is_anothers = lease.error().code == ErrorCode::exists;
-      if (!is_anothers || options_.lock.verbose)
+      const bool has_other_run = lease.error().code == ErrorCode::exists;
+      if (!has_other_run || options_.lock.verbose)
         terminal_.err << lease.error().message << std::endl;
-      const bool has_answer = is_anothers || lease.error().code == ErrorCode::conflict;
+      const bool has_answer = has_other_run || lease.error().code == ErrorCode::conflict;
       *exit_code = has_answer ? options_.lock.conflict_exit_code : exit_not_run;
     }
     loop_.stop();
@@ -91,13 +92,13 @@ class OnceRun {
     return std::min(timeout_at_, period_ + options_.per) - clock_.wall_now();
   }
 
-  /// ErrorCode::exists: the period has another run. ErrorCode::conflict: it has none, and the lock
-  /// was taken all the time.
-  Task<Result<Lease>> await_turn() {
+  /// Starts this period's run. Fails with ErrorCode::exists if the period already has a run, and
+  /// with ErrorCode::conflict if it has none but the lock never became free.
+  Task<Result<Lease>> acquire_run() {
     using namespace api::run_states;
     for (;;) {
       const Nanos asked_at = clock_.boot_now();
-      const auto answer = co_await ask();
+      const auto answer = co_await request_run();
       if (!answer) co_return std::unexpected(answer.error());
       const std::string text(trim_spaces(answer->body));
       if (answer->status == 200) {
@@ -114,8 +115,9 @@ class OnceRun {
     }
   }
 
-  /// Repeated under one id: a run whose answer was lost must not be taken for another host's.
-  Task<Result<api::ClientResponse>> ask() {
+  /// Retries use one request ID, so that a run whose response was lost is not mistaken for another
+  /// host's.
+  Task<Result<api::ClientResponse>> request_run() {
     const std::string id = random_uuid();
     const Nanos give_up = std::min(timeout_at_, clock_.wall_now() + outage_max);
     for (;;) {
@@ -133,7 +135,7 @@ class OnceRun {
     }
   }
 
-  /// Also returns if the cluster does not say.
+  /// Waits until the lock is free or time runs out. Also returns if the query fails.
   Task<void> await_free_lock() {
     for (std::uint64_t index = 0; time_left() > Nanos{};) {
       const auto found = co_await agent_.get_newer("/v1/lock/" + name_, {}, index,
@@ -167,12 +169,13 @@ class OnceRun {
     } else if (command_.result()) {
       code = command_.result()->exit_code;
     }
-    // A command that is told to stop may exit with 0 in the middle of its work.
+    // A command stopped by a signal may exit with 0 without finishing its work.
     if (end == End::stopped && code == 0) code = 128 + SIGTERM;
     report.push_back({"exit", std::to_string(code)});
-    const auto told =
+    const auto reported =
         co_await command_.finish("PUT", "/v1/once/" + name_ + "/end", std::move(report));
-    if (!told) terminal_.err << "The run counts as lost: " << told.error().message << std::endl;
+    if (!reported)
+      terminal_.err << "The run counts as lost: " << reported.error().message << std::endl;
     co_return code;
   }
 
@@ -180,8 +183,8 @@ class OnceRun {
   Terminal& terminal_;
   const OnceOptions& options_;
   const Clock& clock_ = system_clock();
-  const std::string name_;  ///< As in paths.
-  const Nanos period_;      ///< Unix time of its start, like the next.
+  const std::string name_;  ///< Job name, escaped for URL paths.
+  const Nanos period_;      ///< Start of the period. This and timeout_at_ are Unix times.
   const Nanos timeout_at_;
   AgentTasks agent_;
   LeasedCommand command_;
@@ -215,7 +218,7 @@ Result<OnceOptions> read_once_options(const ParsedFlags& flags, const Terminal& 
   return options;
 }
 
-Result<int> run_in_turn(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags) {
+Result<int> run_once_job(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags) {
   const Nanos started = system_clock().wall_now();
   CONCLAVE_TRY_ASSIGN(OnceOptions options, read_once_options(flags, terminal));
   int exit_code = exit_not_run;
@@ -255,13 +258,13 @@ Result<int> manage_jobs(Terminal& terminal, const AgentClient& client, const Par
   const auto& words = flags.positionals();
   if (words.size() > 1) return refuse("Too many arguments");
   if (flags.is_on("list") && flags.is_on("forget"))
-    return refuse("-list and -forget exclude each other");
+    return refuse("-list and -forget are mutually exclusive");
   if (words.empty() && flags.is_on("list")) return list_runs(terminal, client, "");
   CONCLAVE_TRY_ASSIGN(const auto name,
                       api::parse_name(words.empty() ? "" : words.front(), api::NameOf::job));
   if (flags.is_on("list")) return list_runs(terminal, client, name);
   CONCLAVE_TRY(client.expect_ok("DELETE", "/v1/once/" + escape_path(name)));
-  terminal.out << "Forgotten: " << printable(name) << "\n";
+  terminal.out << "Removed job: " << printable(name) << "\n";
   return exit_ok;
 }
 
@@ -271,20 +274,21 @@ int run_once(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, once_usage,
       {{"per", false, "the length of a period, such as 5m, 24h or 7d"},
-       {"offset", false, "periods begin so much later than in UTC; weeks begin on Thursday [0s]"},
-       {"retry", true, "run it if the run of this period fails or its host dies"},
+       {"offset", false,
+        "shift the start of periods from UTC by this much; weeks start on Thursday [0s]"},
+       {"retry", true, "take over if this period's run fails or its host dies"},
        {"timeout", false, "give up waiting after this time [0s: when the period ends]"},
        {"ttl", false, "if this host fails, its run counts as lost after this time [20s]"},
        {"label", false, "this host's name in the list of runs [the agent's node]"},
        conflict_exit_flag,
-       {"verbose", true, "say why the command was not run"},
+       {"verbose", true, "print why the command was not run"},
        {"list", true, "show the last run of each job, or the last runs of NAME"},
-       {"forget", true, "remove the job NAME with its runs, so that it is not missed any more"}},
+       {"forget", true, "delete job NAME and its runs, so it no longer counts missed periods"}},
       arguments);
   if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
   const ParsedFlags& flags = *command.flags;
   const bool manages = flags.is_on("list") || flags.is_on("forget");
-  const Result<int> code = (manages ? manage_jobs : run_in_turn)(terminal, *command.client, flags);
+  const Result<int> code = (manages ? manage_jobs : run_once_job)(terminal, *command.client, flags);
   if (!code) terminal.err << code.error().message << "\n";
   return code.value_or(manages ? exit_failed : exit_not_run);
 }

@@ -19,8 +19,8 @@ namespace {
 constexpr std::string_view queue_put_usage =
     R"(Usage: conclave queue put [flags] QUEUE [TASK | @file | -]
 
-  Puts a task into a queue, and prints its number. It is given to whoever takes it, again and again
-  until somebody has done it.
+  Adds a task to a queue and prints its number. The task is redelivered to workers until one of them
+  completes it.
 
       $ conclave queue put mails 'Hello Ann'
       $ conclave queue put -delay=1h -order=customer-7 orders @order.json)";
@@ -35,15 +35,17 @@ constexpr std::string_view queue_list_usage = R"(Usage: conclave queue list [fla
 
 constexpr std::string_view queue_retry_usage = R"(Usage: conclave queue retry QUEUE [TASK]
 
-  Lets a dead letter, or all of the queue, be tried again.)";
+  Retries one dead letter, or all dead letters of the queue.)";
 
 constexpr std::string_view queue_delete_usage = R"(Usage: conclave queue delete [flags] QUEUE [TASK]
 
-  Removes a task by its number, whoever has it; with -dead all dead letters, with -all all tasks.)";
+  Removes a task by its number, even if a worker holds it. -dead removes all dead letters, and -all
+  removes all tasks.)";
 
 std::string queue_path(const std::string& queue) { return "/v1/queue/" + escape_path(queue); }
 
-/// The words after the flags, if there are as many as there should be.
+/// Returns the positional arguments, or prints an error if their count or the queue name is
+/// invalid.
 std::optional<std::vector<std::string>> queue_words(Terminal& terminal, const ParsedFlags& flags,
                                                     std::size_t most) {
   std::vector<std::string> words = flags.positionals();
@@ -51,7 +53,7 @@ std::optional<std::vector<std::string>> queue_words(Terminal& terminal, const Pa
     complain(terminal, words.size() > most ? "Too many arguments" : "Missing QUEUE argument");
     return std::nullopt;
   }
-  // With another name a path is not that of the queue: "jobs/take" would take a task of "jobs".
+  // Validate the name, or it could address another endpoint: "jobs/take" takes a task from "jobs".
   auto name = api::parse_name(words.front(), api::NameOf::queue);
   if (!name) {
     complain(terminal, name.error().message);
@@ -61,15 +63,15 @@ std::optional<std::vector<std::string>> queue_words(Terminal& terminal, const Pa
   return words;
 }
 
-/// Like "-delay=1h" behind the name, where it would become the task.
+/// Detects a flag such as "-delay=1h" after the queue name, where it would become the task body.
 bool is_flag_among(std::string_view word, const std::vector<FlagSpec>& specs) {
   if (!word.starts_with('-')) return false;
   word.remove_prefix(word.starts_with("--") ? 2 : 1);
   return std::ranges::count(specs, word.substr(0, word.find('=')), &FlagSpec::name) > 0;
 }
 
-int tell_queue_result(Terminal& terminal, const Result<std::string>& answer,
-                      std::string_view success) {
+int print_queue_result(Terminal& terminal, const Result<std::string>& answer,
+                       std::string_view success) {
   if (!answer) return complain(terminal, answer.error().message);
   terminal.out << success << "\n";
   return exit_ok;
@@ -109,10 +111,11 @@ int list_tasks(Terminal& terminal, const AgentClient& client, const std::string&
 
 int run_queue_put(Terminal& terminal, const Arguments& arguments) {
   const std::vector<FlagSpec> own = {
-      {"attempts", false, "after so many that failed it is a dead letter; 0: never [10]"},
-      {"delay", false, "nobody gets it earlier, e.g. 10m [0s]"},
-      {"order", false, "tasks with the same text here are done one after the other"},
-      {"pause", false, "after the first failure; it doubles with each [1s]"}};
+      {"attempts", false,
+       "failed attempts before the task becomes a dead letter; 0: unlimited [10]"},
+      {"delay", false, "delay before the task is delivered, e.g. 10m [0s]"},
+      {"order", false, "ordering key: tasks with the same key run one at a time, in order"},
+      {"pause", false, "backoff after the first failure; doubles with each failure [1s]"}};
   auto command = begin_client_command(terminal, queue_put_usage, own, arguments);
   if (command.exit_code) return *command.exit_code;
   const auto words = queue_words(terminal, *command.flags, 2);
@@ -121,8 +124,7 @@ int run_queue_put(Terminal& terminal, const Arguments& arguments) {
     return complain(terminal, "The name of a queue must not end in a slash");
   }
   if (words->size() == 2 && is_flag_among(words->back(), own)) {
-    return complain(terminal,
-                    in_quotes(words->back()) + " must stand before the name of the queue");
+    return complain(terminal, in_quotes(words->back()) + " must come before the queue name");
   }
   auto data = read_data_argument(words->size() == 2 ? words->back() : "", terminal);
   if (!data) return complain(terminal, data.error().message);
@@ -158,7 +160,7 @@ int run_queue_retry(Terminal& terminal, const Arguments& arguments) {
   if (words->size() == 2) query.push_back({"task", words->back()});
   const auto answer =
       command.client->expect_ok("PUT", queue_path(words->front()) + "/retry", std::move(query));
-  return tell_queue_result(terminal, answer, "To be tried again");
+  return print_queue_result(terminal, answer, "Queued for retry");
 }
 
 int run_queue_delete(Terminal& terminal, const Arguments& arguments) {
@@ -175,7 +177,8 @@ int run_queue_delete(Terminal& terminal, const Arguments& arguments) {
   if (words->size() == 2) query.push_back({"task", words->back()});
   if (query.size() != 1) return complain(terminal, "Either TASK, -dead or -all is needed");
   if (words->size() == 2) {
-    // Removing is done even if the task is gone, so that a worker can repeat it.
+    // DELETE succeeds for a missing task, so that workers can retry it. Check first to report that
+    // case.
     const auto task = command.client->call("GET", queue_path(words->front()), query);
     if (task && task->status == 404) {
       return complain(terminal, "Queue " + in_quotes(words->front()) + " has no task " +
@@ -184,7 +187,7 @@ int run_queue_delete(Terminal& terminal, const Arguments& arguments) {
   }
   const auto answer =
       command.client->expect_ok("DELETE", queue_path(words->front()), std::move(query));
-  return tell_queue_result(terminal, answer, "Removed");
+  return print_queue_result(terminal, answer, "Removed");
 }
 
 }  // namespace conclave::cli

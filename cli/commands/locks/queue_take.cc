@@ -15,22 +15,21 @@ namespace {
 constexpr std::string_view queue_take_usage =
     R"(Usage: conclave queue take [flags] QUEUE -- COMMAND [ARGUMENT...]
 
-  Takes a task and runs COMMAND with it on standard input. If the command succeeds, the task is
-  done; if it fails, the task is given back and comes again after a pause. The lease is renewed
-  while the command runs. If that fails, or this program is killed, the command is ended, and the
-  task comes again when the lease ends. SIGINT, SIGTERM and SIGHUP end the command, too, and
-  whatever its exit code, the task is given back as if it had not been taken.
-  CONCLAVE_TASK in the command's environment names the task and the attempt.
+  Takes a task and runs COMMAND with the task on standard input. If the command succeeds, the task
+  is done; if it fails, the task is redelivered after a backoff. The lease is renewed while the
+  command runs. If renewal fails or this program is killed, the command is stopped, and the task is
+  redelivered when the lease expires. SIGINT, SIGTERM and SIGHUP also stop the command; the task is
+  then returned without counting an attempt, whatever the exit code.
 
   The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
-  wrong, or another worker has the task by now. With -all it is 0 when there are no more tasks,
+  wrong, or another worker has taken over the task. With -all it is 0 when there are no more tasks,
   and standard error says how many attempts failed.
 
       $ conclave queue take -wait=1h mails -- sendmail ann@example.com
       $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4')";
 
 constexpr Nanos take_again_after = std::chrono::seconds(1);
-/// With -all the cluster may fail to answer for -wait, and at least for this time.
+/// With -all, a cluster outage is tolerated for -wait, but at least this long.
 constexpr Nanos take_outage_min = std::chrono::minutes(1);
 
 struct TakeOptions {
@@ -58,13 +57,13 @@ class TakeRun {
     } while (options_.all && !command_.is_stopping() && !is_empty_ && !is_refused_);
     if (options_.all && is_empty_) *exit_code = exit_ok;
     if (options_.all && failures_ > 0) {
-      terminal_.err << "Attempts that failed: " << failures_ << " of " << attempts_ << std::endl;
+      terminal_.err << "Failed attempts: " << failures_ << " of " << attempts_ << std::endl;
     }
     loop_.stop();
   }
 
  private:
-  /// Takes a task and has it done; returns the exit code.
+  /// Takes one task and runs the command on it. Returns the exit code.
   Task<int> do_one() {
     AgentTasks::Query query = {{"lease", wait_text(options_.lease)}};
     if (!options_.worker.empty()) query.push_back({"worker", options_.worker});
@@ -99,20 +98,20 @@ class TakeRun {
       co_return not_run("The lease of task " + task.name + " was lost: " + command_.lost_because());
     }
     const Result<ProcessResult>& result = command_.result();
-    // Who is told to stop may exit with 0 in the middle of his work.
+    // A command stopped by a signal may exit with 0 without finishing its work.
     const bool was_tried = end == End::by_itself;
     const bool is_done = was_tried && result && result->exit_code == 0;
     attempts_ += was_tried ? 1 : 0;
     failures_ += was_tried && !is_done ? 1 : 0;
     if (!was_tried) query.push_back({.name = "untried", .value = "", .bare = true});
-    const auto told = co_await command_.finish(is_done ? "DELETE" : "PUT",
-                                               is_done ? path_ : path_ + "/return", query);
+    const auto reported = co_await command_.finish(is_done ? "DELETE" : "PUT",
+                                                   is_done ? path_ : path_ + "/return", query);
     is_refused_ = !end;
     if (!end) {
       not_run("Error starting the command: " + end.error().message);
       co_return options_.command.exit_code_for(end.error());
     }
-    if (!told) co_return not_run(told.error().message);
+    if (!reported) co_return not_run(reported.error().message);
     co_return result ? result->exit_code : exit_not_run;
   }
 
@@ -130,8 +129,8 @@ class TakeRun {
   std::optional<Nanos> failing_since_;
   int attempts_ = 0;
   int failures_ = 0;
-  bool is_empty_ = false;    ///< There was no task in time.
-  bool is_refused_ = false;  ///< It would be the same the next time.
+  bool is_empty_ = false;    ///< No task arrived within -wait.
+  bool is_refused_ = false;  ///< The last error was permanent, so do not retry.
 };
 
 Result<TakeOptions> read_take_options(const ParsedFlags& flags, const Terminal& terminal) {
@@ -154,11 +153,11 @@ Result<TakeOptions> read_take_options(const ParsedFlags& flags, const Terminal& 
 int run_queue_take(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, queue_take_usage,
-      {{"all", true, "go on with the next task until there are none"},
-       {"lease", false, "if this host fails, the task comes again after this time [30s]"},
+      {{"all", true, "keep taking tasks until the queue is empty"},
+       {"lease", false, "if this host fails, the task is redelivered after this time [30s]"},
        {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
        {"wait", false, "how long to wait for a task, up to 24h [0s]"},
-       {"worker", false, "our name, for those who look"}},
+       {"worker", false, "worker name shown in task lists"}},
       arguments);
   if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
   auto options = read_take_options(*command.flags, terminal);

@@ -1,8 +1,8 @@
 #pragma once
 
-/// This node's side of a cluster that closes itself: tells a server how far the node is, keeps what
-/// it is told (node_security.h), has the node configured by that, and has its certificate renewed
-/// when half of its time is over. Main thread.
+/// The node's side of `cluster secure`. Reports the node's step to a server, stores the security
+/// state from the reply (node_security.h), reconfigures the node to match, and renews its
+/// certificate halfway through its lifetime. Main thread.
 
 #include <cstdint>
 #include <functional>
@@ -23,46 +23,49 @@ namespace conclave::cli {
 
 class CertificateRenewer {
  public:
-  /// Tells that server.
-  using Tell = std::function<Task<Result<daemon::SecurityReply>>(std::string server,
-                                                                 daemon::SecurityCall call)>;
-  /// Configures the node by what is in node_security.h. An error says what keeps it from that.
-  using Follow = std::function<Task<Result<void>>()>;
+  /// Sends this node's security report to `server`.
+  using SendReport = std::function<Task<Result<daemon::SecurityReply>>(std::string server,
+                                                                       daemon::SecurityCall call)>;
+  /// Reconfigures the node from the stored security state. An error says what prevents that.
+  using Action = std::function<Task<Result<void>>()>;
 
   CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls, const Identity& identity,
-                     std::string name, Tell tell);
+                     std::string name, SendReport send_report);
 
-  /// Call it before start().
-  void connect(Follow follow) { follow_ = std::move(follow); }
-  /// How this node gets a new certificate once its own has ended, and nobody listens to it any
-  /// more; keeps it in node_security.h. Servers need none: they make their own. Call it before
+  /// Sets the callback that reconfigures the node. Call it before start().
+  void connect(Action apply) { apply_ = std::move(apply); }
+  /// Sets the callback that obtains and stores a new certificate once the current one has expired
+  /// and peers reject this node. Servers need none, because they issue their own. Call it before
   /// start().
-  void set_way_back(Follow way_back) { way_back_ = std::move(way_back); }
-  /// `objections`: what has kept the process from being configured as the cluster wants it
-  /// (AgentConfig::against_cluster). An error is for the person who started it.
-  Result<void> start(const TextList& objections);
+  void set_expiry_handler(Action renew) { renew_expired_ = std::move(renew); }
+  /// `conflicts` lists the operator settings that contradict the cluster's step
+  /// (AgentConfig::against_cluster). Errors are shown to the operator.
+  Result<void> start(const TextList& conflicts);
   void stop();
-  /// That server says that the number of the decision in force is this one; 0: it does not say. To
-  /// be called regularly. `server`: "" = this node itself, for servers.
+  /// Records the number of the current security decision as reported by `server`; 0 if it reported
+  /// none. Call it regularly. On servers, `server` is "" for the node itself.
   void heard(const std::string& server, std::uint64_t number);
-  /// The server in use has not answered, and may have forgotten this node when it does again.
-  void lost_server() { asked_.reset(); }
-  /// Why the agent cannot update the catalog; "" = it can. The server hears of it, for `doctor`.
+  /// Call when the current server stops responding: it may have forgotten this node when it
+  /// returns.
+  void lost_server() { reported_to_.reset(); }
+  /// Sets why the agent cannot update the catalog ("" if it can). Reported to the server for
+  /// `doctor`.
   void set_sync_problem(const std::string& problem);
 
  private:
-  Task<void> keep();
-  Task<void> look();
+  Task<void> run();
+  Task<void> sync_with_server();
   Result<daemon::SecurityCall> make_call();
   Result<void> take_credentials(daemon::SecurityReply& reply);
   Task<Result<void>> take(daemon::SecurityReply reply);
-  Task<void> follow();
-  Task<void> come_back();
+  Task<void> apply_step();
+  Task<void> renew_expired();
   Result<void> read();
-  /// How long the certificate is good yet; the longest time if there is nothing to do about it.
+  /// Returns the certificate's remaining lifetime, or the maximum poll interval if expiry needs no
+  /// handling.
   Nanos time_left() const;
-  /// The server in use does not know yet how far this node is, or has something new.
-  bool has_news() const { return asked_ != server_ || number_ > told_.number; }
+  /// Whether the current server lacks this node's report, or has a newer decision.
+  bool needs_sync() const { return reported_to_ != server_ || number_ > stored_.number; }
 
   Loop& main_;
   const Clock& clock_;
@@ -70,24 +73,24 @@ class CertificateRenewer {
   const std::string data_dir_;
   const std::string id_;
   const std::string name_;
-  const Tell tell_;
-  Follow follow_;
-  Follow way_back_;
-  NodeSecurity told_;                                 ///< As kept.
-  NodeCredentials credentials_;                       ///< Likewise.
-  api::SecurityStep step_ = api::SecurityStep::open;  ///< What this node has carried out.
-  std::string problem_;                               ///< Why no more; "" = nothing.
+  const SendReport send_report_;
+  Action apply_;
+  Action renew_expired_;
+  NodeSecurity stored_;                               ///< As stored on disk.
+  NodeCredentials credentials_;                       ///< As stored on disk.
+  api::SecurityStep step_ = api::SecurityStep::open;  ///< The step that this node has applied.
+  std::string problem_;                               ///< Why the next step failed; "" = no error.
   std::string sync_problem_;
-  std::optional<std::string> server_;  ///< Heard last.
-  std::uint64_t number_ = 0;           ///< Of that server.
-  std::optional<std::string> asked_;
-  Nanos next_ask_{};     ///< At the latest.
-  Nanos rest_until_{};   ///< Nothing is asked before.
-  Nanos next_follow_{};  ///< After a failure.
-  Nanos ends_{};         ///< The certificate, in Unix time; 0: there is none.
+  std::optional<std::string> server_;  ///< The server last heard from.
+  std::uint64_t number_ = 0;           ///< Decision number reported by server_.
+  std::optional<std::string> reported_to_;
+  Nanos next_report_{};  ///< Deadline for the next report.
+  Nanos rest_until_{};   ///< No report is sent before this time.
+  Nanos next_apply_{};   ///< When to retry a step that failed to apply.
+  Nanos expires_at_{};   ///< Certificate expiry as Unix time; 0 if there is none.
   bool stopped_ = false;
   Condition wake_;
-  Repeats said_;
+  Repeats logged_;
 };
 
 }  // namespace conclave::cli

@@ -33,30 +33,30 @@ namespace {
 constexpr Nanos dial_timeout = std::chrono::seconds(10);
 constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
 constexpr std::size_t join_token_bytes_max = 256;
-/// Longer than it takes until a silent node counts as failed.
-constexpr Nanos former_self_wait_max = std::chrono::seconds(30);
+/// Longer than the time after which an unresponsive node is marked as failed.
+constexpr Nanos previous_instance_wait_max = std::chrono::seconds(30);
 constexpr Nanos retry_period = std::chrono::seconds(2);
 
-/// With which join token this node has joined.
+/// Path of the file that records the ID of the join token that this node used.
 std::string join_token_path(const std::string& data_dir) {
   return SecurityFiles(data_dir).directory + "/joined-with";
 }
 
-/// Who wants a certificate, and from whom.
+/// The node that requests a certificate, and how it authenticates servers.
 struct Enrollee {
   Identity identity;
   std::string name;
   bool server = false;
-  std::string server_name;  ///< "server.dc1.consul": for whom a server's certificate is.
+  std::string server_name;              ///< Name in server certificates: "server.dc1.consul".
   std::shared_ptr<TlsKeyring> keyring;  ///< nullptr without `encrypt`.
-  /// By which TLS judges servers, with `auto_encrypt`; nullptr: it lets anybody answer, and
-  /// Question::authority decides.
+  /// With `auto_encrypt`, the CAs that TLS verifies servers against. If null, TLS accepts any peer
+  /// and EnrolRequest::ca is checked instead.
   std::shared_ptr<NodeCertificates> certificates;
   daemon::CertificateNames more;
   std::string token;
 };
 
-/// The agent's own token, as it will have it when it runs.
+/// Loads the token that the agent will use once it is running.
 Result<std::string> token_of(const AgentConfig& config, const std::string& data_dir) {
   agent::OwnTokens tokens(config.acl, own_tokens_path(data_dir));
   CONCLAVE_TRY(tokens.load());
@@ -71,7 +71,7 @@ Result<Enrollee> enrollee_of(const AgentConfig& config, const Identity& identity
                 .server_name = daemon::server_name(config.datacenter, domain_of(config)),
                 .keyring = keyring && *keyring != nullptr ? (*keyring)->tls() : nullptr,
                 .certificates = nullptr,
-                .more = names_wished(config),
+                .more = requested_names(config),
                 .token = {}};
   if (!config.auto_encrypt.tls) return self;
   NodeTlsOptions options = config.rpc_tls;
@@ -83,26 +83,25 @@ Result<Enrollee> enrollee_of(const AgentConfig& config, const Identity& identity
   return self;
 }
 
-struct Question {
-  daemon::EnrolCall call;  ///< But for the proof.
-  std::string key;         ///< Private.
-  std::string ca;          ///< SHA-256 of who must have certified the server; see Enrollee.
+struct EnrolRequest {
+  daemon::EnrolCall call;  ///< Complete except for `proof`.
+  std::string key;         ///< The node's private key.
+  std::string ca;          ///< SHA-256 of the CA that must have signed the server's certificate.
 };
 
-/// One server's answer. Nothing is said to somebody else.
-Task<Result<daemon::EnrolReply>> ask(Loop* loop, Enrollee self, Question question,
-                                     std::string address) {
-  const bool is_judged = self.certificates != nullptr;
-  const auto examine = [question, name = self.server_name, address,
-                        is_judged](const TlsStream& tls) -> Result<std::string> {
-    if (!is_judged && !tls.is_certified_by(question.ca, name)) {
-      return fail(
-          ErrorCode::denied,
-          fmt::format("who answers at {} is not {} of the cluster that the join token is for",
-                      address, name));
+/// Requests a certificate from one server. The request is sent only after the server is verified.
+Task<Result<daemon::EnrolReply>> request_certificate(Loop* loop, Enrollee self,
+                                                     EnrolRequest request, std::string address) {
+  const bool is_verified = self.certificates != nullptr;
+  const auto examine = [request, name = self.server_name, address,
+                        is_verified](const TlsStream& tls) -> Result<std::string> {
+    if (!is_verified && !tls.is_certified_by(request.ca, name)) {
+      return fail(ErrorCode::denied,
+                  fmt::format("the peer at {} is not {} of the cluster that issued the join token",
+                              address, name));
     }
-    daemon::EnrolCall call = question.call;
-    call.proof = {sign(question.key, daemon::enrolment_binding(tls))};
+    daemon::EnrolCall call = request.call;
+    call.proof = {sign(request.key, daemon::enrolment_binding(tls))};
     return api::encode_record(call);
   };
   const Result<Dialled> dialled = co_await dial(
@@ -110,7 +109,7 @@ Task<Result<daemon::EnrolReply>> ask(Loop* loop, Enrollee self, Question questio
               .hello = {.purpose = Purpose::enrol, .details = {}},
               .timeout = dial_timeout,
               .tls = {self.keyring,
-                      is_judged ? self.certificates : NodeCertificates::of_unauthenticated()},
+                      is_verified ? self.certificates : NodeCertificates::of_unauthenticated()},
               .examine = examine});
   if (!dialled) co_return std::unexpected(dialled.error());
   dialled->stream->close();
@@ -120,13 +119,13 @@ Task<Result<daemon::EnrolReply>> ask(Loop* loop, Enrollee self, Question questio
   co_return api::decode_record<daemon::EnrolReply>(dialled->answer.details);
 }
 
-/// The first good answer is kept.
-Task<Result<void>> enrol(Loop* loop, Enrollee self, Question question,
+/// Tries each server in order, and stores the first certificate received.
+Task<Result<void>> enrol(Loop* loop, Enrollee self, EnrolRequest request,
                          std::vector<std::string> servers) {
   Result<daemon::EnrolReply> reply = fail(ErrorCode::io, "no servers are known");
   for (std::string& address : servers) {
-    auto answer = co_await ask(loop, self, question, std::move(address));
-    // A refusal says more than a later server that is down.
+    auto answer = co_await request_certificate(loop, self, request, std::move(address));
+    // Prefer a rejection to a later connection error, because it is more informative.
     const bool was_refused = !reply && reply.error().code == ErrorCode::denied;
     if (answer || !was_refused || answer.error().code == ErrorCode::denied)
       reply = std::move(answer);
@@ -134,41 +133,41 @@ Task<Result<void>> enrol(Loop* loop, Enrollee self, Question question,
   }
   if (!reply) co_return std::unexpected(reply.error());
   const std::size_t end = reply->certificate.find(end_of_certificate);
-  if (end == std::string::npos) co_return refuse("the answer has no certificate");
+  if (end == std::string::npos) co_return refuse("the response has no certificate");
   const std::string& data_dir = self.identity.data_dir;
   const NodeCredentials credentials{
       .certificate = reply->certificate,
-      .key = question.key,
+      .key = request.key,
       .ca_bundle = reply->certificate.substr(end + end_of_certificate.size())};
-  if (auto kept = store_node_credentials(data_dir, credentials); !kept) co_return kept;
-  auto told = load_node_security(data_dir);
-  if (!told) co_return std::unexpected(told.error());
-  if (told->number >= reply->number) co_return Result<void>();
+  if (auto stored = store_node_credentials(data_dir, credentials); !stored) co_return stored;
+  auto security = load_node_security(data_dir);
+  if (!security) co_return std::unexpected(security.error());
+  if (security->number >= reply->number) co_return Result<void>();
   co_return store_node_security(data_dir, {.number = reply->number,
                                            .step = reply->step,
-                                           .revoked = std::move(told->revoked),
-                                           .token = std::move(told->token)});
+                                           .revoked = std::move(security->revoked),
+                                           .token = std::move(security->token)});
 }
 
-Result<Question> question_of(const Enrollee& self, std::string key, std::string ca) {
+Result<EnrolRequest> enrol_request_of(const Enrollee& self, std::string key, std::string ca) {
   CONCLAVE_TRY_ASSIGN(std::string public_key, public_key_of(key));
-  return Question{.call = {.id = self.identity.node_id,
-                           .name = self.name,
-                           .address = self.identity.address,
-                           .server = self.server,
-                           .public_key = std::move(public_key),
-                           .more = self.more,
-                           .token = self.token},
-                  .key = std::move(key),
-                  .ca = std::move(ca)};
+  return EnrolRequest{.call = {.id = self.identity.node_id,
+                               .name = self.name,
+                               .address = self.identity.address,
+                               .server = self.server,
+                               .public_key = std::move(public_key),
+                               .more = self.more,
+                               .token = self.token},
+                      .key = std::move(key),
+                      .ca = std::move(ca)};
 }
 
-Task<void> enrol_into(Loop* loop, Enrollee self, Question question,
+Task<void> enrol_into(Loop* loop, Enrollee self, EnrolRequest request,
                       std::vector<std::string> servers, std::optional<Result<void>>* out) {
-  const Nanos give_up = system_clock().boot_now() + former_self_wait_max;
+  const Nanos give_up = system_clock().boot_now() + previous_instance_wait_max;
   for (;;) {
-    Result<void> done = co_await enrol(loop, self, question, servers);
-    // Its former self may also have been the leader.
+    Result<void> done = co_await enrol(loop, self, request, servers);
+    // The node's previous instance may also have been the leader, so wait out an election too.
     const std::string why = done ? "" : done.error().message;
     const bool must_wait = why.ends_with(daemon::former_self_is_alive) ||
                            why.contains("rpc error calling") || why.contains("No cluster leader");
@@ -179,16 +178,16 @@ Task<void> enrol_into(Loop* loop, Enrollee self, Question question,
   loop->stop();
 }
 
-Task<void> enrol_at_last(Loop* loop, Enrollee self, Question question,
-                         std::vector<std::string> servers,
-                         std::function<void(const std::string&)> tell) {
-  Repeats said;
+Task<void> enrol_until_done(Loop* loop, Enrollee self, EnrolRequest request,
+                            std::vector<std::string> servers,
+                            std::function<void(const std::string&)> on_retry) {
+  Repeats logged;
   for (;;) {
-    const auto done = co_await enrol(loop, self, question, servers);
+    const auto done = co_await enrol(loop, self, request, servers);
     if (done) break;
     const std::string& why = done.error().message;
-    if (said.is_new(why, system_clock().boot_now())) {
-      tell("auto_encrypt: no certificate yet: " + why);
+    if (logged.is_new(why, system_clock().boot_now())) {
+      on_retry("auto_encrypt: no certificate yet: " + why);
     }
     co_await sleep_for(*loop, retry_period);
   }
@@ -198,16 +197,16 @@ Task<void> enrol_at_last(Loop* loop, Enrollee self, Question question,
 Task<Result<void>> renew(Loop* loop, Result<Enrollee> self, std::vector<std::string> servers) {
   if (!self) co_return std::unexpected(self.error());
   auto credentials = load_node_credentials(self->identity.data_dir);
-  auto question = credentials
-                      ? question_of(*self, credentials->key, fingerprint_of(credentials->ca_bundle))
-                      : Result<Question>(std::unexpected(credentials.error()));
-  if (!question) co_return std::unexpected(question.error());
-  question->call.certificate = credentials->certificate.substr(
+  auto request = credentials ? enrol_request_of(*self, credentials->key,
+                                                fingerprint_of(credentials->ca_bundle))
+                             : Result<EnrolRequest>(std::unexpected(credentials.error()));
+  if (!request) co_return std::unexpected(request.error());
+  request->call.certificate = credentials->certificate.substr(
       0, credentials->certificate.find(end_of_certificate) + end_of_certificate.size());
-  co_return co_await enrol(loop, std::move(*self), std::move(*question), std::move(servers));
+  co_return co_await enrol(loop, std::move(*self), std::move(*request), std::move(servers));
 }
 
-/// The join lists, and whom this agent has known before.
+/// Returns the previously known servers, followed by the configured join addresses.
 Result<std::vector<std::string>> servers_to_ask(const AgentConfig& config,
                                                 const std::string& data_dir) {
   agent::ServerList known(known_servers_path(data_dir));
@@ -219,11 +218,11 @@ Result<std::vector<std::string>> servers_to_ask(const AgentConfig& config,
       servers.push_back(std::move(server));
     }
   }
-  if (servers.empty()) return refuse("auto_encrypt.tls needs servers to ask: set retry_join");
+  if (servers.empty()) return refuse("auto_encrypt.tls needs server addresses: set retry_join");
   return servers;
 }
 
-/// One that was renamed needs another.
+/// Whether a certificate for `name` is stored. A renamed node needs a new one.
 bool has_certificate(const std::string& data_dir, const std::string& name) {
   const auto credentials = load_node_credentials(data_dir);
   const auto facts = read_certificate(credentials ? credentials->certificate : "");
@@ -246,30 +245,31 @@ Result<TextList> join_by_token(const AgentConfig& config) {
   CONCLAVE_TRY_ASSIGN(const Enrollee self,
                       enrollee_of(config, {data_dir.node_id(), address, data_dir.path()}));
   CONCLAVE_TRY_ASSIGN(std::string key, make_key());
-  CONCLAVE_TRY_ASSIGN(Question question, question_of(self, std::move(key), token.ca.data));
-  question.call.pass = token.id;
-  question.call.secret = token.secret;
+  CONCLAVE_TRY_ASSIGN(EnrolRequest request, enrol_request_of(self, std::move(key), token.ca.data));
+  request.call.pass = token.id;
+  request.call.secret = token.secret;
   Loop loop("enrolment");
   std::optional<Result<void>> done;
-  loop.spawn("enrolment", enrol_into(&loop, self, std::move(question), token.servers, &done));
+  loop.spawn("enrolment", enrol_into(&loop, self, std::move(request), token.servers, &done));
   loop.run();
   if (!*done) return fail("cannot join with the join token", done->error());
   CONCLAVE_TRY(write_file_atomically(path, token.id));
   return token.servers;
 }
 
-Task<Result<void>> renew_ended(Loop& loop, const AgentConfig& config, const Identity& identity,
-                               std::vector<std::string> servers) {
+Task<Result<void>> renew_expired_certificate(Loop& loop, const AgentConfig& config,
+                                             const Identity& identity,
+                                             std::vector<std::string> servers) {
   return renew(&loop, enrollee_of(config, identity), std::move(servers));
 }
 
 Result<bool> get_first_certificate(const AgentConfig& config,
-                                   const std::function<void(const std::string&)>& tell) {
+                                   const std::function<void(const std::string&)>& on_retry) {
   if (!config.auto_encrypt.tls || !config.rpc_tls.tls.certificate_file.empty()) return false;
   if (!config.rpc_tls.verify_outgoing) {
     return refuse(
-        "auto_encrypt.tls needs tls.internal_rpc.ca_file: this agent has to know whom it asks for "
-        "its certificate");
+        "auto_encrypt.tls needs tls.internal_rpc.ca_file: the agent must verify the server that "
+        "issues its certificate");
   }
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config));
   CONCLAVE_TRY_ASSIGN(const DataDir data_dir, DataDir::open(config.data_dir, config.node_id));
@@ -277,10 +277,10 @@ Result<bool> get_first_certificate(const AgentConfig& config,
   CONCLAVE_TRY_ASSIGN(const Enrollee self,
                       enrollee_of(config, {data_dir.node_id(), address, data_dir.path()}));
   CONCLAVE_TRY_ASSIGN(std::string key, make_key());
-  CONCLAVE_TRY_ASSIGN(Question question, question_of(self, std::move(key), ""));
+  CONCLAVE_TRY_ASSIGN(EnrolRequest request, enrol_request_of(self, std::move(key), ""));
   Loop loop("enrolment");
   loop.spawn("enrolment",
-             enrol_at_last(&loop, self, std::move(question), std::move(servers), tell));
+             enrol_until_done(&loop, self, std::move(request), std::move(servers), on_retry));
   loop.run();
   return true;
 }
@@ -289,13 +289,13 @@ void use_own_certificate(AgentConfig& config, const std::string& data_dir) {
   if (data_dir.empty()) return;
   for (const std::string& name : config.auto_encrypt.names) {
     if (daemon::may_ask_for(name, domain_of(config))) continue;
-    config.warnings.push_back(fmt::format(
-        "auto_encrypt.dns_san: the certificate is not for \"{}\": it may be for any DNS name that "
-        "is not below {}",
-        name, domain_of(config)));
+    config.warnings.push_back(
+        fmt::format("auto_encrypt.dns_san: \"{}\" is left out of the certificate: only DNS names "
+                    "outside {} are allowed",
+                    name, domain_of(config)));
   }
   const SecurityFiles files(data_dir);
-  // Whoever has a certificate of his own meets nodes that have the cluster's.
+  // A node with its own certificate must also trust peers with cluster-issued certificates.
   config.rpc_tls.tls.also_ca_file = files.ca_bundle;
   if (!config.auto_encrypt.tls || !has_certificate(data_dir, config.node_name)) return;
   for (TlsOptions* tls : {&config.rpc_tls.tls, &config.https_tls}) {

@@ -16,22 +16,22 @@ namespace {
 
 constexpr std::size_t file_bytes_max = 4 << 20;
 
-/// node.json. Members are only ever added.
-struct KeptSecurity {
+/// The format of node.json. Fields may be added, but never removed.
+struct StoredSecurity {
   std::uint64_t number = 0;
   std::string step;
   std::vector<api::RevokedNode> revoked;
   std::string token;
 
   static constexpr auto fields() {
-    using K = KeptSecurity;
+    using K = StoredSecurity;
     return api::FieldTable{api::field(0, "Number", &K::number), api::field(0, "Step", &K::step),
                            api::field(0, "Revoked", &K::revoked),
                            api::field(0, "Token", &K::token)};
   }
 };
 
-/// "" if there is no such file.
+/// Reads a file; returns "" if it does not exist.
 Result<std::string> read_if_there(const std::string& path) {
   if (!path_exists(path)) return std::string();
   return read_file(path, file_bytes_max);
@@ -55,33 +55,33 @@ Result<NodeSecurity> load_node_security(const std::string& data_dir) {
   const SecurityFiles files(data_dir);
   if (!path_exists(files.state)) return NodeSecurity{};
   CONCLAVE_TRY_ASSIGN(const std::string text, read_file(files.state, file_bytes_max));
-  // Errors of the parser could quote the token.
+  // Do not report parser errors, which could quote the token.
   const auto json = api::parse_json_file(text);
-  KeptSecurity kept;
-  const bool is_read = json.has_value() && api::read_json(*json, kept).has_value();
-  const auto step = api::parse_step(kept.step);
+  StoredSecurity stored;
+  const bool is_read = json.has_value() && api::read_json(*json, stored).has_value();
+  const auto step = api::parse_step(stored.step);
   if (!is_read || !step) {
     const char* problem =
-        is_read && !kept.step.empty()
-            ? " has an unknown step, so a later version wrote it: run that version"
-            : " cannot be read: put back a copy of it";
+        is_read && !stored.step.empty()
+            ? " has an unknown step, so a newer version wrote it: run that version"
+            : " cannot be read: restore it from a backup";
     return fail(ErrorCode::corrupt, files.state + problem + ", or remove " + files.directory +
                                         " and let this node join again with a join token");
   }
-  return NodeSecurity{.number = kept.number,
+  return NodeSecurity{.number = stored.number,
                       .step = *step,
-                      .revoked = std::move(kept.revoked),
-                      .token = std::move(kept.token)};
+                      .revoked = std::move(stored.revoked),
+                      .token = std::move(stored.token)};
 }
 
 Result<void> store_node_security(const std::string& data_dir, const NodeSecurity& security) {
   const SecurityFiles files(data_dir);
   CONCLAVE_TRY(make_directories(files.directory));
-  const KeptSecurity kept{.number = security.number,
-                          .step = std::string(api::step_text(security.step)),
-                          .revoked = security.revoked,
-                          .token = security.token};
-  return write_file_atomically(files.state, api::to_json(kept) + "\n");
+  const StoredSecurity stored{.number = security.number,
+                              .step = std::string(api::step_text(security.step)),
+                              .revoked = security.revoked,
+                              .token = security.token};
+  return write_file_atomically(files.state, api::to_json(stored) + "\n");
 }
 
 Result<NodeCredentials> load_node_credentials(const std::string& data_dir) {

@@ -1,12 +1,12 @@
 #pragma once
 
-/// What this node's cluster has told it about security, kept in <data_dir>/security so that it is
-/// known before anybody can be reached:
+/// The security state that this node received from its cluster. It is stored in <data_dir>/security
+/// so that it is available before any server can be reached:
 ///
 ///   node.json         NodeSecurity
 ///   node.pem          this node's certificate
-///   node-key.pem      its key, which has never left this host
-///   authorities.pem   who may sign the certificates of others
+///   node-key.pem      its private key, which never leaves this host
+///   authorities.pem   the CAs trusted to sign peer certificates
 ///
 /// Any thread; one writer at a time.
 
@@ -29,13 +29,12 @@ struct SecurityFiles {
   std::string ca_bundle;
 };
 
-/// The default if nothing was ever told. An error says what to do.
+/// Returns the default state if none is stored. Errors say how to recover.
 Result<NodeSecurity> load_node_security(const std::string& data_dir);
-/// Durable when it returns. From `certified` on the certificate and what belongs to it are there
-/// first.
+/// The write is durable on return. From step `certified` on, the credentials must be stored first.
 Result<void> store_node_security(const std::string& data_dir, const NodeSecurity& security);
 
-/// PEM.
+/// The node's certificate, private key and trusted CAs, in PEM.
 struct NodeCredentials {
   std::string certificate;
   std::string key;
@@ -44,10 +43,10 @@ struct NodeCredentials {
   friend bool operator==(const NodeCredentials&, const NodeCredentials&) = default;
 };
 
-/// Empty where there is no file.
+/// A field is empty if its file does not exist.
 Result<NodeCredentials> load_node_credentials(const std::string& data_dir);
-/// In an order in which certificate and key fit together at any moment as long as the key stays the
-/// same: it is made once, and again only for a node that is enrolled anew.
+/// Writes the files in an order that keeps certificate and key matching at all times, provided the
+/// key is unchanged. The key is generated once, and again only when the node re-enrols.
 Result<void> store_node_credentials(const std::string& data_dir,
                                     const NodeCredentials& credentials);
 

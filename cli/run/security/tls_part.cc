@@ -15,18 +15,18 @@
 namespace conclave::cli {
 namespace {
 
-constexpr Nanos look_period = std::chrono::seconds(5);
-/// Certificates that live shortly are replaced often.
-constexpr Nanos look_period_min = std::chrono::milliseconds(250);
-constexpr int looks_before_end = 10;
-/// Warnings begin so long before the end, or for certificates that live shortly when a quarter of
-/// their time is left.
+constexpr Nanos file_poll_period = std::chrono::seconds(5);
+/// Short-lived certificates are replaced often, so their files are polled more often.
+constexpr Nanos file_poll_period_min = std::chrono::milliseconds(250);
+constexpr int polls_before_expiry = 10;
+/// Expiry warnings start this long before expiry, or for short-lived certificates when a quarter of
+/// the lifetime is left.
 constexpr Nanos warn_before = std::chrono::hours(24 * 28);
 constexpr Nanos warn_again = std::chrono::hours(24);
 
-std::vector<RevokedCertificates> revoked_by(const NodeSecurity& told) {
+std::vector<RevokedCertificates> revoked_by(const NodeSecurity& security) {
   std::vector<RevokedCertificates> revoked;
-  for (const api::RevokedNode& one : told.revoked) revoked.push_back({one.node, one.before});
+  for (const api::RevokedNode& one : security.revoked) revoked.push_back({one.node, one.before});
   return revoked;
 }
 
@@ -66,8 +66,8 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& 
   part->node_options_ = config.rpc_tls;
   part->seen_ = part->files();
   if (!config.data_dir.empty()) {
-    CONCLAVE_TRY_ASSIGN(const NodeSecurity told, load_node_security(config.data_dir));
-    part->revoked_ = revoked_by(told);
+    CONCLAVE_TRY_ASSIGN(const NodeSecurity security, load_node_security(config.data_dir));
+    part->revoked_ = revoked_by(security);
   }
   CONCLAVE_TRY_ASSIGN(part->https_, ListenerTls::open(part->https_now()));
   CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
@@ -86,49 +86,51 @@ NodeTlsOptions TlsPart::nodes_now() const {
   return options;
 }
 
-void TlsPart::revoke(const NodeSecurity& told) {
-  std::vector<RevokedCertificates> revoked = revoked_by(told);
+void TlsPart::revoke(const NodeSecurity& security) {
+  std::vector<RevokedCertificates> revoked = revoked_by(security);
   if (revoked == revoked_) return;
   revoked_ = std::move(revoked);
   if (const auto done = reload(); !done) {
-    log_error("agent", "Revoked certificates cannot be refused yet: {}", done.error().message);
+    log_error("agent", "Cannot apply certificate revocations yet: {}", done.error().message);
   }
 }
 
 void TlsPart::start() {
-  look_at_https(has_https_);
-  main_.spawn("certificates", look_after_files());
+  check_https(has_https_);
+  main_.spawn("certificates", watch_files());
 }
 
-void TlsPart::look_at_https(bool is_on) const {
+void TlsPart::check_https(bool is_on) const {
   if (!is_on || https_->validity()) return;
   log_warn("agent",
            "HTTPS has no certificate, so no client can connect to it: set tls.https.cert_file "
            "and key_file");
 }
 
-Task<void> TlsPart::look_after_files() {
+Task<void> TlsPart::watch_files() {
   while (!stopped_) {
-    look_now();
-    if (has_https_) look_at_validity("HTTPS", *https_);
-    look_at_validity("internal_rpc", nodes_->listener());
+    reload_if_changed();
+    if (has_https_) check_expiry("HTTPS", *https_);
+    check_expiry("internal_rpc", nodes_->listener());
     const auto valid = nodes_->listener().validity();
-    const Nanos left = valid ? valid->until - clock_.wall_now() : look_period * looks_before_end;
-    co_await sleep_for(main_, std::clamp(left / looks_before_end, look_period_min, look_period));
+    const Nanos left =
+        valid ? valid->until - clock_.wall_now() : file_poll_period * polls_before_expiry;
+    co_await sleep_for(
+        main_, std::clamp(left / polls_before_expiry, file_poll_period_min, file_poll_period));
   }
 }
 
-void TlsPart::look_now() {
+void TlsPart::reload_if_changed() {
   std::string now = files();
   if (now == seen_) return;
   const Result<void> done = reload();
   if (done) {
-    log_info("agent", "The certificates have changed and are used for new connections");
+    log_info("agent", "Reloaded changed certificates; new connections use them");
     seen_ = std::move(now);
-    trouble_.clear();
-  } else if (std::exchange(trouble_, done.error().message) != done.error().message) {
-    // Certificate and key are rarely replaced at the same moment.
-    log_warn("agent", "Changed certificates cannot be used yet: {}", trouble_);
+    reload_error_.clear();
+  } else if (std::exchange(reload_error_, done.error().message) != done.error().message) {
+    // Only a warning: the certificate and key files are rarely replaced at the same instant.
+    log_warn("agent", "Changed certificates cannot be used yet: {}", reload_error_);
   }
 }
 
@@ -152,17 +154,17 @@ void TlsPart::reconfigure(const AgentConfig& config) {
   if (const auto done = reload(); !done) {
     log_error("agent", "Failed to reload the certificates: {}", done.error().message);
   }
-  if (!had_https) look_at_https(has_https_);
+  if (!had_https) check_https(has_https_);
 }
 
-void TlsPart::look_at_validity(std::string_view what, const ListenerTls& tls) {
+void TlsPart::check_expiry(std::string_view what, const ListenerTls& tls) {
   const auto valid = tls.validity();
   Gauge*& gauge = expiries_[std::string(what)];
   if (!valid && gauge != nullptr) gauge->set(std::numeric_limits<double>::quiet_NaN());
   if (!valid) return;
   if (gauge == nullptr) {
     gauge = &metrics_.gauge("consul.agent.tls.cert.expiry",
-                            "Seconds until the agent's certificate ends",
+                            "Seconds until the agent's certificate expires",
                             {{"listener", std::string(what)}});
   }
   const Nanos left = valid->until - clock_.wall_now();
@@ -172,9 +174,9 @@ void TlsPart::look_at_validity(std::string_view what, const ListenerTls& tls) {
   if (warned_at_ != Nanos{} && now - warned_at_ < warn_again) return;
   warned_at_ = now;
   if (left <= Nanos{}) {
-    log_error("agent", "The certificate of {} has expired: others refuse this agent", what);
+    log_error("agent", "The {} certificate has expired: peers will reject this agent", what);
   } else {
-    log_warn("agent", "The certificate of {} ends in {}: replace its files", what,
+    log_warn("agent", "The {} certificate expires in {}: replace its files", what,
              format_duration(std::chrono::floor<std::chrono::seconds>(left)));
   }
 }

@@ -1,8 +1,7 @@
 #pragma once
 
-/// The certificates of this agent, for HTTPS and for the port between nodes. Reads the files again
-/// after a reload and whenever they change, without closing connections, and warns before our
-/// certificates end. Main thread.
+/// Manages this agent's certificates for HTTPS and internal RPC. Rereads the files on reload and
+/// whenever they change, without closing connections, and warns before expiry. Main thread.
 
 #include <map>
 #include <memory>
@@ -25,51 +24,51 @@ Result<void> check_tls(const AgentConfig& config);
 
 class TlsPart {
  public:
-  /// Errors as those of check_tls().
+  /// Fails with the same errors as check_tls().
   static Result<std::unique_ptr<TlsPart>> open(const AgentConfig& config, Loop& main,
                                                const Clock& clock, Metrics& metrics);
 
-  // Both are there without certificates, too, because a reload may bring some.
+  // Both exist even without certificates, because a reload may add some.
   const std::shared_ptr<ListenerTls>& https() const { return https_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
 
-  /// Begins to look after the files.
+  /// Starts polling the certificate files.
   void start();
   void stop() { stopped_ = true; }
-  /// Reads files that have changed, which otherwise happens within 5 s.
-  void look_now();
-  /// From now on the certificates that the cluster has revoked are refused.
-  void revoke(const NodeSecurity& told);
-  /// Reads the files that a new configuration names; they were checked before.
+  /// Reloads changed files immediately instead of at the next poll, which is within 5 s.
+  void reload_if_changed();
+  /// Starts rejecting the certificates that the cluster has revoked.
+  void revoke(const NodeSecurity& security);
+  /// Loads the files named by a new configuration, which the caller has already validated.
   void reconfigure(const AgentConfig& config);
 
  private:
   TlsPart(Loop& main, const Clock& clock, Metrics& metrics)
       : main_(main), clock_(clock), metrics_(metrics) {}
 
-  void look_at_https(bool is_on) const;
+  void check_https(bool is_on) const;
 
-  Task<void> look_after_files();
-  /// Which files there are, with their sizes and times.
+  Task<void> watch_files();
+  /// Returns a fingerprint of the files: their paths, inodes, sizes and modification times.
   std::string files() const;
   Result<void> reload();
-  // As configured, without what the cluster has revoked.
+  // The configured options, plus the cluster's revocation list.
   TlsOptions https_now() const;
   NodeTlsOptions nodes_now() const;
-  void look_at_validity(std::string_view what, const ListenerTls& tls);
+  void check_expiry(std::string_view what, const ListenerTls& tls);
 
   Loop& main_;
   const Clock& clock_;
   Metrics& metrics_;
-  bool has_https_ = false;  ///< There is a port for it.
+  bool has_https_ = false;  ///< An HTTPS port is configured.
   TlsOptions https_options_;
   NodeTlsOptions node_options_;
   std::vector<RevokedCertificates> revoked_;
   std::shared_ptr<ListenerTls> https_;
   std::shared_ptr<NodeCertificates> nodes_;
-  std::string seen_;                        ///< files() when they were last read.
-  std::string trouble_;                     ///< Why they could not be read again; "" = they could.
-  std::map<std::string, Gauge*> expiries_;  ///< By listener, from its first certificate on.
+  std::string seen_;                        ///< Result of files() at the last load.
+  std::string reload_error_;                ///< Error of the last reload; "" = none.
+  std::map<std::string, Gauge*> expiries_;  ///< Per listener, once it has had a certificate.
   Nanos warned_at_{};
   bool stopped_ = false;
 };
