@@ -1,6 +1,5 @@
-"""The alerts of packaging/prometheus, tried by promtool with metrics of good and bad days; and the
-metrics that they and the dashboards of packaging/grafana name exist.
-"""
+"""Tests the alerts in packaging/prometheus with promtool, on healthy and unhealthy metrics. Also
+checks that every metric used by the alerts and by packaging/grafana exists."""
 
 import json
 import pathlib
@@ -19,7 +18,7 @@ MINUTES = 70
 
 UNKNOWN = " ".join(["NaN"] * (MINUTES + 1))
 
-# What three servers show on an ordinary day. "0+5x70": rises by 5 each minute.
+# Metrics of three healthy servers. "0+5x70" means: increases by 5 per minute.
 ORDINARY = {
     'consul_server_isLeader{instance="a"}': "1x70",
     'consul_server_isLeader{instance="b"}': "0x70",
@@ -38,7 +37,7 @@ ORDINARY = {
     'consul_agent_tls_cert_expiry{instance="a"}': "200000x70",
     'up{instance="a",job="conclave"}': "1x70",
 }
-# What is different when an alert has to fire.
+# Per alert, the metric overrides that must make it fire.
 BAD_DAYS = {
     "ConclaveNoLeader": {'consul_server_isLeader{instance="a"}': "0x70"},
     "ConclaveNextFailureStopsWrites": {
@@ -57,7 +56,7 @@ BAD_DAYS = {
 
 
 def day(changes, firing):
-    """A test of promtool: these metrics, and which alerts fire at the end."""
+    """Builds a promtool test case: input metrics, and the alerts expected to fire at the end."""
     metrics = {**ORDINARY, **changes}
     series = [{"series": name, "values": values} for name, values in metrics.items()]
     samples = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing]
@@ -67,7 +66,7 @@ def day(changes, firing):
 
 
 def promtool(tests):
-    """What it complains of."""
+    """Runs promtool and returns its complaints."""
     if shutil.which("promtool") is None:
         raise unittest.SkipTest("promtool is missing (scripts/deps test installs prometheus)")
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
@@ -89,12 +88,12 @@ class Alerts(unittest.TestCase):
     def setUpClass(cls):
         cls.rules = yaml.safe_load(RULES.read_text())["groups"][0]["rules"]
 
-    def test_each_fires_on_its_bad_day_and_none_on_an_ordinary_one(self):
+    def test_each_alert_fires_on_its_fault_and_none_when_healthy(self):
         self.assertEqual(sorted(rule["alert"] for rule in self.rules), sorted(BAD_DAYS))
         tests = [day({}, []), *(day(changes, [name]) for name, changes in BAD_DAYS.items())]
         self.assertEqual(promtool(tests), "")
 
-    def test_each_leads_to_what_to_do(self):
+    def test_each_alert_links_to_a_runbook(self):
         manual = (ROOT / "docs" / "operations.md").read_text()
         for rule in self.rules:
             self.assertIn(f"\n### {rule['alert']}\n", manual)
@@ -123,7 +122,7 @@ class Alerts(unittest.TestCase):
                        "renewed_certificate_min = std::chrono::hours(")
         self.assertEqual(hours * 3600, number(RULES, "consul_agent_tls_cert_expiry < "))
 
-    def test_dashboards_ask_something_in_every_panel(self):
+    def test_every_dashboard_panel_has_a_query(self):
         self.assertEqual([path.stem for path in DASHBOARDS], ["agents", "cluster", "locks"])
         for path in DASHBOARDS:
             for panel in json.loads(path.read_text())["panels"]:

@@ -1,6 +1,5 @@
-"""The alerts of packaging/prometheus on real faults: promtool gets what three servers show while
-one after the other is killed, and minutes pass in its rules, not here.
-"""
+"""Tests the alerts in packaging/prometheus against real faults. Three servers are scraped while
+they are killed one by one; promtool replays the scrapes in simulated time."""
 
 import re
 import unittest
@@ -8,12 +7,12 @@ import unittest
 from alerts_test import RULES, metrics_of, promtool
 from cluster import Cluster, eventually
 
-# How long each state lasts, for the rules.
+# Simulated duration of each cluster state.
 MINUTES = 10
 
 
 def scrape(server):
-    """The samples that the alerts are about, with their labels."""
+    """Returns the labelled samples that the alerts use."""
     if not server.is_running():
         return {}
     known = metrics_of(RULES.read_text())
@@ -27,7 +26,8 @@ def labelled(name, server):
 
 
 def series_of(servers, scrapes, minutes):
-    """All samples as input for promtool: each scrape for so many minutes. "_": there is none."""
+    """Converts scrapes to promtool input series, holding each for a fixed time. "_" marks a missing
+    sample."""
     series = []
     for server in servers:
         samples = [scraped[server] for scraped in scrapes]
@@ -59,7 +59,7 @@ class RealFaults(unittest.TestCase):
             cluster.leader().kill()
             shows("^consul_autopilot_healthy 0$")
             scrapes.append(look())
-            # Autopilot does this after a minute. The danger is the same.
+            # Autopilot would remove the server after a minute. The risk is the same.
             gone = next(one for one in cluster.members if not one.is_running())
             removed = cluster.leader().delete(f"/v1/operator/raft/peer?address={gone.rpc_address}")
             self.assertEqual(removed.status, 200, removed.text())
@@ -69,7 +69,7 @@ class RealFaults(unittest.TestCase):
             shows("^consul_server_isLeader 0$")
             scrapes.append(look())
 
-            # Each with how often it fires.
+            # The expected alerts, each with its number of instances.
             expected = [
                 {},
                 {"ConclaveNextFailureStopsWrites": 1, "ConclaveNodeDown": 1,

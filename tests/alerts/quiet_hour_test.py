@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""No alert of packaging/prometheus fires in an hour of ordinary load: programs that come and go,
-checks that change, locks, writes, reads, an agent that restarts.
+"""No alert in packaging/prometheus fires during an hour of normal load: service churn, check
+changes, locks, writes, reads and an agent restart.
 
-In the test an hour of the rules takes less than a minute: each of its minutes is as long as its
-load. With CONCLAVE_QUIET_MINUTE_S=60 it is a real hour.
+The simulated hour takes less than a minute, because a simulated minute ends as soon as its load is
+done. Set CONCLAVE_QUIET_MINUTE_S=60 to run a real hour.
 """
 
 import os
@@ -18,10 +18,10 @@ MINUTES = 60
 MINUTE_S = float(os.environ.get("CONCLAVE_QUIET_MINUTE_S", "0.5"))
 RESTARTS = (20, 45)
 CHECKS = 10
-# Quantiles are those of the last 10 to 20 real seconds, so here one slow write would last as long
-# as this alert waits.
+# Quantiles cover the last 10 to 20 real seconds, so in compressed time a single slow write would
+# last long enough to fire this alert.
 UNSCALED = "" if MINUTE_S >= 60 else "ConclaveWritesSlow"
-# A machine that runs other tests, too, is no reason for another leader.
+# Long election timeout, so that load from other tests does not cause a leader change.
 PATIENT = {"performance": {"raft_multiplier": 5}, "autopilot": {"last_contact_threshold": "10s"}}
 
 
@@ -37,7 +37,7 @@ class QuietHour(unittest.TestCase):
                 "Check": {"CheckID": f"app-{number}", "TTL": "1h", "Status": "passing"}}))
 
     def work(self, agent, server, minute):
-        """What happens in a minute."""
+        """Generates one minute's worth of load."""
         app = f"app-{minute % CHECKS}"
         self.expect(agent.put(f"/v1/agent/check/fail/{app}?note=deployment"))
         self.expect(agent.put("/v1/agent/service/register", {"Name": "job", "ID": f"job-{minute}"}))
@@ -77,7 +77,7 @@ class QuietHour(unittest.TestCase):
             checks = [
                 {"expr": f"count by (alertname) (count_over_time({firing}[{MINUTES}m]))",
                  "eval_time": f"{MINUTES - 1}m", "exp_samples": []},
-                # The restarts were seen.
+                # The scrapes recorded the restarts.
                 {"expr": f"sum(count_over_time({pending}[{MINUTES}m]))",
                  "eval_time": f"{MINUTES - 1}m",
                  "exp_samples": [{"labels": "{}", "value": len(RESTARTS)}]}]

@@ -1,8 +1,8 @@
-"""What access control and HTTPS cost: the same servers without them, beside them.
+"""Measures the overhead of access control and HTTPS against identical servers without them.
 
-One after the other is under load, in many short rounds, because the speed of a machine changes
-within seconds. Each round compares the CPU that an answer takes, which decides how many a busy
-server gives. The verdict is on the median of these ratios, if it is sure enough.
+The servers are loaded alternately in many short rounds, because machine speed varies within
+seconds. Each round compares CPU time per response, which bounds the throughput of a busy server.
+The verdict uses the median ratio, if its confidence is high enough.
 """
 
 import json
@@ -15,14 +15,14 @@ from bench_tls import EncryptedConclave
 
 MANAGEMENT = "5e1c4c1e-0000-4000-8000-0000000000aa"
 CLIENT = "5e1c4c1e-0000-4000-8000-0000000000bb"
-# Least share of what plain servers answer.
+# Minimum throughput relative to plain servers.
 GOALS = {"guarded": 0.95, "https": 0.70}
 CONNECTIONS = 32
 KEYS = 10_000
 
 
 class GuardedConclave(Conclave):
-    """With access control, and a token that may do just what the load needs."""
+    """A server with access control, and a token with only the permissions the load needs."""
 
     load_flags = ("--token", CLIENT)
 
@@ -51,7 +51,7 @@ class GuardedConclave(Conclave):
 
 
 def turns(ensembles, number):
-    """Nobody is always the first or the last."""
+    """Varies the order of the servers, so that none is always first or last."""
     start = number % len(ensembles)
     return ensembles[start:] + ensembles[:start]
 

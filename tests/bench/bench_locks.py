@@ -1,5 +1,5 @@
-"""Locks with a queue on three servers: how fast one is handed over, what those who wait cost, and
-how many are taken and released a second, beside etcd's own Lock service."""
+"""Benchmarks fair locks on three servers: handover latency, cost of waiters, and lock/unlock
+throughput compared with etcd's Lock service."""
 
 import json
 import pathlib
@@ -18,16 +18,16 @@ from bench_servers import Conclave, Etcd, fetch
 HAND_OVERS = 100
 WAITERS = 10_000
 RELEASES = 200
-# How long nobody else must be woken by the last release.
+# How long to check that the last release wakes no other waiter.
 QUIET_S = 1.0
 GOAL_HAND_OVER_MS = 2.0
 GOAL_RATE = 3.0
-# Beside those with ten who wait; the rest is noise.
+# Maximum CPU relative to the run with ten waiters; allows for noise.
 GOAL_CPU = 1.5
 
 
 class LockClients:
-    """Connections with one request each at a time, behind one selector."""
+    """A set of connections on one selector, each with one request in flight."""
 
     def __init__(self, members):
         self.selector = selectors.DefaultSelector()
@@ -43,7 +43,7 @@ class LockClients:
             f"{method} {target} HTTP/1.1\r\nHost: b\r\nContent-Length: 0\r\n\r\n".encode())
 
     def collect(self, count, seconds=60.0):
-        """(connection, when, body) of up to `count` answers; fewer if the time is over."""
+        """Returns (connection, time, body) for up to `count` responses; fewer on timeout."""
         answers, deadline = [], time.monotonic() + seconds
         while len(answers) < count and time.monotonic() < deadline:
             for key, _ in self.selector.select(max(deadline - time.monotonic(), 0)):
@@ -78,8 +78,8 @@ def wait_for_queue(member, lock, count):
 
 
 def hand_over(members, leader, lock, count):
-    """Milliseconds from a release to the answer to who waits, at the servers of two clients that
-    take turns."""
+    """Measures milliseconds from a release until the waiter's response, for two clients that
+    alternate."""
     clients = LockClients(members)
     take = f"/v1/lock/{lock}?ttl=1h&wait=1h"
     clients.send(0, "PUT", take)
@@ -114,7 +114,7 @@ def measure_hand_overs(ensemble, count):
 
 
 def cpu_seconds(members):
-    """Of all their threads, in steps of nanoseconds."""
+    """Returns the CPU time of all threads of the servers, at nanosecond resolution."""
     threads = [thread for member in members
                for thread in pathlib.Path(f"/proc/{member.pid}/task").glob("*/schedstat")]
     return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
@@ -127,8 +127,8 @@ def log_entries(member):
 
 
 def measure_queue(ensemble, waiters, releases):
-    """What a release costs while so many wait at the three servers. Who has released the lock
-    queues up again, which is one more log entry."""
+    """Measures the cost of a release with many waiters across three servers. Each client queues
+    again after releasing, which adds one log entry."""
     leader, members = ensemble.leader(), ensemble.members
     memory = sum(anonymous_bytes(member.pid) for member in members)
     clients = LockClients([members[number % 3] for number in range(waiters + 1)])

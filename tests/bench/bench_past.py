@@ -1,5 +1,5 @@
-"""Reads of keys and of the catalog as they are, without and with a million old versions kept, and
-as they were."""
+"""Benchmarks key and catalog reads: current reads with and without a million retained versions, and
+point-in-time reads."""
 
 import base64
 import json
@@ -14,9 +14,9 @@ CHANGES_OF_A_TRANSACTION = 64
 LEAST, ALL = {"Bytes": 1 << 20}, {"Bytes": 16 << 30}
 GOAL_THEN = 3
 CONNECTIONS = 32
-# Of 10,000 keys a list has 200 on average.
+# With 10,000 keys, a list returns 200 on average.
 LISTS = 100
-INSTANCES = 10  # Of a service, and on a node.
+INSTANCES = 10  # Instances per service, and per node.
 WAYS_BACK = {"a hundredth of the way back": 0.01, "half of the way back": 0.5}
 
 
@@ -27,7 +27,7 @@ def commit(member, operations):
 
 
 class Keys:
-    """past/0, past/1 and so on, written in this order."""
+    """The keys past/0, past/1 and so on, written in that order."""
 
     def __init__(self, count: int) -> None:
         self.count = count
@@ -41,7 +41,7 @@ class Keys:
                 for key in range(self.count)]
 
     def reads(self) -> dict[str, tuple[int, str]]:
-        """What it is called -> of how many one is chosen, and the target."""
+        """Maps each read's name to (number of choices, request target)."""
         return {"a key": (self.count, "/v1/kv/past/{}?"),
                 "a list of keys written in order": (LISTS, "/v1/kv/past/{}?recurse&")}
 
@@ -55,7 +55,7 @@ class ShuffledKeys(Keys):
 
 
 class Catalog:
-    """Instances with one check each. All of them fail and recover in turns, in random order."""
+    """Instances with one check each. All checks fail and recover alternately, in random order."""
 
     def __init__(self, count: int) -> None:
         self.count, self.names = count, count // INSTANCES
@@ -75,7 +75,7 @@ class Catalog:
             for one in random.Random(number).sample(range(self.count), self.count)]
 
     def reads(self) -> dict[str, tuple[int, str]]:
-        """With a parameter that nobody reads, no answer is at hand."""
+        """Returns the reads to measure. An unused parameter bypasses the response cache."""
         return {"the health of a service, asked again": (self.names, "/v1/health/service/s{}?"),
                 "the health of a service": (self.names, "/v1/health/service/s{}?new={any}&"),
                 "the checks of a node": (self.names, "/v1/health/node/n{}?new={any}&"),
@@ -90,8 +90,8 @@ def revision(member) -> int:
 
 
 def measure(bench, bare, full, objects):
-    """Both get the same writes, so that their answers are equal. `bare` keeps as little of the
-    past as it can."""
+    """Both servers get the same writes, so their responses are equal. `bare` retains as little
+    history as possible."""
     versions = objects.count * VERSIONS_OF_AN_OBJECT
     say(f"writing {versions} versions, twice")
     for ensemble, kept in ((bare, LEAST), (full, ALL)):
@@ -111,9 +111,9 @@ def measure(bench, bare, full, objects):
 
 
 def compare(bench, what, reads, choices, target):
-    """By the server's CPU time, which is steadier than the rate. In turns, as the machine's speed
-    changes."""
-    # Of the largest answers, many at a time would not be finished within a round.
+    """Compares server CPU time, which is steadier than throughput. Alternates between the servers
+    because machine speed varies."""
+    # Many concurrent requests for the largest responses would not finish within a round.
     connections = CONNECTIONS if choices > 1 else 1
     rounds = [{name: bench.load(ensemble, "ask", connections, name=f"{what}: {name}",
                                 seed=number + 1, keys=choices,

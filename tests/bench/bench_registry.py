@@ -1,5 +1,5 @@
-"""Look-ups in the registry of one server, beside nginx with one worker that sends the same bytes
-from files: that is the limit. With --consul PATH also beside a Consul with the same registry."""
+"""Benchmarks catalog lookups on one server. The upper bound is nginx with one worker serving the
+same bytes from files. --consul PATH also compares with a Consul that has the same catalog."""
 
 import http.client
 import itertools
@@ -13,7 +13,7 @@ from bench_measure import Bench, median_with_spread, print_table, say, verdict
 from bench_servers import WORK, Conclave, Ensemble, fetch, request
 
 CONNECTIONS = 32
-# A block of the registry: each service has 40 instances on as many nodes, each node 20 instances.
+# Size of a catalog block: each service has 40 instances on 40 nodes, each node 20 instances.
 BLOCK_INSTANCES = 2_000
 BLOCK_SERVICES = 50
 BLOCK_NODES = 100
@@ -30,16 +30,16 @@ READS = {
     "catalog services": "/v1/catalog/services",
     "catalog nodes": "/v1/catalog/nodes",
 }
-# The same with another filter each time.
+# A health query with a different filter each time, so it is never cached.
 READ_ANEW = "/v1/health/service/s7?passing&filter=Service.Port!={}"
-# Least share of nginx' rate.
+# Minimum throughput relative to nginx.
 GOALS = {"health": 0.6, "health, filter": 0.3, "catalog services": 0.6, "catalog nodes": 0.6}
 GOAL_CHANGING = 0.7
 GOAL_GROWTH = 1.1
 
 
 class Nginx(Ensemble):
-    """One process that serves what is below its folder `www`."""
+    """A single nginx process that serves its `www` directory."""
 
     protocol = "http"
 
@@ -66,7 +66,7 @@ class Nginx(Ensemble):
 
 
 class Consul(Ensemble):
-    """A single server, durable like ours."""
+    """A single Consul server with durable storage, like Conclave's."""
 
     protocol = "http"
 
@@ -93,7 +93,7 @@ class Consul(Ensemble):
 
 
 def check_of(number, status="passing"):
-    """The check of an instance; together with the name of its node."""
+    """Returns an instance's check and the name of its node."""
     block, place = divmod(number, BLOCK_INSTANCES)
     return {"Node": f"node-{block * BLOCK_NODES + place // INSTANCES_PER_NODE}",
             "CheckID": f"alive-{number}", "Name": "alive", "ServiceID": f"i{number}",
@@ -101,7 +101,7 @@ def check_of(number, status="passing"):
 
 
 def register_node(member, node):
-    """A node with all its instances, in one transaction."""
+    """Registers a node and all its instances in one transaction."""
     first = node * INSTANCES_PER_NODE
     name = f"node-{node}"
     operations = [{"Node": {"Verb": "set", "Node": {
@@ -123,7 +123,7 @@ def register_blocks(ensemble, first, end):
 
 
 class Changes:
-    """A share of all instances fails or recovers each second, while this is entered."""
+    """Context manager that makes a fraction of the instances fail or recover every second."""
 
     def __init__(self, member, instances):
         self.member = member
@@ -134,14 +134,14 @@ class Changes:
         self.thread = threading.Thread(target=self.run)
 
     def run(self):
-        """Several in one transaction, so that a slow disk does not matter."""
+        """Batches changes into transactions, so that a slow disk does not limit the rate."""
         connection = http.client.HTTPConnection("127.0.0.1", self.member.port)
         rate = CHANGED_SHARE * self.instances
         together = max(1, round(rate / TRANSACTIONS_PER_SECOND))
         while not self.stopping.wait(max(0, self.began + self.made / rate - time.monotonic())):
             operations = []
             for made in range(self.made, self.made + together):
-                # All fail in one pass, and recover in the next.
+                # All checks fail in one round and recover in the next.
                 status = ("critical", "passing")[made // self.instances % 2]
                 check = check_of(made * 7919 % self.instances, status)
                 operations.append({"Check": {"Verb": "set", "Check": check}})
@@ -164,7 +164,7 @@ class Changes:
 
 
 def copy_answers(ours, nginx):
-    """Gives nginx the bytes of our answers; returns what to ask it for."""
+    """Copies Conclave's responses into nginx's directory; returns the paths to request."""
     leader, files = ours.leader(), nginx.members[0].data / "www"
     targets = {}
     for number, (name, target) in enumerate(READS.items()):
@@ -195,8 +195,8 @@ def compare(bench, ours, nginx, peers):
 
 
 def measure_growth(arguments):
-    """Servers with registries of different sizes are asked for the same services at the same time.
-    Kept answers are one thing; those to a filter that nobody has asked for before are made."""
+    """Queries servers with different catalog sizes for the same services at the same time. Measures
+    both cached responses and uncached ones (a new filter each time)."""
     bench = Bench(arguments)
     bench.rounds, bench.seconds = arguments.rounds or 15, 0.6
     sizes = GROWTH[:2] if arguments.quick else GROWTH

@@ -1,6 +1,6 @@
-"""1,000 followers of /v1/stream on three servers, told of 20,000 changes a second in all: how long
-an event takes from the write to the client, first on a quiet cluster, then while its servers are
-killed ten times. Each follower must get exactly the changes of its keys, in order, each once."""
+"""Measures write-to-client latency for 1,000 watchers of /v1/stream on three servers, at 20,000
+events per second in total: first on a stable cluster, then across ten server kills. Each watcher
+must receive exactly the changes to its keys, in order, once."""
 
 import json
 import os
@@ -12,18 +12,18 @@ from bench_servers import ROOT, WORK, Conclave
 
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 
-FOLLOWERS = 1000
+WATCHERS = 1000
 EVENTS_PER_SECOND = 20_000
 KILLS = 10
 GOAL_P99_MS = 20
-# The goal is for a quiet machine: one whose host takes no more than this of its CPU.
+# The goal applies only if CPU steal time is at most this fraction.
 QUIET_LOST_SHARE = 0.02
-# How many different sets of keys they follow.
-SHAPES = {"each change concerns one": FOLLOWERS, "each change concerns all": 1}
+# Number of distinct key sets that are watched.
+SHAPES = {"each change concerns one": WATCHERS, "each change concerns all": 1}
 
 
 def measure(ensemble, program, groups, seconds):
-    command = [program, "--groups", str(groups), "--followers", str(FOLLOWERS),
+    command = [program, "--groups", str(groups), "--followers", str(WATCHERS),
                "--events", str(EVENTS_PER_SECOND), "--seconds", str(seconds)]
     for member in ensemble.members:
         command += ["--port", str(member.port), "--pid", str(member.pid)]
@@ -34,14 +34,14 @@ def measure(ensemble, program, groups, seconds):
 
 
 def measure_kills(arguments, program, kills):
-    # Where the test's servers find the program, and put their files: on the disk of the bench.
+    # Point the test servers at the binary, and put their files on the benchmark disk.
     os.environ["CONCLAVE_BINARY"] = str(arguments.built / "conclave")
     os.environ["TMPDIR"] = str(WORK)
     from cluster import Cluster
     from stream_kills import StreamKills
     limits = {"http_max_conns_per_client": 100_000}
     with Cluster(3, config={"log_level": "warn", "limits": limits}) as cluster:
-        run = StreamKills(cluster, program, followers=FOLLOWERS, groups=FOLLOWERS,
+        run = StreamKills(cluster, program, followers=WATCHERS, groups=WATCHERS,
                           events=EVENTS_PER_SECOND)
         return run.run(kills)
 
@@ -57,7 +57,7 @@ def judge(rounds):
     quiet = [one for one in rounds if one["lost_cpu_share"] <= QUIET_LOST_SHARE]
     if not quiet:
         return "the machine was never quiet: ask for more --rounds"
-    # Writers wait for their answers, so a slow cluster gets less load.
+    # Writers wait for responses, so a slow cluster receives less load.
     met = sum(one["events_per_second"] >= 0.99 * EVENTS_PER_SECOND and one["p99_ms"] <= GOAL_P99_MS
               for one in quiet)
     verdict = "met in all" if met == len(quiet) else f"MISSED in {len(quiet) - met}"
@@ -72,7 +72,7 @@ def run(arguments):
     bench.canary()
     try:
         ensemble.start()
-        say(f"{FOLLOWERS} followers")
+        say(f"{WATCHERS} followers")
         for _ in range(bench.rounds):
             for name, groups in SHAPES.items():
                 figures = measure(ensemble, program, groups, seconds)

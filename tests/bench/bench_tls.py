@@ -1,4 +1,4 @@
-"""Idle HTTPS connections on one server: what each costs in memory, beside one in the clear."""
+"""Measures memory per idle HTTPS connection on one server, compared with plain HTTP."""
 
 import http.client
 import resource
@@ -16,7 +16,7 @@ GOAL_BYTES = 20 * 1024
 
 
 class EncryptedConclave(Conclave):
-    """The same with HTTPS."""
+    """A server with HTTPS enabled."""
 
     load_flags = ("--tls",)
 
@@ -42,7 +42,7 @@ class EncryptedConclave(Conclave):
 
 
 def connect(member, count, context):
-    """So many connections that have had one answer and wait."""
+    """Opens connections that each complete one request and then stay idle."""
     opened = []
     for _ in range(count):
         one = (http.client.HTTPSConnection("127.0.0.1", member.ports[4], context=context)
@@ -60,7 +60,7 @@ def measure(ensemble, count):
     for name, used in (("in the clear", None), ("HTTPS", context)):
         ensemble.restart()
         member = ensemble.leader()
-        # What the first connections allocate once is not counted.
+        # Exclude one-time allocations made by the first connections.
         warm = connect(member, 50, used)
         before = anonymous_bytes(member.pid)
         say(f"{count} idle connections, {name}")

@@ -1,6 +1,5 @@
-"""The web interface with 5,000 services, 50,000 instances and a million keys: how long its pages
-take, how fast their filters answer, how much memory the tab has, and whether writes get slower
-while all pages are open."""
+"""Benchmarks the web UI with 5,000 services, 50,000 instances and a million keys: page load time,
+filter latency, tab memory, and write slowdown while all pages are open."""
 
 import json
 import os
@@ -20,7 +19,7 @@ NODES = 1_000
 KEYS = 1_000_000
 LOCKS = 1_000
 OPERATIONS_MAX = 120
-FAILS = 100  # Every hundredth instance.
+FAILS = 100  # One instance in this many fails.
 GOAL_PAGE_MS = 1000
 GOAL_STROKE_MS = 100
 GOAL_MEMORY_MB = 300
@@ -32,8 +31,8 @@ class ConclaveWithPages(Conclave):
 
 
 def separate():
-    """Gives the server one half of the cores, and returns how to start a browser on the others:
-    people have it on another machine."""
+    """Pins the server to half of the cores. Returns a command prefix that runs the browser on the
+    rest, since users run it on another machine."""
     cores = sorted(os.sched_getaffinity(0))
     half = len(cores) // 2
     os.sched_setaffinity(0, cores[:half] or cores)
@@ -57,7 +56,7 @@ def register(member, services):
     operations = []
     for service in range(services):
         for number in range(INSTANCES_EACH):
-            # So that service-0042-0 is on node-0042.
+            # Places service-0042-0 on node-0042.
             node = nodes[(service + number * 97) % NODES]
             instance = f"service-{service:04}-{number}"
             fails = (service * INSTANCES_EACH + number) % FAILS == 0
@@ -88,7 +87,7 @@ def finish(browser):
 
 
 def measure_writes(bench, ensemble, member, elsewhere):
-    """Pairs of measurements, with all pages open and without."""
+    """Measures writes in pairs of runs: with all pages open, and with none."""
     rows = {"closed": [], "open": []}
     for number in range(bench.rounds):
         bench.canary()

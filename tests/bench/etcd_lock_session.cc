@@ -1,4 +1,4 @@
-/// The messages are those of etcd's rpc.proto and v3lock.proto, written by hand.
+/// Encodes the messages of etcd's rpc.proto and v3lock.proto directly, without generated code.
 
 #include <nghttp2/nghttp2.h>
 
@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t wire_varint = 0;
 constexpr std::uint64_t wire_bytes = 2;
 constexpr std::uint64_t lease_seconds = 600;
-/// Before the message in gRPC's frame: not compressed, length.
+/// Size of the gRPC frame header: compression flag and length.
 constexpr std::size_t frame_head_bytes = 5;
 
 void append_number(std::string& out, std::uint64_t field, std::uint64_t number) {
@@ -34,7 +34,7 @@ struct Field {
   std::string text;
 };
 
-/// The field of that number at the top level of the message.
+/// Returns the top-level protobuf field with the given number.
 Field find_field(std::string_view message, std::uint64_t wanted) {
   ByteReader reader(message);
   while (reader.ok() && !reader.at_end()) {
@@ -50,7 +50,7 @@ Field find_field(std::string_view message, std::uint64_t wanted) {
   return {};
 }
 
-/// gRPC calls with one message each way, one after the other.
+/// Sequential unary gRPC calls.
 class UnaryCalls {
  public:
   UnaryCalls() {
@@ -89,7 +89,7 @@ class UnaryCalls {
     flush(out);
   }
 
-  /// Whether the call that was begun last is over with these bytes.
+  /// Returns true if these bytes complete the most recent call.
   bool consume(std::string_view bytes, std::string& out) {
     const ssize_t taken = nghttp2_session_mem_recv(
         session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());

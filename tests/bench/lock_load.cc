@@ -1,5 +1,5 @@
-/// bench_locks: takes and releases locks for a while, and prints one line of JSON, as bench_load
-/// does. tests/bench/bench_locks.py calls it in turn for each server and compares.
+/// bench_locks: acquires and releases locks for a while and prints one line of JSON, like
+/// bench_load. tests/bench/bench_locks.py runs it against each server and compares.
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>

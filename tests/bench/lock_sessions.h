@@ -1,7 +1,7 @@
 #pragma once
 
-/// Sessions whose one operation is to take a lock, wait for it if need be, and release it.
-/// `Operation::key` is the lock's name.
+/// Sessions whose only operation is to acquire a lock, waiting if necessary, and release it.
+/// `Operation::key` is the lock name.
 
 #include <memory>
 
@@ -9,9 +9,9 @@
 
 namespace conclave::bench {
 
-/// /v1/lock, for a time.
+/// Uses /v1/lock with a TTL.
 std::unique_ptr<Session> make_http_lock_session();
-/// etcd's own Lock service over gRPC, under a lease of this connection.
+/// Uses etcd's Lock service over gRPC, with one lease per connection.
 std::unique_ptr<Session> make_etcd_lock_session();
 
 }  // namespace conclave::bench

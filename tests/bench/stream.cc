@@ -1,7 +1,7 @@
-/// bench_stream: many followers of /v1/stream, and writers at a steady rate. Checks that each
-/// follower gets exactly the changes of its keys, in order, each once, also while another program
-/// kills the servers. Says "writing" when everybody follows, and ends after some time or at
-/// SIGTERM, when all changes have arrived. Then it prints one JSON object.
+/// bench_stream: many watchers of /v1/stream, and writers at a steady rate. Checks that each
+/// watcher receives exactly the changes to its keys, in order, once, even while another program
+/// kills servers. Prints "writing" once all watchers are connected. Stops after a set time or on
+/// SIGTERM, waits for outstanding changes, and prints one JSON object.
 
 #include <fmt/format.h>
 #include <sys/epoll.h>
@@ -25,12 +25,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// How long the servers may take to begin, and to recover after the last kill.
-constexpr auto patience = 120s;
-/// Not measured, so that all is in motion.
+/// Timeout for the servers to start, and to recover after the last kill.
+constexpr auto server_timeout = 120s;
+/// Warm-up time, not measured.
 constexpr auto warm_up = 1s;
 constexpr std::size_t transaction_max = 32;
-/// How often clients without a connection may try again.
+/// Reconnect interval for disconnected clients.
 constexpr auto look_period = 5ms;
 
 volatile std::sig_atomic_t terminated = 0;
@@ -56,8 +56,8 @@ class Run {
       writers_.push_back(std::make_unique<ChangeWriter>(epoll_, options.ports, i, ledger_));
     }
     for (std::size_t i = 0; i < options.followers; ++i) {
-      followers_.push_back(
-          std::make_unique<StreamFollower>(epoll_, options.ports, i, ledger_, findings_));
+      watchers_.push_back(
+          std::make_unique<StreamWatcher>(epoll_, options.ports, i, ledger_, findings_));
     }
   }
 
@@ -86,11 +86,11 @@ class Run {
   }
 
  private:
-  /// Whoever is free takes what is due.
+  /// Assigns the writes that are due to idle writers.
   void write(Clock::time_point start) {
     const double span = std::chrono::duration<double>(Clock::now() - start).count();
     const auto due = static_cast<std::uint64_t>(span * changes_per_second_);
-    // About a thousand transactions a second, and none at all is never due for long.
+    // Aim for about a thousand transactions per second, without delaying any write for long.
     const std::size_t most = std::min(transaction_max, options_.groups);
     const auto size =
         std::clamp(static_cast<std::size_t>(changes_per_second_ / 1000), std::size_t{1}, most);
@@ -113,20 +113,21 @@ class Run {
     if (now < next_look_) return;
     next_look_ = now + look_period;
     for (const auto& writer : writers_) writer->look(now);
-    for (const auto& follower : followers_) follower->look(now);
+    for (const auto& follower : watchers_) follower->look(now);
   }
 
   template <class Is>
   bool wait_until(Is is) {
-    const Clock::time_point deadline = Clock::now() + patience;
+    const Clock::time_point deadline = Clock::now() + server_timeout;
     const auto all_are = [&] {
       return std::ranges::all_of(writers_, [](auto& writer) { return writer->is_idle(); }) &&
-             std::ranges::all_of(followers_, [&](auto& follower) { return is(*follower); });
+             std::ranges::all_of(watchers_, [&](auto& follower) { return is(*follower); });
     };
     while (!all_are()) {
       if (Clock::now() > deadline) {
-        const auto late = std::ranges::count_if(followers_, [&](auto& one) { return !is(*one); });
-        fmt::print(stderr, "{} followers lack something after {} s\n", late, patience.count());
+        const auto late = std::ranges::count_if(watchers_, [&](auto& one) { return !is(*one); });
+        fmt::print(stderr, "{} followers lack something after {} s\n", late,
+                   server_timeout.count());
         return false;
       }
       turn();
@@ -142,7 +143,7 @@ class Run {
 
   void print(double seconds, std::uint64_t in_time, double cpu, double lost) const {
     std::size_t connections = 0;
-    for (const auto& follower : followers_) connections += follower->connections();
+    for (const auto& follower : watchers_) connections += follower->connections();
     const auto ms = [&](double share) {
       return static_cast<double>(findings_.latency.percentile(share)) / 1e6;
     };
@@ -164,7 +165,7 @@ class Run {
   Ledger ledger_;
   Findings findings_;
   std::vector<std::unique_ptr<ChangeWriter>> writers_;
-  std::vector<std::unique_ptr<StreamFollower>> followers_;
+  std::vector<std::unique_ptr<StreamWatcher>> watchers_;
   std::uint64_t written_ = 0;
   Clock::time_point next_look_{};
 };
@@ -175,14 +176,14 @@ class Run {
 
 int main(int argc, char** argv) try {
   conclave::bench::Options options;
-  CLI::App app("Follows streams of changes while it writes; prints one JSON object.");
+  CLI::App app("Watches change streams while it writes; prints one JSON object.");
   app.add_option("--port", options.ports, "HTTP ports of servers and agents, on 127.0.0.1")
       ->required();
   app.add_option("--pid", options.pids, "Processes whose CPU time is counted");
-  app.add_option("--followers", options.followers, "Connections that follow");
-  app.add_option("--groups", options.groups, "Different sets of keys that they follow");
-  app.add_option("--writers", options.writers, "Connections that write");
-  app.add_option("--events", options.events_per_second, "Told to all followers a second");
+  app.add_option("--followers", options.followers, "Watcher connections");
+  app.add_option("--groups", options.groups, "Distinct key sets that are watched");
+  app.add_option("--writers", options.writers, "Writer connections");
+  app.add_option("--events", options.events_per_second, "Events per second over all watchers");
   app.add_option("--seconds", options.seconds, "How long to write");
   CLI11_PARSE(app, argc, argv);
   rlimit limit{};

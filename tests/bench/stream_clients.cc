@@ -22,10 +22,10 @@ using namespace std::chrono_literals;
 constexpr auto pause_after_failure = 20ms;
 constexpr std::size_t read_bytes = 256 * 1024;
 constexpr std::size_t complaints_max = 20;
-/// 96 bytes, and others in each run: to write what a key has already is no change.
+/// 96 bytes that differ per run, because rewriting a key's current value is not a change.
 const std::string value_in_base64 = fmt::format("{:d>128}", ::getpid());
 
-/// What stands between `label` and the next `end`; "" if there is no such label.
+/// Returns the text between `label` and the next `end`, or "" if the label is missing.
 std::string_view part_behind(std::string_view text, std::string_view label, char end) {
   const std::size_t at = text.find(label);
   if (at == std::string_view::npos) return {};
@@ -95,7 +95,7 @@ void Client::handle(std::uint32_t events) {
     if (size <= 0) return fail();
     input_.append(buffer, static_cast<std::size_t>(size));
     received(input_);
-    // A short read has taken all there was; only the end is not seen that way.
+    // A short read has drained the socket, but does not reveal EOF.
     const bool is_all = static_cast<std::size_t>(size) < sizeof buffer;
     if (is_all && (events & (EPOLLRDHUP | EPOLLHUP)) == 0) return;
   }
@@ -122,7 +122,7 @@ void ChangeWriter::write(std::size_t first_group, std::size_t count) {
                     i == 0 ? '[' : ',', group, number_, sent.size(), value_in_base64);
   }
   body += ']';
-  // The servers remember the ids of an earlier run.
+  // The servers remember request ids from earlier runs.
   request_ = fmt::format(
       "PUT /v1/txn HTTP/1.1\r\nHost: bench\r\nX-Conclave-Request-Id: bench-{}-{}-{}\r\n"
       "Content-Length: {}\r\n\r\n{}",
@@ -135,16 +135,16 @@ void ChangeWriter::received(std::string& input) {
   if (head_end == std::string::npos) return;
   const std::string_view head(input.data(), head_end + 2);
   if (input.size() < head_end + 4 + number_behind(head, "\r\nContent-Length: ")) return;
-  // Whoever has no leader yet says so: then it is somebody else's turn.
+  // A server without a leader returns an error; try another one.
   if (!head.starts_with("HTTP/1.1 200")) return fail();
   input.clear();
   request_.clear();
 }
 
-// --- followers
+// --- watchers
 
-StreamFollower::StreamFollower(int epoll, std::vector<std::uint16_t> ports, std::size_t number,
-                               Ledger& ledger, Findings& findings)
+StreamWatcher::StreamWatcher(int epoll, std::vector<std::uint16_t> ports, std::size_t number,
+                             Ledger& ledger, Findings& findings)
     : Client(epoll, std::move(ports), 1'000'000 + number),
       number_(number),
       group_(number % ledger.groups()),
@@ -153,21 +153,21 @@ StreamFollower::StreamFollower(int epoll, std::vector<std::uint16_t> ports, std:
       findings_(findings),
       seen_(ledger.writers()) {}
 
-bool StreamFollower::has_all() const {
+bool StreamWatcher::has_all() const {
   for (std::size_t writer = 0; writer < seen_.size(); ++writer) {
     if (seen_[writer] != ledger_.of(writer, group_).size()) return false;
   }
   return true;
 }
 
-void StreamFollower::connected() {
+void StreamWatcher::connected() {
   is_in_body_ = false;
-  // HTTP/1.0, so that the body comes as it is.
+  // HTTP/1.0 avoids chunked encoding.
   send(fmt::format("GET /v1/stream?on=kv:bench/{}/*{}{} HTTP/1.0\r\n\r\n", group_,
                    place_.empty() ? "" : "&after=", place_));
 }
 
-void StreamFollower::received(std::string& input) {
+void StreamWatcher::received(std::string& input) {
   std::size_t used = 0;
   if (!is_in_body_) {
     const std::size_t head_end = input.find("\r\n\r\n");
@@ -186,8 +186,8 @@ void StreamFollower::received(std::string& input) {
   input.erase(0, used);
 }
 
-/// Each label is looked for behind the one before it, because the servers wait while this runs.
-void StreamFollower::take(std::string_view line, Clock::time_point now) {
+/// Scans the line once, label by label, because the servers wait while this runs.
+void StreamWatcher::take(std::string_view line, Clock::time_point now) {
   const std::string_view whole = line;
   place_ = part_behind(line, R"("ID":")", '"');
   if (line.substr(0, 80).contains(R"("Kind":"bookmark")")) return;
@@ -207,7 +207,7 @@ void StreamFollower::take(std::string_view line, Clock::time_point now) {
   findings_.latency.add(static_cast<std::uint64_t>((now - sent[number - 1]).count()));
 }
 
-void StreamFollower::complain(std::string_view what) {
+void StreamWatcher::complain(std::string_view what) {
   if (findings_.complaints.size() < complaints_max) {
     findings_.complaints.push_back(fmt::format("follower {}: {}", number_, what));
   }

@@ -1,10 +1,9 @@
 #pragma once
 
-/// Clients of a cluster on one epoll: writers of changes, and followers who check that /v1/stream
-/// tells them exactly what was written to their keys, in order, each once. All go on at another
-/// server when theirs ends.
+/// Cluster clients on one epoll instance: writers, and watchers that check that /v1/stream delivers
+/// exactly the writes to their keys, in order, once. All fail over to another server.
 ///
-/// The keys are bench/<group>/<writer>. Flags counts the changes of a key, from 1 on.
+/// The keys are bench/<group>/<writer>. Flags counts a key's changes, starting at 1.
 
 #include <chrono>
 #include <cstdint>
@@ -19,7 +18,7 @@ namespace conclave::bench {
 
 using Clock = std::chrono::steady_clock;
 
-/// When each change was sent to a server for the first time.
+/// Records when each change was first sent to a server.
 class Ledger {
  public:
   Ledger(std::size_t writers, std::size_t groups) : groups_(groups), sent_(writers * groups) {}
@@ -35,7 +34,7 @@ class Ledger {
   std::vector<std::vector<Clock::time_point>> sent_;
 };
 
-/// A connection that is opened without waiting, to one of the ports of 127.0.0.1.
+/// A non-blocking connection to one of the ports on 127.0.0.1.
 class Client {
  public:
   Client(int epoll, std::vector<std::uint16_t> ports, std::uint64_t seed)
@@ -44,9 +43,9 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  /// What epoll reports of it. After a failure it asks again a little later: see look().
+  /// Handles epoll events. After a failure, look() reconnects a little later.
   void handle(std::uint32_t events);
-  /// To be called now and then.
+  /// Call periodically to reconnect.
   void look(Clock::time_point now);
   std::size_t connections() const { return connections_; }
 
@@ -54,13 +53,13 @@ class Client {
   bool is_connected() const { return is_ready_; }
   void connect();
   void disconnect();
-  /// Ends the connection, and begins another one soon.
+  /// Closes the connection and schedules a reconnect.
   void fail();
   void send(std::string_view bytes);
 
  private:
   virtual void connected() = 0;
-  /// Everything that was received and not dropped so far.
+  /// `input` holds all received bytes that have not been consumed yet.
   virtual void received(std::string& input) = 0;
 
   const int epoll_;
@@ -74,15 +73,15 @@ class Client {
   std::size_t connections_ = 0;
 };
 
-/// Sends one transaction at a time, again and again until it is answered. Its request id makes sure
-/// that it is carried out once.
+/// Sends one transaction at a time and retries until it gets a response. The request id ensures
+/// that the transaction is applied once.
 class ChangeWriter final : public Client {
  public:
   ChangeWriter(int epoll, std::vector<std::uint16_t> ports, std::size_t number, Ledger& ledger)
       : Client(epoll, std::move(ports), number + 1), number_(number), ledger_(ledger) {}
 
   bool is_idle() const { return request_.empty(); }
-  /// Requires: is_idle(). Changes a key in each of so many groups, from `first_group` on.
+  /// Requires: is_idle(). Changes one key in each of several groups, starting at `first_group`.
   void write(std::size_t first_group, std::size_t count);
 
  private:
@@ -92,24 +91,24 @@ class ChangeWriter final : public Client {
   const std::size_t number_;
   Ledger& ledger_;
   std::uint64_t written_ = 0;
-  std::string request_;  ///< Not answered yet.
+  std::string request_;  ///< The request in flight.
 };
 
-/// What followers have found.
+/// Results collected by the watchers.
 struct Findings {
   Histogram latency;  ///< From the first byte of a write to its event.
   std::uint64_t events = 0;
   std::vector<std::string> complaints;
-  Clock::time_point counts_from = Clock::time_point::max();  ///< Of events sent since.
+  Clock::time_point counts_from = Clock::time_point::max();  ///< Measurement start.
 };
 
-class StreamFollower final : public Client {
+class StreamWatcher final : public Client {
  public:
-  StreamFollower(int epoll, std::vector<std::uint16_t> ports, std::size_t number, Ledger& ledger,
-                 Findings& findings);
+  StreamWatcher(int epoll, std::vector<std::uint16_t> ports, std::size_t number, Ledger& ledger,
+                Findings& findings);
 
   bool has_begun() const { return !place_.empty(); }
-  /// Whether it was told of everything that was written to its keys.
+  /// True if the watcher has received every write to its keys.
   bool has_all() const;
 
  private:
@@ -120,12 +119,12 @@ class StreamFollower final : public Client {
 
   const std::size_t number_;
   const std::size_t group_;
-  const std::string own_keys_;  ///< Their events have this before the number of the writer.
+  const std::string own_keys_;  ///< Key prefix before the writer number.
   Ledger& ledger_;
   Findings& findings_;
   bool is_in_body_ = false;
   std::string place_;                ///< ID of its last event.
-  std::vector<std::uint64_t> seen_;  ///< How many changes of each writer.
+  std::vector<std::uint64_t> seen_;  ///< Changes received per writer.
 };
 
 }  // namespace conclave::bench

@@ -1,8 +1,8 @@
-"""Dashboards made for Consul work: a real Prometheus scrapes three servers and answers the queries
-of the panels.
+"""Dashboards built for Consul work: a real Prometheus scrapes three servers and evaluates the panel
+queries.
 
-Oracle: the expressions of "Consul Server Monitoring" (Grafana's dashboard 13396, which is also in
-Consul's repository), and the names that its telemetry reference tells people to watch.
+Oracle: the expressions of "Consul Server Monitoring" (Grafana dashboard 13396, also in Consul's
+repository), and the key metrics in Consul's telemetry reference.
 """
 
 import json
@@ -35,7 +35,7 @@ PANELS = [
     "consul_catalog_register",
     "consul_catalog_deregister",
 ]
-# NaN until access control exists, as in a Consul that has it switched off.
+# NaN without access control, as in Consul.
 WITHOUT_VALUE = ["consul_acl_ResolveToken", "consul_acl_apply"]
 # Expressions that alerts use, and the values expected here.
 FACTS = {
@@ -91,7 +91,7 @@ class Dashboards(unittest.TestCase):
         return any(not math.isnan(value) for value in self.values(found, expression))
 
     def use(self, cluster):
-        """Makes requests of every kind; timers forget them after some seconds."""
+        """Sends requests of every kind. Timer metrics expire after a few seconds."""
         server = cluster.members[0]
         for n in range(3):
             self.assertEqual(server.put(f"/v1/kv/key{n}", "value").status, 200)

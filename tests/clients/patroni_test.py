@@ -1,7 +1,7 @@
-"""Patroni's own code for Consul, as installed, with a token that may do just what it needs: two
-PostgreSQL servers agree on which of them leads.
+"""Runs the installed Patroni's Consul code with a least-privilege token: two PostgreSQL servers
+elect a leader.
 
-Oracle: Patroni's documentation of `consul`, and what its code expects of the answers.
+Oracle: Patroni's `consul` documentation, and the responses its code expects.
 """
 
 import sys
@@ -17,7 +17,7 @@ except ImportError:
     print("skipped: patroni is not installed (scripts/deps test)")
     sys.exit(77)
 
-# What docs/security.md recommends for Patroni.
+# The rules that docs/security.md recommends for Patroni.
 RULES = """
 key_prefix "service/shop/" { policy = "write" }
 session "test-node" { policy = "write" }
@@ -32,7 +32,7 @@ class PatroniTest(unittest.TestCase):
         self.token = self.server.token(RULES)
 
     def node(self, name):
-        """The part of a Patroni that keeps its state in Consul."""
+        """Creates the Patroni component that stores its state in Consul."""
         return get_dcs({
             "name": name, "scope": "shop", "loop_wait": 1, "ttl": 30, "retry_timeout": 30,
             "consul": {"host": self.server.address, "token": self.token,
@@ -40,7 +40,8 @@ class PatroniTest(unittest.TestCase):
 
     @staticmethod
     def member(role):
-        """What a Patroni says about its PostgreSQL. Nobody answers the check of its service."""
+        """Returns the member data that Patroni publishes. Nothing listens on its health check
+        address."""
         port = free_port()
         return {"role": role, "state": "running", "api_url": f"http://127.0.0.1:{port}/patroni",
                 "conn_url": f"postgres://127.0.0.1:{port}/postgres"}
@@ -61,7 +62,7 @@ class PatroniTest(unittest.TestCase):
         found = self.server.get("/v1/catalog/service/shop").json()
         self.assertEqual(sorted(one["ServiceID"] for one in found), ["shop/a", "shop/b"])
 
-        second.watch(None, 0)  # The first time it does not wait.
+        second.watch(None, 0)  # The first call does not block.
         woken = []
         waiting = threading.Thread(
             target=lambda: woken.append(second.watch(seen.leader.index, 30)))
@@ -72,7 +73,7 @@ class PatroniTest(unittest.TestCase):
         self.assertTrue(second.attempt_to_acquire_leader())
         self.assertEqual(first.get_cluster(force=True).leader.name, "b")
 
-    def test_its_token_is_good_for_nothing_else(self):
+    def test_patroni_token_allows_nothing_else(self):
         for method, target, body in (
                 ("GET", "/v1/kv/service/other/leader", None),
                 ("PUT", "/v1/kv/service/other/leader", "x"),

@@ -1,7 +1,7 @@
-"""The guard for rows of PostgreSQL in docs/api/recipes.md, as it is printed there: a former holder
-of a lock changes nothing.
+"""Runs the PostgreSQL fencing recipe from docs/api/recipes.md verbatim: a former lock holder cannot
+change rows.
 
-Oracle: PostgreSQL itself, with a server of its own behind a UNIX socket.
+Oracle: a private PostgreSQL server on a UNIX socket.
 """
 
 import os
@@ -22,7 +22,7 @@ START_DEADLINE_S = 60
 
 
 def find_programs():
-    """The folder with initdb and postgres, which Debian does not put on the PATH; None: nowhere."""
+    """Returns the directory of initdb and postgres (not on Debian's PATH), or None."""
     on_path = shutil.which("initdb")
     if on_path:
         return pathlib.Path(on_path).parent
@@ -35,7 +35,7 @@ def block(language):
 
 
 class Postgres:
-    """PostgreSQL refuses to run as root: then it runs as nobody."""
+    """A PostgreSQL server. It refuses to run as root, so root runs it as the user `nobody`."""
 
     def __init__(self, programs, folder):
         self.programs, self.folder = programs, folder
@@ -69,7 +69,7 @@ class Postgres:
                               env=environment, capture_output=True, check=False)
 
     def close(self):
-        self.process.terminate()  # It waits for its clients, of which none is left.
+        self.process.terminate()  # Smart shutdown waits for clients, and none are left.
         self.process.wait()
 
 
@@ -89,7 +89,7 @@ class PostgresGuardTest(unittest.TestCase):
         return done.stdout.strip()
 
     def run_as_printed(self, command):
-        """With `conclave` on the PATH."""
+        """Runs a snippet verbatim, with `conclave` on the PATH."""
         programs = self.folder / "programs"
         programs.mkdir()
         (programs / "conclave").symlink_to(os.environ["CONCLAVE_BINARY"])
@@ -105,7 +105,7 @@ class PostgresGuardTest(unittest.TestCase):
         self.sql(block("sql"))
         former = int(self.server.request("PUT", "/v1/lock/accounts/1?ttl=1s").text())
         self.sql("UPDATE accounts SET balance = 1", former)
-        self.run_as_printed(block("bash"))  # It has to wait for the lock.
+        self.run_as_printed(block("bash"))  # The script has to wait for the lock.
         self.assertEqual(self.sql("SELECT balance FROM accounts"), "7")
 
         refused = self.postgres.sql("UPDATE accounts SET balance = 2", former)

@@ -1,7 +1,6 @@
-"""Who is not let in at a real server: too many requests, browsers that were led here, keys beyond a
-quota.
+"""Admission control on a real server: rate limits, DNS rebinding protection and key quotas.
 
-Oracle: Consul's documentation of limits.request_limits; the rest is ours.
+Oracle: Consul's documentation of limits.request_limits; the rest is specific to Conclave.
 """
 
 import itertools
@@ -16,7 +15,7 @@ class Admission(unittest.TestCase):
         self.addCleanup(server.close)
         return server
 
-    def test_requests_above_the_rate_get_429_and_signs_of_life_do_not(self):
+    def test_requests_above_the_rate_get_429_except_heartbeats(self):
         server = self.serve({"limits": {"request_limits": {"mode": "enforcing", "write_rate": 1}}})
         session = server.put("/v1/session/create", {"TTL": "60s"}).json()["ID"]
         answers = [server.put("/v1/kv/a", str(n)) for n in range(300)]
@@ -36,7 +35,7 @@ class Admission(unittest.TestCase):
         statuses = {server.put("/v1/kv/a", "b").status for _ in range(300)}
         self.assertEqual(statuses, {200})
 
-    def test_a_browser_may_use_no_name_of_another_site(self):
+    def test_browser_request_with_a_foreign_host_name_is_rejected(self):
         server = self.serve({"http_config": {"host_names": ["corp.example"]}})
 
         def status(host, **more):
@@ -46,7 +45,7 @@ class Admission(unittest.TestCase):
         self.assertEqual(status("evil.example:8500", Accept_Language="en"), 403)
         self.assertEqual(status("consul.corp.example:8500", Accept_Language="en"), 200)
         self.assertEqual(status(server.address, Accept_Language="en"), 200)
-        self.assertEqual(status("evil.example:8500"), 200)  # A program.
+        self.assertEqual(status("evil.example:8500"), 200)  # Non-browser clients are not affected.
 
     def test_a_full_quota_refuses_new_keys_until_there_is_room(self):
         server = self.serve({"storage": {"key_quotas": {"small/": {"keys": 3}}}})
@@ -60,7 +59,7 @@ class Admission(unittest.TestCase):
         self.assertEqual(server.delete("/v1/kv/small/0").status, 200)
         wait_until(lambda: server.put("/v1/kv/small/3", "x").status == 200)
 
-    def test_a_token_may_write_until_what_it_may_write_is_its_quota(self):
+    def test_token_quota_covers_all_keys_the_token_may_write(self):
         accessor = "b3b7a6f2-2b1c-4f0e-8d57-0f6a3e0f9d11"
         manager = "c0ffee00-1111-4222-8333-444444444444"
         writer = "c0ffee00-5555-4666-8777-888888888888"
@@ -79,7 +78,7 @@ class Admission(unittest.TestCase):
         self.assertEqual(made.status, 200, made.text())
         for key in ("a/x", "a/y"):
             self.assertEqual(put(key, manager).status, 200)
-        # What others wrote counts, too, within a second.
+        # Writes by other tokens also count, within a second.
         numbers = itertools.count()
         wait_until(lambda: put(f"a/{next(numbers)}", writer).status == 500)
         self.assertIn("the quota of this token is used up", put("a/new", writer).text())

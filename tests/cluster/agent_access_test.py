@@ -1,5 +1,5 @@
-"""Access control at an agent that is not a server: its clients' tokens, its own, and what goes on
-without servers.
+"""Access control on a client agent: client tokens, the agent's own tokens, and behaviour while the
+servers are down.
 
 Oracle: Consul's documentation of acl.tokens, acl.down_policy and the agent's endpoints.
 """
@@ -9,11 +9,11 @@ import unittest
 from cluster import Cluster, eventually
 from dns_tools import dig
 
-MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # made up for this
+MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
 RECOVERY = "c0ffee00-5555-4666-8777-888888888888"
-WRONG = "bad00bad-1111-4222-8333-444444444444"  # nobody's
+WRONG = "bad00bad-1111-4222-8333-444444444444"  # matches no token
 
-# Requests without a token may do everything at the server, so that the test can look at its state.
+# The server allows anonymous requests, so that the test can inspect its state.
 SERVER = {"acl": {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER, "default": MANAGER}}}
 
@@ -43,7 +43,7 @@ class AccessAtAnAgent(unittest.TestCase):
         return eventually(condition, complaint, self.cluster)
 
     def token(self, rules):
-        """The secret of a new token."""
+        """Creates a token and returns its secret."""
         made = self.becomes(lambda: self.server.put("/v1/acl/policy", {
             "Name": f"p{abs(hash(rules))}", "Rules": rules}).json(), "no policy")
         policies = [{"ID": made["ID"]}]
@@ -83,13 +83,13 @@ class AccessAtAnAgent(unittest.TestCase):
         self.agent.start(wait=False)
         self.becomes(lambda: self.agent.get(read).status == 200, "the default token is gone")
 
-    def test_the_recovery_token_of_a_server_lists_nodes_there(self):
+    def test_recovery_token_of_a_server_can_list_nodes(self):
         self.server.put("/v1/agent/token/agent_recovery", {"Token": RECOVERY})
         nodes = self.server.get("/v1/catalog/nodes", **by(RECOVERY)).json()
         self.assertIn("agent-1", [node["Node"] for node in nodes])
         self.assertIn("Permission denied", self.server.put("/v1/kv/a", "x", **by(RECOVERY)).text())
 
-    def test_dns_sees_what_its_token_may_see(self):
+    def test_dns_results_are_filtered_by_its_token(self):
         def answer():
             return dig(self.agent.ports["dns"], "of-file.service.consul").addresses()
 
@@ -98,7 +98,7 @@ class AccessAtAnAgent(unittest.TestCase):
         self.assertEqual(done.status, 200)
         self.becomes(answer, "DNS does not use its new token")
 
-    def test_what_was_allowed_goes_on_without_servers(self):
+    def test_cached_permissions_apply_while_servers_are_down(self):
         reader = self.token('service_prefix "" { policy = "read" }')
         service = "/v1/agent/service/of-file"
         self.assertEqual(self.agent.get(service, **by(reader)).status, 200)

@@ -1,6 +1,6 @@
-"""The audit log of a real server and agent: who did what, who was refused, and no secret.
+"""The audit log of a real server and agent records writes and denials, and never secrets.
 
-Oracle: the form of Consul Enterprise's audit log, as its manual shows it.
+Oracle: the audit log format in Consul Enterprise's manual.
 """
 
 import http.server
@@ -12,8 +12,8 @@ import unittest
 from cluster import Cluster, eventually
 from server_process import ServerProcess, wait_until
 
-MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # made up for this
-WRONG = "bad00bad-1111-4222-8333-444444444444"  # nobody's
+MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
+WRONG = "bad00bad-1111-4222-8333-444444444444"  # matches no token
 ACCESS = {"acl": {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER}}}
 
@@ -23,13 +23,13 @@ def by(token):
 
 
 def text_of(node):
-    """The whole log, oldest file first."""
+    """Returns the whole log, oldest file first."""
     files = sorted(pathlib.Path(node.data_dir, "audit").glob("audit-*.json"))
     return "".join(file.read_text() for file in files)
 
 
 def lines_of(node, method, endpoint):
-    """The payloads about one request."""
+    """Returns the payloads logged for one request."""
     payloads = [json.loads(line)["payload"] for line in text_of(node).splitlines()]
     return [payload for payload in payloads
             if payload["request"] == {**payload["request"], "operation": method,
@@ -37,7 +37,7 @@ def lines_of(node, method, endpoint):
 
 
 class Collector:
-    """Takes lines over HTTP, while `status` is good."""
+    """An HTTP sink that accepts lines while `status` is a success code."""
 
     def __init__(self):
         self.status = 204
@@ -135,7 +135,7 @@ class AuditLog(unittest.TestCase):
         for secret in (MANAGER, WRONG, made["SecretID"], "a value"):
             self.assertNotIn(secret, text_of(server))
 
-    def test_who_decides_has_the_line(self):
+    def test_the_authorizing_node_writes_the_entry(self):
         with Cluster(1, config={"audit": {"enabled": True}}) as cluster:
             server = cluster.members[0]
             agent = cluster.add_agent("agent-1", config={"audit": {"enabled": True}})
@@ -151,20 +151,20 @@ class AuditLog(unittest.TestCase):
             eventually(lambda: lines_of(server, "PUT", "/v1/kv/a"), "no line", cluster)
             self.assertEqual(lines_of(agent, "PUT", "/v1/kv/a"), [])
 
-    def test_an_enforced_log_that_cannot_be_written_stops_writes_and_nothing_else(self):
+    def test_failing_enforced_log_blocks_only_writes(self):
         collector = Collector()
         self.addCleanup(collector.close)
         server = self.serve({**ACCESS, "audit": {"enabled": True, "sink": {"far": {
             "type": "http", "url": collector.url, "authorization": "Bearer of-the-test",
             "delivery_guarantee": "enforced"}}}})
         self.assertEqual(server.put("/v1/kv/a", "b", **by(MANAGER)).status, 200)
-        # The answer came after the line.
+        # The line was written before the response was sent.
         self.assertIn('"endpoint":"/v1/kv/a"', collector.text)
         self.assertEqual(collector.authorization, "Bearer of-the-test")
 
         collector.status = 500
         session = server.put("/v1/session/create", {"TTL": "60s"}, **by(MANAGER))
-        self.assertEqual(session.status, 200)  # Nobody knew yet.
+        self.assertEqual(session.status, 200)  # The sink failure has not been detected yet.
         wait_until(lambda: server.put("/v1/kv/a", "c", **by(MANAGER)).status == 503)
         refused = server.put("/v1/kv/a", "c", **by(MANAGER))
         self.assertIn('the audit log "far" cannot be written: ', refused.text())

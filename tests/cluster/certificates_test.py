@@ -1,5 +1,4 @@
-"""A cluster that certifies its own nodes: certificates for all, their renewal, new nodes, and nodes
-that are sent away."""
+"""A cluster that issues its own node certificates: issuance, renewal, new nodes and revocation."""
 
 import http.client
 import json
@@ -14,7 +13,7 @@ from cluster import Cluster, eventually
 from server_process import free_port
 
 STEPS = ["open", "certified", "encrypted", "enclosed", "known", "closed"]
-# For longer: CONCLAVE_CERTIFICATE_TTL_S=60.
+# For a longer run, set CONCLAVE_CERTIFICATE_TTL_S=60.
 TTL_S = int(os.environ.get("CONCLAVE_CERTIFICATE_TTL_S", "10"))
 LIFETIMES = 10
 
@@ -33,7 +32,7 @@ class SecuredCluster(unittest.TestCase):
 
     @staticmethod
     def give_https(member):
-        """By default all would open the same port."""
+        """Gives a node its own HTTPS port; by default all would use the same one."""
         member.ports["https"] = free_port()
 
     def add_agent(self, node, *arguments):
@@ -47,23 +46,23 @@ class SecuredCluster(unittest.TestCase):
     def report(self):
         return self.cluster.any_running().get("/v1/operator/security").json()
 
-    def lead_to(self, last, **wish):
-        """Through all steps up to this one, each as soon as all nodes are ready for it."""
+    def lead_to(self, last, **options):
+        """Advances to the given step, taking each step as soon as all nodes are ready."""
         for step in STEPS[STEPS.index(self.report()["Step"]) + 1:STEPS.index(last) + 1]:
             def taken(step=step):
                 answer = self.cluster.any_running().put(
-                    "/v1/operator/security", {"Step": step, **wish}, timeout=30)
+                    "/v1/operator/security", {"Step": step, **options}, timeout=30)
                 return answer.status == 200
             eventually(taken, f"the cluster does not become {step}", self.cluster)
             eventually(lambda: self.report()["Done"], f"not all nodes become {step}", self.cluster)
 
     @staticmethod
-    def papers(member):
+    def certs(member):
         return pathlib.Path(member.data_dir, "security")
 
     def https(self, member):
-        """A connection that trusts the cluster's authority only, and the first answer over it."""
-        context = ssl.create_default_context(cafile=self.papers(member) / "authorities.pem")
+        """Returns a connection that trusts only the cluster CA, and its first response."""
+        context = ssl.create_default_context(cafile=self.certs(member) / "authorities.pem")
         connection = http.client.HTTPSConnection("127.0.0.1", member.ports["https"], timeout=60,
                                                  context=context)
         self.addCleanup(connection.close)
@@ -77,19 +76,19 @@ class SecuredCluster(unittest.TestCase):
 
 
 class Certificates(SecuredCluster):
-    def test_every_node_gets_its_own(self):
+    def test_every_node_gets_its_own_certificate(self):
         self.lead_to("certified")
         report = self.report()
         self.assertEqual([node["Step"] for node in report["Nodes"]],
                          ["certified"] * len(self.everybody))
         for member in self.everybody:
-            key = self.papers(member) / "node-key.pem"
+            key = self.certs(member) / "node-key.pem"
             self.assertEqual(key.stat().st_mode & 0o777, 0o600)
             peer = self.https(member).sock.getpeercert()
             names = [name for _, name in peer["subjectAltName"]]
             self.assertIn(f"{member.node}.node.dc1.consul", names)
             self.assertEqual("server.dc1.consul" in names, member in self.cluster.members)
-        # Who was killed meanwhile finds its certificate again, and so does the next leader.
+        # A killed node reloads its certificate, and so does the next leader.
         self.cluster.leader().kill()
         self.cluster.wait_for_leader()
         self.agents[0].kill()
@@ -98,16 +97,16 @@ class Certificates(SecuredCluster):
         eventually(lambda: self.report()["Done"], "the new leader does not hear from all",
                    self.cluster)
 
-    def test_new_nodes_need_a_token_and_who_is_sent_away_a_new_one(self):
+    def test_new_and_revoked_nodes_need_a_new_join_token(self):
         self.lead_to("enclosed")
         leader = self.cluster.leader()
-        stranger = self.cluster.add_agent("stranger")
-        self.give_https(stranger)
-        stranger.start(wait=False)
-        eventually(lambda: "has shown no certificate" in stranger.log() or
-                   "verify_incoming" in stranger.log(), "it is let in", self.cluster)
-        stranger.kill()
-        self.cluster.agents.remove(stranger)
+        untrusted = self.cluster.add_agent("stranger")
+        self.give_https(untrusted)
+        untrusted.start(wait=False)
+        eventually(lambda: "has shown no certificate" in untrusted.log() or
+                   "verify_incoming" in untrusted.log(), "it is let in", self.cluster)
+        untrusted.kill()
+        self.cluster.agents.remove(untrusted)
 
         made = leader.request("POST", "/v1/operator/security/pass", {}).json()
         self.assertEqual(leader.delete(f"/v1/operator/security/pass/{made['ID']}").status, 200)
@@ -125,7 +124,7 @@ class Certificates(SecuredCluster):
         guest = self.add_agent("guest", "-join-token", token())
         eventually(lambda: self.report()["Done"], "the guest does not take all steps", self.cluster)
         self.assertEqual(guest.put("/v1/kv/a", "b").text(), "true")
-        # The flag may stay: it was used.
+        # The flag may still name the used token.
         guest.stop()
         guest.start(wait=False)
         eventually(lambda: guest.put("/v1/kv/a", "c").text() == "true", "it does not come back",
@@ -143,7 +142,7 @@ class Certificates(SecuredCluster):
 class Renewal(SecuredCluster):
     server_count, agent_count = 3, 1
 
-    def test_through_ten_lifetimes_no_connection_and_no_lease_is_lost(self):
+    def test_no_connection_or_lease_is_lost_over_ten_renewals(self):
         self.lead_to("enclosed", CertificateTTL=f"{TTL_S}s")
         connections = [self.https(member) for member in self.everybody]
         sockets = [connection.sock for connection in connections]
@@ -169,14 +168,14 @@ class Renewal(SecuredCluster):
             self.assertNotIn("has expired", member.log())
 
     def links(self):
-        """How often servers have connected to each other."""
+        """Returns the number of connections made between servers."""
         def count(member):
             text = member.get("/metrics").text()
             return [line for line in text.splitlines() if line.startswith("consul_raft_links_conn")]
         return [count(member) for member in self.cluster.members]
 
     def watch_for_failures(self):
-        """Nodes that are critical at any time from now on."""
+        """Collects the nodes that turn critical from now on."""
         seen = []
 
         def watch():

@@ -1,7 +1,7 @@
-"""Point by point what the operator of a running cluster is promised: `conclave cluster secure`
-closes it under load, `open` opens it again, and nobody's request fails on the way.
+"""`conclave cluster secure` secures a cluster under load and `open` reverts it, without any request
+failing.
 
-Runs in a network namespace that has nothing but loopback, and looks at what goes over it.
+Runs in a loopback-only network namespace and inspects the traffic.
 """
 
 import http.client
@@ -14,7 +14,7 @@ import unittest
 from capture import Capture
 from cluster import Cluster, eventually
 
-# One address for each node, because all open HTTPS on the same port.
+# Each node has its own address, because all use the same HTTPS port.
 SERVERS, AGENTS = 3, 2
 
 
@@ -23,7 +23,7 @@ def on_address(number):
 
 
 class Client(threading.Thread):
-    """Sends requests over one connection until it is told to stop. `token`: what it has got."""
+    """Sends requests over one connection until stopped, using `token` if set."""
 
     def __init__(self, load, member, number):
         super().__init__(daemon=True)
@@ -67,7 +67,7 @@ class Client(threading.Thread):
 
 
 class Load:
-    """One client of each node."""
+    """One client per node."""
 
     def __init__(self, members):
         self.token, self.ending = "", False
@@ -82,7 +82,7 @@ class Load:
         return [failure for client in self.clients for failure in client.failed]
 
 
-class Closing(unittest.TestCase):
+class Securing(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(SERVERS)
         self.addCleanup(self.cluster.close)
@@ -112,7 +112,7 @@ class Closing(unittest.TestCase):
         headers = {"X-Consul-Token": token} if token else {}
         return {one.get(target, headers=headers).status for one in self.everybody}
 
-    def test_under_load_it_is_closed_opened_and_closed_and_nobody_notices(self):
+    def test_secure_open_and_secure_again_under_load_without_errors(self):
         load = Load(self.everybody)
         self.addCleanup(load.stop)
         eventually(lambda: self.capture.clear, "the capture sees nothing in the clear")
@@ -122,7 +122,7 @@ class Closing(unittest.TestCase):
         self.run_command("cluster", "secure", "-yes", token=token)
         eventually(lambda: self.statuses("/v1/kv/load/0") == {403}, "it is not closed")
         self.assertEqual(self.statuses("/v1/kv/load/0", token), {200})
-        # Services are found without a token, and agents keep them up to date with their own.
+        # Service discovery needs no token, and agents update services with their own tokens.
         self.assertEqual(self.statuses("/v1/catalog/service/web"), {200})
         self.check_that_agents_keep_the_catalog(token)
         self.check_that_nothing_is_in_the_clear()
@@ -141,7 +141,7 @@ class Closing(unittest.TestCase):
         print(json.dumps({"requests": sum(client.done for client in load.clients)}))
 
     def check_that_agents_keep_the_catalog(self, token):
-        """A service that was registered without a token goes on changing its status."""
+        """A service registered without a token still gets its status updates."""
         by_token = {"headers": {"X-Consul-Token": token}}
         agent = self.agents[0]
         agent.put("/v1/agent/service/maintenance/web?enable=true", **by_token)
@@ -153,7 +153,7 @@ class Closing(unittest.TestCase):
         agent.put("/v1/agent/service/maintenance/web?enable=false", **by_token)
 
     def check_that_nothing_is_in_the_clear(self):
-        """What began before may still be ending: from some moment on there is nothing more."""
+        """Older connections may still be closing, but plaintext traffic must eventually stop."""
         def quiet():
             del self.capture.clear[:]
             encrypted = self.capture.tls_packets

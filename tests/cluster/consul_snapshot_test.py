@@ -1,5 +1,6 @@
-"""Consul's own snapshots: one of Consul 1.12.5 is restored, answers as that Consul did, and is
-written again for a Consul, record for record as an independent decoder sees them."""
+"""Consul snapshots: a snapshot from Consul 1.12.5 is restored and gives the same responses as that
+Consul. It is then saved in Consul's format and compared record by record with an independent
+decoder."""
 
 import json
 import lzma
@@ -13,15 +14,15 @@ from snapshot_archives import archive_with_sums, files_of
 SAMPLE = pathlib.Path(__file__).parent / "consul-1.12.5"
 STATE = (SAMPLE / "state.snap").read_bytes()
 
-# Answers that do not come from that Consul's state.
+# Responses that do not come from the snapshotted state.
 NOT_OF_THE_STATE = "/v1/event/list"
-# The secrets of its management token and of one that may read below app/.
+# Secrets of the snapshot's management token and of a token that may read app/.
 MANAGER = "11111111-2222-3333-4444-555555555555"
 READER = "aaaaaaaa-0000-4000-8000-00000000000f"
-# Requests without a token are the manager's.
+# Requests without a token use the management token.
 CLOSED = {"acl": {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER, "default": MANAGER}}}
-# Fields of the running process, not of the data.
+# Fields that describe the running process, not the data.
 VOLATILE = {"Output", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "LTime"}
 TOMBSTONE, INDEX, TOKEN, POLICY, ROLE = 5, 16, 17, 19, 23
 
@@ -35,7 +36,7 @@ def steady(value):
 
 
 def covers(got, want):
-    """Extra fields do not count, and neither does the difference between null and empty."""
+    """Compares two values, ignoring extra fields and treating null and empty as equal."""
     if want is None:
         return not got
     if isinstance(want, dict):
@@ -48,14 +49,14 @@ def covers(got, want):
 
 
 def decode(state, at):
-    """Decodes the value at this place with Debian's decoder; returns it and where it ends."""
+    """Decodes the value at an offset with Debian's decoder; returns it and its end offset."""
     unpacker = msgpack.Unpacker(raw=True, strict_map_key=False)
     unpacker.feed(memoryview(state)[at:at + (1 << 20)])
     return unpacker.unpack(), at + unpacker.tell()
 
 
 def records_of(state):
-    """The header, and (type, value) of each record."""
+    """Returns the header, and (type, value) for each record."""
     header, at = decode(state, 0)
     records = []
     while at < len(state):
@@ -66,7 +67,7 @@ def records_of(state):
 
 
 def comparable(value):
-    """Without what a restore changes. Go treats absent, null and empty values alike."""
+    """Strips the fields a restore changes. Go treats absent, null and empty values alike."""
     if isinstance(value, dict):
         return {k: comparable(v) for k, v in value.items() if k != b"ModifyIndex"} or None
     if isinstance(value, list):
@@ -87,7 +88,7 @@ class ConsulSnapshot(unittest.TestCase):
         cls.file = str(pathlib.Path(cls.server.data_dir).parent / "for-consul.snap")
         cls.restored = cls.server.run("snapshot", "restore", str(SAMPLE / "state.snap"))
 
-    def test_a_restore_answers_as_that_consul_did(self):
+    def test_a_restored_state_gives_the_same_responses_as_consul(self):
         self.assertEqual(self.restored.returncode, 0, self.restored.stderr)
         self.assertEqual(self.restored.stdout.splitlines()[0], "Restored snapshot")
         answers = json.loads(lzma.decompress((SAMPLE / "answers.json.xz").read_bytes()))
@@ -99,23 +100,23 @@ class ConsulSnapshot(unittest.TestCase):
                 self.assertTrue(covers(got, want), f"is {json.dumps(got)[:800]}\n"
                                                    f"was {json.dumps(want)[:800]}")
 
-    def test_a_save_for_consul_has_its_records(self):
+    def test_a_snapshot_saved_for_consul_has_the_same_records(self):
         saved = self.server.run("snapshot", "save", "-format=consul", self.file)
         self.assertEqual(saved.returncode, 0, saved.stderr)
         files = files_of(pathlib.Path(self.file).read_bytes())
         meta = json.loads(files["meta.json"])
         self.assertEqual((meta["Version"], meta["Size"]), (1, len(files["state.bin"])))
         header, written = records_of(files["state.bin"])
-        # A Consul continues from this index: with a lower one, its changes would look old.
+        # Consul continues from this index; with a lower one, its changes would look old.
         self.assertEqual(header[b"LastIndex"], meta["Index"])
         _, sample = records_of(files_of(STATE)["state.bin"])
         at = 0
         written = [(kind, comparable(value)) for kind, value in written]
         for kind, value in sample:
             if kind == TOMBSTONE or (kind == INDEX and value[b"Key"] != b"acl-token-bootstrap"):
-                continue  # A restore forgets deleted keys and assigns new indexes.
+                continue  # A restore drops tombstones and assigns new indexes.
             value = comparable(value)
-            if kind == TOKEN:  # Consul sorts them by their secrets.
+            if kind == TOKEN:  # Consul sorts tokens by secret.
                 self.assertIn((kind, value), written)
                 continue
             self.assertIn((kind, value), written[at:])
@@ -123,7 +124,7 @@ class ConsulSnapshot(unittest.TestCase):
         indexes = {value[b"Key"] for kind, value in written if kind == INDEX}
         self.assertLessEqual({b"kvs", b"nodes", b"service.postgres"}, indexes)
 
-    def test_its_tokens_may_do_what_they_might(self):
+    def test_restored_tokens_keep_their_permissions(self):
         self.assertEqual(as_reader(self.server, "/v1/kv/app/config").status, 200)
         self.assertEqual(as_reader(self.server, "/v1/kv/many/0299").status, 403)
 
@@ -138,7 +139,7 @@ class ConsulSnapshot(unittest.TestCase):
             wait_until(lambda: as_reader(open_server, "/v1/kv/app/config").status == 200)
             self.assertEqual(as_reader(open_server, "/v1/kv/many/0299").status, 403)
 
-    def test_tokens_survive_our_own_snapshots(self):
+    def test_tokens_survive_native_snapshots(self):
         with ServerProcess() as server:
             server.run("snapshot", "restore", str(SAMPLE / "state.snap"))
             archive = server.get("/v1/snapshot").body
@@ -152,13 +153,13 @@ class ConsulSnapshot(unittest.TestCase):
         kinds = [kind for kind, _ in records_of(files_of(again)["state.bin"])[1]]
         self.assertEqual([kinds.count(kind) for kind in (TOKEN, POLICY, ROLE)], [3, 2, 1])
 
-    def test_inspect_shows_what_is_in_it(self):
+    def test_inspect_shows_the_contents(self):
         shown = self.server.run("snapshot", "inspect", str(SAMPLE / "state.snap"))
         self.assertEqual(shown.returncode, 0, shown.stderr)
         for row in (r"KVS +307 ", r"Register +11 ", r"ACLToken +3 ", r"Index +19 "):
             self.assertRegex(shown.stdout, rf"(?m)^ {row}")
 
-    def test_damaged_ones_are_refused_by_record_and_change_nothing(self):
+    def test_damaged_snapshot_is_refused_and_changes_nothing(self):
         files = files_of(STATE)
         state = files["state.bin"]
         index = self.server.get("/v1/kv/app/config").index()

@@ -1,5 +1,5 @@
-"""A server is cut off while requests are under way: they continue at servers that have a leader.
-A server whose name server does not answer still stops when told to."""
+"""When a server is partitioned, its in-flight requests continue on servers that have a leader. A
+server with an unresponsive DNS resolver still shuts down on request."""
 
 import concurrent.futures
 import socket
@@ -13,14 +13,14 @@ from server_process import ServerProcess
 
 
 class LeaderCutOff(unittest.TestCase):
-    def test_writes_under_way_at_followers_are_made_by_the_next_leader(self):
+    def test_in_flight_follower_writes_are_applied_by_the_next_leader(self):
         cluster = HostCluster(3)
         self.addCleanup(cluster.close)
         cluster.start()
         leader, followers = cluster.leader(), cluster.followers()
         with concurrent.futures.ThreadPoolExecutor(16) as clients:
             leader.cut_off()
-            # Passed on before anybody knows that the leader is gone.
+            # These writes are forwarded before the loss of the leader is detected.
             writes = [clients.submit(followers[n % 2].put, f"/v1/kv/under-way/{n}", str(n),
                                      timeout=60) for n in range(16)]
             answers = [write.result() for write in writes]
@@ -32,7 +32,7 @@ class LeaderCutOff(unittest.TestCase):
 
 
 class AgentOfAServerWithoutQuorum(unittest.TestCase):
-    def test_its_writes_are_made_by_servers_that_have_one(self):
+    def test_writes_move_to_servers_that_have_a_leader(self):
         cluster = HostCluster(3)
         self.addCleanup(cluster.close)
         cluster.start()
@@ -51,10 +51,10 @@ class AgentOfAServerWithoutQuorum(unittest.TestCase):
 
 
 class SilentNameServer(unittest.TestCase):
-    def test_nobody_waits_for_it_at_the_end(self):
+    def test_shutdown_does_not_wait_for_the_resolver(self):
         with tempfile.NamedTemporaryFile("w") as file, \
                 socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as names:
-            # Longer than a test waits for a server to stop.
+            # The resolver timeout exceeds the test's shutdown timeout.
             file.write("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
             file.flush()
             subprocess.run(["mount", "--bind", file.name, "/etc/resolv.conf"], check=True)

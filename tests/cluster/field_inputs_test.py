@@ -1,4 +1,4 @@
-"""What users of Consul bring along: it is understood, or refused with the reason."""
+"""Real-world inputs from Consul users are either accepted or refused with a reason."""
 
 import pathlib
 import subprocess
@@ -25,7 +25,7 @@ class WithFiles(unittest.TestCase):
     def refusal_to_start(self, **options):
         server = ServerProcess(**options)
         self.addCleanup(server.close)
-        # Standard input stays open, as under a supervisor: a prompt would wait for ever.
+        # Keep stdin open, as a supervisor does, so that a prompt would hang.
         with subprocess.Popen(server.command(), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True) as process:
             try:
@@ -49,7 +49,7 @@ class Certificates(WithFiles):
         return {"cert_file": str(self.folder / f"{name}.pem"),
                 "key_file": str(self.folder / f"{name}.key")}
 
-    def test_clients_are_judged_as_go_does_and_watches_run_over_https(self):
+    def test_clients_are_verified_as_in_go_and_watches_use_https(self):
         self.make("root")
         self.make("issuing", "root")
         port, watched = free_port(), self.folder / "watched"
@@ -71,7 +71,7 @@ class Certificates(WithFiles):
                               f"-client-key={client['key_file']}", "a", "1")
             self.assertEqual(done.returncode == 0, is_accepted, extension + done.stderr)
 
-    def test_a_key_that_cannot_be_used_is_named_and_nothing_prompts(self):
+    def test_unusable_key_is_reported_without_a_prompt(self):
         files = self.make("root")
         self.openssl("pkey", "-in", "root.key", "-aes256", "-passout", "pass:x",
                      "-out", "locked.key")
@@ -84,7 +84,7 @@ class Certificates(WithFiles):
                                                  "tls": {"https": https}})
             self.assertIn(why, said)
 
-    def test_a_ca_with_an_edwards_key_signs(self):
+    def test_ca_with_an_eddsa_key_can_sign(self):
         self.openssl("req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=ca", "-keyout",
                      "consul-agent-ca-key.pem", "-out", "consul-agent-ca.pem")
         subprocess.run([binary(), "tls", "cert", "create", "-server"], cwd=self.folder, check=True,
@@ -107,7 +107,7 @@ class Configuration(WithFiles):
             self.assertEqual(done.returncode, 1 if why else 0, text + done.stderr)
             self.assertIn(why, done.stderr)
 
-    def test_a_server_does_not_begin_a_new_cluster_in_the_directory_of_a_consul(self):
+    def test_server_does_not_bootstrap_in_a_consul_data_directory(self):
         (self.folder / "raft").mkdir()
         self.file("raft/raft.db", "")
         self.assertIn("migration.md", self.refusal_to_start(data_dir=self.folder))
@@ -163,7 +163,7 @@ class Requests(WithFiles):
 
 
 class Commands(WithFiles):
-    def test_an_undo_does_not_tell_of_keys_that_the_token_may_not_read(self):
+    def test_undo_does_not_reveal_unreadable_keys(self):
         server = self.enterContext(ClosedServer())
         token = server.token('key_prefix "shop/" { policy = "write" } '
                              'key_prefix "shop/keys/" { policy = "deny" }')
@@ -197,7 +197,7 @@ class Commands(WithFiles):
 
 
 class FeatureLevel(WithFiles):
-    def test_no_read_raises_it_and_the_operator_does(self):
+    def test_only_the_operator_raises_the_feature_level_not_reads(self):
         with tarfile.open(RELEASED / "2026-12-18.tar.xz") as files:
             files.extractall(self.folder)
         server = ClosedServer(data_dir=self.folder / "data")

@@ -1,4 +1,5 @@
-"""The history forgets when it is told to or has to, and undo takes back only what it may."""
+"""History is dropped on request or under quota pressure, and undo reverts only what it is allowed
+to."""
 
 import json
 import os
@@ -8,14 +9,14 @@ from scripted import ScriptedTest
 from server_process import wait_until
 
 
-class Forgetting(ScriptedTest):
+class HistoryPurge(ScriptedTest):
     config = {"storage": {"quota_bytes": 64 << 20}}  # noqa: RUF012
 
     def revision(self):
         return self.server.get("/v1/stream?on=kv:none&once").json()["ID"]
 
     def leak(self, key):
-        """Stores and deletes a secret. Returns the ways that show it, as a function."""
+        """Writes and deletes a secret. Returns a function that lists where it is still visible."""
         before = self.revision()
         self.server.put(f"/v1/kv/{key}", "hunter2")
         then = self.revision()
@@ -25,7 +26,7 @@ class Forgetting(ScriptedTest):
                 f"/v1/stream?after={before}&once&old&on=kv:{key}")
         return lambda: sum("aHVudGVyMg" in self.server.get(way).text() for way in ways)
 
-    def test_a_purge_removes_the_values_of_just_those_keys(self):
+    def test_a_purge_removes_only_the_values_of_the_given_keys(self):
         one, longer, below = map(self.leak, ("db/pw", "db/pw2", "db/x/y"))
         self.assertIn("add -recurse", self.shell("conclave kv purge db/")[1])
         self.assertEqual(self.shell("conclave kv purge db/pw")[0], 0)
@@ -34,7 +35,7 @@ class Forgetting(ScriptedTest):
         self.shell("conclave kv purge -recurse db/")
         self.assertEqual((longer(), below()), (0, 0))
 
-    def test_settings_hold_for_what_is_kept_already(self):
+    def test_settings_apply_to_existing_history(self):
         self.addCleanup(self.server.put, "/v1/operator/history", {})
         secret, other = self.leak("secret/a"), self.leak("other")
         self.server.put("/v1/operator/history", {"WithoutValues": ["secret/"]})
@@ -45,11 +46,11 @@ class Forgetting(ScriptedTest):
     def test_a_backup_has_no_deleted_value(self):
         self.leak("saved")
         self.server.put("/v1/kv/present", "swordfish")
-        told = self.shell("conclave snapshot save s.snap > /dev/null &&"
+        result = self.shell("conclave snapshot save s.snap > /dev/null &&"
                           "tar xzOf s.snap | grep -ao 'hunter2\\|swordfish'")
-        self.assertEqual(told, (0, "swordfish"))
+        self.assertEqual(result, (0, "swordfish"))
 
-    def test_the_history_gives_way_to_the_quota(self):
+    def test_the_history_is_trimmed_to_fit_the_quota(self):
         self.addCleanup(self.server.put, "/v1/operator/history", {})
         self.server.put("/v1/operator/history", {"Bytes": 1 << 30})
         for _ in range(100):
@@ -73,7 +74,7 @@ class Forgetting(ScriptedTest):
         self.assertEqual(self.shell("conclave kv get -recurse app/")[1].split(),
                          ["app/leader:new", "app/plain:good"])
 
-    def test_a_large_prefix_can_be_read_as_it_was_and_taken_back(self):
+    def test_a_large_prefix_supports_point_in_time_reads_and_undo(self):
         for first in range(0, 900, 100):
             self.server.put("/v1/txn", [{"KV": {"Verb": "set", "Key": f"big/{n}", "Value": "dg=="}}
                                         for n in range(first, first + 100)])

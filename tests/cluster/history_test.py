@@ -1,6 +1,5 @@
-"""The past on a new cluster of three servers: all of them know it, and the command line takes a
-prefix back.
-"""
+"""History on a new three-server cluster: every server has it, and the CLI can undo changes to a
+prefix."""
 
 import unittest
 
@@ -8,7 +7,7 @@ from cluster import Cluster, eventually
 
 
 class History(unittest.TestCase):
-    def test_a_new_cluster_knows_its_past_and_takes_keys_back(self):
+    def test_new_cluster_has_history_and_can_undo_keys(self):
         with Cluster(3) as cluster:
             first, *others = cluster.members
 

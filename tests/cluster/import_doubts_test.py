@@ -1,4 +1,5 @@
-"""`conclave import` deletes nothing that it cannot see, and never calls that "no difference"."""
+"""`conclave import` never deletes keys that it cannot read at the source, and never reports that
+case as "no difference"."""
 
 import base64
 import http.server
@@ -15,7 +16,7 @@ SEES_ALL = " ".join(f'{kind}_prefix "" {{ policy = "read" }}'
 
 
 class Proxy(http.server.BaseHTTPRequestHandler):
-    """Passes requests on to the old cluster, unless `refusal` of its server gives a status."""
+    """Forwards requests to the source cluster, unless the server's `refusal` returns a status."""
 
     def do_GET(self):
         status, body, index = self.server.refusal(self.path), b"said by the proxy", None
@@ -37,7 +38,7 @@ class OldServer(ClosedServer):
     node = "old-server"
 
 
-class Doubts(unittest.TestCase):
+class ImportSafety(unittest.TestCase):
     def setUp(self):
         self.old = self.enterContext(OldServer())
         self.new = self.enterContext(ServerProcess())
@@ -73,7 +74,7 @@ class Doubts(unittest.TestCase):
         self.addCleanup(proxy.shutdown)
         return proxy, f"http://127.0.0.1:{proxy.server_port}"
 
-    def test_a_404_of_a_proxy_is_no_empty_cluster_and_a_429_is_tried_again(self):
+    def test_proxy_404_is_not_an_empty_cluster_and_429_is_retried(self):
         proxy, url = self.proxy()
         process = self.follow(url)
         proxy.refusal = lambda _: 404
@@ -89,7 +90,7 @@ class Doubts(unittest.TestCase):
         self.assertEqual(code, 0, said)
         self.assertIn("Compared 50 keys, 1 node and 0 prepared queries.\nNothing differs.", said)
 
-    def test_a_token_that_sees_only_a_part_is_an_error(self):
+    def test_token_with_partial_access_is_an_error(self):
         for rules, why in (("", "key_prefix"), ('key_prefix "" { policy = "read" }', "node_prefix"),
                            (SEES_ALL + ' key "app/7" { policy = "deny" }', "only a part")):
             token = self.old.token(rules) if rules else ""

@@ -1,4 +1,4 @@
-"""What issuers of tokens really do: many logins at once, outages, proxies, picky endpoints."""
+"""Real-world token issuer behaviour: concurrent logins, outages, proxies and strict endpoints."""
 
 import base64
 import concurrent.futures
@@ -15,7 +15,7 @@ from logins_test import Key, Logins
 
 
 class Tunnel(http.server.BaseHTTPRequestHandler):
-    """A proxy for which every name is 127.0.0.1."""
+    """A proxy that resolves every name to 127.0.0.1."""
 
     def do_CONNECT(self):
         self.server.asked.append((self.path, self.headers["Proxy-Authorization"]))
@@ -36,7 +36,7 @@ class Tunnel(http.server.BaseHTTPRequestHandler):
 class Issuers(Logins):
     def setUp(self):
         super().setUp()
-        self.key = Key(self.papers.directory, "first")
+        self.key = Key(self.certs.directory, "first")
         self.issue(self.key)
 
     def keys_at(self, url):
@@ -45,17 +45,17 @@ class Issuers(Logins):
     def test_a_hundred_logins_with_a_new_key_share_their_fetches(self):
         self.start(limits={"http_max_conns_per_client": 500})
         self.make_method("ci", "jwt", self.keys_at(self.url), BindName="web")
-        second = Key(self.papers.directory, "second")
+        second = Key(self.certs.directory, "second")
         self.issue(second)
         token = second.sign(sub="a") + "\n"
         with concurrent.futures.ThreadPoolExecutor(100) as pool:
             statuses = set(pool.map(lambda _: self.log_in("ci", token).status, range(100)))
         self.assertEqual(statuses, {200})
-        # One is for the method. Logins that arrive during a fetch share the next one, because
-        # this one may have begun before their key existed.
+        # One fetch is for the auth method. Logins that arrive during a fetch share the next one,
+        # because the current fetch may have started before their key existed.
         self.assertIn(self.stand_in.asked.count("/keys"), (2, 3))
 
-    def test_known_keys_work_while_the_issuer_is_down_and_the_log_says_why_it_is(self):
+    def test_cached_keys_work_and_the_error_is_logged_while_the_issuer_is_down(self):
         self.start()
         seen = []
         keys = self.stand_in.pages["/keys"]
@@ -63,7 +63,7 @@ class Issuers(Logins):
         self.make_method("ci", "jwt", self.keys_at(self.url), BindName="web")
         self.assertEqual((seen[0]["Accept"], seen[0]["User-Agent"][:9]), (None, "Conclave/"))
         self.stand_in.pages["/keys"] = 503
-        unknown = Key(self.papers.directory, "unknown").sign(sub="a")
+        unknown = Key(self.certs.directory, "unknown").sign(sub="a")
         self.assertIn("answers with status 503", self.log_in("ci", unknown).text())
         self.assertEqual(self.log_in("ci", self.key.sign(sub="a")).status, 200)
         self.assertIn("answers with status 503: {}", self.server.log())
@@ -88,7 +88,7 @@ class Issuers(Logins):
         self.assertEqual(self.log_in("ci", self.key.sign(sub="a")).status, 200)
         self.assertEqual(proxy.asked, [(name, "Basic " + base64.b64encode(b"me:secret").decode())])
 
-    def test_a_rule_asks_whether_a_claim_is_there_as_those_of_nomad_do(self):
+    def test_binding_rule_can_test_for_a_claim_as_nomad_does(self):
         self.start()
         config = {**self.keys_at(self.url), "ClaimMappings": {"nomad_service": "nomad_service"}}
         self.make_method("nomad", "jwt", config, Selector='"nomad_service" in value',

@@ -1,9 +1,9 @@
-"""Answers about the registry that are kept: nobody gets one that is older than his way of reading
-allows, and together they stay within their memory.
+"""The response cache never serves a catalog response older than the read's consistency mode allows,
+and stays within its memory limit.
 
-One writer for each service counts up in the metadata of its instance. So what a read may find is
-known from when it began and ended: with the leader's consent nothing older than what was confirmed
-or read before, and otherwise nothing older than what the same server has shown before.
+One writer per service increments a counter in its instance's metadata, so a read's start and end
+times bound what it may return. A consistent read returns nothing older than any value acknowledged
+or read before. A stale read returns nothing older than the same server returned before.
 """
 
 import collections
@@ -18,21 +18,21 @@ from cluster import Cluster
 from server_process import ServerProcess, wait_until
 
 SERVICES = 3
-READS = 60           # At least so many of each kind.
-KEPT_BYTES_MAX = 64 << 20
+READS = 60           # Minimum number of reads of each kind.
+CACHE_BYTES_MAX = 64 << 20
 MODES = ("", "&consistent", "&stale", "&cached")
 BY_LEADER = MODES[:2]
 
 
 class History:
-    """What was written and read of one service."""
+    """The writes and reads observed for one service."""
 
     def __init__(self):
         self.lock = threading.Lock()
         self.begun = self.confirmed = 0
-        self.agreed = 0                        # The newest that was read with the leader's consent.
-        self.shown = collections.Counter()     # By server: the newest that a read has found.
-        self.by_index = {}                     # What an answer with this index says.
+        self.agreed = 0                        # The newest value returned by a consistent read.
+        self.shown = collections.Counter()     # Per server, the newest value returned by any read.
+        self.by_index = {}                     # Maps an index to the value returned with it.
         self.complaints = []
 
     def least(self, server, mode):
@@ -70,7 +70,7 @@ class Clients:
             body = {"Node": f"host-{number}", "Address": "10.0.0.1", "SkipNodeUpdate": version > 1,
                     "Service": {"Service": f"s{number}",
                                 "Meta": {"version": str(version), "filling": "x" * 300}}}
-            # Until it is certain: a repetition changes nothing.
+            # Retry until acknowledged; the write is idempotent.
             while not self.succeeds(random.choice(self.members), body):
                 if self.over.is_set():
                     return
@@ -105,8 +105,8 @@ class Clients:
                 self.read[mode] += 1
 
 
-class KeptAnswers(unittest.TestCase):
-    def test_nobody_reads_an_older_answer_than_he_allows(self):
+class ResponseCache(unittest.TestCase):
+    def test_no_response_is_staler_than_its_consistency_mode_allows(self):
         performance = {"raft_multiplier": 5, "front_threads": 2}
         with Cluster(3, config={"performance": performance}) as cluster:
             clients = Clients(cluster.members)
@@ -129,7 +129,7 @@ class KeptAnswers(unittest.TestCase):
             self.assertGreater(history.confirmed, 1)
         self.assertGreater(reused, 0)
 
-    def test_they_stay_within_their_memory_while_instances_change(self):
+    def test_cache_stays_within_its_memory_limit_while_instances_change(self):
         with ServerProcess(config={"performance": {"front_threads": 0}}) as server:
             filling = {f"m{number}": "x" * 500 for number in range(8)}
 
@@ -148,10 +148,10 @@ class KeptAnswers(unittest.TestCase):
                 if question % 10 == 0:
                     register("other", question, question)
                 most = max(most, metric(server, "conclave_answers_kept_bytes"))
-                self.assertLessEqual(most, KEPT_BYTES_MAX)
-            self.assertGreater(most, KEPT_BYTES_MAX * 0.9, "the bound was not reached")
+                self.assertLessEqual(most, CACHE_BYTES_MAX)
+            self.assertGreater(most, CACHE_BYTES_MAX * 0.9, "the bound was not reached")
             register("large", 0, 81)
-            self.assertLess(metric(server, "conclave_answers_kept_bytes"), KEPT_BYTES_MAX / 10)
+            self.assertLess(metric(server, "conclave_answers_kept_bytes"), CACHE_BYTES_MAX / 10)
 
 
 def metric(server, name):

@@ -1,5 +1,5 @@
-"""Logins whose proof another server has to confirm: stand-ins for an issuer of tokens and for the
-API server of Kubernetes, over TLS; and logins by client certificate."""
+"""Logins verified by an external server (a fake token issuer and a fake Kubernetes API server, over
+TLS), and logins by client certificate."""
 
 import base64
 import hashlib
@@ -15,7 +15,7 @@ import urllib.parse
 import urllib.request
 
 from server_process import ServerProcess, binary, free_port, wait_until
-from tls_test import Papers
+from tls_test import CertFiles
 
 MANAGER = "11111111-2222-4333-8444-555555555555"
 
@@ -51,7 +51,7 @@ class Key:
 
 
 class StandIn(http.server.BaseHTTPRequestHandler):
-    """Answers with what `pages` of its server has for the path: JSON, a status, or a function."""
+    """Serves the server's `pages` entry for the path: JSON, a status, or a function."""
 
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0)).decode()
@@ -81,9 +81,9 @@ class StandIn(http.server.BaseHTTPRequestHandler):
 
 class Logins(unittest.TestCase):
     def setUp(self):
-        self.papers = Papers(self)
-        self.authority = pathlib.Path(self.papers.ca).read_text(encoding="utf-8")
-        self.identity = self.papers.make("server")
+        self.certs = CertFiles(self)
+        self.authority = pathlib.Path(self.certs.ca).read_text(encoding="utf-8")
+        self.identity = self.certs.make("server")
         self.stand_in = self.start_stand_in()
         self.url = f"https://127.0.0.1:{self.stand_in.server_port}"
 
@@ -103,7 +103,7 @@ class Logins(unittest.TestCase):
                "tokens": {"initial_management": MANAGER}}
         self.server = ServerProcess({"acl": acl, **config})
         self.addCleanup(self.server.close)
-        # Only a token may see the node that the usual start waits for.
+        # start() normally waits for the node to be listed, which needs a token here.
         self.server.start(wait=False)
         wait_until(self.is_ready)
 
@@ -133,7 +133,7 @@ class Logins(unittest.TestCase):
         return [one["ServiceName"] for one in answer.json()["ServiceIdentities"]]
 
     def issue(self, *keys, **more):
-        """Makes the stand-in an issuer with these keys."""
+        """Configures the fake server as an issuer with these keys."""
         self.stand_in.pages["/keys"] = {"keys": [{"kty": "oct", "k": "AA"},
                                                  *(key.public() for key in keys)]}
         self.stand_in.pages["/.well-known/openid-configuration"] = {
@@ -144,13 +144,13 @@ class Tokens(Logins):
     def setUp(self):
         super().setUp()
         self.start()
-        self.key = Key(self.papers.directory, "first")
+        self.key = Key(self.certs.directory, "first")
 
     def config(self, **more):
         return {"OIDCDiscoveryURL": self.url, "OIDCDiscoveryCACert": self.authority,
                 "BoundAudiences": ["consul"], "ClaimMappings": {"sub": "user"}, **more}
 
-    def test_the_keys_of_an_issuer_are_fetched_kept_and_exchanged(self):
+    def test_issuer_keys_are_fetched_cached_and_rotated(self):
         self.issue(self.key)
         self.make_method("ci", "jwt", self.config(), BindName="${value.user}")
         claims = {"sub": "web", "aud": "consul", "iss": self.url}
@@ -159,19 +159,19 @@ class Tokens(Logins):
         self.assertEqual(self.stand_in.asked.count("/keys"), 1)
         refused = self.log_in("ci", self.key.sign(**{**claims, "iss": "https://other"}))
         self.assertIn("invalid issuer claim (iss)", refused.text())
-        second = Key(self.papers.directory, "second")
-        stranger = second.sign(**claims)
-        self.assertIn("no known key", self.log_in("ci", stranger).text())
+        second = Key(self.certs.directory, "second")
+        untrusted = second.sign(**claims)
+        self.assertIn("no known key", self.log_in("ci", untrusted).text())
         self.issue(self.key, second)
-        wait_until(lambda: self.log_in("ci", stranger).status == 200)
+        wait_until(lambda: self.log_in("ci", untrusted).status == 200)
 
-    def test_keys_may_have_an_address_of_their_own(self):
+    def test_keys_may_come_from_a_separate_jwks_url(self):
         self.issue(self.key)
         self.make_method("ci", "jwt", {"JWKSURL": self.url + "/keys", "JWKSCACert": self.authority},
                          BindName="web")
         self.assertEqual(self.services_of(self.log_in("ci", self.key.sign(sub="a"))), ["web"])
 
-    def test_an_issuer_who_cannot_be_trusted_lets_nobody_in(self):
+    def test_untrusted_issuer_allows_no_login(self):
         self.issue(self.key)
         token = self.key.sign(sub="a")
         port = self.stand_in.server_port
@@ -205,9 +205,9 @@ class Tokens(Logins):
 
 
 class Browsers(Logins):
-    def test_a_person_logs_in_with_a_browser(self):
+    def test_browser_login(self):
         self.start()
-        key = Key(self.papers.directory, "key")
+        key = Key(self.certs.directory, "key")
         begun = {}
 
         def authorize(query, *_):
@@ -234,7 +234,7 @@ class Browsers(Logins):
                   "ClaimMappings": {"sub": "user"}, "ListClaimMappings": {"groups": "groups"}}
         self.make_method("people", "oidc", config, BindName="${value.user}",
                          Selector="admins in list.groups")
-        sink = self.papers.directory / "token"
+        sink = self.certs.directory / "token"
         with subprocess.Popen(
                 [binary(), "login", f"-http-addr={self.server.address}", "-type=oidc",
                  "-method=people", f"-oidc-callback-listen-addr=localhost:{port}",
@@ -242,14 +242,14 @@ class Browsers(Logins):
                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as command:
             address = next(line.strip() for line in command.stdout if "https://" in line)
             browser = urllib.request.build_opener(
-                urllib.request.HTTPSHandler(context=self.papers.client()))
+                urllib.request.HTTPSHandler(context=self.certs.client()))
             with browser.open(address, timeout=60) as page:
                 self.assertIn(b"terminal", page.read())
             self.assertEqual(command.wait(timeout=60), 0, command.stderr.read())
         own = self.server.get("/v1/acl/token/self",
                               headers={"X-Consul-Token": sink.read_text(encoding="utf-8")})
         self.assertEqual(self.services_of(own), ["ann"])
-        # Whoever has seen the address of that page can do nothing with it.
+        # The login URL alone is useless to an attacker.
         stolen = {"AuthMethod": "people", "State": begun["state"], "Code": "one-time",
                   "ClientNonce": "guessed"}
         self.assertEqual(self.server.request("POST", "/v1/acl/oidc/callback", stolen).status, 403)
@@ -259,9 +259,9 @@ class Browsers(Logins):
 
 
 class Kubernetes(Logins):
-    def test_the_api_server_says_whose_token_it_is(self):
+    def test_kubernetes_api_server_identifies_the_token(self):
         self.start()
-        key = Key(self.papers.directory, "key")
+        key = Key(self.certs.directory, "key")
         reviewer, pod, other = key.sign(sub="reviewer"), key.sign(sub="pod"), key.sign(sub="x")
         account = "/api/v1/namespaces/prod/serviceaccounts/web"
 
@@ -287,17 +287,17 @@ class Kubernetes(Logins):
 
 
 class Certificates(Logins):
-    def test_a_client_certificate_is_a_proof(self):
+    def test_login_by_client_certificate(self):
         port = free_port()
         self.start(ports={"https": port}, tls={"https": {**self.identity, "verify_incoming": True}})
-        cli = self.papers.make("cli")
+        cli = self.certs.make("cli")
         self.make_method("hosts", "tls", None, BindName="shop",
                          Selector='subject.common_name != ""')
         body = json.dumps({"AuthMethod": "hosts"}).encode()
         request = urllib.request.Request(f"https://127.0.0.1:{port}/v1/acl/login", data=body,
                                          method="POST")
         with urllib.request.urlopen(request, timeout=60,
-                                    context=self.papers.client(cli)) as answer:
+                                    context=self.certs.client(cli)) as answer:
             self.assertEqual(json.load(answer)["ServiceIdentities"], [{"ServiceName": "shop"}])
         refused = self.log_in("hosts", "")
         self.assertEqual(refused.status, 403)

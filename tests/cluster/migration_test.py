@@ -1,4 +1,4 @@
-"""The steps of docs/migration.md, with a second cluster of ours in the role of the old one."""
+"""Runs the steps of docs/migration.md, with a second Conclave cluster as the source."""
 
 import os
 import pathlib
@@ -43,12 +43,12 @@ class Migration(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.instances("web"), [("host-1", 80)], "found before its agent comes")
 
-        # 3. Keep keys in step.
-        follower = subprocess.Popen(
+        # 3. Keep keys in sync.
+        importer = subprocess.Popen(
             [binary(), "import", f"-http-addr={self.new.address}", f"http://{self.old.address}"],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(follower.kill)
-        self.assertIn("in sync with http://", follower.stdout.readline())
+        self.addCleanup(importer.kill)
+        self.assertIn("in sync with http://", importer.stdout.readline())
         self.old.put("/v1/kv/app/config", "2")
         wait_until(lambda: self.new.get("/v1/kv/app/config?raw").body == b"2")
         once = self.new.run("import", "-once", f"http://{self.old.address}")
@@ -71,9 +71,9 @@ class Migration(unittest.TestCase):
         self.new.put("/v1/catalog/deregister", {"Node": "old-server"})
 
         # 6. Switch.
-        follower.send_signal(signal.SIGINT)
-        out, err = follower.communicate(timeout=60)
-        self.assertEqual((follower.returncode, err), (0, ""), out)
+        importer.send_signal(signal.SIGINT)
+        out, err = importer.communicate(timeout=60)
+        self.assertEqual((importer.returncode, err), (0, ""), out)
         self.assertIn("Nothing differs.\n", out)
 
 

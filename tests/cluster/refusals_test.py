@@ -1,6 +1,6 @@
-"""Statuses, texts and headers that clients match on: mostly errors. docs/api explains them.
+"""Status codes, messages and headers that clients match on, mostly errors. See docs/api.
 
-Oracle: what Consul answers, not what the program happens to say.
+Oracle: Consul's responses, not Conclave's current output.
 """
 
 import json
@@ -34,7 +34,7 @@ def query(**fields):
     return ("POST", "/v1/query", fields)
 
 
-# (method, target, body), status, text. A * at either end of a text stands for the rest.
+# (method, target, body), status, text. A leading or trailing * in a text is a wildcard.
 ROWS = [
     (("GET", "/v1/nope"), 404, NO_PATH + "not a recognized HTTP API endpoint\n"),
     (("GET", "/nope"), 404, NO_PATH + "if attempting to use the HTTP API, ensure the path "
@@ -272,7 +272,7 @@ class Refusals(unittest.TestCase):
         return answer
 
     def assert_text(self, found, expected):
-        """A * at the end or the beginning of `expected` stands for any text."""
+        """Compares texts. A leading or trailing * in `expected` is a wildcard."""
         if expected.endswith("*"):
             self.assertEqual(found[:len(expected) - 1], expected[:-1])
         elif expected.startswith("*"):
@@ -327,7 +327,7 @@ class Refusals(unittest.TestCase):
                        "/v1/coordinate/datacenters"):
             self.assertIsNone(self.server.get(target).headers["X-Consul-Index"], target)
 
-    def test_methods_are_told(self):
+    def test_method_errors_list_the_allowed_methods(self):
         for target, allowed in (("/v1/kv/a", "OPTIONS,GET,PUT,DELETE"),
                                 ("/v1/agent/self", "OPTIONS,GET"), ("/v1/txn", "OPTIONS,PUT"),
                                 ("/v1/query", "OPTIONS,GET,POST")):
@@ -337,7 +337,7 @@ class Refusals(unittest.TestCase):
                 self.assertEqual(answer.headers["Allow"].replace(" ", ""), allowed)
         self.assertEqual(self.server.request("HEAD", "/v1/status/leader").status, 405)
 
-    def test_raw_values_are_not_pages(self):
+    def test_raw_values_are_not_served_as_html(self):
         raw = self.server.get("/v1/kv/locked?raw")
         self.assertEqual(raw.body, b"v")
         self.assertEqual(raw.headers["Content-Type"], "text/plain")
@@ -345,7 +345,7 @@ class Refusals(unittest.TestCase):
         self.assertEqual(raw.headers["Content-Security-Policy"], "sandbox")
         self.assertEqual(raw.headers["Content-Length"], "1")
 
-    def test_coded_answers_say_why(self):
+    def test_error_code_responses_give_a_reason(self):
         health = self.server.get("/v1/agent/health/service/id/web")
         self.assertEqual((health.status, health.headers["X-Consul-Reason"]), (503, "critical"))
         self.put("/v1/agent/check/warn/service:web")
@@ -358,9 +358,9 @@ class Refusals(unittest.TestCase):
         own = self.server.get("/v1/agent/service/web")
         self.assertEqual(own.headers["X-Consul-ContentHash"], own.json()["ContentHash"])
 
-    def test_cached_reads_say_so(self):
+    def test_cached_reads_are_marked(self):
         self.assertEqual(self.server.get("/v1/catalog/nodes?cached").headers["X-Cache"], "MISS")
-        # With front threads, each thread has its own first time.
+        # Each HTTP thread has its own first cache miss.
         again = [self.server.get("/v1/catalog/nodes?cached").headers for _ in range(3)]
         self.assertIn(("HIT", "0"), [(one["X-Cache"], one.get("Age")) for one in again])
         bad = self.server.get("/v1/catalog/nodes?cached", headers={"Cache-Control": "max-age=x"})
@@ -368,7 +368,7 @@ class Refusals(unittest.TestCase):
 
 
 class RefusalsBySettings(unittest.TestCase):
-    """What the configuration changes."""
+    """Responses that depend on the configuration."""
 
     def test_translated_addresses_blocked_endpoints_and_writers(self):
         config = {"translate_wan_addrs": True, "disable_coordinates": True,
@@ -394,7 +394,7 @@ class RefusalsBySettings(unittest.TestCase):
             written = server.put("/v1/kv/a", "1")
             self.assertEqual((written.status, written.text()), (403, "Access is restricted"))
 
-    def test_everything_is_indented_where_it_is_asked_for(self):
+    def test_responses_are_indented_on_request(self):
         with ServerProcess(dev=True) as server:
             self.assertTrue(server.get("/v1/catalog/datacenters").text().endswith("]\n"))
             self.assertIn('\n    "', server.get("/v1/catalog/datacenters").text())

@@ -1,6 +1,6 @@
-"""Random writes to one server. Afterwards the past must be what was answered then, and the events
-of a stream must lead from any snapshot to the last one: for a manager, and for a token that sees
-less. CONCLAVE_REPLAY_SEEDS=10 tries for longer."""
+"""Makes random writes to one server. Afterwards point-in-time reads must match the responses given
+at the time, and stream events must lead from any snapshot to the final one, both for a management
+token and for a restricted token. CONCLAVE_REPLAY_SEEDS=10 runs longer."""
 
 import base64
 import itertools
@@ -24,7 +24,7 @@ service_prefix "" { policy = "read" }  service "db" { policy = "deny" }
 session_prefix "" { policy = "read" }
 """
 
-# Long names are shortened in the keys of rows, and most names are compared without case.
+# Long names are truncated in row keys, and most names are compared case-insensitively.
 LONG = "a/" + "x" * 491
 PLAIN_KEYS = ["a", "a/", "a/b", "a/b/c", "a/c", "z"]
 KEYS = [*PLAIN_KEYS, "a\0", "a\0b", "a/é", LONG, LONG + "1", LONG + "22", LONG + "/q",
@@ -45,13 +45,13 @@ READS = [
 ]
 SELECTIONS = ["on=kv", "on=kv:a/*", "on=kv&filter=Value==on", "on=service", "on=service:web",
               "on=check&filter=Status==critical", "on=node", "on=session", "on=lock", "on=lock:m"]
-# By kind, the members that tell its objects apart.
+# Per kind, the fields that identify an object.
 IDENTITIES = {"kv": ["Key"], "service": ["ID"], "check": ["Node", "CheckID"], "node": ["Node"],
               "session": ["ID"], "lock": ["Fence"]}
 
 
 class Writer:
-    """Many of its writes are refused, which does no harm."""
+    """Makes random writes. Many are refused, which is harmless."""
 
     def __init__(self, server, seed):
         self.server, self.random = server, random.Random(seed)
@@ -132,7 +132,7 @@ def values_of(answer):
 
 
 class Replay(unittest.TestCase):
-    def test_the_past_and_streams_agree_with_what_was_answered(self):
+    def test_history_and_streams_match_the_earlier_responses(self):
         for seed in range(SEEDS):
             with self.subTest(seed=seed), ServerProcess(config=CLOSED) as self.server:
                 self.begin()
@@ -164,7 +164,7 @@ class Replay(unittest.TestCase):
             chosen = [(query, after_events({}, self.events(f"{query}&snapshot", token)))
                       for query in rnd.sample(SELECTIONS, 2)]
             tree = values_of(self.ask(TREE, MANAGER))
-            if self.revision() == revision:  # The server also writes by itself.
+            if self.revision() == revision:  # The server also makes writes of its own.
                 answers += [(revision, token, *one) for one in read]
                 snapshots += [(revision, token, *one) for one in chosen]
                 trees.append((revision, tree))
@@ -191,7 +191,7 @@ class Replay(unittest.TestCase):
             differing = [key for key in before | after if before.get(key) != after.get(key)]
             self.assertEqual([one["Key"] for one in differences], sorted(differing))
             now = self.server.get(TREE)
-            # A key that a session holds, now or then, stays as it is; any other is taken back.
+            # Undo skips keys held by a session, now or at that revision, and reverts all others.
             held = {one["Key"] for tree in (now, self.server.get(f"{TREE}&at={first}"))
                     for one in (tree.json() if tree.status == 200 else []) if "Session" in one}
             expected = {key: value for key, value in values_of(now).items() if key in held}

@@ -1,4 +1,4 @@
-"""The bad days of a secured cluster: restores, copied disks, revoked nodes, a new CA."""
+"""Failure recovery in a secured cluster: restores, copied disks, revoked nodes, CA rotation."""
 
 import os
 import pathlib
@@ -19,7 +19,7 @@ WEB = {"Name": "web", "Check": {"CheckID": "ttl", "TTL": "1h", "Status": "passin
 CONFIG = {"leave_on_terminate": False, "performance": {"node_lease_ttl": "5s"}}
 
 
-class SecuredLife(unittest.TestCase):
+class SecuredRecovery(unittest.TestCase):
     """One server and one agent with the service web."""
 
     def setUp(self):
@@ -82,8 +82,8 @@ class SecuredLife(unittest.TestCase):
         return re.search(r"\S{60,}", self.run_command("cluster", "join-token"))[0]
 
 
-class Restores(SecuredLife):
-    def test_after_a_total_loss_both_operators_tokens_and_the_nodes_own_work(self):
+class Restores(SecuredRecovery):
+    def test_operator_and_node_tokens_work_after_a_total_loss(self):
         self.secure()
         former = self.token
         node_secret = re.search(r'"Token": ?"([^"]+)"', pathlib.Path(
@@ -122,7 +122,7 @@ class Restores(SecuredLife):
         self.assertEqual(self.ask(self.agent, "GET", "/v1/kv/a?raw").body, b"saved")
         self.expect_that_dns_follows_the_check()
 
-    def test_a_snapshot_from_before_securing_reopens_nothing(self):
+    def test_restoring_a_snapshot_from_before_securing_keeps_the_cluster_secured(self):
         self.run_command("snapshot", "save", self.backup)
         self.secure()
         self.assertIn("this cluster keeps its tokens",
@@ -131,7 +131,7 @@ class Restores(SecuredLife):
         self.run_command("acl", "token", "list")
         self.expect_that_dns_follows_the_check()
 
-    def test_a_member_takes_its_name_back_and_doctor_names_nodes_without_an_agent(self):
+    def test_member_reclaims_its_name_and_doctor_lists_nodes_without_an_agent(self):
         self.server.put("/v1/catalog/register", {
             "Node": "lost", "Address": "192.0.2.1",
             "Check": {"CheckID": "serfHealth", "Name": "Serf", "Status": "passing"}})
@@ -155,14 +155,14 @@ class Restores(SecuredLife):
         self.assertEqual(self.server.get("/v1/kv/a?raw").body, b"1")
 
 
-class Identities(SecuredLife):
+class Identities(SecuredRecovery):
     def copy_of_the_agent(self):
         shutil.copytree(self.agent.data_dir, self.scratch / "copy")
         copy = self.add_agent(self.scratch / "copy")
         copy.extra.update(advertise_addr="127.0.0.12", leave_on_terminate=True)
         return copy
 
-    def test_a_copy_of_a_living_agent_touches_nothing(self):
+    def test_copy_of_a_running_agent_changes_nothing(self):
         before = self.server.get("/v1/health/service/web")
         copy = self.copy_of_the_agent().start(wait=False)
         self.soon(lambda: re.search(r"Failed to update.*two processes run as node", copy.log()),
@@ -180,7 +180,7 @@ class Identities(SecuredLife):
         self.assertFalse(self.ask(self.server, "GET", "/v1/operator/security").json()["Revoked"])
         self.expect_that_dns_follows_the_check()
 
-    def test_a_new_disk_waits_for_its_former_self_to_fail(self):
+    def test_node_with_a_new_disk_waits_for_the_old_node_to_fail(self):
         self.secure()
         join_token = self.join_token()
         self.agent.kill()
@@ -189,7 +189,7 @@ class Identities(SecuredLife):
         self.agent.start(wait=False)
         self.soon(lambda: self.ask(self.agent, "GET", "/v1/kv/a").status == 404, "it stays out")
 
-    def test_an_agent_that_was_away_while_securing_keeps_its_services_up_to_date(self):
+    def test_agent_offline_during_securing_keeps_its_services_up_to_date(self):
         self.agent.stop()
         self.soon(lambda: "failed" in self.run_command("members"), "it does not fail")
         self.secure()
@@ -199,7 +199,7 @@ class Identities(SecuredLife):
             "cluster", "status", code=None)), "it does not come back")
         self.expect_that_dns_follows_the_check()
 
-    def test_a_living_agent_that_is_forced_to_leave_gets_no_new_certificate(self):
+    def test_running_agent_that_is_forced_to_leave_gets_no_new_certificate(self):
         self.secure()
         certificate = pathlib.Path(self.agent.data_dir, "security")
         before = {path.name: path.read_bytes() for path in certificate.glob("*.pem")}
@@ -210,19 +210,19 @@ class Identities(SecuredLife):
         self.assertEqual({path.name: path.read_bytes() for path in certificate.glob("*.pem")},
                          before)
 
-    def test_the_leader_is_not_said_to_be_shut_out(self):
+    def test_leader_is_not_reported_as_locked_out(self):
         self.secure()
         self.assertIn("transfer-leader", self.run_command("force-leave", "server-0", code=1))
 
-    def test_the_metric_of_a_certificate_is_its_time_and_doctor_leaves_it_to_the_cluster(self):
+    def test_certificate_metric_shows_expiry_and_doctor_leaves_renewal_to_the_cluster(self):
         self.secure()
         for _ in range(3):
             self.run_command("reload")
         shown = self.agent.get("/metrics", headers={"X-Consul-Token": self.token}).text()
         seconds = re.findall(r"(?m)^consul_agent_tls_cert_expiry\S* (\S+)$", shown)
         self.assertLessEqual(max(map(float, seconds)), 72 * 3600)
-        told = self.agent.run("doctor", environment={"CONSUL_HTTP_TOKEN": self.token})
-        self.assertNotIn("certificate", told.stdout)
+        result = self.agent.run("doctor", environment={"CONSUL_HTTP_TOKEN": self.token})
+        self.assertNotIn("certificate", result.stdout)
 
     def test_a_join_token_is_enough_for_an_agent_that_was_forced_to_leave(self):
         self.secure()
@@ -233,14 +233,14 @@ class Identities(SecuredLife):
         self.soon(lambda: "Synced node info" in self.agent.log().split("Starting Consul")[-1],
                   "it cannot register its node")
 
-    def test_a_server_says_that_it_has_lost_its_seal(self):
+    def test_server_reports_a_lost_seal_key(self):
         self.assertIn("will be trusted: agent and server-0", self.secure())
         self.server.stop()
         next(pathlib.Path(self.server.data_dir).rglob("seal.key")).unlink()
         self.server.start(wait=False)
         self.soon(lambda: "seal.key does not open" in self.server.log(), "it is silent")
 
-    def test_the_state_of_a_later_version_is_not_called_damaged(self):
+    def test_state_of_a_later_version_is_not_reported_as_damaged(self):
         self.secure()
         self.agent.stop()
         state = pathlib.Path(self.agent.data_dir, "security", "node.json")
@@ -270,7 +270,7 @@ class Identities(SecuredLife):
         self.soon(lambda: re.search(r"(?s)! agent cannot update the catalog.*blocks\s+check=db",
                                     self.run_command("doctor", code=None)), "doctor is silent")
 
-    def test_a_request_id_belongs_to_its_token(self):
+    def test_request_ids_are_scoped_to_their_token(self):
         self.secure()
         other = self.ask(self.server, "PUT", "/v1/acl/token",
                          {"Policies": [{"Name": "global-management"}]}).json()["SecretID"]
@@ -290,9 +290,9 @@ class Identities(SecuredLife):
         self.assertEqual(self.server.get("/metrics").status, 200)
 
 
-class Rotation(SecuredLife):
-    def serves_https_under(self, authority):
-        context = ssl.create_default_context(cadata=authority)
+class Rotation(SecuredRecovery):
+    def serves_https_under(self, ca):
+        context = ssl.create_default_context(cadata=ca)
         context.check_hostname = False
         try:
             address = self.agent.extra["addresses"]["https"]

@@ -1,7 +1,8 @@
-"""/v1/stream in a cluster whose leader is killed again and again: whoever goes on at another server
-gets exactly the changes that he follows, in order, each once.
+"""/v1/stream while the leader is killed repeatedly: a watcher that resumes on another server
+receives exactly the changes it watches, in order, once.
 
-CONCLAVE_STREAM_KILLS=200 kills more often than ten times."""
+CONCLAVE_STREAM_KILLS=200 raises the number of kills from the default of ten.
+"""
 
 import base64
 import http.client
@@ -20,8 +21,8 @@ WRITES_PER_KILL = 150
 TRANSACTION = 3
 
 
-class Follower(threading.Thread):
-    """Follows changes at servers of its choice until it has seen the key "end"."""
+class Watcher(threading.Thread):
+    """Watches changes on any of the servers until it sees the key "end"."""
 
     def __init__(self, members, seed, **parameters):
         super().__init__(daemon=True)
@@ -54,7 +55,7 @@ class Follower(threading.Thread):
                 self.connections += 1
                 self.take(answer)
         except (OSError, http.client.HTTPException):
-            pass  # It was killed.
+            pass  # The server was killed.
         finally:
             connection.close()
 
@@ -84,7 +85,7 @@ class Stream(unittest.TestCase):
         cls.agent = cls.cluster.add_agent("host").start().wait_until_listed()
 
     def write(self, number):
-        """Writes one number, or some in a transaction; certainly once, whoever leads."""
+        """Writes one number, or several in a transaction, exactly once across leader changes."""
         headers = {"X-Conclave-Request-Id": f"write-{number}"}
         numbers = [number + n for n in range(TRANSACTION if number % 10 == 0 else 1)]
         operations = [{"KV": {"Verb": "set", "Key": f"app/{n % 7}",
@@ -99,11 +100,11 @@ class Stream(unittest.TestCase):
         eventually(written, f"cannot write {number}", self.cluster)
         return numbers[-1] + 1
 
-    def test_everybody_gets_every_change_once_while_leaders_are_killed(self):
-        followers = [Follower(self.cluster.members, seed) for seed in range(6)]
-        followers.append(Follower([self.agent], 6))
-        some = Follower(self.cluster.members, 7, on=["kv:app/3", "kv:end"])
-        newest = Follower(self.cluster.members, 8, every="200ms")
+    def test_every_watcher_gets_every_change_once_while_leaders_are_killed(self):
+        followers = [Watcher(self.cluster.members, seed) for seed in range(6)]
+        followers.append(Watcher([self.agent], 6))
+        some = Watcher(self.cluster.members, 7, on=["kv:app/3", "kv:end"])
+        newest = Watcher(self.cluster.members, 8, every="200ms")
         for follower in [*followers, some, newest]:
             follower.start()
         for follower in [*followers, some, newest]:
@@ -133,13 +134,13 @@ class Stream(unittest.TestCase):
         self.assertGreater(sum(follower.connections for follower in followers), len(followers))
         self.assertEqual(followers[-1].connections, 1, "the agent did not go on by itself")
         self.assertEqual(some.values(), [one for one in expected if one[0] in ("app/3", "end")])
-        # Fewer than all, but the last of each, and nothing out of order.
+        # Changes may be skipped, but each key's last one arrives, and all are in order.
         values = newest.values()
         self.assertLess(len(values), len(expected))
         self.assertEqual(dict(values), dict(expected))
         self.assertEqual(values, [one for one in expected if one in set(values)])
 
-    def test_many_followers_and_ten_kills(self):
+    def test_many_watchers_and_ten_kills(self):
         kills = int(os.environ.get("CONCLAVE_STREAM_KILLS", "10"))
         run = StreamKills(self.cluster, os.environ["CONCLAVE_STREAM_LOAD"],
                           followers=60, groups=6, events=600)

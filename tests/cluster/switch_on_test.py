@@ -8,9 +8,9 @@ import urllib.request
 
 from cluster import Cluster, eventually
 from server_process import ServerProcess, free_port, wait_until
-from tls_test import Papers
+from tls_test import CertFiles
 
-MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # made up for this
+MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
 BY_MANAGER = {"headers": {"X-Consul-Token": MANAGER}}
 
 
@@ -21,10 +21,10 @@ class OneServer(unittest.TestCase):
 
     def reload(self, config):
         self.server.config = {"node_meta": {"a": "b"}, **config}
-        self.server.command()  # It writes the file.
+        self.server.command()  # command() writes the configuration file.
         return self.server.run("reload", environment={"CONSUL_HTTP_TOKEN": MANAGER})
 
-    def test_access_control_goes_on_and_off_and_ends_queries_that_wait(self):
+    def test_toggling_access_control_ends_blocking_queries(self):
         server = self.server
         server.put("/v1/kv/a", "x")
         index = server.get("/v1/kv/a").index()
@@ -42,7 +42,7 @@ class OneServer(unittest.TestCase):
             self.assertEqual((answers[-1].status, answers[-1].text()), (200, "x"))
             self.assertEqual(answers[-1].index(), index)
             if policy == "allow":
-                # What it needs is written by the leader within a second or so.
+                # The leader writes the built-in objects within about a second.
                 wait_until(lambda: server.put("/v1/acl/bootstrap",
                                               {"BootstrapSecret": MANAGER}).status == 200)
         self.assertEqual(server.get("/v1/kv/a").status, 403)
@@ -51,14 +51,14 @@ class OneServer(unittest.TestCase):
         wait_until(lambda: server.get("/v1/kv/a?raw").text() == "x")
 
     def test_https_opens_unless_its_port_is_in_use(self):
-        papers = Papers(self)
-        tls = {"tls": {"https": papers.make("server")}}
+        certs = CertFiles(self)
+        tls = {"tls": {"https": certs.make("server")}}
         done = self.reload({"ports": {"https": self.server.peer_ports[0]}, **tls})
         self.assertEqual(done.returncode, 1)
         self.assertIn(str(self.server.peer_ports[0]), done.stderr)
         port = free_port()
         self.assertEqual(self.reload({"ports": {"https": port}, **tls}).returncode, 0)
-        context = ssl.create_default_context(cafile=papers.ca)
+        context = ssl.create_default_context(cafile=certs.ca)
 
         def answers():
             url = f"https://127.0.0.1:{port}/v1/status/leader"
@@ -71,8 +71,8 @@ class OneServer(unittest.TestCase):
 
 
 class Nodes(unittest.TestCase):
-    def test_they_take_certificates_without_a_restart(self):
-        files = Papers(self).make("server")
+    def test_nodes_load_certificates_without_a_restart(self):
+        files = CertFiles(self).make("server")
         outgoing = {"verify_outgoing": True, "verify_server_hostname": True}
         with Cluster(3) as cluster:
             for demands in ({}, outgoing, {**outgoing, "verify_incoming": True}):

@@ -1,4 +1,4 @@
-"""TLS with the program's own certificates: HTTPS, the port between nodes, the command line."""
+"""TLS with certificates from `conclave tls`: HTTPS, the node-to-node port and the CLI."""
 
 import http.client
 import json
@@ -16,8 +16,8 @@ from cluster import Cluster, eventually
 from server_process import ServerProcess, binary, free_port, wait_until
 
 
-class Papers:
-    """Certificates in a directory, made by `conclave tls`."""
+class CertFiles:
+    """A directory of certificates created by `conclave tls`."""
 
     def __init__(self, test):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="conclave-tls-"))
@@ -38,7 +38,7 @@ class Papers:
         return self.path("consul-agent-ca.pem")
 
     def make(self, kind, number=0):
-        """The settings of a node with a new certificate."""
+        """Creates a certificate and returns the node settings that use it."""
         self.run("cert", "create", f"-{kind}")
         stem = f"dc1-{kind}-consul-{number}"
         return {"ca_file": self.ca, "cert_file": self.path(f"{stem}.pem"),
@@ -53,8 +53,8 @@ class Papers:
 
 class Https(unittest.TestCase):
     def setUp(self):
-        self.papers = Papers(self)
-        self.files = self.papers.make("server")
+        self.certs = CertFiles(self)
+        self.files = self.certs.make("server")
         self.port = free_port()
 
     def start(self, **https):
@@ -65,7 +65,7 @@ class Https(unittest.TestCase):
 
     def connect(self, identity=None):
         connection = http.client.HTTPSConnection(
-            "127.0.0.1", self.port, timeout=60, context=self.papers.client(identity))
+            "127.0.0.1", self.port, timeout=60, context=self.certs.client(identity))
         self.addCleanup(connection.close)
         return connection
 
@@ -88,7 +88,7 @@ class Https(unittest.TestCase):
         server.put("/v1/kv/a", "new")
         self.assertEqual(connection.getresponse().read(), b"new")
 
-    def test_a_client_that_goes_is_noticed(self):
+    def test_client_disconnect_is_detected(self):
         server = self.start()
         connection = self.connect()
         index = self.ask(connection, "GET", "/v1/kv/a")[2]["X-Consul-Index"]
@@ -102,7 +102,7 @@ class Https(unittest.TestCase):
         connection = self.connect()
         self.assertEqual(self.ask(connection, "PUT", "/v1/kv/a", "1")[0], 200)
         before = connection.sock.getpeercert()["serialNumber"]
-        later = self.papers.make("server", 1)
+        later = self.certs.make("server", 1)
         for name in ("cert_file", "key_file"):
             os.replace(later[name], self.files[name])
 
@@ -115,20 +115,20 @@ class Https(unittest.TestCase):
         self.assertEqual(self.ask(connection, "GET", "/v1/kv/a?raw")[:2], (200, b"1"))
         self.assertIs(connection.sock, old_socket)
 
-    def test_verify_incoming_demands_a_certificate(self):
+    def test_verify_incoming_requires_a_certificate(self):
         self.start(verify_incoming=True)
         with self.assertRaises(OSError):
             self.ask(self.connect(), "GET", "/v1/status/leader")
-        cli = self.papers.make("cli")
+        cli = self.certs.make("cli")
         self.assertEqual(self.ask(self.connect(cli), "GET", "/v1/status/leader")[0], 200)
         environment = {
             "CONSUL_HTTP_ADDR": f"127.0.0.1:{self.port}", "CONSUL_HTTP_SSL": "true",
-            "CONSUL_CACERT": self.papers.ca, "CONSUL_CLIENT_CERT": cli["cert_file"],
+            "CONSUL_CACERT": self.certs.ca, "CONSUL_CLIENT_CERT": cli["cert_file"],
             "CONSUL_CLIENT_KEY": cli["key_file"]}
         self.assertEqual(self.run_members(environment).returncode, 0)
         del environment["CONSUL_CLIENT_KEY"], environment["CONSUL_CLIENT_CERT"]
         self.assertIn("certificate required", self.run_members(environment).stderr)
-        flags = [f"-http-addr=https://127.0.0.1:{self.port}", f"-ca-file={self.papers.ca}",
+        flags = [f"-http-addr=https://127.0.0.1:{self.port}", f"-ca-file={self.certs.ca}",
                  f"-client-cert={cli['cert_file']}", f"-client-key={cli['key_file']}",
                  "-tls-server-name=server.dc1.consul"]
         self.assertEqual(self.run_members({}, *flags).returncode, 0)
@@ -141,24 +141,24 @@ class Https(unittest.TestCase):
 
 class Nodes(unittest.TestCase):
     def test_servers_and_agents_with_certificates_form_a_cluster(self):
-        papers = Papers(self)
+        certs = CertFiles(self)
         strict = {"verify_incoming": True, "verify_outgoing": True, "verify_server_hostname": True}
-        server = {**papers.make("server"), **strict}
-        client = {**papers.make("client"), **strict}
+        server = {**certs.make("server"), **strict}
+        client = {**certs.make("client"), **strict}
         key = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
         with Cluster(3, config={"tls": {"internal_rpc": server}, "encrypt": key}) as cluster:
             agent = cluster.add_agent("agent", config={"tls": {"internal_rpc": client}})
             agent.start(wait=False)
             agent.wait_until_listed()
             self.assertEqual(agent.put("/v1/kv/a", "b").text(), "true")
-            # A host whose certificate is that of an agent cannot become a server.
+            # A host with an agent certificate cannot become a server.
             names = [member.node for member in cluster.members]
             liar = cluster.add("liar", config={"tls": {"internal_rpc": client}})
             liar.start(wait=False)
             eventually(lambda: "certificate" in liar.log(), "nobody minds its certificate", cluster)
             liar.kill()
             self.assertEqual(cluster.voters(cluster.members[0]), names)
-            # In the clear nobody is let in.
+            # Plaintext connections are refused.
             plain = cluster.add_agent("plain", config={"tls": {}, "encrypt": ""})
             plain.start(wait=False)
             eventually(lambda: "encrypt" in plain.log(), "a plain connection is taken", cluster)
@@ -166,15 +166,15 @@ class Nodes(unittest.TestCase):
             cluster.members.remove(liar)
 
     def test_agents_get_their_certificates_from_the_servers(self):
-        papers = Papers(self)
+        certs = CertFiles(self)
         strict = {"verify_incoming": True, "verify_outgoing": True, "verify_server_hostname": True}
         with Cluster(3, config={
                 "encrypt": "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=",
-                "tls": {"internal_rpc": {**papers.make("server"), **strict}},
+                "tls": {"internal_rpc": {**certs.make("server"), **strict}},
                 "auto_encrypt": {"allow_tls": True}}) as cluster:
-            # It has the authority's certificate only.
+            # The agent has only the CA certificate.
             agent = cluster.add_agent("agent", config={
-                "tls": {"internal_rpc": {"ca_file": papers.ca, **strict}},
+                "tls": {"internal_rpc": {"ca_file": certs.ca, **strict}},
                 "auto_encrypt": {"tls": True, "dns_san": ["web.example.com", "server.dc1.consul"],
                                  "ip_san": ["192.0.2.7"]}})
             agent.ports["https"] = free_port()
@@ -189,7 +189,7 @@ class Nodes(unittest.TestCase):
             with open(f"{agent.data_dir}/security/authorities.pem") as trusted:
                 self.assertIn(agent.get("/v1/connect/ca/roots").json()["Roots"][0]["RootCert"],
                               trusted.read())
-            # It is renewed while the agent runs, and after it was away for longer.
+            # The certificate is renewed while the agent runs, and after a long downtime.
             cluster.leader().put("/v1/operator/security", {"CertificateTTL": "5s"})
             for _ in range(2):
                 before = certificate
@@ -201,14 +201,14 @@ class Nodes(unittest.TestCase):
             eventually(lambda: agent.put("/v1/kv/a", "c").text() == "true", "it does not come back",
                        cluster)
 
-    def test_agents_with_certificates_of_their_own_meet_those_of_the_cluster(self):
-        papers = Papers(self)
+    def test_agents_with_external_certificates_interoperate_with_cluster_certificates(self):
+        certs = CertFiles(self)
         strict = {"verify_outgoing": True, "verify_server_hostname": True}
-        with Cluster(1, config={"tls": {"internal_rpc": {**papers.make("server"), **strict}}}) \
+        with Cluster(1, config={"tls": {"internal_rpc": {**certs.make("server"), **strict}}}) \
                 as cluster:
             server = cluster.members[0]
             agent = cluster.add_agent(
-                "agent", config={"tls": {"internal_rpc": {**papers.make("client"), **strict}}})
+                "agent", config={"tls": {"internal_rpc": {**certs.make("client"), **strict}}})
             agent.start(wait=False)
             agent.wait_until_listed()
             eventually(lambda: server.put("/v1/operator/security",
@@ -216,7 +216,7 @@ class Nodes(unittest.TestCase):
                        "the cluster does not begin to be closed", cluster)
             authorities = pathlib.Path(agent.data_dir, "security", "authorities.pem")
             eventually(authorities.exists, "the agent does not hear of it", cluster)
-            # From now on the server has the cluster's certificate.
+            # From here on the server uses a certificate issued by the cluster.
             server.stop()
             cluster.config = {}
             server.start()
@@ -225,15 +225,15 @@ class Nodes(unittest.TestCase):
 
     @staticmethod
     def certificate_of(agent):
-        """What HTTPS shows, for who trusts the cluster's authority."""
+        """Returns the HTTPS certificate, verified against the cluster CA."""
         context = ssl.create_default_context(cafile=f"{agent.data_dir}/security/authorities.pem")
         with socket.create_connection(("127.0.0.1", agent.ports["https"]), timeout=60) as plain:
             with context.wrap_socket(plain, server_hostname="localhost") as connection:
                 return connection.getpeercert()
 
-    def test_a_running_cluster_takes_certificates_server_by_server(self):
-        papers = Papers(self)
-        files = papers.make("server")
+    def test_running_cluster_enables_tls_one_server_at_a_time(self):
+        certs = CertFiles(self)
+        files = certs.make("server")
         with Cluster(3) as cluster:
             cluster.write("a", "0")
             for demands in ({}, {"verify_outgoing": True},
@@ -244,11 +244,11 @@ class Nodes(unittest.TestCase):
                     member.start()
                     cluster.wait_until_complete()
                     cluster.write("a", json.dumps(demands))
-            # Whoever asks in the clear is told so, and gets nothing.
+            # A plaintext request gets an explanatory error and no data.
             member = cluster.members[0]
-            with socket.create_connection(("127.0.0.1", member.ports["server"])) as stranger:
-                stranger.sendall(b"GET / HTTP/1.1\r\n\r\n")
-                self.assertIn(b"verify_incoming", stranger.recv(4096))
+            with socket.create_connection(("127.0.0.1", member.ports["server"])) as untrusted:
+                untrusted.sendall(b"GET / HTTP/1.1\r\n\r\n")
+                self.assertIn(b"verify_incoming", untrusted.recv(4096))
 
 
 if __name__ == "__main__":

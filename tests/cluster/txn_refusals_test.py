@@ -1,6 +1,6 @@
-"""Why transactions fail, row by row, against the running server (docs/api/txn.md).
+"""Table of transaction errors, checked against a running server (docs/api/txn.md).
 
-Oracle: what Consul answers, not what the program happens to say.
+Oracle: Consul's responses, not Conclave's current output.
 """
 
 import base64
@@ -10,7 +10,7 @@ import unittest
 from server_process import ServerProcess
 
 UNKNOWN = "00000000-0000-0000-0000-00000000dead"
-# Transactions of one operation each, and the error. A * at the end of a text stands for the rest.
+# Single-operation transactions and their errors. A trailing * in a text is a wildcard.
 KEY = base64.b64encode(b"v").decode()
 NODE = {"Node": "ext", "Address": "10.0.0.1", "ModifyIndex": 1}
 NODE_SERVICE = {"ID": "s", "Service": "s", "ModifyIndex": 1}
@@ -98,7 +98,7 @@ class TransactionRefusals(unittest.TestCase):
             text = text.replace(name, value)
         return self.server.put("/v1/txn", text)
 
-    def test_what_transactions_say(self):
+    def test_transaction_error_messages(self):
         for operations, what in TXN_ROWS:
             with self.subTest(what=what):
                 answer = self.txn(operations)

@@ -1,7 +1,7 @@
 if(NOT TARGET conclave)
   return()
 endif()
-# Secured nodes listen on the fixed HTTPS port, so it has a network of its own.
+# Secured nodes listen on the fixed HTTPS port, so the test needs its own network namespace.
 add_test(NAME crossings
          COMMAND "${CMAKE_SOURCE_DIR}/tests/support/loopback_only" /usr/bin/python3
                  "${CMAKE_CURRENT_SOURCE_DIR}/crossings_test.py" -v)

@@ -1,4 +1,5 @@
-"""The columns: what happens to a cluster while all workloads run. Each is a function of a Run."""
+"""The columns of the test matrix: events that hit a cluster while all workloads run. Each is a
+function that takes a Run."""
 
 import contextlib
 import functools
@@ -21,7 +22,7 @@ http {{
   server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://{agent}; }} }}
 }}
 """
-# The timeouts are those of Debian's haproxy.cfg.
+# The timeouts come from Debian's haproxy.cfg.
 HAPROXY = """defaults
   mode http
   timeout connect 5s
@@ -62,7 +63,7 @@ def behind_haproxy(run):
 
 
 def restart(run, node):
-    """With the program under test."""
+    """Restarts a node with the binary under test."""
     site = run.site
     may_cost = node is site.agent or site.has_earlier_release()
     with site.disturbance() if may_cost else contextlib.nullcontext():
@@ -81,7 +82,7 @@ def restart_one_by_one(run):
 
 
 def servers_restart(run):
-    """It costs the clients of an agent nothing: not even a request has to be repeated."""
+    """Server restarts are invisible to an agent's clients: no request needs a retry."""
     with run.working():
         for _ in range(int(os.environ.get("CONCLAVE_CROSSINGS_ROUNDS", "2"))):
             for server in run.site.cluster.members:
@@ -99,7 +100,7 @@ def secured_rolling_restart(run):
 
 
 def leader_cut_off(run):
-    """Suspended, it is silent in both directions, and comes back believing that it leads."""
+    """Suspends the leader: it neither sends nor receives, and resumes believing it still leads."""
     leader = run.site.leader()
     with run.working(), run.site.disturbance():
         leader.signal(signal.SIGSTOP)
@@ -124,7 +125,7 @@ def secured_restore(run):
 
 
 def lose_and_restore(run, secure):
-    """Twice from one backup: the second cluster knows nothing of the first."""
+    """Restores one backup twice; the second cluster knows nothing of the first."""
     run.work()
     backup = run.back_up()
     for _ in range(2):
@@ -173,9 +174,9 @@ def ca_rotation(run):
 
 
 def crash_during_ca_rotation(run):
-    """The server replays its log, and so passes through states with the old CA."""
+    """The server replays its log, and so passes through states that have the old CA."""
     run.secure()
-    restart_one_by_one(run)  # So that the state on disk has the old CA.
+    restart_one_by_one(run)  # Restart so that the state on disk has the old CA.
     run.site.operate("cluster", "rotate-ca", "-pause")
     leader = run.site.leader()
     security = functools.partial(run.site.client.must, target="/v1/operator/security",
@@ -190,7 +191,7 @@ def crash_during_ca_rotation(run):
 
 
 def upgrade(run):
-    """From the release in CONCLAVE_OLD_BINARY, secured, through every mix of the two."""
+    """Rolling upgrade of a secured cluster from the release in CONCLAVE_OLD_BINARY."""
     run.secure()
     follower = next(one for one in run.site.cluster.members if one is not run.site.leader())
     follower.stop()
@@ -207,7 +208,7 @@ def upgrade(run):
 
 
 def first_program(circumstance):
-    """The binary that the cluster begins with; None: the one under test."""
+    """Returns the binary the cluster starts with, or None for the one under test."""
     if circumstance is not upgrade:
         return None
     if not os.environ.get("CONCLAVE_OLD_BINARY"):

@@ -1,7 +1,8 @@
-"""The rows for what scripts coordinate by: locks, elections, jobs, queues and streams.
+"""The coordination rows of the test matrix: locks, elections, jobs, queues and streams.
 
-They judge by what the clients themselves have seen. While the site is calm, a client loses nothing.
-In a disturbance it may, but it is told before another one takes its place."""
+The checks use only what the clients observed. While the site is calm, a client loses nothing.
+During a disturbance it may, but it is notified before another client takes over.
+"""
 
 import http.client
 import os
@@ -14,7 +15,7 @@ from server_process import binary
 from site_under_test import DEADLINE_S
 from workloads import Workload
 
-# $0 is the journal. Lines are appended, so their order is that of the commands' own times.
+# $0 is the journal. Lines are appended, so they are in real-time order.
 JOURNALED = """trap 'echo "end $CONCLAVE_LOCK_FENCE" >> "$0"; exit 1' TERM
 echo "begin $CONCLAVE_LOCK_FENCE $CONCLAVE_PERIOD" >> "$0"
 sleep 0.2; {check}; status=$?
@@ -22,7 +23,7 @@ trap '' TERM; echo "end $CONCLAVE_LOCK_FENCE" >> "$0"; exit $status"""
 
 
 class Locks(Workload):
-    """Commands under `lock -fair` never overlap, and their fencing tokens only rise."""
+    """Commands under `lock -fair` never overlap, and their fencing tokens only increase."""
 
     name = "commands/lock"
     rules = 'key_prefix "commands/" { policy = "write" }'
@@ -63,7 +64,7 @@ class Locks(Workload):
             assert set(codes) <= self.usual_codes and codes.count(0) == len(begins), (codes, said)
 
     def note(self):
-        """Of a command that has begun."""
+        """Hook for subclasses, called for each command that has started."""
 
     def probe(self, token):
         return self.client.call("PUT", f"/v1/lock/{self.name}-probe?ttl=1s&shared", b"",
@@ -71,7 +72,7 @@ class Locks(Workload):
 
 
 class Elections(Locks):
-    """The same for leaders, and followers find the one that leads."""
+    """Like Locks, but for elected leaders. Observers must find the current leader."""
 
     name = "commands/election"
     check = f'test "$("$CONCLAVE_BINARY" elect {name})" = "$1"'
@@ -81,7 +82,7 @@ class Elections(Locks):
 
 
 class Once(Locks):
-    """The same for the runs of a job, and no period has two."""
+    """Like Locks, but for the runs of a job. No period has two runs."""
 
     name = "commands/job"
     usual_codes = frozenset({0, 124})
@@ -107,12 +108,13 @@ class Connections(Workload):
 
     def __init__(self, site):
         super().__init__(site)
-        self.line = []  # The holder, then those that wait.
-        self.epoch = 0  # In which the first of them asked.
+        self.line = []  # The holder, followed by the waiters.
+        self.epoch = 0  # The epoch in which the first client sent its request.
         self.free_since = 0
 
     def step(self):
-        if self.site.has_earlier_release():  # There they end with a server.
+        # In the earlier release, connection-bound locks do not survive their server.
+        if self.site.has_earlier_release():
             return
         if not self.line:
             self.epoch = self.site.epoch
@@ -175,10 +177,11 @@ class Queues(Workload):
 
     rules = 'key_prefix "tasks" { policy = "write" }'
     path = "/v1/queue/tasks"
-    state = (0, None)  # The last task that was put, and the worker's name for it.
+    state = (0, None)  # The last enqueued task, and the worker's handle for it.
 
     def take(self):
-        wait = "0s" if self.site.has_earlier_release() else "5s"  # It takes no id with a wait.
+        # The earlier release rejects a request id combined with a wait.
+        wait = "0s" if self.site.has_earlier_release() else "5s"
         for _ in range(DEADLINE_S * 10):
             answer = self.client.call("PUT", f"{self.path}/take?lease=1h&wait={wait}", b"")
             if answer.status != 404:
@@ -205,7 +208,7 @@ class Queues(Workload):
 
 
 class Streams(Workload):
-    """One stream tells every write once, in order. It has a gap only after a restore."""
+    """One stream delivers every write once, in order. It has a gap only after a restore."""
 
     rules = 'key_prefix "told/" { policy = "write" }'
     written = 0
@@ -219,7 +222,7 @@ class Streams(Workload):
         self.answer = self.connection.getresponse()
 
     def next_event(self):
-        """Its kind and name; None if the stream has to be opened again."""
+        """Returns the next event's kind and name, or None if the stream must be reopened."""
         try:
             if not self.answer:
                 self.connect()
@@ -241,7 +244,7 @@ class Streams(Workload):
     def step(self):
         if self.place is None:
             self.place = self.client.must("GET", "/v1/stream?on=kv:none&once").json()["ID"]
-        if self.token != self.site.client_token:  # The old one may see nothing now.
+        if self.token != self.site.client_token:  # The old token may have lost its permissions.
             self.token = self.site.client_token
             self.close()
         epoch = self.site.epoch

@@ -1,8 +1,9 @@
-"""Every feature (workloads.py, coordination.py) in every circumstance (circumstances.py), and
-after each of them the recipes of the manual (recipes.py).
+"""Runs every feature (workloads.py, coordination.py) in every circumstance (circumstances.py),
+followed each time by the manual's recipes (recipes.py).
 
-CONCLAVE_CROSSINGS=all runs all circumstances, and CONCLAVE_CROSSINGS=restore,upgrade these. Without
-it a sample runs, chosen by CONCLAVE_CROSSINGS_SEED."""
+CONCLAVE_CROSSINGS=all runs all circumstances; CONCLAVE_CROSSINGS=restore,upgrade runs those listed.
+By default a sample runs, chosen by CONCLAVE_CROSSINGS_SEED.
+"""
 
 import contextlib
 import os
@@ -24,7 +25,7 @@ STEP_PAUSE_S = 0.05
 
 
 class Run:
-    """All workloads on one site, for a circumstance to direct."""
+    """All workloads on one site, controlled by a circumstance."""
 
     def __init__(self, site):
         self.site = site
@@ -43,7 +44,7 @@ class Run:
 
     @contextlib.contextmanager
     def working(self):
-        """All workloads run meanwhile, and end between two of their steps."""
+        """Runs all workloads within the block, and stops them between steps."""
         ended = threading.Event()
         threads = [threading.Thread(target=self._repeat, args=(one, ended), daemon=True)
                    for one in self.workloads]
@@ -60,7 +61,7 @@ class Run:
                     raise self.failures[0]
 
     def wait_for_progress(self):
-        """Until every workload has made a whole step from now on."""
+        """Waits until every workload has completed a full new step."""
         goal = {one: count + 2 for one, count in self.steps.items()}
         eventually(lambda: self.failures or all(self.steps[one] >= goal[one] for one in goal),
                    "a workload makes no progress", self.site.cluster, 2 * DEADLINE_S)

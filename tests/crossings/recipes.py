@@ -1,6 +1,7 @@
-"""The recipes of the manual, as they are printed, on a site that has been through a circumstance.
+"""Runs the manual's recipes verbatim on a site that has been through a circumstance.
 
-Only the address is another. A token reaches `curl` by its configuration file."""
+Only the address is replaced. `curl` gets the token from its configuration file.
+"""
 
 import pathlib
 import re
@@ -10,7 +11,7 @@ import time
 from examples import Page
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "api"
-# Each page from this heading on, up to that one.
+# (page, start heading, end heading)
 RECIPES = (("recipes.md", "# Recipes", None), ("locks.md", "# Locks", None),
            ("once.md", "# Cron", None), ("queues.md", "# Queues", "## Put a task"),
            ("stream.md", "## In a shell script", "## In a browser"))
@@ -19,14 +20,14 @@ SCHEDULED = re.compile(r"^(?:(?:[\d*]+ +){5}|ExecStart=)(conclave once .*)$", re
 
 
 def free_all_locks(site):
-    """The pages use the same names."""
+    """Releases all locks, because the pages reuse lock names."""
     for lock in site.client.must("GET", "/v1/locks").json():
         for holder in lock["Holders"]:
             site.client.call("DELETE", f"/v1/lock/{lock['Lock']}?all&fence={holder['Fence']}")
 
 
 def run_scheduled(page):
-    """The lines for cron and systemd, as if on two hosts."""
+    """Runs the cron and systemd lines as if on two hosts."""
     program = page.directory / "backup-shop"
     program.write_text('#!/bin/sh\necho "$@"\n')
     program.chmod(0o755)
@@ -35,8 +36,8 @@ def run_scheduled(page):
         day = time.gmtime().tm_yday
         runs = [subprocess.run(["sh", "-c", line], env=environment, capture_output=True, text=True,
                                timeout=120, check=False) for _ in range(2)]
-        told = [(one.returncode, one.stdout) for one in runs]
-        assert told == [(0, "--full\n"), (skipped, "")] or day != time.gmtime().tm_yday, runs
+        result = [(one.returncode, one.stdout) for one in runs]
+        assert result == [(0, "--full\n"), (skipped, "")] or day != time.gmtime().tm_yday, runs
 
 
 def run_recipes(site):

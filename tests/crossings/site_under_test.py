@@ -1,4 +1,4 @@
-"""Where workloads run: three servers and an agent, and the way in which clients reach them."""
+"""The site that workloads run on: three servers, an agent, and the clients' entry points."""
 
 import contextlib
 import itertools
@@ -14,12 +14,12 @@ from cluster import Cluster, eventually
 from server_process import ServerProcess, free_address
 
 DEADLINE_S = 120
-# A machine that runs other tests too is no reason for another leader.
+# Long election timeout, so that load from other tests does not cause a leader change.
 PATIENT = {"performance": {"raft_multiplier": 3}, "leave_on_terminate": False}
 
 
 class Client:
-    """A careful client: it repeats a request, under one request id, until it has an answer."""
+    """A client that retries a request under one request id until it gets a response."""
 
     def __init__(self, site):
         self.site = site
@@ -53,17 +53,17 @@ class Client:
 
 class Site:
     def __init__(self, program=None):
-        """`program`: the binary that all nodes begin with, if not the one under test."""
+        """`program` is the binary all nodes start with, if not the one under test."""
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="conclave-crossing-"))
         self.client = Client(self)
         self.proxies = []
         self.cluster = self.agent = self.entrances = None
         self.manager = self.client_token = ""
         self.program = program
-        self.epoch = 1  # Odd during a disturbance.
+        self.epoch = 1  # The epoch is odd during a disturbance.
 
     def build(self):
-        """A new, open cluster. Hosts have their usual names, and empty disks."""
+        """Creates a new unsecured cluster with the same host names and empty disks."""
         self.cluster = Cluster(3, PATIENT)
         self.agent = self.cluster.add_agent("agent")
         for node in self.nodes():
@@ -99,11 +99,11 @@ class Site:
             self.epoch += 1
 
     def calm(self):
-        """Meanwhile clients must not lose anything, except in a disturbance."""
+        """Within this block clients must not lose anything, except during a disturbance."""
         return self._next_epoch()
 
     def disturbance(self):
-        """Meanwhile clients may lose their locks and connections, if they are told."""
+        """Within this block clients may lose locks and connections, provided they are notified."""
         return self._next_epoch() if self.epoch % 2 == 0 else contextlib.nullcontext()
 
     def was_calm_since(self, epoch):
@@ -116,21 +116,21 @@ class Site:
         return [*self.cluster.members, self.agent]
 
     def enter_by(self, *places):
-        """Clients use these in turn."""
+        """Sets the entry points that clients use round-robin."""
         self.entrances = itertools.cycle(places)
 
     def entrance(self):
         return next(self.entrances)
 
     def at_port(self, port):
-        """A place to enter by that is no node, such as a proxy."""
+        """Returns an entry point that is not a node, such as a proxy."""
         place = ServerProcess(dev=True)
         shutil.rmtree(place.log_path.parent)
         place.http_port = port
         return place
 
     def operate(self, *words):
-        """Runs a command as the operator, at the agent. Returns what it prints."""
+        """Runs a command as the operator on the agent and returns its output."""
         done = self.agent.run(*words, environment={"CONSUL_HTTP_TOKEN": self.manager},
                               timeout=2 * DEADLINE_S)
         if done.returncode != 0:
@@ -141,7 +141,7 @@ class Site:
         return any(node.program for node in self.nodes())
 
     def leader(self):
-        """Unlike the cluster's own method, this needs no token."""
+        """Returns the leader. Unlike the cluster's own method, this needs no token."""
         return eventually(lambda: next((one for one in self.cluster.members
                                         if one.known_leader() == one.rpc_address), None),
                           "no leader", self.cluster)
@@ -151,7 +151,7 @@ class Site:
         self.manager = re.search(r"CONSUL_HTTP_TOKEN=(\S+)", printed)[1]
 
     def new_token(self, rules):
-        """A token with only these rules, as the servers describe it."""
+        """Creates a token with only these rules and returns the server's description of it."""
         policy = self.client.must("PUT", "/v1/acl/policy",
                                   {"Name": uuid.uuid4().hex, "Rules": rules},
                                   token=self.manager).json()

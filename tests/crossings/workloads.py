@@ -1,7 +1,9 @@
-"""The rows: for each feature a small workload that checks its invariants at every step.
+"""The rows of the test matrix: one small workload per feature, which checks its invariants at every
+step.
 
-`rules` is the narrowest policy that it needs. `state` is what it knows the cluster to hold, and
-goes back with a restore. Other attributes do not: they must hold even across one."""
+`rules` is the minimal policy that a workload needs. `state` is what it expects the cluster to hold,
+and is rolled back by a restore. Other attributes must stay valid across a restore.
+"""
 
 import uuid
 
@@ -21,18 +23,18 @@ class Workload:
         raise NotImplementedError
 
     def probe(self, token):
-        """The status of a write of this feature with that token."""
+        """Returns the status of one of this feature's writes with the given token."""
         raise NotImplementedError
 
     def close(self):
-        """Ends what outlasts a step."""
+        """Releases resources that outlive a step."""
 
     def soon(self, condition, complaint):
         return eventually(condition, complaint, self.site.cluster, DEADLINE_S)
 
 
 class Keys(Workload):
-    """A counter by compare-and-set: no write is lost or made twice, and indexes only rise."""
+    """A compare-and-set counter: no write is lost or duplicated, and indexes only increase."""
 
     rules = 'key_prefix "count/" { policy = "write" }'
     state = 0
@@ -54,7 +56,7 @@ class Keys(Workload):
 
 
 class Sessions(Workload):
-    """Two sessions want one key: only one gets it, and fencing tokens only rise."""
+    """Two sessions compete for one key: only one gets it, and fencing tokens only increase."""
 
     rules = 'key "leader" { policy = "write" } session "clients" { policy = "write" }'
     fence = 0
@@ -84,7 +86,7 @@ class Sessions(Workload):
 
 
 class Services(Workload):
-    """The catalog and DNS follow the check of a service at the agent, in both directions."""
+    """The catalog and DNS track a service's check on the agent as it fails and recovers."""
 
     rules = 'service "web" { policy = "write" } node_prefix "" { policy = "read" }'
     registered_with = None
@@ -95,13 +97,13 @@ class Services(Workload):
                                 at=self.site.agent)
 
     def is_found(self):
-        """By HTTP and by DNS; None while they differ."""
+        """Looks the service up over HTTP and DNS; returns None while they disagree."""
         listed = bool(self.client.must("GET", "/v1/health/service/web?passing").json())
         resolved = bool(dig(self.site.agent.ports["dns"], "web.service.consul").addresses())
         return listed if listed == resolved else None
 
     def step(self):
-        # A program registers when it starts: on a new host, or with a new token.
+        # Register again, as a restarted program would, on a new host or with a new token.
         if self.registered_with != (self.site.agent, self.site.client_token):
             assert self.register().status == 200
             self.registered_with = (self.site.agent, self.site.client_token)
@@ -110,14 +112,14 @@ class Services(Workload):
             self.soon(lambda passes=passes: self.is_found() is passes, f"'{word}' is not shown")
 
     def probe(self, token):
-        """An agent knows a token for a while, and the catalog does not."""
+        """Probes the catalog, because an agent caches tokens for a while."""
         body = {"Node": "agent", "SkipNodeUpdate": True, "Service": {"Service": "web", "ID": "x"}}
         return self.client.call("PUT", "/v1/catalog/register", body, token=token).status
 
 
 class Tokens(Workload):
-    """A token may do what its policy says and no more, and nothing once it is deleted. No request
-    without a token gets one."""
+    """A token allows exactly what its policy says, and nothing once deleted. A request without a
+    token cannot create one."""
 
     def step(self):
         manager = self.site.manager
@@ -131,9 +133,10 @@ class Tokens(Workload):
             self.state = "has a policy"
         accessor, secret = str(uuid.uuid4()), str(uuid.uuid4())
         body = {"AccessorID": accessor, "SecretID": secret, "Policies": [{"Name": "own"}]}
-        # Tokens take no request id, so a repeated attempt may find the first one's token.
+        # Token creation takes no request id, so a retry may find the token of the first attempt.
         self.soon(lambda: self.create(body), "no token is created")
-        if self.site.has_earlier_release():  # Its followers refuse a token until they have it.
+        # In the earlier release, followers refuse a token until it is replicated to them.
+        if self.site.has_earlier_release():
             self.soon(lambda: self.client.call("PUT", "/v1/kv/own/a", b"", token=secret).status
                       == 200, "a new token does not work")
         else:
@@ -154,7 +157,8 @@ class Tokens(Workload):
 
 
 class History(Workload):
-    """What was overwritten can be read at its revision, is listed once, and can be taken back."""
+    """An overwritten value can be read at its revision, is listed once, and can be restored by
+    undo."""
 
     rules = 'key_prefix "past/" { policy = "write" }'
 

@@ -1,7 +1,7 @@
 if(NOT TARGET conclave)
   return()
 endif()
-# For warnings and the linter. The fault builds its own, without sanitizers.
+# Built only for warnings and lint. The clock fault compiles its own copy, without sanitizers.
 add_library(shifted_clock OBJECT shifted_clock.cc)
 target_compile_options(shifted_clock PRIVATE ${CONCLAVE_WARNINGS})
 

@@ -1,5 +1,5 @@
-"""One HTTP request at a time, with what a history needs to know of it: when it began and ended, and
-whether it may have been carried out although nobody answered."""
+"""Sends one HTTP request and records what a history needs: start and end time, and whether it may
+have been applied without a response."""
 
 import http.client
 import json
@@ -7,7 +7,7 @@ import time
 
 
 class Reply:
-    """`sent` false: it was certainly not carried out; `status` 0: nobody answered."""
+    """If `sent` is false, the request was certainly not applied. `status` 0 means no response."""
 
     __slots__ = ("body", "call", "end", "error", "headers", "sent", "status")
 
@@ -24,13 +24,13 @@ class Reply:
         return self.status == 200 and self.body.strip() == b"true"
 
     def is_unknown(self):
-        """The request may have been carried out, or may be yet."""
+        """True if the request may have been applied, or may still be."""
         return self.sent and (self.status == 0 or (self.status >= 500
                                                    and "not known" in self.text()))
 
 
 def ask(address, method, path, body=None, timeout=4.0, headers=None):
-    """Never raises for what a server or the network does. `address`: "host:port"."""
+    """Sends a request to `address` ("host:port"). Never raises on server or network errors."""
     reply = Reply()
     reply.sent, reply.status, reply.headers = False, 0, {}
     reply.body, reply.error = b"", ""

@@ -1,4 +1,4 @@
-"""The checker of histories, a Go program on porcupine: built once into a directory of the build."""
+"""Builds the history checker, a Go program that uses porcupine, once per build directory."""
 
 import pathlib
 import shutil
@@ -12,7 +12,7 @@ class CannotBuild(Exception):
 
 
 def build_checker(directory):
-    """The program's path. A second run needs no network."""
+    """Returns the checker's path. A second run needs no network."""
     if not shutil.which("go"):
         raise CannotBuild("there is no Go toolchain: `go` is not on PATH")
     program = pathlib.Path(directory).resolve() / "faults-checker"

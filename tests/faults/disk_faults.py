@@ -1,4 +1,4 @@
-"""Disks that are full, lose their power, are wiped, or are looked at by somebody else."""
+"""Disk faults: full disks, power loss, wiped disks and external readers."""
 
 import contextlib
 import pathlib
@@ -13,7 +13,7 @@ from harm import fault, hand_leadership_to, needs_all, parts
 
 SERVICE_USER = 65534
 
-# Holds a read transaction of each environment open until its standard input ends.
+# Holds a read transaction open in each LMDB environment until stdin is closed.
 READER = """
 import sys, lmdb
 held = [lmdb.open(path, readonly=True, max_dbs=8, map_size=1 << 30).begin()
@@ -24,7 +24,7 @@ sys.stdin.read()
 
 
 def power_cut(machines, victims, seconds):
-    """All that was not synced is gone, on all of them at the same moment."""
+    """All servers lose their unsynced data at the same moment."""
     for victim in victims:
         victim.own_disk()
     machines.all_vote()
@@ -54,7 +54,7 @@ def power_cut_all(machines, rnd, seconds):
 
 @fault
 def outside_readers(machines, rnd, seconds):
-    """Somebody looks at every state with LMDB's own tools while all servers are killed."""
+    """External LMDB tools read every server's state while all servers are killed."""
     servers = machines.running()
     states = [str(state) for server in servers
               for state in pathlib.Path(server.data_dir, "state").iterdir() if state.is_dir()]
@@ -101,12 +101,12 @@ def wiped_leader(machines, rnd, seconds):
 @needs_all
 @fault
 def recovered_as_root(machines, rnd, seconds):
-    """All but the leader lose their disks. Root recovers what is left, which belongs to the user of
-    the service, and he must be able to go on with it."""
+    """All servers but the leader lose their disks. Root runs recovery on the survivor's data, which
+    belongs to the service user and must remain usable by that user."""
     survivor, others = parts(machines, rnd)
     for server in others:
         server.end()
-    survivor.end(signal.SIGTERM)  # It has all that was acknowledged.
+    survivor.end(signal.SIGTERM)  # The survivor has every acknowledged write.
     survivor.give_to(SERVICE_USER)
     done = survivor.run("operator", "recover", "-data-dir", survivor.data_dir, "-yes")
     machines.run.era += 1
@@ -128,8 +128,8 @@ def recovered_as_root(machines, rnd, seconds):
 @needs_all
 @fault
 def wiped_and_another_killed(machines, rnd, seconds):
-    """A wiped server must not vote before it is let in: with another one down there may be no
-    leader, and nothing that was acknowledged may go."""
+    """A wiped server must not vote before it is readmitted. With another server down there may be
+    no leader, but no acknowledged write may be lost."""
     _, others = parts(machines, rnd)
     others[0].end()
     others[0].wipe()
@@ -143,7 +143,7 @@ def wiped_and_another_killed(machines, rnd, seconds):
 
 @fault
 def far_behind(machines, rnd, seconds):
-    """A follower misses more than the log keeps and gets a snapshot."""
+    """A follower falls behind the retained log and receives a snapshot."""
     _, others = parts(machines, rnd)
     others[0].end()
     running = machines.running()
@@ -162,7 +162,7 @@ def far_behind(machines, rnd, seconds):
 
 
 def keep_running(servers, over, exits):
-    """Starts whoever ends again, as a service manager would."""
+    """Restarts any server that exits, as a service manager would."""
     while not over.wait(1):
         for server in servers:
             if not server.is_running():
@@ -171,7 +171,7 @@ def keep_running(servers, over, exits):
 
 
 def full_disk(machines, victims, seconds):
-    """Not a byte is left, and large values go on coming, so that the log needs room."""
+    """The disk fills up completely while large writes continue, so the log needs more space."""
     for victim in victims:
         victim.own_disk()
     machines.all_vote()
@@ -192,7 +192,7 @@ def full_disk(machines, victims, seconds):
         time.sleep(0.05)
     for victim in victims:
         victim.find_room()
-    time.sleep(3)  # Who has just found no room still ends for it.
+    time.sleep(3)  # A server that has just hit ENOSPC may still exit.
     over.set()
     keeper.join()
     if any("exit -" in text for text in exits):

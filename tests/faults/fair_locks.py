@@ -1,5 +1,5 @@
-"""A lock with a queue, taken for a time or for as long as a connection. What it guards is written
-with lock and token, and the servers have to refuse former holders."""
+"""Workload for a fair lock, held with a TTL or for the life of a connection. Guarded writes carry
+the lock name and fencing token, and the servers must refuse former holders."""
 
 import contextlib
 import http.client
@@ -16,10 +16,10 @@ class FairLocks:
         self.run = run
         self.lock = f"{run.phase}/fair"
         self.guarded = f"{run.phase}/fenced"
-        # Each with (call, end, fence).
+        # Each entry has (call, end, fence).
         self.acquired, self.writes, self.reads = [], [], []
-        self.indexes = {}   # ModifyIndex of what is guarded -> fence.
-        self.believed = []  # (when, fence): somebody wrote who kept to his time.
+        self.indexes = {}   # Maps the guarded key's ModifyIndex to a fence.
+        self.believed = []  # (time, fence) of writes made by a holder within its TTL.
 
     def start(self):
         for number in range(4):
@@ -42,7 +42,7 @@ class FairLocks:
             return
         fence = reply.json()
         self.acquired.append((reply.call, reply.end, fence))
-        # From now on he knows since when his time runs.
+        # After this request the client knows when its TTL started.
         reply = run.ask(run.any_server(rnd), "PUT", f"/v1/lock/{self.lock}/renew?fence={fence}",
                         write=True)
         renewed = reply.call if reply.status == 200 else 0
@@ -53,7 +53,7 @@ class FairLocks:
             if run.stopping.is_set() or not self.use(rnd, fence):
                 break
             run.pause(rnd, 0.1)
-        # Or his time passes, and he writes again when it has.
+        # Otherwise the client lets the TTL expire and then writes again.
         if rnd.random() < 0.8:
             run.ask(run.any_server(rnd), "DELETE", f"/v1/lock/{self.lock}?fence={fence}",
                     write=True)
@@ -79,7 +79,7 @@ class FairLocks:
                 run.pause(rnd, 0.1)
 
     def use(self, rnd, fence):
-        """Writes to what is guarded, and reads it. False: the lock was taken away."""
+        """Writes and reads the guarded key. Returns False if the lock was lost."""
         run = self.run
         reply = run.ask(run.any_server(rnd), "PUT",
                         f"/v1/kv/{self.guarded}?lock={self.lock}&fence={fence}", str(fence),
@@ -106,7 +106,7 @@ class FairLocks:
         self.check_fences()
 
     def check_free(self, server):
-        """Nobody is left who was forgotten: neither a holder nor one who waits."""
+        """Checks that no holder or waiter has leaked."""
         began = time.monotonic()
         while time.monotonic() - began < 20 * self.run.cluster.patience:
             reply = server.ask("GET", f"/v1/lock/{self.lock}?consistent", timeout=10)

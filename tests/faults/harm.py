@@ -1,6 +1,5 @@
-"""The faults by their names, and what they share. A fault is a function of the machines, a
-generator of random numbers and a length in seconds; it does harm, ends it, and returns what it did.
-"""
+"""The fault registry and shared helpers. A fault is a function of the machines, a random number
+generator and a duration in seconds. It injects the fault, heals it, and returns a description."""
 
 import contextlib
 import time
@@ -14,15 +13,16 @@ def fault(function):
 
 
 def needs_all(function):
-    """Takes a majority away for a while by itself: it is not done while another server is down."""
+    """Marks a fault that causes quorum loss by itself; it is not run while another server is
+    down."""
     function.needs_all = True
     return function
 
 
 def parts(machines, rnd):
-    """The leader and the others that run, in random order."""
+    """Returns the leader, and the other running servers in random order."""
     running = [server for server in machines.servers if server.is_running()]
-    # In a mixed phase the other thread may have killed them all, for a moment.
+    # In a mixed phase the other thread may briefly have killed all servers.
     running = running or list(machines.servers)
     leader = machines.find_leader() or rnd.choice(running)
     others = [server for server in running if server is not leader]
@@ -40,7 +40,7 @@ def between(left, right):
 
 @contextlib.contextmanager
 def blocked(machines, pairs, seconds=0):
-    """For so long, or for as long as what is done inside."""
+    """Blocks links for the given time, or for the duration of the block."""
     machines.block(pairs)
     try:
         yield

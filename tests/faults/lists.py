@@ -1,4 +1,5 @@
-"""Lists that grow by check-and-set under request ids, and accounts whose sum never changes."""
+"""Workloads: lists appended to by check-and-set with request ids, and accounts with a constant
+sum."""
 
 import collections
 import time
@@ -8,7 +9,7 @@ from registers import decoded, encoded
 
 
 class Lists:
-    """Each element is appended once, however often it was asked for."""
+    """Each element is appended once, no matter how often the request is retried."""
 
     def __init__(self, run):
         self.run = run
@@ -35,7 +36,7 @@ class Lists:
             run.pause(rnd, 0.15)
 
     def append(self, rnd, key, element, text, index):
-        """Asked for again until an answer says what became of it."""
+        """Appends an element, retrying until the outcome is known."""
         run, began = self.run, None
         headers = {"X-Conclave-Request-Id": f"{run.seed}-{key}-{element}"}
         for _ in range(12):
@@ -79,7 +80,7 @@ class Lists:
 
 
 class Accounts:
-    """Transactions move money between five accounts; every read of all finds the same sum."""
+    """Transactions move money between five accounts; every read of all five sees the same sum."""
 
     COUNT, EACH = 5, 100
 
@@ -154,7 +155,7 @@ class Accounts:
             if total != self.COUNT * self.EACH:
                 self.run.violation(f"the accounts hold {total} in a read{mode}: {rows}")
                 return
-        # A transfer that was acknowledged before a read began is in it.
+        # A read includes every transfer that was acknowledged before it began.
         for begin, _, mode, rows in self.reads:
             if mode == "&stale":
                 continue

@@ -1,5 +1,5 @@
-"""Two locks under sessions, one whose key is released and one whose key is deleted when its session
-ends. What they guard is written under fencing tokens."""
+"""Workload for two session locks: one key is released and the other deleted when the session ends.
+Guarded writes carry fencing tokens."""
 
 import time
 
@@ -13,9 +13,9 @@ TTL_NS = 10e9
 class Locks:
     def __init__(self, run):
         self.run = run
-        # Each with (kind, call, end, fence).
+        # Each entry has (kind, call, end, fence).
         self.acquired, self.writes, self.reads = [], [], []
-        self.believed = []  # (kind, when, fence): somebody wrote who kept to its lease.
+        self.believed = []  # (kind, time, fence) of writes made by a holder within its lease.
 
     def key(self, kind):
         return f"{self.run.phase}/lock-{kind}"
@@ -50,7 +50,7 @@ class Locks:
                 run.ask(run.any_server(rnd), "PUT", f"/v1/session/destroy/{session}", write=True)
 
     def hold(self, rnd, kind, session, fence, renewed):
-        """For a second, and now and then over a renewal."""
+        """Holds the lock for a second, and occasionally across a renewal."""
         run = self.run
         until = time.monotonic_ns() + rnd.uniform(0.2, 1.5) * 1e9
         if rnd.random() < 0.1:
@@ -71,7 +71,7 @@ class Locks:
                     write=True)
 
     def use(self, rnd, kind, session, fence, renewed):
-        """Writes to what is guarded, and reads it. False: the lock was taken away."""
+        """Writes and reads the guarded key. Returns False if the lock was lost."""
         run, now = self.run, time.monotonic_ns()
         if now - renewed < TTL_NS:
             with run.lock:

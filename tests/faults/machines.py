@@ -1,5 +1,5 @@
-"""The cluster that harm is done to: every server and agent on a host of its own (tests/support/
-hosts.py), whose links, process, clock and disk can be interfered with."""
+"""The cluster under fault injection. Every server and agent runs on its own host (see
+tests/support/hosts.py), whose links, process, clock and disk can be disrupted."""
 
 import contextlib
 import fcntl
@@ -14,7 +14,7 @@ from signal import SIGCONT, SIGKILL, SIGTERM
 from asking import ask
 from hosts import INSIDE, AgentHost, HostCluster, ServerHost, ip
 
-# EXT4_IOC_SHUTDOWN without writing out the journal: what was not synced is gone.
+# EXT4_IOC_SHUTDOWN without flushing the journal: unsynced data is lost.
 SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 
 
@@ -26,7 +26,7 @@ def sh(*words, text=None):
 
 
 class Disk:
-    """A file system of a server's own, in a file: it can be full, and lose its power."""
+    """A per-server file system in an image file, which can fill up or lose power."""
 
     def __init__(self, data_dir, megabytes=1000):
         self.data = pathlib.Path(data_dir)
@@ -38,13 +38,14 @@ class Disk:
         if self.data.exists():
             self.data.rename(away)
         self.data.mkdir()
-        # Each host has a copy of our mounts, which would keep the disk alive after unmount().
+        # Each host has a copy of this process's mounts, which would keep the disk alive after
+        # unmount().
         assert os.environ.get(INSIDE), "only mounts of our own namespace may be changed"
         sh("mount", "--make-rshared", "/")
         self.mount()
         if away.exists():
             sh("cp", "-a", f"{away}/.", self.data)
-            sh("sync", "--file-system", self.data)  # As durable as what it is a copy of.
+            sh("sync", "--file-system", self.data)  # Make the copy as durable as the original.
             shutil.rmtree(away)
 
     def mount(self):
@@ -54,7 +55,7 @@ class Disk:
         sh("umount", self.data)
 
     def cut_power(self):
-        """Nothing is written from now on, and what was not synced is lost."""
+        """Stops all further writes and discards unsynced data."""
         directory = os.open(self.data, os.O_RDONLY)
         try:
             fcntl.ioctl(directory, SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
@@ -62,7 +63,7 @@ class Disk:
             os.close(directory)
 
     def fill(self):
-        """Takes every byte that is free; returns how many are left."""
+        """Fills the disk and returns the number of bytes still free."""
         for size in (1 << 20, 1 << 12):
             with open(self.data / "ballast", "ab", buffering=0) as file, \
                     contextlib.suppress(OSError):
@@ -76,8 +77,8 @@ class Disk:
 
 
 class Machine:
-    """What can be done to a server or an agent. Mixed into its host. What is done to a server is a
-    cause: the servers are given their time from the last one on."""
+    """Fault operations on a server or agent, mixed into its host. Each operation on a server is
+    recorded as a cause; recovery time is measured from the last cause."""
 
     disk = None
     incarnation = 0
@@ -112,7 +113,7 @@ class Machine:
             self.cause()
 
     def end(self, number=SIGKILL, wait=20):
-        """Ends the process; its exit code, or "hung" if it had to be killed."""
+        """Stops the process. Returns its exit code, or "hung" if it had to be killed."""
         if self.process is None:
             return None
         self.signal(number)
@@ -125,7 +126,7 @@ class Machine:
             return "hung"
 
     def own_disk(self):
-        """Stops it for a moment, the first time."""
+        """Gives the server its own disk. The first call briefly stops the server."""
         if self.disk is None:
             self.end(SIGTERM)
             self.disk = Disk(self.data_dir)
@@ -143,7 +144,7 @@ class Machine:
         self.disk.mount()
 
     def give_to(self, user):
-        """Its files belong to that user, who runs it from the next start on."""
+        """Hands the files to the given user, and runs as that user from the next start."""
         self.user = user
         sh("chown", "-R", f"{user}:{user}", pathlib.Path(self.data_dir).parent)
 
@@ -155,14 +156,14 @@ class Machine:
                 entry.unlink()
 
     def move_host(self):
-        """Another address, from its next start on."""
+        """Changes the host's address, effective from the next start."""
         number = (int(self.ip.rpartition(".")[2]) + 50) % 250
         self.ip = f"10.77.0.{number}"
         ip("-n", self.host, "addr", "flush", "dev", "eth0")
         ip("-n", self.host, "addr", "add", f"{self.ip}/24", "dev", "eth0")
 
     def filter(self, rules):
-        """What comes in is judged by these rules of nftables and no others."""
+        """Replaces the nftables rules for incoming traffic."""
         if getattr(self, "rules", []) == rules:
             return
         self.rules = list(rules)
@@ -191,14 +192,14 @@ class AgentMachine(Machine, AgentHost):
 
 
 class Machines(HostCluster):
-    """`servers` are those that the cluster began with; others may come and go. With `patience` all
-    that has a time limit may take so many times as long: for busy machines."""
+    """`servers` are the initial servers; others may join and leave. `patience` multiplies all
+    timeouts, for busy machines."""
 
-    run = None  # The workload of the phase.
+    run = None  # The workload of the current phase.
 
     def __init__(self, servers=3, agents=2, config=None, patience=1):
         self.patience = patience
-        self.causes = []  # When something was done to a server, ns.
+        self.causes = []  # Times at which a fault hit a server, in ns.
         super().__init__(servers, config=config)
         self.servers = list(self.members)
         for number in range(agents):
@@ -211,7 +212,7 @@ class Machines(HostCluster):
         return self._placed(AgentMachine(node, self, config, data_dir), self.agents)
 
     def dismiss(self, machine):
-        """One that was added, for good."""
+        """Permanently removes a server that was added."""
         machine.close()
         machine.remove()
         for group in (self.members, self.agents):
@@ -228,7 +229,7 @@ class Machines(HostCluster):
             raise RuntimeError(f"no cluster after 60 s\n{self.logs()}")
 
     def block(self, pairs):
-        """`pairs` of (from, to): what `from` sends never arrives at `to`. Replaces earlier ones."""
+        """Drops packets for each (from, to) in `pairs`. Replaces earlier blocks."""
         rules = {machine.host: [] for machine in self.everybody()}
         for source, target in pairs:
             rules[target.host].append(f"ip saddr {source.ip} drop")
@@ -239,7 +240,7 @@ class Machines(HostCluster):
         self.block([])
 
     def find_leader(self, of=None, timeout=1.0):
-        """The server that most of them call the leader, or None; without waiting."""
+        """Returns the leader according to most servers, or None. Does not wait."""
         of = of or self.servers
         votes = []
         for server in of:
@@ -252,8 +253,8 @@ class Machines(HostCluster):
         return None
 
     def settle(self, seconds=10, servers=None):
-        """Until these servers, or all that run, agree on a leader and each carries out a write; how
-        long that took, or None."""
+        """Waits until the given servers (default: all running) agree on a leader and each completes
+        a write. Returns the elapsed time, or None."""
         began = time.monotonic()
         while time.monotonic() - began < seconds * self.patience:
             of = servers or self.running()
@@ -265,7 +266,7 @@ class Machines(HostCluster):
         return None
 
     def first_write(self, seconds):
-        """How long until some server leads and carries out a write, or None."""
+        """Returns the time until some server is leader and completes a write, or None."""
         began = time.monotonic()
         while time.monotonic() - began < seconds * self.patience:
             leader = self.find_leader(self.running())
@@ -275,7 +276,7 @@ class Machines(HostCluster):
         return None
 
     def find_voters(self):
-        """Names of the servers that vote, as the leader has it."""
+        """Returns the names of the voters according to the leader."""
         for server in self.members:
             if server.is_running():
                 reply = server.ask("GET", "/v1/operator/raft/configuration", timeout=3)
@@ -284,7 +285,7 @@ class Machines(HostCluster):
         return []
 
     def all_vote(self, seconds=60):
-        """How long until every server that runs votes, or None."""
+        """Returns the time until every running server is a voter, or None."""
         began = time.monotonic()
         while time.monotonic() - began < seconds * self.patience:
             if {server.node for server in self.running()} <= set(self.find_voters()):

@@ -1,4 +1,4 @@
-"""Servers and agents that join, leave, move, and pretend to be others."""
+"""Membership faults: servers and agents that join, leave, move, or impersonate others."""
 
 import pathlib
 import shutil
@@ -12,24 +12,24 @@ from services import Services
 
 @fault
 def membership(machines, rnd, seconds):
-    """A fourth server joins and votes, one leaves and comes back, the fourth leaves."""
-    fourth, told = machines.add("server-new"), []
+    """A fourth server joins and becomes a voter, one leaves and rejoins, then the fourth leaves."""
+    fourth, notes = machines.add("server-new"), []
     fourth.start()
-    told.append(f"the fourth votes after {machines.all_vote()}")
+    notes.append(f"the fourth votes after {machines.all_vote()}")
     leaver = rnd.choice(machines.running()[:-1])
     leaver.ask("PUT", "/v1/agent/leave", timeout=15)
-    told.append(f"{leaver.node} left: exit {leaver.end(0)}, voters {machines.find_voters()}")
+    notes.append(f"{leaver.node} left: exit {leaver.end(0)}, voters {machines.find_voters()}")
     leaver.start()
-    told.append(f"back after {machines.all_vote()}")
+    notes.append(f"back after {machines.all_vote()}")
     fourth.ask("PUT", "/v1/agent/leave", timeout=15)
-    told.append(f"the fourth left: exit {fourth.end(0)}")
+    notes.append(f"the fourth left: exit {fourth.end(0)}")
     machines.dismiss(fourth)
-    return "; ".join(told)
+    return "; ".join(notes)
 
 
 @fault
 def remove_peer(machines, rnd, seconds):
-    """A living follower is taken out by hand, and started again with its join list."""
+    """A running follower is removed manually, then restarted with its join list."""
     leader, others = parts(machines, rnd)
     reply = leader.ask("DELETE", f"/v1/operator/raft/peer?address={others[0].rpc_address}",
                        timeout=10)
@@ -59,8 +59,8 @@ def new_addresses(machines, rnd, seconds):
         server.move_host()
     for server in machines.servers:
         server.start()
-    # Their configuration has no names but addresses, of which none is right any more. SIGTERM would
-    # have them leave.
+    # The agents' join lists hold only IP addresses, all of them now stale. SIGTERM would make the
+    # agents leave.
     for agent in machines.agents:
         agent.end()
         agent.start()
@@ -93,7 +93,7 @@ def copied_data(machines, rnd, seconds):
 
 @fault
 def second_host_of_a_name(machines, rnd, seconds):
-    """An agent is started with the name of a living one."""
+    """An agent is started with the name of a running agent."""
     living = rnd.choice(machines.agents)
     second = machines.add_agent(living.node)
     machines.agents.remove(second)
@@ -124,8 +124,8 @@ def forced_out(machines, rnd, seconds):
 @needs_all
 @fault
 def late_copy_of_a_write(machines, rnd, seconds):
-    """A server stands still with an agent's registration in its socket. The agent registers
-    elsewhere and deregisters; the server wakes up: the service must not come back."""
+    """A server is paused with an agent's registration in its socket buffer. The agent registers
+    elsewhere and deregisters. When the server resumes, the service must not reappear."""
     agent = rnd.choice(machines.agents)
     used = next((server for server in machines.servers if server.rpc_address == agent.server()),
                 machines.servers[0])
@@ -157,7 +157,7 @@ def late_copy_of_a_write(machines, rnd, seconds):
 
 
 def with_version(data, version):
-    """A checkpoint file as a later release might write it (docs/internals/formats.md)."""
+    """Returns a checkpoint file as a later release might write it (docs/internals/formats.md)."""
     body = bytearray(data)
     body[8:12] = struct.pack("<I", version)
     return bytes(body)
@@ -165,8 +165,8 @@ def with_version(data, version):
 
 @fault
 def newer_format(machines, rnd, seconds):
-    """A package is rolled back on all servers at once: each refuses and touches nothing; with the
-    later one back, all is there."""
+    """The package is rolled back on all servers at once. Each refuses to start and changes nothing;
+    after upgrading again, all data is intact."""
     kept, servers = {}, machines.running()
     for server in servers:
         server.end(signal.SIGTERM)

@@ -1,4 +1,4 @@
-"""Messages that do not arrive."""
+"""Network faults: partitions and packet loss."""
 
 import random
 import time
@@ -13,7 +13,7 @@ def nothing(machines, rnd, seconds):
 
 @fault
 def leader_alone(machines, rnd, seconds):
-    """No word between the leader and anybody else, agents among them."""
+    """Isolates the leader from all other servers and agents."""
     leader, others = parts(machines, rnd)
     with blocked(machines, both(leader, others + machines.agents), seconds):
         return leader.node
@@ -21,7 +21,7 @@ def leader_alone(machines, rnd, seconds):
 
 @fault
 def leader_among_agents(machines, rnd, seconds):
-    """The leader reaches the agents and no server."""
+    """The leader can reach the agents but no server."""
     leader, others = parts(machines, rnd)
     with blocked(machines, both(leader, others), seconds):
         return leader.node
@@ -37,7 +37,7 @@ def follower_alone(machines, rnd, seconds):
 
 @fault
 def halves(machines, rnd, seconds):
-    """The leader with a minority and an agent on one side, the others on the other."""
+    """Partitions the leader, a minority and one agent from the rest."""
     leader, others = parts(machines, rnd)
     few = [leader, *others[:max(0, len(machines.servers) // 2 - 1)]]
     many = [server for server in machines.servers if server not in few]
@@ -69,7 +69,7 @@ def leader_hears_nothing(machines, rnd, seconds):
 
 @fault
 def answers_lost(machines, rnd, seconds):
-    """One follower passes writes on and does not hear what the leader says to it."""
+    """One follower can forward writes to the leader but receives nothing from it."""
     leader, others = parts(machines, rnd)
     with blocked(machines, [(leader, others[0])], seconds):
         return f"{leader.node} to {others[0].node}"
@@ -77,7 +77,7 @@ def answers_lost(machines, rnd, seconds):
 
 @fault
 def bridge(machines, rnd, seconds):
-    """The leader and one other hear a third, and not each other."""
+    """The leader and one follower can reach a third server, but not each other."""
     leader, others = parts(machines, rnd)
     with blocked(machines, both(leader, others[1:]), seconds):
         return f"{leader.node} {others[0].node}"
@@ -85,7 +85,7 @@ def bridge(machines, rnd, seconds):
 
 @fault
 def loss(machines, rnd, seconds):
-    """A fifth of all packets."""
+    """Drops 20% of all packets."""
     addresses = ", ".join(server.ip for server in machines.servers)
     for server in machines.servers:
         server.filter([f"ip saddr {{ {addresses} }} numgen random mod 100 < 20 drop"])
@@ -95,11 +95,11 @@ def loss(machines, rnd, seconds):
 
 @fault
 def one_after_the_other(machines, rnd, seconds):
-    """Faults of the network that come too fast to recover from each."""
-    told, end = [], time.monotonic() + 2 * seconds
+    """Network faults in quick succession, with no time to recover between them."""
+    notes, end = [], time.monotonic() + 2 * seconds
     kinds = (leader_alone, halves, leader_is_not_heard, leader_hears_nothing, bridge)
     while time.monotonic() < end:
         kind, length = rnd.choice(kinds), random.Random(rnd.random()).uniform(0.3, 3)
         kind(machines, rnd, length)
-        told.append(f"{kind.__name__} {length:.1f}")
-    return ", ".join(told)
+        notes.append(f"{kind.__name__} {length:.1f}")
+    return ", ".join(notes)

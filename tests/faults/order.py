@@ -1,9 +1,9 @@
-"""What must hold of numbers that only rise."""
+"""Checks for monotonically increasing numbers."""
 
 
 def check_rising(run, what, entries):
-    """`entries` of (call, end, number): who began after another had ended must not have a smaller
-    number."""
+    """`entries` holds (call, end, number). An operation that started after another ended must not
+    have a smaller number."""
     by_end = sorted(entries, key=lambda entry: entry[1])
     largest, position = None, 0
     for entry in sorted(entries, key=lambda entry: entry[0]):
@@ -17,8 +17,8 @@ def check_rising(run, what, entries):
 
 
 def check_holders(run, lock, believed):
-    """`believed` of (when, fence): those who wrote then kept to their leases, so nobody may have
-    had a larger fence before."""
+    """`believed` holds (time, fence) of writes made within a lease. No larger fence may have been
+    granted before such a write."""
     largest = 0
     for at, fence in sorted(believed):
         if fence < largest:

@@ -1,4 +1,5 @@
-"""One fault after the other: clients before, during and after it, and then what must be true."""
+"""Runs one fault per phase, with clients active before, during and after it, then checks the
+invariants."""
 
 import collections
 import json
@@ -23,8 +24,8 @@ Options = collections.namedtuple("Options", "checker out seed seconds rate one_d
 
 @fault
 def mixed(machines, rnd, seconds):
-    """Faults of the network in one thread, of processes in another."""
-    told, began = [], time.monotonic()
+    """Runs network faults in one thread and process faults in another."""
+    notes, began = [], time.monotonic()
     kinds = (
         (network.leader_alone, network.follower_alone, network.halves, network.bridge,
          network.leader_is_not_heard, network.leader_hears_nothing, network.loss),
@@ -38,18 +39,18 @@ def mixed(machines, rnd, seconds):
             function, length = own.choice(functions), own.uniform(0.5, 5)
             at = time.monotonic() - began
             function(machines, own, length)
-            told.append(f"{function.__name__} {at:.1f}-{time.monotonic() - began:.1f}")
+            notes.append(f"{function.__name__} {at:.1f}-{time.monotonic() - began:.1f}")
             time.sleep(own.uniform(0, 2))
     threads = [threading.Thread(target=go, args=(functions, rnd.random())) for functions in kinds]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
-    return ", ".join(told)
+    return ", ".join(notes)
 
 
 def sabotage(machines, rnd, seconds):
-    """No fault but writes that nobody recorded, which the checks must find."""
+    """Makes unrecorded writes instead of a fault; the checks must detect them."""
     one, phase = machines.servers[0], machines.run.phase
     time.sleep(seconds / 2)
     for number in range(10):
@@ -79,14 +80,14 @@ class Phase:
         machines.run = self.run
 
     def carry_out(self, function):
-        """Result as a dictionary; "violations" is what must not have happened."""
+        """Runs a phase and returns a dictionary; "violations" lists the broken invariants."""
         whole = self.machines.all_vote()
         if whole is None:
             raise RuntimeError(f"not all servers vote before {self.name}\n{self.machines.logs()}")
         self.run.start()
         time.sleep(2)
         began = time.monotonic_ns()
-        told = self.do_harm(function)
+        notes = self.do_harm(function)
         seconds = (time.monotonic_ns() - began) / 1e9
         ready = self.wait_for_calm()
         time.sleep(3)
@@ -98,7 +99,7 @@ class Phase:
                                "cause")
         self.look_for_dead()
         facts = self.run.check()
-        result = {"fault": self.name, "told": told, "seed": self.options.seed,
+        result = {"fault": self.name, "told": notes, "seed": self.options.seed,
                   **self.run.tally, "silence": round(silence, 2), "seconds": round(seconds, 1),
                   "leader_after": round(leader, 2), "ready_after": ready, **facts,
                   "lost": self.run.lost,
@@ -116,17 +117,17 @@ class Phase:
             down.end()
             self.machines.first_write(20)
         try:
-            told = function(self.machines, rnd, self.options.seconds)
+            notes = function(self.machines, rnd, self.options.seconds)
         except Exception:  # noqa: BLE001  The harm itself did not come about as it should.
             self.run.violation("the fault: " + traceback.format_exc())
-            told = None
+            notes = None
         self.machines.heal()
         if down is not None and not down.is_running():
             down.start()
-        return f"{told}; {down.node} down" if down is not None else told
+        return f"{notes}; {down.node} down" if down is not None else notes
 
     def wait_for_calm(self):
-        """How long until each server carries out a write, or None."""
+        """Returns the time until every server completes a write, or None."""
         ready = self.machines.settle(30)
         if ready is None or ready > WRITES_WITHIN * self.machines.patience:
             self.run.violation(f"writes at every server after {ready} s (None: not at all)")
@@ -159,5 +160,5 @@ def run_phase(machines, name, options, function=None):
 
 
 def run_all(machines, names, options):
-    """Results of the phases; one that cannot begin is the last."""
+    """Returns the results of the phases, stopping at the first one that cannot start."""
     return [run_phase(machines, name, options) for name in names]

@@ -1,4 +1,4 @@
-"""Servers that end, stand still, or come back with another clock."""
+"""Process faults: servers that exit, pause, or run with a shifted clock."""
 
 import pathlib
 import signal
@@ -14,8 +14,9 @@ SHIFTED_CLOCK = pathlib.Path(__file__).resolve().with_name("shifted_clock.cc")
 
 @fault
 def stop_leader(machines, rnd, seconds):
-    """SIGTERM, as a service manager does it: clients of the others notice nothing."""
-    told = []
+    """Stops the leader with SIGTERM, like a service manager. Clients of other servers are
+    unaffected."""
+    notes = []
     for number in (signal.SIGTERM, signal.SIGINT):
         leader, others = parts(machines, rnd)
         has_successors = len(others) > len(machines.servers) // 2
@@ -29,13 +30,13 @@ def stop_leader(machines, rnd, seconds):
             machines.run.violation(f"{leader.node} was told to stop, and writes at others failed: "
                                    f"{[failure.text for failure in failures[:4]]}")
         machines.settle(20, machines.running())
-        told.append(f"{leader.node} exit {code}")
-    return ", ".join(told)
+        notes.append(f"{leader.node} exit {code}")
+    return ", ".join(notes)
 
 
 @fault
 def leader_leaves(machines, rnd, seconds):
-    """It comes back as one who joins."""
+    """The leader leaves the cluster and rejoins as a new member."""
     leader, _ = parts(machines, rnd)
     reply = leader.ask("PUT", "/v1/agent/leave", timeout=15)
     code = leader.end(0)
@@ -83,26 +84,26 @@ def pause(server, seconds):
 
 @fault
 def pause_leader(machines, rnd, seconds):
-    told = []
+    notes = []
     for length in (1, 3, seconds, 2.5 * seconds):
         leader, _ = parts(machines, rnd)
         pause(leader, length)
-        told.append(f"{leader.node} {length:g} s")
+        notes.append(f"{leader.node} {length:g} s")
         time.sleep(1.5)
-    return ", ".join(told)
+    return ", ".join(notes)
 
 
 @fault
 def pauses(machines, rnd, seconds):
-    """The leader stands still just long enough for another one to take over, again and again: it
-    must not answer by its old lease."""
-    end, told = time.monotonic() + 2 * seconds, []
+    """Repeatedly pauses the leader just long enough for another server to take over. It must not
+    serve reads under its old lease."""
+    end, notes = time.monotonic() + 2 * seconds, []
     while time.monotonic() < end:
         leader, length = parts(machines, rnd)[0], rnd.uniform(0.3, 3)
         pause(leader, length)
-        told.append(f"{leader.node} {length:.1f}")
+        notes.append(f"{leader.node} {length:.1f}")
         time.sleep(rnd.uniform(0.2, 1))
-    return ", ".join(told)
+    return ", ".join(notes)
 
 
 @fault
@@ -123,7 +124,7 @@ def restart_loop(machines, rnd, seconds):
 
 @fault
 def rolling_restart(machines, rnd, seconds):
-    """As docs/operations.md says: the next one when all are healthy."""
+    """Rolling restart as in docs/operations.md: restart the next server once all are healthy."""
     codes = []
     for server in machines.running():
         codes.append(server.end(signal.SIGTERM))
@@ -138,7 +139,7 @@ def rolling_restart(machines, rnd, seconds):
 
 @fault
 def rolling_restart_fast(machines, rnd, seconds):
-    """Without waiting for more than that the server answers."""
+    """Rolling restart that waits only until each server responds."""
     codes = []
     for server in 2 * machines.running():
         codes.append(server.end(signal.SIGTERM))
@@ -163,8 +164,7 @@ def transfer(machines, rnd, seconds):
 
 @fault
 def transfer_with_threads(machines, rnd, seconds):
-    """Threads of their own answer reads by the leader's lease: not a moment longer than it has
-    one."""
+    """HTTP threads serve reads under the leader's lease, and must stop as soon as it ends."""
     def restart(config):
         for server in machines.running():
             server.extra = config
@@ -173,15 +173,15 @@ def transfer_with_threads(machines, rnd, seconds):
             machines.settle(20, machines.running())
     before = machines.servers[0].extra
     restart({"performance": {"raft_multiplier": 1, "front_threads": 2}})
-    told = transfer(machines, rnd, seconds)
+    notes = transfer(machines, rnd, seconds)
     restart(before)
-    return told
+    return notes
 
 
 @fault
 def clock(machines, rnd, seconds):
-    """One server's wall clock jumps by hours and days, while it leads and while it does not."""
-    victim, told = rnd.choice(machines.running()), []
+    """One server's wall clock jumps by hours and days, both as leader and as follower."""
+    victim, notes = rnd.choice(machines.running()), []
     path = pathlib.Path(victim.data_dir).parent / "clock"
     path.write_bytes(bytes(8))
     library = path.with_suffix(".so")
@@ -200,8 +200,8 @@ def clock(machines, rnd, seconds):
             shown = parsedate_to_datetime(victim.get("/v1/agent/self").headers["Date"])
             if round((shown.timestamp() - time.time()) / 3600) != hours:
                 raise RuntimeError(f"the clock has not jumped by {hours} h: it shows {shown}")
-            told.append(f"{hours:+}h")
+            notes.append(f"{hours:+}h")
     victim.environment = None
     victim.end(signal.SIGTERM)
     victim.start()
-    return f"{victim.node}: {' '.join(told)}"
+    return f"{victim.node}: {' '.join(notes)}"

@@ -1,4 +1,4 @@
-"""Ten keys, read and written in every way. The history of each must be linearizable."""
+"""Workload of ten keys, read and written in every mode. Each key's history must be linearizable."""
 
 import base64
 import collections
@@ -23,12 +23,12 @@ class Registers:
     def __init__(self, run):
         self.run = run
         self.history, self.stale_reads = [], []
-        self.refused = {}  # Values whose write was answered with an error that is no "not known".
+        self.refused = {}  # Values whose write definitely failed.
 
     def start(self):
         servers = self.run.cluster.servers
         for number in range(WRITERS):
-            # Two for each server, and the rest anywhere.
+            # Pin two clients to each server; the rest use any server.
             own = servers[number % len(servers)] if number < 2 * len(servers) else None
             self.run.spawn(self.work, number, own)
 
@@ -48,7 +48,9 @@ class Registers:
                 if read and mode != "?stale":
                     known[key] = read
             elif self.write(rnd, host, key, known.get(key, (0, 0)), entry):
-                client += 100  # Its last write may be made at any time: it is somebody else now.
+                # The last write may still be applied at any time, so continue under a new client
+                # id.
+                client += 100
             run.pause(rnd, 0.07)
 
     def read(self, host, key, mode, entry, ask):
@@ -66,7 +68,7 @@ class Registers:
         return value, index
 
     def write(self, rnd, host, key, known, entry):
-        """True if nobody knows what came of it."""
+        """Returns True if the outcome of the write is unknown."""
         chance, (expected, index) = rnd.random(), known
         value = self.run.next_value()
         method, path = "PUT", f"/v1/kv/{key}"
@@ -128,7 +130,7 @@ class Registers:
         facts["history"] = len(self.history)
 
     def reads(self):
-        """(key, value, index, call, end) of all, stale ones too."""
+        """Returns (key, value, index, call, end) for all reads, including stale ones."""
         for entry in self.history:
             if entry["o"] == "get":
                 yield entry["k"], entry["v"], entry["i"], entry["s"], entry["t"]
@@ -142,7 +144,7 @@ class Registers:
                                    f"that does not call it unknown: {self.refused.pop(value)}")
 
     def check_indexes(self):
-        """One index is one value; indexes rise with time, on each server for stale reads too."""
+        """Each index has one value, and indexes increase over time (per server for stale reads)."""
         values, rising = {}, collections.defaultdict(list)
         for key, value, index, _, _ in self.reads():
             if value and values.setdefault((key, index), value) != value:

@@ -1,5 +1,5 @@
-"""Services of agents that come and go by their owner's word alone. One that was in the catalog
-stays there, and its host is passing: nobody else may take it away, not for a second."""
+"""Workload of agent services that only their owner registers and deregisters. A registered service
+must stay in the catalog with its node passing, without even a brief gap."""
 
 import time
 
@@ -9,10 +9,11 @@ MISSING_MAX = 1.0
 class Services:
     def __init__(self, run):
         self.run = run
-        # By agent: id -> True: it must be there, False: it must not, None: nobody knows.
+        # Per agent, id -> True (must be present), False (must be absent) or None (unknown).
         self.wanted = {agent.node: {} for agent in run.cluster.agents}
         self.listed, self.missing, self.gone = set(), {}, set()
-        self.longest, self.told = 0.0, set()  # Seconds that one was missing; for too long.
+        # Longest time a service was missing, in seconds; services already reported as missing.
+        self.longest, self.told = 0.0, set()
 
     def start(self):
         for agent in self.run.cluster.agents:
@@ -39,18 +40,19 @@ class Services:
             run.pause(rnd, 0.7)
 
     def forget(self, agent):
-        """Its host is to die: nothing is said of its services any more."""
+        """Stops checking an agent's services, because its host is about to be killed."""
         self.gone.add(agent.node)
 
     def catalog(self, agent, server, mode=""):
-        """Ids of its services as that server tells them, or None."""
+        """Returns the agent's service ids according to the given server, or None."""
         reply = server.ask("GET", f"/v1/catalog/node/{agent.node}{mode}", timeout=5)
         if reply.status != 200:
             return None
         return set((reply.json() or {}).get("Services") or {})
 
     def offered(self, agent, server):
-        """What clients get that ask for passing ones; None: the server does not answer."""
+        """Returns the result of a query for passing instances, or None if the server does not
+        respond."""
         found = self.catalog(agent, server)
         reply = server.ask("GET", f"/v1/health/node/{agent.node}", timeout=5)
         if found is None or reply.status != 200:
@@ -59,7 +61,7 @@ class Services:
         return found if host == ["passing"] else set()
 
     def look(self, agent):
-        """While harm is done: at whichever server answers."""
+        """Checks the services during a fault, on any server that responds."""
         run, rnd = self.run, self.run.random(f"look {agent.node}")
         while not run.stopping.wait(0.2):
             wanted = [name for name, there in self.wanted[agent.node].items() if there]
@@ -82,7 +84,7 @@ class Services:
                                    "second, though its host lives")
 
     def check(self, facts):
-        """An agent compares itself with the catalog once a minute."""
+        """An agent runs anti-entropy against the catalog once a minute."""
         server, began = self.run.cluster.servers[0], time.monotonic()
         while True:
             wrong = []

@@ -1,6 +1,6 @@
-/// For LD_PRELOAD: the wall clock is off by the seconds in the file that SHIFTED_CLOCK_FILE names,
-/// a number of eight bytes. It allocates nothing: jemalloc reads the clock while it starts, and
-/// libfaketime, which allocates then, waits for it for ever.
+/// LD_PRELOAD library that shifts the wall clock by the seconds stored (as an 8-byte number) in the
+/// file named by SHIFTED_CLOCK_FILE. It does not allocate: jemalloc reads the clock during startup,
+/// which deadlocks with libfaketime because that library allocates.
 
 #include <fcntl.h>
 #include <sys/syscall.h>

@@ -1,7 +1,7 @@
-"""A few phases of the faults, with a fixed seed, and the proof that the checks can fail. The whole
-is scripts/faults.
+"""Runs a few fault phases with a fixed seed, and verifies that the checks can fail. scripts/faults
+runs the full suite.
 
-Oracle: porcupine for single keys; sums, fences, lists and indexes by what their clients saw.
+Oracle: porcupine for single keys; client observations for sums, fences, lists and indexes.
 """
 
 import json
@@ -57,7 +57,7 @@ class NoMachines:
 
 
 def found(part, check, **records):
-    """Whether the check of a part complains about made-up records."""
+    """Returns whether a workload's check reports a violation for synthetic records."""
     from workload import Workload
     run = Workload(NoMachines, "p", 0, None, None)
     one = run.part(part)
@@ -126,12 +126,15 @@ class ChecksCanFail(unittest.TestCase):
         one, two = attempt(1, 3), attempt(2, 4)
         self.assertFalse(tasks(one, two, done={1: 5, 2: 5}, order="o"))
         self.assertFalse(tasks(one, attempt(1, 5, 4), two, done={1: 6, 2: 6}))
-        self.assertTrue(tasks(one, two, done={1: 5}))                          # Lost.
-        self.assertTrue(tasks(one, two, attempt(7, 5, 0, "task 1"), done={1: 5, 2: 5}))  # Twice.
-        self.assertTrue(tasks(one, attempt(1, 5, 6), two, done={1: 5, 2: 5}))  # Again.
-        self.assertTrue(tasks(one, attempt(1, 5, 0), two, done={1: 6, 2: 6}))  # Within the lease.
+        self.assertTrue(tasks(one, two, done={1: 5}))                          # A task was lost.
+        # A task was done twice.
+        self.assertTrue(tasks(one, two, attempt(7, 5, 0, "task 1"), done={1: 5, 2: 5}))
+        # A finished task was delivered again.
+        self.assertTrue(tasks(one, attempt(1, 5, 6), two, done={1: 5, 2: 5}))
+        # A task was redelivered within its lease.
+        self.assertTrue(tasks(one, attempt(1, 5, 0), two, done={1: 6, 2: 6}))
         self.assertTrue(tasks(*(attempt(1, 3 + 3 * n, 4 * n) for n in range(4)), two,
-                              done={1: 60, 2: 60}))                            # Too often.
+                              done={1: 60, 2: 60}))                            # Too many attempts.
         self.assertTrue(tasks(two, attempt(1, 5), done={1: 5, 2: 5}, order="o"))
 
     def test_recoveries(self):
@@ -165,8 +168,7 @@ class ShortRun(unittest.TestCase):
         from machines import Machines
         from phases import Options, run_all
         with tempfile.TemporaryDirectory(prefix="conclave-faults-") as out:
-            # What may take how long is measured by scripts/faults, on a machine that does nothing
-            # else.
+            # Timing is not checked here; scripts/faults measures it on an idle machine.
             machines = Machines(3, agents=1, patience=5,
                                 config={"performance": {"raft_multiplier": 5}})
             try:

@@ -1,5 +1,5 @@
-"""A queue of tasks: some of one order, which are done one after the other, and others that become
-dead letters after three attempts. Who takes one finishes it, gives it back, or forgets it."""
+"""Task queue workload. Some tasks share an ordering key and run sequentially; others become dead
+letters after three attempts. A worker finishes, returns or abandons each task it takes."""
 
 import collections
 import itertools
@@ -14,11 +14,13 @@ Attempt = collections.namedtuple("Attempt", "task number call end lease text")
 class Tasks:
     def __init__(self, run):
         self.run = run
-        self.put = {}  # Number -> (text, order), of those that were acknowledged.
+        self.put = {}  # Number -> (text, ordering key) for acknowledged tasks.
         self.attempts = []
-        self.done = collections.defaultdict(list)  # Number -> when somebody knew it, ns.
-        self.maybe_done, self.given_back = set(), set()  # Numbers; (task, attempt).
-        self.put_aside = collections.Counter()  # Attempts that do not count, by task.
+        # Number -> times at which completion was acknowledged, in ns.
+        self.done = collections.defaultdict(list)
+        self.maybe_done, self.given_back = set(), set()  # Task numbers; (task, attempt) pairs.
+        # Per task, the attempts that do not count against the limit.
+        self.put_aside = collections.Counter()
         self.retried_at = float("inf")
 
     def path(self, rest=""):
@@ -72,7 +74,7 @@ class Tasks:
         return attempt
 
     def finish(self, rnd, attempt):
-        """Asked for again until an answer says what became of it."""
+        """Finishes a task, retrying until the outcome is known."""
         for _ in range(12):
             reply = self.run.ask(self.run.any_server(rnd), "DELETE",
                                  self.path(f"?task={attempt.task}-{attempt.number}"), write=True)
@@ -92,7 +94,7 @@ class Tasks:
                      self.path(f"/return?task={attempt.task}-{attempt.number}{how}"), write=True)
 
     def drain(self):
-        """Does all that is left, dead letters too."""
+        """Processes all remaining tasks, including dead letters."""
         rnd, host = self.run.random("drain"), self.run.cluster.servers[0]
         self.retried_at = began = time.monotonic_ns()
         while time.monotonic_ns() - began < 60e9 * self.run.cluster.patience:
@@ -155,7 +157,7 @@ class Tasks:
                 yield f"task {task} was given out {failed} times instead of {ATTEMPTS}"
 
     def out_of_order(self):
-        """The number of an attempt is the revision at which the task was taken."""
+        """An attempt is identified by the revision at which the task was taken."""
         for order in {order for _, order in self.put.values() if order}:
             tasks = {task for task, (_, its) in self.put.items() if its == order}
             latest = 0

@@ -1,5 +1,5 @@
-"""Blocking queries at every server and agent: their index never goes back, and they learn of the
-last value."""
+"""Blocking queries on every server and agent: the index never decreases, and the last value is
+always delivered."""
 
 import itertools
 import time
@@ -65,8 +65,8 @@ class Watches:
         return None
 
     def check_indexes(self):
-        """A server that was restarted answers stale reads from where its disk is, and an agent may
-        have moved to a server that lags."""
+        """Checks that indexes never decrease. A restarted server serves stale reads from its
+        on-disk state, and an agent may have switched to a lagging server."""
         servers = {server.node for server in self.run.cluster.servers}
         for (node, mode), seen in self.seen.items():
             if mode and node not in servers:

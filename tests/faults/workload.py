@@ -1,5 +1,5 @@
-"""The clients of one phase. Each part has clients of one kind, keeps what they saw, and knows what
-must be true of it. Every phase uses keys of its own, so that histories stay small."""
+"""The clients of one phase. Each part runs one kind of client, records its observations, and checks
+its invariants. Every phase uses its own keys, so that histories stay small."""
 
 import collections
 import itertools
@@ -24,20 +24,20 @@ class Workload:
     def __init__(self, cluster, phase, seed, checker, out, rate=1.0):
         self.cluster, self.phase, self.seed = cluster, phase, seed
         self.checker, self.out, self.rate = checker, out, rate
-        self.stopping = threading.Event()  # No new work.
-        self.ending = threading.Event()    # Those who only look on end too.
+        self.stopping = threading.Event()  # Once set, clients start no new work.
+        self.ending = threading.Event()    # Once set, read-only observers stop too.
         self.threads, self.lock, self.counter = [], threading.Lock(), 0
-        self.written = []                  # Ends of successful writes, ns.
+        self.written = []                  # Completion times of successful writes, in ns.
         self.tally, self.errors = collections.Counter(), collections.Counter()
         self.failures = []                 # Writes that got an error.
         self.violations = []
-        self.lost = 0                      # Acknowledged writes that are gone, as far as counted.
-        self.stopped = 0                   # When, ns.
-        self.era = 0                       # Recovery of a lost quorum gives all keys new indexes.
+        self.lost = 0                      # Number of acknowledged writes known to be lost.
+        self.stopped = 0                   # Stop time, in ns.
+        self.era = 0                       # Quorum recovery gives all keys new indexes.
         self.parts = [kind(self) for kind in KINDS]
 
     def ask(self, host, method, path, body=None, *, write=False, timeout=4.0, headers=None):
-        """Everything that is asked goes through here, and is counted."""
+        """Sends and counts a request. All requests go through this method."""
         reply = host.ask(method, path, body, timeout, headers)
         self.tally["requests"] += 1
         if reply.status in (200, 404, 409):
@@ -61,7 +61,7 @@ class Workload:
         return random.Random(f"{self.seed}/{self.phase}/{name}")
 
     def next_value(self):
-        """A number that no other write of this phase has."""
+        """Returns a value that is unique within this phase."""
         with self.lock:
             self.counter += 1
             return self.counter
@@ -89,8 +89,8 @@ class Workload:
         self.spawn(self.pulse)
 
     def pulse(self):
-        """Ten writes a second, whatever became of the ones before: so the longest time without one
-        is the servers', and not that of clients who are stuck."""
+        """Starts ten writes per second regardless of earlier outcomes, so that the longest gap
+        measures the servers and not stuck clients."""
         number, threads = 0, []
         while not self.stopping.wait(0.1):
             number += 1
@@ -103,16 +103,16 @@ class Workload:
         self.ask(host, "PUT", f"/v1/kv/{self.phase}/pulse", "x", write=True, timeout=8)
 
     def silences(self, since_ns):
-        """From one successful write to the next, the last one up to the end, ns."""
+        """Returns the gaps between successful writes, including the final gap, in ns."""
         ends = sorted(end for end in self.written if end >= since_ns)
         return itertools.pairwise([since_ns, *ends, self.stopped])
 
     def longest_silence(self, since_ns):
-        """Seconds without a successful write."""
+        """Returns the longest gap between successful writes, in seconds."""
         return max(end - begin for begin, end in self.silences(since_ns)) / 1e9
 
     def slowest_recovery(self, since_ns, causes):
-        """Seconds from the last cause to the next successful write, wherever that was longest."""
+        """Returns the longest time in seconds from a fault to the next successful write."""
         return max(end - max((cause for cause in causes if begin < cause < end), default=begin)
                    for begin, end in self.silences(since_ns)) / 1e9
 
@@ -123,7 +123,7 @@ class Workload:
             thread.join(40)
 
     def check(self):
-        """After calm has come: what must be true. Returns facts for the report."""
+        """Checks the invariants after recovery. Returns statistics for the report."""
         facts = {}
         self.compare_servers(facts)
         for part in self.parts:

@@ -1,5 +1,5 @@
-// The state in a Consul's snapshot. The first byte says in pieces of what size the rest arrives.
-// What is accepted becomes a snapshot of ours that a restore takes.
+// Fuzzes the state in a Consul snapshot. The first byte sets the chunk size for the rest. Accepted
+// input must convert to a native snapshot that can be restored.
 
 #include <string>
 

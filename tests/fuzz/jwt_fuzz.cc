@@ -1,5 +1,5 @@
-// A key set, a line end, a JWT: both come from outside. An accepted token is signed by a key of
-// the set, and each mapped claim is either there or absent.
+// Fuzzes a key set, a newline and a JWT, both untrusted. An accepted token is signed by a key in
+// the set, and each mapped claim is either present or absent.
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-# The examples of docs/api, run as they stand, and its routes, parameters and headers.
+# Runs the examples in docs/api verbatim, and checks its routes, parameters and headers.
 add_test(NAME docs_manual
          COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py" -v)
 set_tests_properties(docs_manual PROPERTIES LABELS cluster TIMEOUT 300 COST 100)

@@ -5,7 +5,7 @@ import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = sorted((ROOT / "docs" / "api").glob("*.md"))
-# The sources that contain the program's own names.
+# The source files that define the program's parameter and header names.
 SOURCES = [path for folder in ("api", "agent", "daemon", "cli/run")
            for path in sorted((ROOT / folder).rglob("*")) if path.suffix in (".h", ".cc")]
 # Described once, in docs/api/blocking.md, history.md and locks.md.
@@ -17,7 +17,7 @@ PARAMETERS = re.compile(r"^\| parameter \|.*\n\|[ -|]+\n((?:\|.*\n)+)", re.MULTI
 
 
 def openapi_path(path):
-    """One form for /v1/kv/:key and /v1/kv/{key}: /v1/kv/{}."""
+    """Normalizes /v1/kv/:key and /v1/kv/{key} to /v1/kv/{}."""
     return re.sub(r":\w+|\{\w+\}", "{}", path)
 
 
@@ -56,7 +56,7 @@ def parameters_with_effect():
 
 
 def words(pattern):
-    """Everything in the pages that matches the pattern."""
+    """Returns all matches of the pattern in the pages."""
     return {word for page in PAGES
             for word in re.findall(pattern, page.read_text(encoding="utf-8"))}
 
@@ -66,12 +66,13 @@ def source_text():
 
 
 def words_of_the_program():
-    """All words in quotes in the sources, in lower case."""
+    """Returns all quoted words in the sources, in lower case."""
     return {word.lower() for word in re.findall(r'"([\w-]+)"', source_text())}
 
 
 def error_texts():
-    """The texts in tables of errors: those with a column `status`, and that of transactions."""
+    """Returns the messages in error tables: those with a `status` column, and the transaction
+    table."""
     for page in PAGES:
         text = page.read_text(encoding="utf-8")
         for head, rows in re.findall(r"^(\|.*\|)\n\|[ -|]+\n((?:\|.*\n)+)", text, re.MULTILINE):
@@ -82,18 +83,18 @@ def error_texts():
 
 
 def fixed_parts(text):
-    """What is the same in every such error: no quoted names, numbers or omissions."""
+    """Returns the constant parts of an error message, without quoted names, numbers or ellipses."""
     parts = re.split(r"""…|(?:node )?"[^"]*"|'[^']*'|[\[(]?\d[\w=]*[\])]?""", text)
     return [part.strip() for part in parts if len(part.strip()) > 3]
 
 
 def texts_of_the_program():
-    """The sources with texts that continue on the next line joined."""
+    """Returns the sources with multi-line string literals joined."""
     return re.sub(r'"\s*\n\s*"', "", source_text())
 
 
 def reads_that_wait():
-    """The paths in the first column of "What an answer waits for"."""
+    """Returns the paths in the first column of the table of blocking reads."""
     text = (ROOT / "docs" / "api" / "blocking.md").read_text(encoding="utf-8")
     table = text.partition("| read | wakes for a change of |")[2].partition("\n\n")[0]
     return {openapi_path(path) for row in table.splitlines() if row.startswith("|")

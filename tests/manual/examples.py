@@ -1,12 +1,12 @@
-"""Runs the examples of docs/api and compares their output with the page.
+"""Runs the examples in docs/api and compares their output with the page.
 
-An example is a ```sh block. The next block, in another language, is its answer; without one, the
-answer must be empty. Unless the command has `-i`, the status must be 2xx.
+An example is a ```sh block. The next block, in another language, is its expected output; without
+one, the output must be empty. Unless the command has `-i`, the status must be 2xx.
 
-Ids, times and indexes differ in every run, so only their form must match. But if the page prints
-the same value twice, the run must do so, too, and later commands can use it. For everything else
-that differs, and to shorten an answer, write `...`: on its own line it stands for any number of
-lines, within a line for any text.
+Ids, times and indexes differ in every run, so only their format must match. But if the page prints
+the same value twice, the run must too, and later commands can use it. For anything else that
+varies, or to shorten the output, write `...`: on its own line it matches any number of lines,
+within a line any text.
 """
 
 import difflib
@@ -25,9 +25,9 @@ INDEX = (r"(?:(?<=[a-z]Index\": )|(?<=\"Index\": )|(?<=Index: )|(?<=LTime\": )|(
          r"(?<!LockIndex\": )[1-9]\d*")
 VARIES = (ID, TIME, DATE, INDEX)
 ANY_VARYING = re.compile("|".join(f"({form})" for form in VARIES))
-# Where a command names an index.
+# Matches an index in a command.
 GIVEN_INDEX = re.compile(r"(?:(?<=index=)|(?<=cas=)|(?<=Index\": ))\d+")
-# Asks for indented JSON, and tells the status of every answer.
+# Wraps curl to request indented JSON and report the status of every response.
 CURL = r"""curl() {
   local words=() word
   for word in "$@"; do
@@ -43,7 +43,7 @@ CURL = r"""curl() {
 class Page:
     """One page and the server that its examples talk to.
 
-    `places` are pairs of addresses or ports: as printed on the page, and as in this run.
+    `places` holds pairs of addresses or ports: as printed on the page, and as used in this run.
     """
 
     def __init__(self, path, places, directory, environment=None):
@@ -57,7 +57,7 @@ class Page:
         self.complaints = []
 
     def run(self):
-        """The text of the page, with new answers where the printed ones do not match."""
+        """Returns the page text, with mismatching outputs replaced by the actual ones."""
         return EXAMPLE.sub(self._run_one, self.text)
 
     def _run_one(self, found):
@@ -76,14 +76,14 @@ class Page:
             return found[0]
         self.complaints.append(command + "\n".join(difflib.unified_diff(
             printed.splitlines(), answer.splitlines(), "page", "server", lineterm="")))
-        self._matches(answer, answer)  # Later commands may use its values.
+        self._matches(answer, answer)  # Bind the output's values for later commands.
         language = ("http" if answer.startswith("HTTP/") else
                     "json" if answer[:1] in tuple('{["tfn0123456789') else "text")
         shown = f"\n```{found['language'] or language}\n{answer}```\n" if answer else ""
         return f"```sh\n{command}```\n{shown}"
 
     def _as_in_this_run(self, command):
-        # All at once: a free port such as 18300 must not be taken for a place on the page.
+        # Replace in a single pass, so that a free port such as 18300 is not replaced again.
         actual = dict(self.places)
         command = re.sub("|".join(map(re.escape, actual)), lambda one: actual[one[0]], command)
         command = re.sub(ID, lambda one: self.bound.get(one[0], one[0]), command)
@@ -97,7 +97,7 @@ class Page:
         return ANY_VARYING.sub(lambda one: known.get(one[0], one[0]), answer)
 
     def _matches(self, printed, answer):
-        """Whether the answer is as printed; remembers the varying values."""
+        """Returns whether the output matches the page, and binds the varying values."""
         pattern, names, at = "", {}, 0
         for varying in ANY_VARYING.finditer(printed):
             pattern += literal(printed[at:varying.start()])

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""docs/api agrees with the program: examples give the printed answers, every route is described,
+"""docs/api agrees with the program: examples produce the printed output, every route is described,
 and every route, parameter, header and error text in the pages exists.
 
     CONCLAVE_BINARY=build/dev/conclave tests/manual/manual_test.py --rewrite [kv.md ...]
 
-updates the answers that differ. Review them with `git diff`.
+updates the outputs that differ. Review them with `git diff`.
 """
 
 import contextlib
@@ -24,7 +24,7 @@ from cluster import Cluster, eventually
 from examples import EXAMPLE, Page
 from server_process import ServerProcess
 
-# For the servers of operator.md, which removes this key.
+# Encryption key for the servers of operator.md, whose examples remove it.
 KEY = "8rVZ6RUErVo7WMY69PLLvCg7F3xFdR9yIcwYSLOwPN8="
 NODE_IDS = ("1f0c4c2e-8a57-4d0e-9b6a-52c1e07d3a91", "6b2d9f13-05c4-4e7a-8f21-b9d36a5e4c08",
             "c41a7e5b-3d98-4126-a0f7-0e8b2c6d9f54")
@@ -68,7 +68,7 @@ def single_server():
 
 @contextlib.contextmanager
 def closed_server():
-    """The same with access control, before there is any token."""
+    """A dev server with access control enabled and no tokens yet."""
     with Server(dev=True, config={"acl": {"enabled": True, "default_policy": "allow"}}) as server:
         yield [("127.0.0.1:8500", server.address)]
 
@@ -97,7 +97,7 @@ def three_servers():
 
 @contextlib.contextmanager
 def agent():
-    """An agent, which passes most requests on to a server."""
+    """An agent, which forwards most requests to a server."""
     with Cluster(1) as cluster:
         asked = cluster.add_agent("node-1").start().wait_until_listed()
         server = ("8300", str(cluster.members[0].ports["server"]))
@@ -118,12 +118,12 @@ def run(path, asked=None):
 class ManualTest(unittest.TestCase):
     maxDiff = None
 
-    def test_every_example_is_answered_as_printed(self):
+    def test_every_example_produces_the_printed_output(self):
         for path in described.PAGES:
             with self.subTest(page=path.name):
                 self.assertEqual(run(path)[1], [])
 
-    def test_agents_give_the_same_answers(self):
+    def test_agents_give_the_same_responses(self):
         for path in described.PAGES:
             if path.name not in ("acl.md", "agent.md", "operator.md"):
                 with self.subTest(page=path.name):
@@ -149,13 +149,13 @@ class ManualTest(unittest.TestCase):
         self.assertEqual(expected.keys() - found, set())
         self.assertLessEqual(described.COMMON, known.keys())
 
-    def test_every_read_that_waits_says_for_what(self):
+    def test_every_blocking_read_documents_what_wakes_it(self):
         _, groups = openapi.parameters()
         waiting = {described.openapi_path(path) for _, path, fields in openapi.operations()
                    if "wait" in openapi.expanded(fields[1].split(), groups)}
         self.assertEqual(described.reads_that_wait(), waiting)
 
-    def test_recipes_are_short_and_outlive_a_kill(self):
+    def test_recipes_are_short_and_survive_a_kill(self):
         text = (described.ROOT / "docs/api/recipes.md").read_text(encoding="utf-8")
         scripts = [found["command"] for found in EXAMPLE.finditer(text.partition("## Guard")[0])]
         self.assertGreater(len(scripts), 10)

@@ -1,4 +1,4 @@
-"""docs/metrics.md lists every metric that a server or an agent shows, and no others."""
+"""docs/metrics.md lists exactly the metrics that servers and agents expose."""
 
 import pathlib
 import re
@@ -24,7 +24,7 @@ def documented():
 
 
 def shown(node):
-    """Name -> kind of all that /metrics has. Times are summaries with buckets beside them."""
+    """Name -> kind for everything in /metrics. Timers are summaries with accompanying buckets."""
     kinds = dict(re.findall(r"^# TYPE (\S+) (\S+)$", node.get("/metrics").text(), re.MULTILINE))
     times = {name for name, kind in kinds.items() if kind == "summary"}
     return {name: "time" if name in times else kind for name, kind in kinds.items()
@@ -34,7 +34,7 @@ def shown(node):
 class MetricsTest(unittest.TestCase):
     maxDiff = None
 
-    def test_the_page_lists_what_the_program_shows(self):
+    def test_the_page_lists_exactly_the_exposed_metrics(self):
         with tempfile.TemporaryDirectory() as papers, Cluster(1) as cluster:
             for words in (("ca", "create"), ("cert", "create", "-client")):
                 subprocess.run([binary(), "tls", *words], cwd=papers, check=True)

@@ -1,4 +1,4 @@
-# What a real Consul answered, beside what ours does.
+# Compares Conclave's responses with recordings of a real Consul.
 function(conclave_oracle_test name script)
   add_test(NAME ${name} COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/${script}" ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS oracle TIMEOUT 900)

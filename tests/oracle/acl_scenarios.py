@@ -1,4 +1,4 @@
-"""Tokens, policies, roles and identities, and what they are asked for."""
+"""Scenarios for tokens, policies, roles and identities."""
 
 from acl_steps import ANONYMOUS, GLOBAL, asks, by, closed, manager, policy, token
 from steps import DELETE, GET, HEAD, POST, PUT

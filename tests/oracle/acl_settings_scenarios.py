@@ -1,4 +1,4 @@
-"""Servers with other settings of access control."""
+"""Scenarios with non-default access control settings."""
 
 from acl_steps import FILL, GLOBAL, QUERY, asks, by, manager, names, op, rights, sent, settings
 from acl_steps import token

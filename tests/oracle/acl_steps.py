@@ -1,6 +1,6 @@
 """Steps with a token, for scenarios with access control.
 
-The token stands behind the request in reports and in the recording: `GET /v1/kv/a | reader`.
+Reports and the recording show the token after the request: `GET /v1/kv/a | reader`.
 """
 
 import copy
@@ -9,13 +9,13 @@ import json
 from steps import PUT, flat, scenario
 
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # the secret of the initial management token
-WRONG = "bad00bad-1111-4222-8333-444444444444"  # nobody's
+WRONG = "bad00bad-1111-4222-8333-444444444444"  # matches no token
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 GLOBAL = "00000000-0000-0000-0000-000000000001"
 
 
 def settings(**acl):
-    """For a server with access control."""
+    """Returns the settings of a server with access control."""
     return {
         "acl": {
             "enabled": True,
@@ -27,12 +27,12 @@ def settings(**acl):
 
 
 def closed(name, *steps, config=None):
-    """A scenario of a server that refuses what no rule allows."""
+    """Declares a scenario for a default-deny server."""
     scenario(name, *steps, config=config or settings())
 
 
 def by(who, *steps):
-    """The steps, made with a token: "manager", one that token() made, or None."""
+    """Runs the steps with a token: "manager", one created by token(), or None."""
     result = []
     for step in flat(steps):
         step = copy.copy(step)
@@ -53,7 +53,7 @@ def manager(*steps):
 
 
 def waits(step, change):
-    """A step that waits, and what happens half a second later."""
+    """A blocking step, and a second step that runs half a second later."""
     step.meanwhile = change
     step.request += f" | meanwhile {change.request}"
     if change.meanwhile:
@@ -66,7 +66,7 @@ def policy(name, rules, **more):
 
 
 def token(name, rules=None, **more):
-    """Makes a token that is called `name` from then on, with a policy of the same name."""
+    """Creates a token and a policy, both known as `name` in later steps."""
     body = {"Description": name, **more}
     if rules:
         body["Policies"] = [{"Name": name}]
@@ -75,7 +75,7 @@ def token(name, rules=None, **more):
 
 
 def sent(*steps):
-    """The steps, with their headers in the recording."""
+    """Returns the steps with their headers included in the recording."""
     result = []
     for step in flat(steps):
         step = copy.copy(step)
@@ -88,7 +88,7 @@ def sent(*steps):
 
 
 def names(text):
-    """Of an answer only its members, or what its entries are called."""
+    """Reduces a response to its field names, or to the names of its entries."""
     value = json.loads(text)
     if not isinstance(value, list):
         return sorted(value)
@@ -97,7 +97,7 @@ def names(text):
 
 
 def asks(*questions):
-    """Questions to internal/acl/authorize, each "resource segment access"."""
+    """Queries internal/acl/authorize; each query is "resource segment access"."""
     return [
         dict(zip(("Resource", "Segment", "Access"), question.split(" ")))
         for question in questions

@@ -258,7 +258,7 @@ scenario("agent: checks that run",
 
 
 def polls(path, **more):
-    """An HTTP check of this program's own target."""
+    """An HTTP check against the harness's own target server."""
     name = more.pop("name", path)
     url = f"http://127.0.0.1:25991/{path}"
     return PUT("/v1/agent/check/register", {"Name": name, "HTTP": url, "Interval": "1s", **more})

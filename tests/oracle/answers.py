@@ -1,4 +1,4 @@
-"""Makes the steps of scenarios, and writes down what a client could notice."""
+"""Executes scenario steps and records the client-visible results."""
 
 import base64
 import hashlib
@@ -13,8 +13,8 @@ import urllib.parse
 from dns_messages import dns_ask, dns_read
 from steps import SAVED
 
-# Headers that say nothing about the product, or that are compared in another way. X-Conclave-...
-# are additions of ours.
+# Headers that are irrelevant or compared separately. X-Conclave-... headers are Conclave
+# extensions.
 HEADERS_NOT_COMPARED = {
     "date",
     "content-length",
@@ -28,7 +28,8 @@ HEADERS_NOT_COMPARED = {
 
 
 def pick(reply, where):
-    """A value of an answer: "text", "header NAME", or a path in its JSON, "0.Checks.1.Status"."""
+    """Extracts a value from a response: "text", "header NAME", or a JSON path such as
+    "0.Checks.1.Status"."""
     if where == "bytes":
         return reply.body
     if where == "text":
@@ -44,12 +45,11 @@ def pick(reply, where):
     return value
 
 
-# ---- making steps, and writing down what came ----------------------------------------------------
+# ---- executing steps and recording responses
 
 
 def make(server, step):
-    """Makes a step. Returns what a client could notice, as data that can be kept as JSON and
-    compared."""
+    """Executes a step. Returns the client-visible result as JSON-serializable data."""
     if step.kind == "PAUSE":
         time.sleep(step.options["seconds"])
         return {}
@@ -97,7 +97,8 @@ def make(server, step):
 
 
 def make_raw(server, step):
-    """The status codes that come back, whether the connection is closed then, and the last body."""
+    """Returns the status codes received, whether the connection was then closed, and the last
+    body."""
     came, closed = b"", False
     with socket.create_connection(server.http, timeout=1) as link:
         try:
@@ -135,7 +136,7 @@ def make_question(server, step):
         ):
             break
         time.sleep(0.1)
-    if ask.get("count"):  # which of them come is random
+    if ask.get("count"):  # the subset returned is random
         answer["answer"], answer["additional"] = (
             len(answer.get(section, [])) for section in ("answer", "additional")
         )
@@ -164,7 +165,7 @@ def describe(server, step, path, reply):
     if when:
         seen["when"] = when
 
-    data, good = reply.body, reply.status < 400  # a refusal is shown as it is
+    data, good = reply.body, reply.status < 400  # errors are recorded verbatim
     if step.shows and good:
         seen["body"] = {"json": step.shows(data.decode())}
     elif "gzip" in (reply.header("content-encoding") or "") or step.stream and good:
@@ -200,7 +201,7 @@ def describe(server, step, path, reply):
 
 
 def ordered(value):
-    """Lists sorted, for answers whose order is random and meant to be."""
+    """Sorts lists, for responses whose order is intentionally random."""
     if isinstance(value, dict):
         return {name: ordered(inner) for name, inner in value.items()}
     if isinstance(value, list):
@@ -209,8 +210,8 @@ def ordered(value):
 
 
 def movement(server, path, reply, index):
-    """How the index header moves from one answer to the next of the same path, and whether it is
-    that of the one entry shown."""
+    """Describes how the index header changed since the last response for the same path, and whether
+    it equals the index of the single entry returned."""
     if not index.isdigit() or index == "0":
         return f"odd: {index}"
     bare = path.partition("?")[0]
@@ -241,7 +242,7 @@ def movement(server, path, reply, index):
 
 
 def timing(step, path, seconds):
-    """At once, on the change, or at the timeout: for steps that wait."""
+    """Classifies when a blocking step returned: immediately, on the change, or at the timeout."""
     query = urllib.parse.parse_qs(path.partition("?")[2], keep_blank_values=True)
     if "index" not in query and "hash" not in query and not step.meanwhile:
         return None

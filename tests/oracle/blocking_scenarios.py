@@ -1,4 +1,4 @@
-"""Blocking reads, and how consistent reads are."""
+"""Scenarios for blocking queries and consistency modes."""
 
 from steps import DELETE, GET, POST, PUT, scenario
 

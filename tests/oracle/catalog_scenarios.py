@@ -6,7 +6,7 @@ from steps import GET, PUT, scenario
 
 
 def register(body, *reads):
-    """A registration, and how it shows."""
+    """Registers an entry and reads it back."""
     return [PUT("/v1/catalog/register", body), *[GET(path) for path in reads]]
 
 

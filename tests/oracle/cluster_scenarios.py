@@ -83,7 +83,7 @@ scenario("events",
         ignore=["index"]),
     GET("/v1/event/list?name=woken&node=n1"),
     GET("/v1/event/list?index=abc"),
-    config={"node_meta": {"events": "none before"}})  # they cannot be taken away
+    config={"node_meta": {"events": "none before"}})  # events cannot be deleted
 
 scenario("snapshot: back to an earlier state",
     PUT("/v1/kv/kept", "1"),

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Runs command lines of `consul acl`, `login`, `logout` and others that meet access control, and
-compares what they print, and the code that they end with, with what Consul 1.12.5 did.
+"""Runs `consul acl`, `login`, `logout` and other commands affected by access control, and compares
+their output and exit code with those of Consul 1.12.5.
 
     CONCLAVE_BINARY=build/dev/conclave tests/oracle/command_lines.py [--verbose]
 
-One line for each difference:   command | what | theirs | ours
-Those that are known and stay are in accepted-command-lines.yaml beside this file.
+Prints one line per difference:  command | what | theirs | ours
+Accepted differences are listed in accepted-command-lines.yaml next to this file.
 
-A line of the recording is a command with its variables, standard input and results, a file to
-write, or one to show. save: what later lines call <x>, as a pattern of the output. any_order: the
-entries come by random ids.
+Each line of the recording is a command (with variables, stdin and results), a file to write, or a
+file to show. save: an output pattern whose match later lines refer to as <x>. any_order: the
+entries are ordered by random ids.
 """
 
 import argparse
@@ -44,7 +44,7 @@ VALUES = (
 
 
 def sorted_entries(text):
-    """Entries sorted: those of a JSON list, or paragraphs, or a name with the lines below it."""
+    """Sorts entries: JSON list elements, paragraphs, or names with the lines below them."""
     try:
         value = json.loads(text.replace(": <index>", ': "<index>"'))
     except ValueError:
@@ -58,11 +58,11 @@ def sorted_entries(text):
 
 
 class Session:
-    """A dev agent with access control, in a folder where the commands are run."""
+    """A dev agent with access control, and a directory to run the commands in."""
 
     def __init__(self, binary, folder):
         self.binary, self.folder = binary, pathlib.Path(folder)
-        self.values = {"closed": str(free_port())}  # Nobody listens there.
+        self.values = {"closed": str(free_port())}  # A port with no listener.
         self.port = free_port()
         ports = {name: free_port() for name in ("dns", "server", "serf_lan", "serf_wan")}
         settings = {
@@ -112,7 +112,7 @@ class Session:
         return text
 
     def do(self, line):
-        """What a line of the recording gives here."""
+        """Executes one line of the recording and returns the result."""
         if "write" in line:
             path = self.folder / line["write"]
             path.parent.mkdir(exist_ok=True)
@@ -146,7 +146,7 @@ class Session:
 
 
 class Command:
-    """What Accepted asks of a step."""
+    """Gives a command the step interface that Accepted expects."""
 
     def __init__(self, line):
         self.request = line.get("command") or line.get("show") or line.get("write")

@@ -1,14 +1,14 @@
-"""What a client could tell apart in two answers, and which of it is known and stays."""
+"""Finds client-visible differences between two responses, and filters out the accepted ones."""
 
 import json
 import re
 
 import yaml
 
-# Headers that ours may have where the reference has none: safeguards for browsers.
+# Browser security headers that Conclave may add where Consul has none.
 ADDED_BY_OURS = {"x-content-type-options"}
 
-# Headers that say how fresh the data is: no matter where there is none.
+# Headers about data freshness, ignored in responses without data.
 ABOUT_DATA = {
     "x-consul-knownleader",
     "x-consul-lastcontact",
@@ -17,8 +17,8 @@ ABOUT_DATA = {
     "vary",
 }
 
-# Members of JSON answers that came after Consul 1.12. Where only ours has them they are counted,
-# and listed once at the end.
+# JSON fields added after Consul 1.12. Where only Conclave has them, they are counted and listed
+# once at the end.
 NEWER_MEMBERS = {
     "PeerName",
     "Peer",
@@ -37,14 +37,14 @@ NEWER_MEMBERS = {
 
 
 def differences(theirs, ours, newer):
-    """What differs, as triples: what, theirs, ours. `newer` counts members that later versions
-    have."""
+    """Returns the differences as (what, theirs, ours). `newer` counts fields from later Consul
+    versions."""
     result = []
     if theirs.get("status") != ours.get(
         "status"
-    ):  # then it is a different answer: the headers say nothing more
+    ):  # the responses differ anyway, so skip the headers
         return [("status", *(f"{side.get('status')} {gist(side)}" for side in (theirs, ours)))]
-    if theirs.get("status") == 301:  # only where it leads to matters
+    if theirs.get("status") == 301:  # only the redirect target matters
         places = [side["headers"].get("location") for side in (theirs, ours)]
         return [] if places[0] == places[1] else [("header location", *places)]
     failed = (
@@ -84,7 +84,7 @@ def differences(theirs, ours, newer):
 
 
 def gist(answer):
-    """Where an answer leads to, or what it says."""
+    """Summarizes a response by its redirect target or its body."""
     body = answer.get("body", "")
     return answer.get("headers", {}).get("location") or show(
         body["json"] if isinstance(body, dict) else body, 200
@@ -118,7 +118,7 @@ def compare(left, right, where, result, newer):
 
 
 def name_of(value):
-    """What an element of a list is called, so that lists in different order can be compared."""
+    """Returns a list element's name, so that lists in different orders can be compared."""
     if not isinstance(value, dict):
         return json.dumps(value)
     if "Node" in value and isinstance(value["Node"], dict):
@@ -131,7 +131,7 @@ def name_of(value):
 
 
 def like(pattern, text):
-    """`*` stands for anything; everything else for itself."""
+    """Matches a pattern in which `*` is the only wildcard."""
     return (
         re.fullmatch(".*".join(map(re.escape, str(pattern).split("*"))), str(text), re.DOTALL)
         is not None
@@ -149,11 +149,11 @@ def show(value, limit=300):
 
 
 class Accepted:
-    """Differences that are known.
+    """The accepted differences.
 
-    An entry says where (scenario, request, what, theirs, ours; `*` allowed, all optional) and why.
-    Or, with `text` (a regular expression) and `instead`, what to put in the place of words of the
-    reference before it is compared.
+    An entry gives a location (scenario, request, what, theirs, ours; all optional, `*` allowed) and
+    a reason. Alternatively, `text` (a regular expression) and `instead` rewrite Consul's wording
+    before the comparison.
     """
 
     def __init__(self, path):
@@ -178,7 +178,7 @@ class Accepted:
         self.entries = [entry for entry in entries if "text" not in entry]
 
     def reworded(self, answer):
-        """The reference's answer, with the words that ours uses."""
+        """Returns Consul's response rewritten to Conclave's wording."""
         if isinstance(answer, dict):
             return {name: self.reworded(inner) for name, inner in answer.items()}
         if isinstance(answer, list):
@@ -189,7 +189,7 @@ class Accepted:
         return answer
 
     def entry(self, name, step, what, theirs, ours):
-        """The number of the first entry that this difference is; None if it is none."""
+        """Returns the index of the first entry that matches this difference, or None."""
         facts = {
             "scenario": name,
             "request": step.request,

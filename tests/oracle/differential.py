@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
-"""Asks Conclave what a real Consul 1.12.5 was asked, and reports what a client could tell apart.
+"""Replays requests recorded against Consul 1.12.5 and reports client-visible differences.
 
-    differential.py                             the whole recording
-    differential.py --only 'kv*' --verbose      some scenarios, with every answer
-    differential.py --consul PROGRAM            beside a Consul, in place of the recording
-    differential.py --consul PROGRAM --record x.jsonl.xz    and writes down what it answers
+    differential.py                                       the whole recording
+    differential.py --only 'kv*' --verbose                some scenarios, with every response
+    differential.py --consul PROGRAM                      against a live Consul, not the recording
+    differential.py --consul PROGRAM --record x.jsonl.xz  and record its responses
 
-One line for each difference:   scenario / step request | what | theirs | ours
-Those that are known and stay are in accepted-differences.yaml beside this file, each with its
-reason. Exit 1 if there are others. Our program is $CONCLAVE_BINARY, or --ours.
+Prints one line per difference:  scenario / step  request | what | theirs | ours
+Accepted differences are listed with their reasons in accepted-differences.yaml next to this file.
+Exits with 1 if there are others. The Conclave binary is $CONCLAVE_BINARY, or --ours.
 
-Several servers are asked at the same time. A server is emptied before every scenario; one that
-needs other settings has a server of its own. What differs is asked again: on a busy machine an
-answer may be late.
+Several servers run in parallel. A server is emptied before every scenario; a scenario with special
+settings gets its own server. A scenario that differs is retried, because a response may be late on
+a busy machine.
 
-To add a scenario, see the files *_scenarios.py: a name, and steps. `<x>` in a step is what an
-earlier step saved as x (save={"x": "ID"}); each side has its own values. What else a step can do:
-class Step.
+To add a scenario, give it a name and steps in one of the *_scenarios.py files. `<x>` in a step is
+the value an earlier step saved as x (save={"x": "ID"}); each side has its own values. See class
+Step for the other options.
 """
 
 import argparse
@@ -32,7 +32,7 @@ import threading
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(os.path.dirname(HERE), "support"))
 
-# Each registers its scenarios.
+# Importing these modules registers their scenarios.
 import acl_scenarios  # noqa: F401
 import acl_settings_scenarios  # noqa: F401
 import agent_scenarios  # noqa: F401
@@ -54,7 +54,7 @@ from server import Server
 from stand_ins import start_stand_ins
 from steps import SCENARIOS
 
-# How often a scenario is run at most, until nothing differs in it.
+# Maximum runs of a scenario that shows differences.
 ATTEMPTS = 3
 
 
@@ -86,8 +86,8 @@ def arguments():
 
 
 def read_recording():
-    """The answers to each scenario, by number of the step and request. Those of servers with access
-    control are in a file of their own."""
+    """Returns each scenario's responses, keyed by step number and request. Scenarios with access
+    control are in a separate file."""
     answers = {}
     for name in ("consul-1.12.5.jsonl.xz", "consul-1.12.5-acl.jsonl.xz"):
         with lzma.open(os.path.join(HERE, name), "rt", encoding="utf-8") as file:
@@ -98,14 +98,14 @@ def read_recording():
 
 
 class Worker:
-    """Takes one scenario after the other, on servers of its own."""
+    """Runs scenarios sequentially on its own servers."""
 
     def __init__(self, binaries, folder, stand_ins):
         self.binaries, self.folder, self.stand_ins = binaries, folder, stand_ins
         self.servers, self.config = {}, None
 
     def ask(self, scene):
-        """What each side answers to each step."""
+        """Returns each side's response to each step."""
         if self.config != scene.config or scene.keep:
             self.stop()
             self.config = scene.config
@@ -124,7 +124,7 @@ class Worker:
 
 
 class Report:
-    """What was found in one scenario."""
+    """The differences found in one scenario."""
 
     def __init__(self, scene, theirs, ours, accepted, options):
         self.steps = self.equal = self.accepted = self.missing = 0
@@ -168,7 +168,7 @@ class Report:
 
 
 def compare(scene, worker, recording, accepted, options):
-    """The report of the best attempt, and what the reference answered in it."""
+    """Returns the report of the best attempt, and Consul's responses in that attempt."""
     best = None
     for _ in range(ATTEMPTS):
         answers = worker.ask(scene)
@@ -185,13 +185,13 @@ def compare(scene, worker, recording, accepted, options):
 
 
 def run_all(chosen, options, accepted):
-    """Reports and the reference's answers, by scenario."""
+    """Returns the reports and Consul's responses, by scenario."""
     binaries = {"ours": options.ours}
     if options.consul:
         binaries["theirs"] = options.consul
     recording = {} if options.consul else read_recording()
     waiting, found, failures = queue.SimpleQueue(), {}, []
-    # The longest first, so that none is left over for the end.
+    # Run the longest scenarios first, to minimize the total time.
     for scene in sorted(chosen, key=lambda scene: -len(scene.steps)):
         waiting.put(scene)
     folder = tempfile.mkdtemp(prefix="differential-")

@@ -1,4 +1,4 @@
-"""Questions to DNS, and answers as text for each record."""
+"""Builds DNS queries and formats response records as text."""
 
 import json
 import socket
@@ -66,7 +66,7 @@ def dns_name(message, at):
 
 
 def dns_read(message):
-    """What an answer says, as text for each record."""
+    """Parses a DNS response into one string per record."""
     number, flags, questions, *counts = struct.unpack(">HHHHHH", message[:12])
     at, asked = 12, []
     for _ in range(questions):
@@ -132,5 +132,5 @@ def dns_read(message):
                 + ("" if family == 1 else f" class {family}")
             )
             at = end
-        answer[section] = sorted(records)  # the order is random, and meant to be
+        answer[section] = sorted(records)  # the order is intentionally random
     return answer

@@ -1,4 +1,4 @@
-"""DNS."""
+"""DNS scenarios."""
 
 from catalog_scenarios import FEW, register
 from steps import DNS, PAUSE, POST, scenario

@@ -1,4 +1,4 @@
-"""One HTTP request as a client makes it."""
+"""Sends a single HTTP request."""
 
 import http.client
 import json
@@ -23,8 +23,8 @@ class Reply:
 def exchange(
     address, method, path, body=None, headers=None, give_up=15, chunked=False, stream=False
 ):
-    """One request on a connection of its own. Status 0: no answer within give_up seconds; -1: the
-    connection was closed without one."""
+    """Sends one request on a new connection. Status 0 means no response within give_up seconds; -1
+    means the connection was closed without one."""
     start = time.monotonic()
     connection = http.client.HTTPConnection(*address, timeout=give_up)
     reply = None
@@ -48,7 +48,7 @@ def exchange(
             elif body:
                 connection.send(body)
         except (BrokenPipeError, ConnectionResetError):
-            pass  # refused before it was all said: the answer is there nevertheless
+            pass  # rejected before the request was fully sent; the response is still readable
         response = connection.getresponse()
         data = response.read1(65536) if stream else response.read()
         reply = Reply(response.status, response.getheaders(), data, time.monotonic() - start)

@@ -1,7 +1,6 @@
 """Auth methods, binding rules and logins.
 
-jwt.json has public keys and tokens signed with their private keys, which nobody kept. They end in
-2100.
+jwt.json has public keys and signed tokens, which expire in 2100. The private keys were discarded.
 """
 
 import json
@@ -15,7 +14,7 @@ KEY = JWT["keys"]["rsa"]
 
 
 def method(name, kind="jwt", config=None, **more):
-    """Makes an authentication method; the public key is shown by its name."""
+    """Creates an auth method; the public key is shown by name."""
     body = {"Name": name, "Type": kind, "Config": config, **more}
     step = PUT("/v1/acl/auth-method", body)
     short = json.dumps(body, ensure_ascii=False)

@@ -1,4 +1,4 @@
-"""What each right allows: a table of requests and tokens."""
+"""The requests that each permission allows, as a table of requests and tokens."""
 
 from acl_steps import FILL, NODES, QUERY, closed, by, manager, names, one, op, registered, rights
 from acl_steps import token, waits
@@ -6,7 +6,7 @@ from steps import DELETE, GET, POST, PUT
 
 
 def everywhere(access, keys=None):
-    """All resources with one kind of access."""
+    """Returns rules that give one access level to all resources."""
     kinds = ("node", "service", "session", "agent", "event", "query")
     rules = "".join(f'{kind}_prefix "" {{ policy = "{access}" }}\n' for kind in kinds)
     return (
@@ -14,8 +14,8 @@ def everywhere(access, keys=None):
         f'operator = "{access}"\nkeyring = "{access}"\nacl = "{access}"\nmesh = "{access}"\n'
     )
 
-# The same tokens for all requests below. `inside`: a denial inside of what is allowed; `longest`:
-# rules inside of each other.
+# Tokens shared by all requests below. `inside`: a deny rule within an allowed prefix; `longest`:
+# nested rules.
 RIGHTS = {
     "empty": None,
     "read": everywhere("read"),
@@ -44,7 +44,7 @@ TOKENS = [token(name, rules) for name, rules in RIGHTS.items()]
 
 
 def table(name, data, *requests, who=EVERYBODY, again=()):
-    """Each request with each token. `data` is made once before, `again` before each token. A
+    """Sends each request with each token. `data` runs once first, `again` before each token. A
     request can be a function of the token's name."""
     closed(f"rights: {name}", TOKENS, manager(data),
         [[manager(again), [by(name, ask(name) if callable(ask) else ask) for ask in requests]]

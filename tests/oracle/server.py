@@ -1,4 +1,5 @@
-"""One of the two servers: started, emptied, and its own names taken out of its answers."""
+"""Starts and empties a Consul or Conclave server, and removes server-specific values from its
+responses."""
 
 import hashlib
 import json
@@ -12,10 +13,10 @@ import urllib.parse
 from exchange import exchange
 from server_process import free_port
 
-# Numbers that differ from run to run: only that they are there, and of what type, is compared.
+# Numbers that differ between runs: only their presence and type are compared.
 MOVING_NUMBERS = {"LastIndex", "LastTerm", "LTime", "Index", "Term", "LastContact", "RTT"}
 
-# Those of built-in objects stay as they are.
+# The ids of built-in objects are not replaced.
 UUID = re.compile(
     r"\b(?!00000000-0000-0000-0000-)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", re.IGNORECASE
 )
@@ -36,7 +37,7 @@ class Server:
         self.http, self.dns = ("127.0.0.1", ports["http"]), ("127.0.0.1", ports["dns"])
         self.lan_port = str(ports["serf_lan"])
         self.values, self.own, self.indexes = {}, [], {}
-        # The token of what is asked here; steps have their own, or none.
+        # The token for the harness's own requests; steps use their own token, or none.
         secret = config.get("acl", {}).get("tokens", {}).get("initial_management")
         self.manager = {"X-Consul-Token": secret} if secret else {}
         settings = {
@@ -76,8 +77,8 @@ class Server:
         return exchange(self.http, method, path, body, **options)
 
     def settle(self, patience=40):
-        """Waits until the server has a leader and has registered itself, and learns what in its
-        answers is its own."""
+        """Waits until the server has a leader and has registered itself, then collects its
+        server-specific values."""
         end = time.monotonic() + patience
         while time.monotonic() < end:
             checks = self.ask("GET", "/v1/health/node/n1").json()
@@ -106,7 +107,7 @@ class Server:
             self.own.append((rf"\b{real}\b", known))
 
     def wipe(self):
-        """Nothing of an earlier scenario is left, so that lists and names are the same on both
+        """Removes all data of earlier scenarios, so that lists and names are the same on both
         sides."""
         for session in self.ask("GET", "/v1/session/list").json() or []:
             self.ask("PUT", "/v1/session/destroy/" + session["ID"])
@@ -148,18 +149,17 @@ class Server:
             ("policy", "policies", "ID"),
         ):
             for one in self.ask("GET", f"/v1/acl/{kinds}").json() or []:
-                self.ask("DELETE", f"/v1/acl/{kind}/{one[name]}")  # refused for those built in
+                self.ask("DELETE", f"/v1/acl/{kind}/{one[name]}")  # fails for built-in objects
         anonymous = "00000000-0000-0000-0000-000000000002"
         self.ask("PUT", f"/v1/acl/token/{anonymous}", b'{"Description": "Anonymous Token"}')
 
     def begin(self, scene):
-        """What earlier steps saved is forgotten."""
+        """Clears the values saved by earlier steps."""
         self.values, self.indexes = {"http": str(self.http[1]), "lan": self.lan_port}, {}
         if not scene.keep:
             self.wipe()
 
-    # What a step says with the values of this side put in, and what an answer says with them taken
-    # out.
+    # Substitution of this side's values into requests, and out of responses.
 
     def fill(self, value):
         if isinstance(value, str):

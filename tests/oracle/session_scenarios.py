@@ -1,4 +1,4 @@
-"""Sessions and locks, and what well-known clients make of them."""
+"""Sessions and locks, and how well-known clients use them."""
 
 from catalog_scenarios import FEW
 from steps import COMPARE, DELETE, GET, PAUSE, PUT, scenario
@@ -29,7 +29,7 @@ scenario("sessions: life",
 
 
 def created(body):
-    """A session with these settings, and how it looks."""
+    """Creates a session with these settings and reads it back."""
     return [PUT("/v1/session/create", body, save={"sid": "ID"}), GET("/v1/session/info/<sid>"),
             PUT("/v1/session/destroy/<sid>")]
 
@@ -188,7 +188,7 @@ scenario("recipe: Ansible and Terraform",
 
 scenario("recipe: Prometheus, Traefik, consul-template",
     FEW,
-    PAUSE(1),  # Consul answers waiting readers of health from a copy that may lag behind
+    PAUSE(1),  # Consul serves blocking health queries from a cache that may lag
     GET("/v1/agent/self",
         ignore=["body.DebugConfig*", "body.Stats*", "body.Meta*", "body.Member*", "body.Coord*",
             "body.xDS*"]),

@@ -1,4 +1,4 @@
-"""Servers with settings of their own, which are started for one scenario."""
+"""Scenarios that start their own servers with special settings."""
 
 import re
 import socket
@@ -83,7 +83,7 @@ DASHBOARDS = ("autopilot_healthy", "autopilot_failure_tolerance", "raft_applied_
 
 
 def metric_names(text):
-    """Which metrics of the official monitoring guide are there; some have a host in the name."""
+    """Returns which metrics of the official monitoring guide exist; some names contain the host."""
     host = re.sub("[^A-Za-z0-9]", "_", socket.gethostname())
     found = re.findall(r"^# TYPE (\S+)", text, re.MULTILINE)
     names = {name.replace(f"consul_{host}_", "consul_") for name in found}

@@ -1,5 +1,5 @@
-"""Servers that the servers under test talk to. Scenarios name them by the ports that they had when
-the recording was made."""
+"""Fake servers that the servers under test talk to. Scenarios refer to them by the ports they had
+in the recording."""
 
 import http.server
 import json
@@ -12,10 +12,9 @@ from dns_messages import dns_name
 
 
 class Recursor(threading.Thread):
-    """A small DNS server for scenarios with `recursors`: it knows host.example.com, and that
-    nothing else exists."""
+    """A small DNS server for scenarios with `recursors`. It resolves only host.example.com."""
 
-    PORT = 25990  # in scenarios
+    PORT = 25990  # the port used in scenarios
 
     def __init__(self):
         super().__init__(daemon=True)
@@ -41,10 +40,10 @@ class Recursor(threading.Thread):
 
 
 class Target(http.server.BaseHTTPRequestHandler):
-    """What HTTP checks ask in scenarios: /500 answers 500, /long a long text, /moved leads to /200,
-    /echo tells what was asked."""
+    """Target for HTTP checks: /500 returns 500, /long a long body, /moved redirects to /200, and
+    /echo returns the request."""
 
-    PORT = 25991  # in scenarios
+    PORT = 25991  # the port used in scenarios
     protocol_version = "HTTP/1.1"
 
     def answer(self):
@@ -75,7 +74,7 @@ class Target(http.server.BaseHTTPRequestHandler):
             if self.command != "HEAD":
                 self.wfile.write(data)
         except (BrokenPipeError, ConnectionResetError):
-            self.close_connection = True  # the check did not wait
+            self.close_connection = True  # the check timed out
 
     do_GET = do_PUT = do_POST = do_HEAD = do_DELETE = answer
 
@@ -84,7 +83,7 @@ class Target(http.server.BaseHTTPRequestHandler):
 
 
 def start_stand_ins():
-    """Their ports in scenarios, and the real ones."""
+    """Starts the fake servers; returns a map from scenario port to real port."""
     target = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Target)
     threading.Thread(target=target.serve_forever, daemon=True).start()
     return {

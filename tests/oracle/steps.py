@@ -1,29 +1,29 @@
-"""What scenarios are made of."""
+"""The building blocks of scenarios."""
 
 import json
 
 
 class Step:
-    """A request, a question to DNS, or a remark of the scenario (PAUSE, COMPARE).
+    """An HTTP request, a DNS query, or a scenario directive (PAUSE, COMPARE).
 
-    What a step can be given besides its path and body:
+    Options besides path and body:
 
-    headers     {"Accept": "text/plain"}
-    save        {"x": "0.ModifyIndex"}: a member of the answer; or "header X-Consul-Index", "text",
-                "bytes". Later steps say <x>, or SAVED("x") for a whole body
-    ignore      kinds of differences that say nothing here: ["header vary", "body*.Output"]
-    unordered   the lists in the answer come in any order
-    shows       a function of the answer's text: what it returns is compared instead
-    until       {"0.Status": "passing"}: ask again until it is so, or until
-    give_up     seconds have passed (15); with no answer by then, that is the result
-    meanwhile   a step that is made half a second after this one has been asked
-    chunked     send the body in chunks
-    stream      the answer does not end: what comes first is enough
+    headers    {"Accept": "text/plain"}
+    save       {"x": "0.ModifyIndex"}: a response field; or "header X-Consul-Index", "text",
+               "bytes". Later steps use <x>, or SAVED("x") for a whole body
+    ignore     kinds of differences to ignore: ["header vary", "body*.Output"]
+    unordered  lists in the response may be in any order
+    shows      a function of the response text, whose result is compared instead
+    until      {"0.Status": "passing"}: retry until this holds, or until
+    give_up    seconds have passed (15); no response by then is recorded as the result
+    meanwhile  a step that runs half a second after this one was sent
+    chunked    send the body in chunks
+    stream     the response never ends, so read only its first part
     """
 
     def __init__(self, kind, request, **options):
         self.kind = kind
-        self.request = request  # what it is called in reports, and in a recording
+        self.request = request  # the step's name in reports and recordings
         self.path = options.get("path", "")
         self.body = options.get("body")  # str and bytes as they are, anything else as JSON
         self.headers = options.get("headers") or {}
@@ -62,8 +62,8 @@ HEAD, OPTIONS, PATCH = _http("HEAD"), _http("OPTIONS"), _http("PATCH")
 
 
 def DNS(name, kind="A", tcp=False, edns=0, **options):
-    """A question to DNS. With edns, that many bytes are offered. tcp=2: a second question follows
-    on the same connection."""
+    """A DNS query. `edns` is the advertised buffer size. tcp=2 sends a second query on the same
+    connection."""
     how = (" tcp" if tcp else "") + ("*2" if tcp == 2 else "") + (f" edns={edns}" if edns else "")
     return Step(
         "DNS", f"DNS {name} {kind}{how}", name=name, type=kind, tcp=tcp, edns=edns, **options
@@ -78,7 +78,7 @@ class SAVED:
 
 
 def RAW(text):
-    """Bytes as they are, for requests that no client library would send. `<x>` is filled in."""
+    """Sends raw bytes, for requests that no client library would send. `<x>` is substituted."""
     return Step("RAW", f"RAW {json.dumps(text)}", text=text)
 
 
@@ -87,8 +87,8 @@ def PAUSE(seconds):
 
 
 def COMPARE(before, after):
-    """Two saved numbers: is the second the same, higher or lower? (indexes as such differ between
-    servers)"""
+    """Records whether the second saved number is equal, higher or lower. Absolute indexes differ
+    between servers."""
     return Step("COMPARE", f"COMPARE {before} {after}", before=before, after=after)
 
 
@@ -101,14 +101,14 @@ SCENARIOS = []
 
 
 def scenario(name, *steps, config=None, keep=False):
-    """config: settings for both servers that this scenario needs; they are started anew for it.
-    keep: do not empty them first."""
+    """Declares a scenario. `config`: settings for both servers, which are restarted with them.
+    `keep`: do not empty the servers first."""
     assert name not in [known.name for known in SCENARIOS], name
     SCENARIOS.append(Scenario(name, list(flat(steps)), config or {}, keep))
 
 
 def flat(steps):
-    """Steps may come in lists, and in lists of lists."""
+    """Flattens nested lists of steps."""
     for step in steps:
         if isinstance(step, Step):
             yield step

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""TLS settings and `tls` commands: what Consul 1.12.5 said, beside what ours says.
+"""Compares TLS settings and `tls` commands with a recording of Consul 1.12.5.
 
     CONCLAVE_BINARY=build/dev/conclave tests/oracle/tls_test.py [--verbose]
 
-Each line of consul-1.12.5-tls.jsonl.xz is a command line with the files that it made, or settings
-with the answer of `validate` and of an agent that starts with them. Prints what differs and is not
-in ACCEPTED, and entries of ACCEPTED that no longer apply.
+Each line of consul-1.12.5-tls.jsonl.xz is either a command line and the files it created, or
+settings and the results of `validate` and of starting an agent. Prints differences that are not in
+ACCEPTED, and ACCEPTED entries that no longer apply.
 """
 
 import fnmatch
@@ -30,7 +30,7 @@ LISTENERS = ("http", "https", "dns", "server", "serf_lan", "serf_wan")
 START_DEADLINE_S = 60
 TIME = r"\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d{4}|[+-]\d\d:\d\d)?"
 
-# Words of the recording, and what they are compared as.
+# Replacements applied to the recording before the comparison.
 INSTEAD = [
     (r"runs: grpc, ", "runs: ", "there is no gRPC"),
     (r"C = US, .*, O = HashiCorp Inc., ", "", "the authority is the user's, not HashiCorp's"),
@@ -39,7 +39,7 @@ INSTEAD = [
      r"failed: settings.json: \1\n", "an error is one line, with its file"),
 ]
 
-# (command or settings, field, reason); * stands for anything.
+# (command or settings, field, reason); * is a wildcard.
 ACCEPTED = [
     ("tls", "stderr", "help is in our words"),
     ("tls c*", "stderr", "help is in our words, and errors name what is wrong"),
@@ -67,7 +67,7 @@ def free_port():
 
 
 def certificate(path):
-    """What openssl says of a certificate, without what differs each time."""
+    """Returns openssl's description of a certificate, without the parts that vary."""
     text = subprocess.run(["openssl", "x509", "-noout", "-text", "-in", path],
                           capture_output=True, text=True, check=True).stdout
 
@@ -103,7 +103,7 @@ def described(path):
 
 
 class Ours:
-    """Our program in a folder of its own, which the recorded commands fill with certificates."""
+    """Runs Conclave in a scratch directory, which the recorded commands fill with certificates."""
 
     def __init__(self):
         self.program = os.path.abspath(os.environ["CONCLAVE_BINARY"])
@@ -129,7 +129,7 @@ class Ours:
         return {**line, "made": {path.name: described(path) for path in made}}
 
     def settings(self, added):
-        """`validate`, and if that is content an agent."""
+        """Runs `validate` and, if it succeeds, starts an agent."""
         path = self.folder / "settings.json"
         path.write_text(json.dumps({**BASE, **added}), encoding="utf-8")
         line = self.run(["validate", "settings.json"])
@@ -138,10 +138,10 @@ class Ours:
         return line
 
     def agent(self, path, added):
-        """The error of an agent with these settings, or which listeners it has."""
+        """Starts an agent with these settings; returns its error or its listeners."""
         wanted = added.get("ports", {})
         ports = {name: free_port() for name in LISTENERS if name != "https"}
-        # Recorded numbers stand for a free port, and the same number for the same.
+        # Map each recorded port number to a free port, equal numbers to the same port.
         ports |= {name: value if value <= 0 else ports["http"] if value == 28301 else free_port()
                   for name, value in wanted.items()}
         path.write_text(json.dumps({**BASE, **added, "ports": ports}), encoding="utf-8")
@@ -170,7 +170,7 @@ class Ours:
 
 
 def expected(value):
-    """A value of the recording in the words that ours should have."""
+    """Rewrites a recorded value to the wording expected from Conclave."""
     if isinstance(value, dict):
         return {name: expected(inner) for name, inner in value.items()}
     if isinstance(value, str):

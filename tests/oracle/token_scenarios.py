@@ -1,4 +1,4 @@
-"""Where a token comes from, and requests that wait while their token changes."""
+"""Scenarios for token sources, and for blocking queries whose token changes."""
 
 from acl_steps import ANONYMOUS, NODES, QUERY, by, closed, manager, names, one, policy, registered
 from acl_steps import rights, sent, token, waits
@@ -82,8 +82,8 @@ closed("source: dns with the anonymous token",
         for policies in ([], [{"Name": "services"}], [{"Name": "nodes"}], [{"Name": "dns"}])])
 
 def watch(name, path, rules, change):
-    """A request waits while its token loses its right, or is deleted; with and without a change of
-    the data half a second later."""
+    """A query blocks while its token loses its permission or is deleted, with and without a data
+    change half a second later."""
     weaker = {"Name": "t", "Rules": 'key "unrelated" { policy = "read" }'}
     same = {"Name": "t", "Rules": rules}
     join = "&" if "?" in path else "?"

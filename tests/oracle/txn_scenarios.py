@@ -6,7 +6,7 @@ from steps import GET, POST, PUT, scenario
 
 
 def kv(verb, key, value=None, **more):
-    """An operation on a key, as transactions want it."""
+    """Builds a key operation for a transaction."""
     if value is not None:
         more["Value"] = base64.b64encode(value.encode()).decode()
     return {"KV": {"Verb": verb, "Key": key, **more}}

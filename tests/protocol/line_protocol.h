@@ -1,12 +1,11 @@
 #pragma once
 
-/// The smallest protocol over daemon/access, as a model for real ones: it decodes, calls and
-/// encodes.
+/// A minimal protocol over daemon/access, as a model for real ones: it decodes, calls and encodes.
 ///
-///   put KEY VALUE               ok REVISION
-///   range BEGIN END REVISION    ok KEY=VALUE ...
-///   watch BEGIN END REVISION    ok; then events() has the changes after that revision
-///   renew SESSION               ok TTL
+///   put KEY VALUE              ok REVISION
+///   range BEGIN END REVISION   ok KEY=VALUE ...
+///   watch BEGIN END REVISION   ok; then events() has the changes after that revision
+///   renew SESSION              ok TTL
 
 #include <fmt/format.h>
 #include <map>

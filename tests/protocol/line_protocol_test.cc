@@ -1,4 +1,4 @@
-// What a protocol gets from daemon/access without code of its own.
+// Tests the features that a protocol inherits from daemon/access.
 
 #include "tests/protocol/line_protocol.h"
 
@@ -159,7 +159,7 @@ TEST_F(LineProtocol, watches_a_range_from_a_revision) {
   EXPECT_EQ(next_events(), revision() + " delete b=1\n");
 }
 
-TEST_F(LineProtocol, is_told_of_a_compacted_revision) {
+TEST_F(LineProtocol, reports_a_compacted_revision) {
   ask("put a 1");
   const std::string old = revision();
   SetHistory small;
@@ -192,7 +192,7 @@ TEST_F(LineProtocol, is_rate_limited_except_for_heartbeats) {
   for (int n = 0; n < 5; ++n) EXPECT_EQ(ask("renew " + random_uuid()), "error no-session");
 }
 
-TEST_F(LineProtocol, has_limits_on_values_and_space_and_one_datacenter) {
+TEST_F(LineProtocol, enforces_value_size_quota_and_datacenter) {
   const std::string before = revision();
   settings->kv_value_bytes_max = 3;
   EXPECT_EQ(ask("put a 1234"), "error too-large");

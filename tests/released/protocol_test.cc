@@ -1,9 +1,9 @@
-/// During an upgrade, servers of a release and of today's build run in one cluster and read each
-/// other's logs. `protocol-1.txt` has an example of every message, call and log entry as release
-/// 2026-12-18 encoded it: a name and hexadecimal digits on each line. Today's code must read every
-/// line, encode it to the same bytes, and send nothing that the release would refuse.
+/// During an upgrade, released and current servers run in one cluster and read each other's logs.
+/// `protocol-1.txt` has an example of every message, call and log entry as release 2026-12-18
+/// encoded it, one name and hex string per line. Current code must decode every line, re-encode it
+/// to the same bytes, and send nothing that the release would refuse.
 ///
-///   CONCLAVE_RECORD=<file> released_protocol     writes such a file, for a later version
+///   CONCLAVE_RECORD=<file> released_protocol    records such a file for a later version
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -36,16 +36,15 @@
 namespace conclave {
 namespace {
 
-/// A kind of message between servers, or of log entry.
+/// A type of server-to-server message or log entry.
 struct Spoken {
   std::string name;
-  std::string bytes;  ///< An example, encoded by today's code.
-  /// Decodes such bytes and encodes them again; "" if they cannot be decoded.
+  std::string bytes;  ///< An example, encoded by the current code.
+  /// Decodes and re-encodes a message; returns "" if it cannot be decoded.
   std::function<std::string(const std::string&)> again;
 };
 
-// --- Records. Every field is filled with a value made from its name, so that swapped field numbers
-// are noticed.
+// --- Records. Each field gets a value derived from its name, to detect swapped field numbers.
 
 template <class T>
 inline constexpr bool is_list = false;
@@ -83,7 +82,8 @@ T named(std::string_view name) {
   }
 }
 
-/// What is only set from a feature level on, which no cluster has before all its servers know it.
+/// Clears fields gated by a feature level, which a cluster reaches only once all servers support
+/// it.
 void unset_later(daemon::Command& command) {
   command.by.clear();
   command.lock.clear();
@@ -116,7 +116,7 @@ void fill(T& value, std::string_view name) {
   }
 }
 
-/// Fields that a later version added are empty in what an earlier one wrote.
+/// Fields added by a later version are empty in data written by an earlier one.
 template <class T>
 void expect_names(const T& value, std::string_view name) {
   if constexpr (api::Described<T>) {
@@ -146,7 +146,7 @@ Spoken record(std::string name, T value = {}) {
           }};
 }
 
-/// As the release is sent it: without a field that it cannot read.
+/// A record as it is sent to the release: without the field that the release cannot read.
 template <class T, class M>
 Spoken record_without(M T::* field, std::string name) {
   Spoken spoken = record<T>(std::move(name));
@@ -287,12 +287,12 @@ std::vector<Spoken> all_that_is_spoken() {
   all.push_back(record<daemon::ReadIndexAnswer>("read-index-reply"));
   all.push_back(record<daemon::Introduction>("introduce"));
   all.push_back(record<daemon::JoinRequest>("join"));
-  // Set with access control only, which no cluster has before all its servers know it.
+  // Set only with access control, which requires that all servers support it.
   all.push_back(record_without(&daemon::LeaveRequest::token, "leave"));
   all.push_back(record<daemon::LeaderReply>("leader-reply"));
   all.push_back(record<daemon::BootstrapRequest>("bootstrap"));
   all.push_back(record<daemon::LeaseRenewal>("renew-node"));
-  // Only nodes that have shown that they can read it are told (SecurityController::version_for()).
+  // Sent only to nodes known to support it (SecurityController::version_for()).
   all.push_back(record_without(&daemon::LeaseReply::security, "renew-node-reply"));
   all.push_back(record<daemon::LeasePass>("pass-leases"));
   all.push_back(record<daemon::MemberList>("list-members-reply"));
@@ -307,13 +307,13 @@ std::map<std::string, std::string> recorded(const std::string& path) {
   return lines;
 }
 
-/// Messages with more fields than the release accepts. It refuses them, and the sender repeats them
-/// without the new fields.
+/// Messages with more fields than the release accepts. The release refuses them, and the sender
+/// retries without the new fields.
 const std::set<std::string_view> refused_once = {
     "propose",  // RaftReplica::carried
 };
 
-TEST(ReleasedProtocol, what_a_release_said_is_understood_and_said_the_same) {
+TEST(ReleasedProtocol, released_messages_decode_and_encode_to_the_same_bytes) {
   const std::vector<Spoken> all = all_that_is_spoken();
   if (const char* path = std::getenv("CONCLAVE_RECORD")) {
     std::ofstream file(path);

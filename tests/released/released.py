@@ -1,17 +1,17 @@
 #!/usr/bin/env python3
-"""What a release stored can be read completely by every later one.
+"""Checks that data stored by a release is fully readable by every later release.
 
-    released.py check BINARY [NAME]   opens each archive here (or this one) with BINARY and compares
-                                      the answers with the release's; exit 1 on a difference
-    released.py make BINARY NAME      writes NAME.tar.xz: a data directory, a snapshot, the answers
-    released.py make BINARY NAME PART only a part: `closing` (a cluster that is being closed),
-                                      `locks` (locks with a queue), `tasks` (queues of tasks, keys
-                                      that end by themselves, and the past), `shelves` (a prefix
-                                      with a longer past, a token bucket, a write with a fence),
-                                      `trails` (keys with trails, the changes of an instance whose
-                                      node is gone) or `versions` (the past of the catalog)
+  released.py check BINARY [NAME]     opens each archive here (or NAME) with BINARY and compares
+                                      the responses with the release's; exits 1 on a difference
+  released.py make BINARY NAME        writes NAME.tar.xz: data directory, snapshot and responses
+  released.py make BINARY NAME PART   only one part: `closing` (a cluster being secured),
+                                      `locks` (fair locks), `tasks` (task queues, keys with a
+                                      TTL, history), `shelves` (prefix retention, a token bucket,
+                                      a fenced write), `trails` (version chains, the changes of
+                                      an instance whose node is gone) or `versions` (catalog
+                                      history)
 
-The archived server was killed with work in its log, so a check also replays a log of that release.
+The archived server was killed with entries in its log, so a check also replays that release's log.
 """
 
 import json
@@ -35,10 +35,10 @@ READS = [
     "/v1/session/list", "/v1/query", "/v1/event/list", "/v1/coordinate/nodes",
     "/v1/operator/autopilot/configuration", "/v1/agent/services", "/v1/agent/checks",
 ]
-# Since feature level 2, with access control on. Requests without a token are the manager's.
+# Since feature level 2, with access control on. Requests without a token use the management token.
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"
 READER = "c0ffee00-5555-4666-8777-888888888888"
-READ_ONLY = "builtin/global-read-only"  # a policy that is always there, but came later
+READ_ONLY = "builtin/global-read-only"  # a built-in policy added in a later release
 CLOSED = {"acl": {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER, "default": MANAGER}}}
 ACL_READS = [
@@ -46,25 +46,25 @@ ACL_READS = [
     "/v1/acl/auth-methods", "/v1/acl/binding-rules", f"/v1/acl/token/self?token={READER}",
     f"/v1/kv/?keys&token={READER}",
 ]
-# Since there is `conclave cluster secure`. It belongs to the cluster, so snapshots leave it behind.
+# Added with `conclave cluster secure`. This state belongs to the cluster, so snapshots omit it.
 SECURITY = "/v1/operator/security"
-# Since feature level 3. Snapshots leave locks behind: a restore frees them.
+# Since feature level 3. Snapshots omit locks, so a restore frees them.
 LOCKS = "/v1/lock/"
 LOCK_READS = [LOCKS + "backup", "/v1/kv/hits"]
-# Since feature level 4. Snapshots leave the past behind.
+# Since feature level 4. Snapshots omit history.
 HISTORY = "/v1/history/key/app/color"
 TASK_READS = ["/v1/queue/mails", "/v1/queues", "/v1/kv/soon", "/v1/operator/history", HISTORY]
 # Since feature level 5.
 SHELF_READS = ["/v1/operator/history", HISTORY, LOCKS + "bucket", "/v1/queue/fenced"]
-# Since feature level 6. Snapshots leave changes behind.
+# Since feature level 6. Snapshots omit the change log.
 STREAM = "/v1/stream?on=service:gone&after=1&once"
 # Since feature level 8.
 ONCE_READS = ["/v1/once/nightly", LOCKS + "labelled", "/v1/history/key/purged"]
-# Fields of the running process, not of the data. Secrets are not in snapshots; that they work is
-# seen by the answers to the reader.
+# Fields that describe the running process, not the data. Secrets are not in snapshots; the reader
+# token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
             "Nodes", "Done", "Missed"}
-WRITTEN_LAST = "last"  # Written after the answers were recorded, so it is only in the log.
+WRITTEN_LAST = "last"  # Written after the responses were recorded, so it is only in the log.
 
 
 class Server(ServerProcess):
@@ -151,15 +151,15 @@ def fill_access_control(server):
 
 
 def begin_to_close(server):
-    """The first step, which gives the cluster an authority, and a pass for new nodes."""
+    """Takes the first securing step, which creates the cluster CA, and creates a join token."""
     wait_until(lambda: server.put(SECURITY, {"Step": "certified"}).status == 200)
     wait_until(lambda: server.get(SECURITY).json()["Done"])
     server.change("POST", f"{SECURITY}/pass", {"Description": "new hosts", "TTL": "99999h"})
 
 
 def take_locks(server):
-    wish = {"NodeChecks": [], "Checks": []}
-    session = server.change("PUT", "/v1/session/create", wish).json()["ID"]
+    options = {"NodeChecks": [], "Checks": []}
+    session = server.change("PUT", "/v1/session/create", options).json()["ID"]
     for _ in range(2):
         server.change("PUT", f"{LOCKS}backup?owner=web-1&with=files&session={session}", "nightly")
     server.change("PUT", "/v1/kv/hits?add=7")
@@ -209,7 +209,7 @@ def leave_trails(server):
 
 
 def leave_versions(server):
-    """Returns reads of the past: only here is it known which revision they are of."""
+    """Writes catalog history. Returns the point-in-time reads, whose revisions only it knows."""
     reads = []
     for status in ("passing", "critical", "warning"):
         server.change("PUT", "/v1/catalog/register", {
@@ -230,7 +230,8 @@ def run_jobs(server):
     server.change("PUT", "/v1/once/unwanted?per=1h")
     server.change("DELETE", "/v1/once/unwanted")
     server.change("PUT", f"{LOCKS}labelled?ttl=1s")
-    server.change("PUT", f"{LOCKS}labelled?ttl=8000h&label=web-2&wait=1m")  # By a carrier.
+    # Held through a connection lease.
+    server.change("PUT", f"{LOCKS}labelled?ttl=8000h&label=web-2&wait=1m")
     server.change("PUT", "/v1/queue/twice", "work")
     for query in ("lease=1s", "wait=1m"):
         task = server.change("PUT", f"/v1/queue/twice/take?{query}").headers["X-Conclave-Task"]
@@ -252,7 +253,7 @@ def fill_all(server):
     return leave_versions(server)
 
 
-# What an archive may consist of: who writes it, and what is read of it.
+# The parts of an archive: the function that writes each, and the reads that check it.
 PARTS = {
     "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
                        STREAM, *ONCE_READS]),
@@ -293,7 +294,7 @@ def covers(got, want):
 
 
 def compare(what, expected, server):
-    """The number of answers that differ."""
+    """Returns the number of responses that differ."""
     differences = 0
     for path, want in expected.items():
         got = server.answer(path)
@@ -310,7 +311,7 @@ def compare(what, expected, server):
 
 
 def names_nodes(server):
-    """Whether the changes that are made now do."""
+    """Returns whether newly written changes include the node name."""
     remove_node(server)
     return server.answer(STREAM)[-1]["Node"] == "Web-01"
 
@@ -326,7 +327,8 @@ def check(archive):
             config["acl"]["tokens"]["default"] = config["acl"]["tokens"]["initial_management"]
         with Server(config=config, data_dir=pathlib.Path(top, "data")) as server:
             differences = compare("data directory", expected, server)
-            # What came later works at the first attempt: the feature level rises by itself.
+            # Newer features work on the first attempt, because the feature level rises
+            # automatically.
             fence = server.change("PUT", f"{LOCKS}later?ttl=1h").json()
             server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
             server.change("PUT", "/v1/operator/feature-level")

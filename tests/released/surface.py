@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Everything that a release offered must exist in every later one: commands, flags, configuration
-keys, routes with their parameters and fields, names of metrics.
+keys, routes with their parameters and fields, and metric names.
 
     surface.py make BINARY NAME    writes NAME.surface.json, for a release
     surface.py check BINARY        prints a line for each thing that is gone; exit 1 if there is one
@@ -25,10 +25,10 @@ DOCS = HERE.parent.parent / "docs"
 METHODS = ("get", "put", "post", "delete")
 
 
-# What openapi.json of 2026-12-18 described and no server read: programs lose nothing with it. The
-# name of the first has always been max_stale.
+# Parameters in openapi.json of 2026-12-18 that no server ever read, so removing them breaks
+# nothing. The first has always been spelled max_stale.
 NEVER_READ = {
-    "?max-stale": None,  # On every route.
+    "?max-stale": None,  # Applies to every route.
     "?node": {"GET /v1/event/list"},
     "?service": {"GET /v1/event/list"},
     "?tag": {"GET /v1/event/list"},
@@ -66,7 +66,7 @@ def resolve(api, schema):
 
 
 def fields_of(api, schema, path=""):
-    """The names of all fields in an answer, such as `Node.Address`."""
+    """Returns the names of all fields in a response, such as `Node.Address`."""
     schema = resolve(api, schema)
     for part in schema.get("allOf", []) + schema.get("oneOf", []) + schema.get("anyOf", []):
         yield from fields_of(api, part, path)
@@ -84,7 +84,7 @@ def fields_in(api, message):
 
 
 def routes(api):
-    """"GET /v1/catalog/nodes": the names that its parameters, its body and its answers have."""
+    """Maps each route ("GET /v1/catalog/nodes") to its parameter, body and response field names."""
     found = {}
     for path, item in api["paths"].items():
         for method in set(item) & set(METHODS):

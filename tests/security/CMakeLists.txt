@@ -1,4 +1,4 @@
-# What must not be possible. README.md in tests/ says where the other tests of access control are.
+# Security regression tests. tests/README.md lists the other access control tests.
 add_test(NAME security_named
          COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/named_test.py")
 set_tests_properties(security_named PROPERTIES LABELS tidy TIMEOUT 60)

@@ -1,4 +1,4 @@
-"""What a certificate is good for, beside tokens.
+"""Tests how certificates and tokens interact in authorization.
 
 Oracle: docs/security.md.
 """
@@ -12,19 +12,19 @@ from cluster import Cluster, eventually
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 
-from tls_test import Papers
+from tls_test import CertFiles
 
-# Requests without a token may do everything at the server, so that the test can look at its state.
+# The server allows anonymous requests, so that the test can inspect its state.
 OPEN_HERE = {**CLOSED, "tokens": {**CLOSED["tokens"], "default": MANAGER}}
 DEMANDS = {"verify_incoming": True, "verify_outgoing": True, "verify_server_hostname": True}
 
 
 class Certificates(unittest.TestCase):
     # CVE-2018-16886
-    def test_who_asks_an_agent_does_not_have_the_rights_of_its_certificate(self):
-        papers = Papers(self)
-        server = {"tls": {"internal_rpc": {**papers.make("server"), **DEMANDS}}, "acl": OPEN_HERE}
-        agent = {"tls": {"internal_rpc": {**papers.make("client"), **DEMANDS}},
+    def test_agent_client_does_not_inherit_the_permissions_of_the_agent_certificate(self):
+        certs = CertFiles(self)
+        server = {"tls": {"internal_rpc": {**certs.make("server"), **DEMANDS}}, "acl": OPEN_HERE}
+        agent = {"tls": {"internal_rpc": {**certs.make("client"), **DEMANDS}},
                  "acl": {"enabled": True, "default_policy": "deny"}}
         with Cluster(1, config=server) as cluster:
             cluster.write("a", "x")

@@ -1,9 +1,9 @@
-"""Who gets what at a running server: requests that make secrets, snapshots, streams, DNS.
+"""Permission checks on a running server: requests that create secrets, snapshots, streams, DNS.
 
-The requests of servers are in tests/unit/daemon_http/access_test.cc, those of agents in
+Server routes are covered by tests/unit/daemon_http/access_test.cc and agent routes by
 tests/unit/agent_http/permission_test.cc; both fail when a route has no row.
 
-Oracle: Consul's documentation of the right that each endpoint needs.
+Oracle: Consul's documentation of the permission that each endpoint needs.
 """
 
 import http.client
@@ -11,7 +11,7 @@ import json
 import pathlib
 import unittest
 
-from closed_server import CLOSED, MANAGER, NOBODYS, ClosedServer
+from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET, ClosedServer
 from dns_tools import dig
 from server_process import wait_until
 
@@ -22,36 +22,37 @@ KINDS = ("agent", "event", "key", "node", "query", "service", "session")
 
 
 def everything(level):
-    """All rules but those on access control itself."""
+    """Returns rules for every resource except access control itself."""
     rules = [f'{kind}_prefix "" {{ policy = "{level}" }}' for kind in KINDS]
     return "\n".join([*rules, f'operator = "{level}"', f'keyring = "{level}"'])
 
 
-class Rights(unittest.TestCase):
+class Permissions(unittest.TestCase):
     def setUp(self):
         self.server = ClosedServer({"acl": {**CLOSED, "token_ttl": "1s"}}).start()
         self.addCleanup(self.server.close)
         self.read = self.server.token(everything("read"))
         self.write = self.server.token(everything("write"))
-        self.callers = {"nobody": "", "a wrong token": NOBODYS, "read": self.read,
+        self.callers = {"nobody": "", "a wrong token": UNKNOWN_SECRET, "read": self.read,
                         "write": self.write, "the manager": MANAGER}
 
     def expect(self, outcomes, method, target, body=None):
-        """One letter for each caller: + answered, - refused."""
+        """One character per caller: + allowed, - denied."""
         for wanted, (who, token) in zip(outcomes, self.callers.items(), strict=True):
             answer = self.server.request(method, target, body, token=token)
             self.assertEqual(answer.status, 200 if wanted == "+" else 403,
                              f"{who}: {method} {target}: {answer.body[:200]}")
 
-    def test_only_who_may_write_rules_makes_tokens(self):
+    def test_creating_tokens_requires_acl_write(self):
         made = self.server.make("token", Description="one")["AccessorID"]
         self.expect("----+", "PUT", "/v1/acl/token", {})
         self.expect("----+", "PUT", f"/v1/acl/token/{made}", {"Description": "other"})
         self.expect("----+", "PUT", f"/v1/acl/token/{made}/clone", {})
         self.expect("-----", "PUT", "/v1/acl/bootstrap")
-        self.assertEqual(len(self.server.get("/v1/acl/tokens").json()), 7)  # the anonymous one, too
+        # includes the anonymous token
+        self.assertEqual(len(self.server.get("/v1/acl/tokens").json()), 7)
 
-    def test_a_login_needs_no_token_and_no_other_helps(self):
+    def test_login_needs_no_token_and_ignores_other_tokens(self):
         self.server.make("auth-method", Name="jwt", Type="jwt", Config={
             "JWTValidationPubKeys": [JWT["keys"]["rsa"]], "BoundAudiences": ["consul"]})
         self.server.make("binding-rule", AuthMethod="jwt", BindType="service", BindName="web")
@@ -62,7 +63,7 @@ class Rights(unittest.TestCase):
         self.expect("-----", "POST", "/v1/acl/login", {**alice, "AuthMethod": "empty"})
         self.expect("-----", "POST", "/v1/acl/login", {**alice, "AuthMethod": "none"})
 
-    def test_a_snapshot_is_the_managers_because_it_has_everything(self):
+    def test_snapshot_requires_a_management_token(self):
         self.server.put("/v1/kv/a", "before")
         archive = self.server.get("/v1/snapshot").body
         self.server.put("/v1/kv/a", "after")
@@ -74,7 +75,7 @@ class Rights(unittest.TestCase):
         self.expect("+", "PUT", "/v1/snapshot", archive)
         self.assertEqual(self.server.get("/v1/kv/a?raw").text(), "before")
 
-    def test_dns_shows_what_its_token_may_see(self):
+    def test_dns_results_are_filtered_by_its_token(self):
         self.server.put("/v1/agent/service/register", {"Name": "web", "Address": "10.0.0.9"})
 
         def found():
@@ -85,7 +86,7 @@ class Rights(unittest.TestCase):
             self.server.put("/v1/agent/token/dns", {"Token": self.read}).status, 200)
         wait_until(lambda: found() == ["10.0.0.9"])
 
-    def test_a_stream_ends_with_the_token_of_its_reader(self):
+    def test_stream_ends_when_its_token_is_deleted(self):
         reader = self.server.make("token", Policies=[{"Name": self.policy_of(self.read)}])
         connection = http.client.HTTPConnection(self.server.address, timeout=60)
         self.addCleanup(connection.close)
@@ -96,7 +97,7 @@ class Rights(unittest.TestCase):
         self.server.delete(f"/v1/acl/token/{reader['AccessorID']}")
 
         def has_ended():
-            self.server.put("/v1/agent/reload")  # Writes a line.
+            self.server.put("/v1/agent/reload")  # The reload writes a log line.
             return not stream.readline()
 
         wait_until(has_ended)

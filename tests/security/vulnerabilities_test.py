@@ -1,5 +1,5 @@
-"""What made Consul and etcd vulnerable, tried on the running program: each test is named after what
-users would suffer. vulnerabilities.txt lists them all; most have a unit test.
+"""Tests the running program against known Consul and etcd vulnerabilities. vulnerabilities.txt
+lists them all; most have a unit test.
 
 Oracle: the public descriptions of these vulnerabilities.
 """
@@ -27,10 +27,10 @@ JWT = json.loads((TESTS / "oracle" / "jwt.json").read_text(encoding="utf-8"))
 SCRIPT = "<script>alert(1)</script>"
 QUOTED = urllib.parse.quote(SCRIPT, safe="")
 
-# Requests that never end, stop the server, look for another host or change how it is reached.
+# Requests that never end, stop the server, contact another host or change its listeners.
 UNTRIED = {"/v1/agent/leave", "/v1/agent/join/", "/v1/agent/force-leave/", "/v1/agent/monitor",
            "/v1/agent/metrics/stream", "/v1/operator/security"}
-# A lock lasts as long as the answer, unless it has a time of its own.
+# Without a TTL, a lock request keeps its response open indefinitely.
 ENDING = {"/v1/lock/name": "?ttl=1s", "/v1/stream": "?once"}
 
 
@@ -44,7 +44,7 @@ def routes(server, *methods):
 
 
 class ClosedToAll(unittest.TestCase):
-    """All of these share a server."""
+    """Tests that share one default-deny server."""
 
     @classmethod
     def setUpClass(cls):
@@ -52,7 +52,7 @@ class ClosedToAll(unittest.TestCase):
         cls.addClassCleanup(cls.server.close)
 
     # CVE-2024-10005, CVE-2024-10006
-    def test_no_spelling_of_a_path_and_no_header_leads_past_the_rules(self):
+    def test_no_spelling_of_a_path_or_header_bypasses_the_rules(self):
         self.server.put("/v1/kv/secret/a", "treasure")
         self.server.put("/v1/kv/open/a", "x")
         reader = self.server.token('key_prefix "open/" { policy = "read" }')
@@ -71,7 +71,7 @@ class ClosedToAll(unittest.TestCase):
             self.assertEqual(answer.status, 403, name)
 
     # CVE-2023-32082
-    def test_who_sees_a_lock_is_not_told_its_key(self):
+    def test_reading_a_lock_does_not_reveal_its_key(self):
         sees_sessions = self.server.token('session_prefix "" { policy = "write" }')
         session = self.server.put("/v1/session/create", token=sees_sessions).json()["ID"]
         self.server.put(f"/v1/kv/hidden?acquire={session}", "x")
@@ -83,19 +83,19 @@ class ClosedToAll(unittest.TestCase):
         self.assertNotIn("hidden", renewed.text())
 
     # CVE-2025-11374, CVE-2025-11375
-    def test_an_announced_length_takes_no_memory(self):
+    def test_an_announced_content_length_allocates_no_memory(self):
         for method, path in routes(self.server, "PUT", "POST"):
             with socket.create_connection(("127.0.0.1", self.server.http_port),
                                           timeout=START_DEADLINE_S) as client:
                 client.sendall(f"{method} {path} HTTP/1.1\r\nHost: localhost\r\n"
                                f"X-Consul-Token: {MANAGER}\r\n"
                                f"Content-Length: {1 << 40}\r\n\r\n".encode())
-                # Without waiting for the body.
+                # The server responds without waiting for the body.
                 status = client.recv(4096).split(b"\r\n")[0]
             self.assertIn(status.split()[1], (b"413", b"403"), f"{method} {path}: {status}")
 
     # CVE-2024-10086, CVE-2020-25864
-    def test_no_answer_becomes_a_page_in_a_browser(self):
+    def test_no_error_or_value_renders_as_html(self):
         self.server.put(f"/v1/kv/{QUOTED}", SCRIPT)
         for path in (f"kv/{QUOTED}?raw", f"kv/{QUOTED}", f"kv/?keys&separator={QUOTED}", QUOTED,
                      f"agent/service/{QUOTED}", f"catalog/nodes?dc={QUOTED}",
@@ -115,7 +115,7 @@ class ClosedToAll(unittest.TestCase):
             self.assertEqual(answer.text(), "Invalid Token: SecretID is not a valid UUID", secret)
 
     # CVE-2021-41803
-    def test_a_name_becomes_no_rule_of_its_own(self):
+    def test_a_name_cannot_inject_a_rule(self):
         name = 'x" { policy = "read" }\noperator = "write"\nkey "'
         for rights in ({"ServiceIdentities": [{"ServiceName": name}]},
                        {"NodeIdentities": [{"NodeName": name, "Datacenter": "dc1"}]},
@@ -161,7 +161,7 @@ class ClosedToAll(unittest.TestCase):
 
 
 class Alone(unittest.TestCase):
-    """Each of these has a server of its own."""
+    """Tests that each start their own server."""
 
     # CVE-2024-10005
     def test_a_blocked_endpoint_is_blocked_however_it_is_written(self):
@@ -172,7 +172,7 @@ class Alone(unittest.TestCase):
                                  "Endpoint is blocked by agent configuration", path)
 
     # CVE-2020-12758, CVE-2022-24687, CVE-2023-0845
-    def test_an_odd_object_stops_no_server(self):
+    def test_malformed_object_crashes_no_server(self):
         deep = "[" * 5000
         odd = ("null", "[]", "{}", "[null]", "[[]]", '"x"', "1e999", deep, '{"a":' * 5000,
                '{"Name":{}}', '{"Kind":"service-router","Name":"x","Routes":[null]}',
@@ -188,9 +188,9 @@ class Alone(unittest.TestCase):
             self.assertEqual(server.put("/v1/kv/a", "still here").text(), "true")
 
     # CVE-2020-28053
-    def test_who_may_read_everything_reads_no_private_key(self):
+    def test_read_all_permission_reveals_no_private_key(self):
         with ClosedServer() as server:
-            # From now on the cluster has an authority of its own.
+            # From here on the cluster has its own CA.
             security = "/v1/operator/security"
             self.assertEqual(server.put(security, {"Step": "certified"}).status, 200)
             wait_until(lambda: server.get(security).json()["Done"])
@@ -203,7 +203,7 @@ class Alone(unittest.TestCase):
             self.assertGreater(answered, 30)
 
     # CVE-2020-15114
-    def test_a_server_that_is_its_own_recursor_asks_itself_once(self):
+    def test_server_that_is_its_own_recursor_does_not_loop(self):
         server = ServerProcess()
         server.config = {"recursors": [f"127.0.0.1:{server.peer_ports[2]}"]}
         with server:
@@ -231,7 +231,7 @@ class Alone(unittest.TestCase):
                     for name in written))
 
     # CVE-2018-1099
-    def test_a_page_under_a_name_of_its_own_does_not_reach_the_server(self):
+    def test_dns_rebinding_does_not_reach_the_server(self):
         with ServerProcess() as server:
             def ask(host, method):
                 page = {"Host": f"{host}:{server.http_port}", "Accept-Language": "en",
@@ -242,12 +242,12 @@ class Alone(unittest.TestCase):
                 self.assertEqual(ask("localhost", method), 200)
                 self.assertEqual(ask("127.0.0.1", method), 200)
                 self.assertEqual(ask("rebound.example", method), 403)
-            # Programs may call it as they like.
+            # Non-browser clients may use any host name.
             plain = server.put("/v1/kv/a", "x", headers={"Host": "registry.example"})
             self.assertEqual(plain.status, 200)
 
     # CVE-2021-28235
-    def test_no_page_no_log_and_no_file_has_the_secret_of_a_request(self):
+    def test_no_response_log_or_file_contains_the_request_secret(self):
         with ClosedServer({"log_level": "trace", "enable_debug": True}) as server:
             secret = server.token('key_prefix "" { policy = "write" }')
             bearer = {"token": "", "headers": {"Authorization": f"Bearer {secret}"}}
@@ -273,7 +273,7 @@ class Alone(unittest.TestCase):
                 self.assertEqual(found.stdout, "")
 
     # CVE-2020-15113
-    def test_in_a_directory_that_is_open_to_all_the_files_are_not(self):
+    def test_files_are_private_in_a_world_accessible_directory(self):
         with tempfile.TemporaryDirectory() as top:
             data = pathlib.Path(top, "data")
             data.mkdir()

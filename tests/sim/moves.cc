@@ -5,14 +5,15 @@
 #include "tests/sim/mutant.h"
 #include "tests/sim/world.h"
 
-/// Servers that come back elsewhere while others are down, and copies of data directories.
+/// Simulates servers that restart at a new address while others are down, and copied data
+/// directories.
 
 namespace conclave::sim {
 namespace {
 
-/// Discovery::look_for_twin() takes so long.
+/// Duration of Discovery::look_for_twin().
 constexpr SimTime search_time = 3 * seconds;
-/// From the last start on.
+/// Time allowed for an election after the last start.
 constexpr SimTime leader_within = 10 * seconds;
 constexpr int rounds = 4;
 
@@ -42,7 +43,7 @@ void World::run_with_moves() {
   converge(timeline_.now() + 60 * seconds);
 }
 
-/// A minority of the voters on record.
+/// Stops a minority of the configured voters.
 std::vector<SimServer*> World::stop_a_minority() {
   std::vector<SimServer*> stopped;
   const SimServer* leads = leader();
@@ -52,7 +53,7 @@ std::vector<SimServer*> World::stop_a_minority() {
   for (const auto& server : servers_) {
     if (is_voter(configuration, server->id())) voters.push_back(server.get());
   }
-  // During a change of the configuration all are needed.
+  // During a configuration change all voters are needed.
   if (!configuration.outgoing.empty()) return stopped;
   for (std::size_t left = (voters.size() - 1) / 2; left > 0; --left) {
     const auto at = voters.begin() + static_cast<std::ptrdiff_t>(rng_.below(voters.size()));
@@ -63,7 +64,7 @@ std::vector<SimServer*> World::stop_a_minority() {
   return stopped;
 }
 
-/// One or all, with everybody's join list as it should be.
+/// Moves one server or all of them, and updates every join list.
 void World::move_some(const std::vector<SimServer*>& stopped) {
   const bool all = rng_.chance(1, 2);
   for (const auto& server : servers_) {
@@ -76,7 +77,7 @@ void World::move_some(const std::vector<SimServer*>& stopped) {
   }
 }
 
-/// It does not reach the original, or would have ended by itself (Discovery::look_for_twin()).
+/// The copy cannot reach the original; otherwise it would exit (Discovery::look_for_twin()).
 void World::start_a_copy() {
   SimServer& original = any();
   if (copies_.size() == copies_max || !original.answers()) return;
@@ -92,8 +93,8 @@ void World::start_a_copy() {
   });
 }
 
-/// What daemon/members does on each server: introductions while it knows no leader, and a word to
-/// the leader, whom others name, when the record is wrong.
+/// Models daemon/members on each server: it contacts peers while it knows no leader, and notifies
+/// the leader when its recorded address is wrong.
 void World::look_around() {
   timeline_.after(500 * milliseconds, [this] { look_around(); });
   for (const auto* group : {&servers_, &copies_}) {
@@ -123,7 +124,7 @@ void World::present(SimServer& server) {
   });
 }
 
-/// As judge_join() does it.
+/// Models judge_join().
 void World::admit(SimServer& leads, const SimServer& newcomer) {
   const raft::Configuration& configuration = leads.node().configuration();
   const raft::Server* known = find_member(configuration, newcomer.id(), newcomer.incarnation());

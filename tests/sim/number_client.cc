@@ -2,7 +2,7 @@
 
 #include "tests/sim/client.h"
 
-/// Clients of counters: they add to them, let them end unless they are touched, and begin anew.
+/// Counter clients: they increment counters, let them expire unless touched, and start over.
 
 namespace conclave::sim {
 

@@ -3,8 +3,8 @@
 #include "daemon/tables/locks.h"
 #include "tests/sim/client.h"
 
-/// Clients of locks with a queue: they wait their turn, write with their token, and release the
-/// lock or let its time pass.
+/// Fair lock clients: they wait for the lock, write with their fencing token, and release the lock
+/// or let its TTL expire.
 
 namespace conclave::sim {
 
@@ -20,7 +20,7 @@ void QueueClient::act() {
   });
 }
 
-/// Nobody renews it: soon there has to be another one.
+/// The session is never renewed, so the client soon needs a new one.
 void QueueClient::begin_session() {
   const std::string id = fmt::format("{}-{}", name_, next_operation());
   daemon::SessionCreate create;
@@ -33,13 +33,13 @@ void QueueClient::begin_session() {
   });
 }
 
-/// With all that depends on it.
+/// Ends the session and everything that depends on it.
 void QueueClient::end_session() {
   write({.body = daemon::SessionEnd{.id = std::exchange(session_, {})}, .request_id = {}},
         [this](const Told&) { act_within(seconds); });
 }
 
-/// The model sees to it that nobody gets too much.
+/// The model checks that no client exceeds the bucket's rate.
 void QueueClient::draw_from_bucket(std::uint64_t count) {
   if (count == 0) return act_within(100 * milliseconds);
   daemon::TakeLock take{.locks = {"bucket"}, .limit = 3, .refill_us = 400'000};
@@ -59,7 +59,7 @@ void QueueClient::queue_up() {
   } else {
     take.ttl_ms = rng().between(1000, 4000);
   }
-  // Under its name it has again what it has already.
+  // With an owner name, the lock is reentrant.
   if (rng().chance(1, 3)) take.owner = name_;
   if (rng().chance(4, 5)) take.waits_by = session_;
   lock_ = take.locks.front();
@@ -106,7 +106,7 @@ void QueueClient::hold() {
   });
 }
 
-/// Whether the token is still good or not.
+/// Writes with the fencing token, whether or not it is still valid.
 void QueueClient::use() {
   if (!is_alone_) return release();
   if (rng().chance(1, 2)) {
@@ -122,7 +122,7 @@ void QueueClient::use() {
 
 void QueueClient::release() {
   if (by_session_ && rng().chance(1, 2)) return end_session();
-  // Or its time passes.
+  // Sometimes let the TTL expire instead.
   if (!by_session_ && rng().chance(1, 4)) return act_within(5 * seconds);
   write({.body = daemon::ReleaseLock{.lock = lock_, .fence = fence_, .all = rng().chance(1, 2)}},
         [this](const Told&) { act_within(seconds); });

@@ -122,7 +122,7 @@ ModelQueues::Answer ModelQueues::release(const daemon::ReleaseLock& command, std
       std::ranges::find(lock_requests_, command.fence, &ModelLockRequest::fence);
   if (lock_request == lock_requests_.end() || (command.only_waiting && lock_request->is_holder))
     return {};
-  // The clients release what they took last, or all of it.
+  // Clients release either their latest hold or all of them.
   lock_request->holds.pop_back();
   if (command.all || lock_request->holds.empty()) lock_requests_.erase(lock_request);
   serve(now_ms);

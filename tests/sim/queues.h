@@ -1,7 +1,7 @@
 #pragma once
 
-/// A second, simple implementation of locks with a queue (daemon/state/locks/lock.h): all claims in
-/// the order in which they arrived, gone through from the front after every change.
+/// Reference model of fair locks (daemon/state/locks/lock.h): a list of all lock requests in
+/// arrival order, rescanned after every change.
 
 #include <cstdint>
 #include <string>
@@ -36,9 +36,9 @@ class ModelQueues {
     bool done = false;
     std::uint64_t fence = 0;
     bool changed = false;
-    bool refused = false;  ///< With an error text.
+    bool refused = false;  ///< True if the command returned an error.
   };
-  /// `revision`: of this command if it changes anything.
+  /// `revision` is the revision the command gets if it changes anything.
   Answer take(const daemon::TakeLock& command, std::uint64_t revision, std::uint64_t now_ms);
   Answer release(const daemon::ReleaseLock& command, std::uint64_t now_ms);
   Answer renew(const daemon::RenewLock& command, std::uint64_t now_ms);
@@ -49,10 +49,10 @@ class ModelQueues {
   const std::vector<ModelLockRequest>& lock_requests() const { return lock_requests_; }
 
  private:
-  /// Another stake in what the owner has.
+  /// Adds another hold to the owner's existing lock request.
   Answer join(ModelLockRequest& lock_request, const daemon::TakeLock& command, ModelHold hold,
               std::uint64_t now_ms);
-  /// Whether nobody before it waits for the same, and all its locks have a place.
+  /// True if no earlier request waits for the same locks, and each lock has a free slot.
   bool can_hold(std::size_t place) const;
   void grant(ModelLockRequest& lock_request, std::uint64_t now_ms);
   void serve(std::uint64_t now_ms);
@@ -60,12 +60,12 @@ class ModelQueues {
   bool end_holds(const Ended& ended, std::uint64_t now_ms);
 
   std::vector<ModelLockRequest> lock_requests_;  ///< By fence.
-  /// The clients have one token bucket. So long it had yet to be refilled when it was last used.
+  /// Refill time that the clients' single token bucket still needed at its last use.
   std::uint64_t missing_ms_ = 0;
   std::uint64_t drawn_at_ms_ = 0;
 };
 
-/// 26: a server's rows have exactly these claims, and no others.
+/// Invariant 26: a server's rows contain exactly the model's lock requests.
 void compare(const ModelQueues& model, const daemon::ReadRows& rows);
 
 }  // namespace conclave::sim

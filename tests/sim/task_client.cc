@@ -2,8 +2,8 @@
 
 #include "tests/sim/client.h"
 
-/// Clients of queues of tasks: they put some, and take some, which they finish, give back, or
-/// forget until the lease ends.
+/// Task queue clients: they enqueue tasks and take tasks, which they finish, return, or abandon
+/// until the lease expires.
 
 namespace conclave::sim {
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// A second, simple implementation of queues of tasks (daemon/state/locks/queue.h): all tasks in
-/// the order in which they were put, gone through from the front.
+/// Reference model of task queues (daemon/state/locks/queue.h): a list of all tasks in enqueue
+/// order, scanned from the front.
 
 #include <cstdint>
 #include <string>
@@ -24,8 +24,8 @@ struct ModelTask {
   std::uint64_t taken = 0;  ///< The last attempt.
   std::uint64_t lease_ms = 0;
   std::uint64_t lease_end_ms = 0;
-  bool is_first = false;  ///< Of its order.
-  bool is_due = false;    ///< Its time has come, and somebody has noticed.
+  bool is_first = false;  ///< First for its ordering key.
+  bool is_due = false;    ///< expire() has seen its delay end.
   bool is_taken = false;
   bool is_dead = false;
 };
@@ -34,25 +34,25 @@ class ModelTasks {
  public:
   using Answer = ModelQueues::Answer;
 
-  /// `revision`: of this command if it changes anything.
+  /// `revision` is the revision the command gets if it changes anything.
   Answer put(const daemon::PutTask& command, std::uint64_t revision, std::uint64_t now_ms);
   Answer take(const daemon::TakeTask& command, std::uint64_t revision, std::uint64_t now_ms);
   Answer change(const daemon::ChangeTask& command, std::uint64_t revision, std::uint64_t now_ms);
-  /// True if anything ended or began.
+  /// Returns true if any lease or delay expired.
   bool expire(std::uint64_t now_ms);
 
   const std::vector<ModelTask>& tasks() const { return tasks_; }
-  /// Nobody has a task, and none waits for its time.
+  /// True if no task is leased or delayed.
   bool are_at_rest() const;
 
  private:
-  /// Whoever is first of his order now may go.
+  /// Unblocks each task that is now first for its ordering key.
   void settle(std::uint64_t now_ms);
 
   std::vector<ModelTask> tasks_;  ///< By number.
 };
 
-/// 27: a server's rows have exactly these tasks, and no others.
+/// Invariant 27: a server's rows contain exactly the model's tasks.
 void compare(const ModelTasks& model, const daemon::ReadRows& rows);
 
 }  // namespace conclave::sim

@@ -1,4 +1,4 @@
-"""What goes over loopback between the nodes of a test, by connection: in the clear or with TLS.
+"""Captures loopback traffic between test nodes and classifies each connection as plaintext or TLS.
 
 Needs a network namespace of its own (loopback_only).
 """
@@ -11,7 +11,7 @@ import threading
 ETH_P_IP = 0x0800
 SO_ATTACH_FILTER = 26
 SO_RCVBUFFORCE = 33
-# Enough for the headers of IP and TCP, and the first byte that is sent.
+# Enough for the IP and TCP headers and the first payload byte.
 SNAP_BYTES = 128
 TLS_HANDSHAKE = 0x16
 
@@ -20,12 +20,12 @@ LOAD_HALF, JUMP_EQUAL, RETURN = 0x28, 0x15, 0x06
 
 
 def filter_for(ports):
-    """Packets of TCP from or to one of the ports; offsets are those of IP without options."""
+    """Builds a filter for TCP packets from or to the ports. Offsets assume no IP options."""
     program = []
     for offset in (20, 22):
         program.append((LOAD_HALF, 0, 0, offset))
         for number, port in enumerate(ports):
-            # Over the rest of these comparisons, to the end.
+            # Jump over the remaining comparisons to the end.
             left = len(ports) - 1 - number
             ahead = left + (1 + len(ports) if offset == 20 else 0) + 1
             program.append((JUMP_EQUAL, ahead, 0, port))
@@ -34,12 +34,12 @@ def filter_for(ports):
 
 
 class Capture:
-    """Listens from its construction until close()."""
+    """Captures from construction until close()."""
 
     def __init__(self, ports):
         self.ports = set(ports)
-        self.first_bytes = {}  # Of the caller, by connection.
-        self.clear = []        # Connections that have sent something in the clear, in order.
+        self.first_bytes = {}  # The first bytes sent by the client, per connection.
+        self.clear = []        # Connections that sent plaintext, in order.
         self.tls_packets = 0
         self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0)
         program = filter_for(sorted(self.ports))
@@ -73,7 +73,8 @@ class Capture:
         caller = (packet[12:16], source) if target in self.ports else (packet[16:20], target)
         port = target if target in self.ports else source
         connection = (*caller, port)
-        if flags & 0x02 and target in self.ports:  # A new one may have the numbers of an old one.
+        # A new connection may reuse the ports of an old one.
+        if flags & 0x02 and target in self.ports:
             self.first_bytes.pop(connection, None)
         if total <= data_at:
             return

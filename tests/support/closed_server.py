@@ -1,14 +1,14 @@
-"""A server where nobody may do anything without a token.
+"""A default-deny server: every request needs a token.
 
-    with ClosedServer() as server:
-        reader = server.token('key_prefix "" { policy = "read" }')
-        server.get("/v1/kv/a", token=reader)      # without `token`, it is the manager's
+with ClosedServer() as server:
+    reader = server.token('key_prefix "" { policy = "read" }')
+    server.get("/v1/kv/a", token=reader)      # the default is the management token
 """
 
 from server_process import ServerProcess
 
-MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # made up for this
-NOBODYS = "bad00bad-1111-4222-8333-444444444444"  # no token has it
+MANAGER = "c0ffee00-1111-4222-8333-444444444444"  # test-only secret
+UNKNOWN_SECRET = "bad00bad-1111-4222-8333-444444444444"  # matches no token
 
 CLOSED = {"enabled": True, "default_policy": "deny",
           "tokens": {"initial_management": MANAGER, "agent": MANAGER}}
@@ -19,18 +19,18 @@ class ClosedServer(ServerProcess):
         super().__init__({"acl": CLOSED, **(config or {})}, **options)
 
     def request(self, method, target, body=None, headers=None, timeout=60, token=MANAGER):
-        """token="" sends none."""
+        """Sends a request; token="" sends it without a token."""
         headers = {**({"X-Consul-Token": token} if token else {}), **(headers or {})}
         return super().request(method, target, body, headers, timeout)
 
     def make(self, what, **members):
-        """A new object of access control, as the server describes it."""
+        """Creates an ACL object and returns the server's description of it."""
         answer = self.put(f"/v1/acl/{what}", members)
         if answer.status != 200:
             raise AssertionError(f"no {what}: {answer.text()}")
         return answer.json()
 
     def token(self, rules):
-        """The secret of a new token with these rules."""
+        """Creates a token with these rules and returns its secret."""
         policy = self.make("policy", Name=f"p{abs(hash(rules))}", Rules=rules)
         return self.make("token", Policies=[{"ID": policy["ID"]}])["SecretID"]

@@ -1,4 +1,4 @@
-"""A client that asks for a lock over a connection of its own, and notes what it is told when."""
+"""A client that requests a lock over its own connection and records the timing of the response."""
 
 import contextlib
 import http.client
@@ -10,8 +10,9 @@ from server_process import START_DEADLINE_S
 
 
 class LockClient:
-    """`status` and `fence` are None until the answer begins. It held the lock from `began` until
-    `ended`. `is_told`: the answer broke off, or there was none, before the client had left."""
+    """`status` and `fence` are None until the response starts. The client held the lock from
+    `began` until `ended`. `is_told` is true if the response was aborted, or never came, before the
+    client disconnected."""
 
     def __init__(self, address, target, headers=None):
         self.status = self.fence = self.began = self.ended = None
@@ -44,7 +45,7 @@ class LockClient:
             self._answered.set()
 
     def token(self, timeout=2 * START_DEADLINE_S):
-        """Waits for the answer. None: it is a refusal."""
+        """Waits for the response and returns the fencing token, or None if refused."""
         assert self._answered.wait(timeout), "the request for a lock is not answered"
         return self.fence
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// A process of somebody else that has an LMDB environment open and looks at one moment of it, as
-/// mdb_copy, mdb_stat and scripts do. It does so until it is killed, whatever becomes of ours.
+/// An external process that holds an LMDB read transaction open, like mdb_copy or mdb_stat. It
+/// keeps the transaction until it is killed, regardless of what the server does.
 
 #include <lmdb.h>
 #include <sys/prctl.h>
@@ -17,7 +17,7 @@ namespace conclave {
 
 class OutsideReader {
  public:
-  /// Looks at it when this returns.
+  /// The read transaction is open when the constructor returns.
   explicit OutsideReader(const std::string& directory) {
     int ready[2];
     CONCLAVE_ASSERT(::pipe(ready) == 0);
@@ -43,8 +43,8 @@ class OutsideReader {
 
  private:
   [[noreturn]] static void look(const std::string& directory, int ready) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // No test leaves it behind.
-    // What it has from us by the fork it would hold locked.
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // Exit with the test process.
+    // Descriptors inherited through fork would keep their file locks held.
     ready = ::dup2(ready, STDIN_FILENO);
     ::close_range(STDERR_FILENO + 1, ~0U, 0);
     MDB_env* environment = nullptr;

@@ -14,7 +14,7 @@ import urllib.request
 from server_process import free_port
 
 PROGRAM = shutil.which("prometheus")
-# About ten times what it needs to notice a change: it waits up to five seconds after one.
+# About ten times what Prometheus needs to detect a change, which it delays by up to 5 s.
 DEADLINE_S = 120
 
 
@@ -25,7 +25,7 @@ def require():
 
 
 class Prometheus:
-    """Keeps its files in `scratch`. Other programs that it needs can be started with it."""
+    """Runs Prometheus with its files in `scratch`. Can also start helper programs."""
 
     def __init__(self):
         self.scratch = tempfile.mkdtemp(prefix="conclave-prometheus-")
@@ -50,7 +50,7 @@ class Prometheus:
         return self
 
     def ask(self, path, **parameters):
-        """The data of the answer; None while Prometheus starts."""
+        """Returns the response data, or None while Prometheus is starting."""
         query = urllib.parse.urlencode(parameters)
         try:
             with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/api/v1/{path}?{query}",

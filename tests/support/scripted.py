@@ -1,4 +1,4 @@
-"""A base for tests that use one server as scripts do."""
+"""Base class for tests that drive one server from shell scripts."""
 
 import os
 import pathlib
@@ -20,7 +20,7 @@ class ScriptedTest(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def begin(self, script):
-        """bash in the test's folder, without a terminal. $U is the server's URL."""
+        """Starts bash in the test directory, without a terminal. $U is the server's URL."""
         environment = {**os.environ, "CONSUL_HTTP_ADDR": self.server.address,
                        "U": f"http://{self.server.address}",
                        "PATH": f"{os.path.dirname(os.path.abspath(binary()))}:{os.environ['PATH']}"}
@@ -31,7 +31,7 @@ class ScriptedTest(unittest.TestCase):
         return process
 
     def end(self, process):
-        """Its exit code and output."""
+        """Waits for a script and returns its exit code and output."""
         output = process.communicate(timeout=START_DEADLINE_S)[0]
         return process.returncode, output.strip()
 
@@ -39,7 +39,7 @@ class ScriptedTest(unittest.TestCase):
         return self.end(self.begin(script))
 
     def words_in(self, name):
-        """Of a file that a script writes, as soon as it has any."""
+        """Waits until a script has written to the file, and returns its words."""
         path = self.folder / name
         wait_until(lambda: path.exists() and path.read_text().strip())
         return path.read_text().split()

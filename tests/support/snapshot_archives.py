@@ -23,7 +23,7 @@ def files_of(archive):
 
 
 def archive_with_sums(meta, state):
-    """A correct archive of this state."""
+    """Builds a valid archive with checksums for this state."""
     meta = json.dumps(json.loads(meta) | {"Size": len(state)}).encode()
     sums = "".join(f"{hashlib.sha256(data).hexdigest()}  {name}\n"
                    for name, data in (("meta.json", meta), ("state.bin", state))).encode()

@@ -1,4 +1,4 @@
-"""Kills servers with kill -9 in turn, leaders and others, while bench_stream writes and follows."""
+"""Kills leaders and followers alternately with SIGKILL while bench_stream writes and watches."""
 
 import json
 import subprocess
@@ -12,7 +12,7 @@ class StreamKills:
 
     def __init__(self, cluster, program, **options):
         self.cluster = cluster
-        # It ends when it is told to.
+        # bench_stream runs until it is signalled.
         self.command = [str(program), "--seconds", "3600"]
         for member in cluster.members + cluster.agents:
             self.command += ["--port", str(member.http_port)]
@@ -20,8 +20,8 @@ class StreamKills:
             self.command += [f"--{name}", str(value)]
 
     def run(self, kills, writing_s=0.3):
-        """The figures of bench_stream; raises if a follower has missed a change, or got one that
-        it should not. `writing_s`: how long all servers serve between two kills."""
+        """Returns bench_stream's results; raises if a watcher missed a change or got an unexpected
+        one. `writing_s` is how long all servers run between two kills."""
         with subprocess.Popen(self.command, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               text=True) as load:
             try:
@@ -39,7 +39,7 @@ class StreamKills:
         return json.loads(output)
 
     def kill_one(self, number):
-        """Every other time the leader. Returns when that server has caught up."""
+        """Kills a server, the leader every other time. Returns once that server has caught up."""
         leader = self.cluster.wait_for_leader()
         others = [member for member in self.cluster.members if member is not leader]
         killed = leader if number % 2 == 0 else others[number // 2 % len(others)]

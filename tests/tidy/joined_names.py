@@ -1,6 +1,6 @@
-"""The sources of a folder are compiled as one file (cmake/Joining.cmake). A private function then
-becomes an overload of its namesakes in the other files. If their parameters convert into each
-other, a call may reach the wrong one without any error."""
+"""The sources of a directory are compiled as one unit (cmake/Joining.cmake), so file-local
+functions with the same name become overloads. If their parameter types are convertible, a call may
+silently reach the wrong one."""
 
 import os
 import re
@@ -10,19 +10,19 @@ from tree import folder_of
 
 OUTER = re.compile(r"^namespace ([\w:]+) \{$", re.MULTILINE)
 PRIVATE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
-# At the beginning of a line: a return type, the name, the parameters.
+# Matches a return type, name and parameters at the start of a line.
 FUNCTION = re.compile(r"^[A-Za-z\[][^=(\n]*[ *&](\w+)\(([^()]*)\)", re.MULTILINE)
-# Types that convert into each other, and what stands for them.
+# Mutually convertible types, and their canonical names.
 CONVERTIBLE = (
     (re.compile(r"\b(?:std::)?(?:u?int\d*(?:_t)?|size_t|unsigned|double|bool)\b"), "number"),
     (re.compile(r"\b(?:std::string(?:_view)?|char)\b"), "text"),
 )
-# Their programs share a folder, but not their sources.
+# Directories whose programs are compiled separately.
 NOT_JOINED_BY_FOLDER = ("tests/bench/", "tests/fuzz/")
 
 
 def kinds_of(parameters):
-    """The types of the parameters that a call has to give."""
+    """Returns the types of the required parameters."""
     kinds = []
     for parameter in parameters.split(","):
         if "=" in parameter:

@@ -1,4 +1,4 @@
-"""Rules about what comments and pages refer to: it has to be in the repository."""
+"""Checks that everything comments and pages refer to is in the repository."""
 
 import os
 import re
@@ -10,7 +10,7 @@ SOURCE_FOLDERS = "base|raft|api|daemon|agent|cli|tests|packaging|scripts|cmake"
 NOWHERE = re.compile(
     r"\b(?:contract|design)(?:'s)?,? (?:sections? )?\d|\bcontract's (?:texts?|sections?|words?)"
     r"|\breliability rules?\b|\b(?:reliability|design|consul-contract)\.md\b", re.IGNORECASE)
-# A page, perhaps with a heading of it: "PAGE 2.1", "PAGE section 2", "PAGE, Some heading".
+# A page, optionally with a heading: "PAGE 2.1", "PAGE section 2", "PAGE, Some heading".
 DOCUMENT = re.compile(
     r"(?<![\w./-])(?P<path>(?:docs|tests)/[\w./-]+\.md|(?:README|ARCHITECTURE|CONTRIBUTING)\.md)"
     r"(?:,? (?:section )?(?P<number>\d+(?:\.\d+)*)\b|(?=, \"?(?P<heading>[A-Z][^\n]{0,100})))?")
@@ -22,7 +22,7 @@ FENCED = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 
 
 def anchor_of(heading):
-    """As GitHub makes it."""
+    """Returns the anchor that GitHub generates for a heading."""
     kept = re.sub(r"[^\w\- ]", "", heading.lower())
     return kept.replace(" ", "-")
 
@@ -45,7 +45,7 @@ class Documents:
                    for heading in self.headings(path))
 
     def has_heading(self, path, text):
-        """True if the text begins with a heading; what follows it is the sentence around it."""
+        """True if the text starts with a heading; the rest of the sentence may follow."""
         return any(text.replace("`", "").startswith(heading) for heading in self.headings(path))
 
     def has_anchor(self, path, anchor):
@@ -53,7 +53,7 @@ class Documents:
 
 
 def joined(text):
-    """Comments as running text, and for each place in it the number of its line."""
+    """Joins comment lines into running text; also returns (offset, line number) pairs."""
     pieces, starts, at, line = [], [], 0, 1
     for found in [*COMMENT_BREAK.finditer(text), None]:
         piece = text[at:found.start() if found else len(text)]
@@ -70,7 +70,7 @@ def line_at(starts, place):
 
 
 def unknown_references(tree, exempt=()):
-    """References that lead nowhere, in all files except those below the `exempt` paths."""
+    """Yields dangling references in all files except those below the `exempt` paths."""
     documents = Documents(tree)
     for path in tree.paths:
         if not path.endswith(READ) or path.startswith(tuple(exempt)):

@@ -1,12 +1,12 @@
-/// bench_past_probe: reads of keys as they are and as they were, with a million old versions kept.
-/// The state machine with its store, without log, network or HTTP. CPU time, so that it is
+/// bench_past_probe: measures current and point-in-time key reads with a million retained versions.
+/// Runs the state machine and its store without log, network or HTTP. Reports CPU time, which stays
 /// meaningful on a busy machine.
 ///
-///     bench_past_probe FOLDER [VERSIONS]
+///   bench_past_probe FOLDER [VERSIONS]
 ///
-/// Writes keys of 100 bytes a million times, each a hundred times, without and with a history. Then
-/// reads random keys and lists of 100 keys: now, when each had changed once since, and at random
-/// revisions of all that is kept.
+/// Makes a million 100-byte writes, a hundred per key, with and without history. Then reads random
+/// keys and lists of 100 keys: at the current revision, one version back, and at random retained
+/// revisions.
 
 #include <fmt/format.h>
 
@@ -75,7 +75,7 @@ class Probe {
     report(name, began, versions_);
   }
 
-  /// `of`: makes the rows to read of those of a snapshot.
+  /// `of` maps a snapshot's rows to the rows to read.
   template <class Of>
   void read(const char* name, Of of) {
     const auto reader = store_.make_reader();

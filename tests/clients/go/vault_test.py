@@ -1,4 +1,4 @@
-"""What Vault asks of Consul, by the official Go client, with a token that may do just that. See
+"""Runs Vault's Consul calls through the official Go client, with a least-privilege token. See
 vault/main.go.
 
 Oracle: the sources and the documentation of Vault's Consul storage and service registration.
@@ -11,7 +11,7 @@ import unittest
 from closed_server import ClosedServer
 from go_service_test import build
 
-# What docs/security.md recommends for Vault.
+# The rules that docs/security.md recommends for Vault.
 RULES = """
 key_prefix "vault/" { policy = "write" }
 session "test-node" { policy = "write" }
@@ -34,12 +34,12 @@ class VaultTest(unittest.TestCase):
             env={**os.environ, "CONSUL_HTTP_ADDR": self.server.address,
                  "CONSUL_HTTP_TOKEN": self.server.token(rules)})
 
-    def test_it_can_work_with_its_own_rules(self):
+    def test_vault_can_work_with_the_recommended_rules(self):
         done = self.run_with(RULES)
         self.assertEqual((done.returncode, done.stdout), (0, "Vault can work with this\n"),
                          done.stderr)
 
-    def test_it_needs_each_of_them(self):
+    def test_vault_needs_every_rule(self):
         rules = RULES.strip().splitlines()
         for missing in rules:
             done = self.run_with("\n".join(rule for rule in rules if rule != missing))

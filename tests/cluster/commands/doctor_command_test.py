@@ -1,4 +1,4 @@
-"""`conclave doctor`, `why` and `top` on a real cluster, while it is well and when it is not."""
+"""`conclave doctor`, `why` and `top` on a real cluster, both healthy and unhealthy."""
 
 import itertools
 import json
@@ -23,7 +23,7 @@ class ThreeServers(unittest.TestCase):
         self.addCleanup(self.cluster.close)
 
     def findings(self, server):
-        """What is wrong besides the disk of this machine, which may really be full."""
+        """Returns the findings, except disk space: the test machine's disk may really be full."""
         done = server.run("doctor", "-format=json", *HERE)
         found = [one for one in json.loads(done.stdout) if "The disk of" not in one["Problem"]]
         self.assertEqual(done.returncode, 2 if json.loads(done.stdout) else 0, done.stderr)
@@ -63,13 +63,13 @@ class ThreeServers(unittest.TestCase):
 
 
 class OneServer(unittest.TestCase):
-    def test_a_quota_is_nearly_used_up_and_a_certificate_ends(self):
-        with tempfile.TemporaryDirectory() as papers:
+    def test_nearly_full_quota_and_expiring_certificate(self):
+        with tempfile.TemporaryDirectory() as certs:
             for words in (("ca", "create"), ("cert", "create", "-server", "-days=3")):
-                subprocess.run([binary(), "tls", *words], cwd=papers, check=True,
+                subprocess.run([binary(), "tls", *words], cwd=certs, check=True,
                                capture_output=True)
-            certificate = {"cert_file": f"{papers}/dc1-server-consul-0.pem",
-                           "key_file": f"{papers}/dc1-server-consul-0-key.pem"}
+            certificate = {"cert_file": f"{certs}/dc1-server-consul-0.pem",
+                           "key_file": f"{certs}/dc1-server-consul-0-key.pem"}
             config = {"tls": {"internal_rpc": certificate}, "storage": {"quota_bytes": 64 << 20}}
             with Cluster(1, config=config) as cluster:
                 server = cluster.members[0]
@@ -98,13 +98,13 @@ class OneServer(unittest.TestCase):
             os.close(terminal)
             self.addCleanup(process.kill)
             screen = b""
-            # The second one is drawn over the first.
+            # The second frame is drawn over the first.
             while screen.count(b"\x1b[H") < 2:
                 self.assertTrue(select.select([master], [], [], START_DEADLINE_S)[0], screen)
                 screen += os.read(master, 65536)
             process.send_signal(signal.SIGINT)
             self.assertEqual(process.wait(timeout=START_DEADLINE_S), 0)
-            # Nothing but moving and clearing: no modes, colours or other screens.
+            # Only cursor movement and clearing: no modes, colours or alternate screen.
             self.assertEqual(set(re.findall(rb"\x1b\[[^A-Za-z]*[A-Za-z]", screen)),
                              {b"\x1b[H", b"\x1b[K", b"\x1b[J"})
 

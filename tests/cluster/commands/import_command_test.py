@@ -1,4 +1,4 @@
-"""`conclave import`: a second cluster plays the old one, which must not be changed."""
+"""`conclave import`. A second cluster acts as the source and must not be modified."""
 
 import base64
 import os
@@ -43,7 +43,7 @@ class Import(unittest.TestCase):
         return [binary(), "import", f"-http-addr={self.new.address}", *flags,
                 f"http://{self.old.address}"]
 
-    def test_a_copy_is_followed_until_the_switch_and_then_compared(self):
+    def test_import_syncs_until_cutover_and_then_compares(self):
         dry = self.new.run("import", "-dry-run", f"http://{self.old.address}")
         self.assertEqual(dry.returncode, 0, dry.stderr)
         self.assertIn("306 changes would be made. Nothing was written.", dry.stdout)
@@ -78,7 +78,7 @@ class Import(unittest.TestCase):
         self.assertIn("\n1 difference.\n", out)
         self.assertEqual(err, "", "a pipe gets no progress")
 
-    def test_what_cannot_be_imported_says_so(self):
+    def test_import_failures_are_reported(self):
         itself = self.new.run("import", f"http://{self.new.address}")
         self.assertEqual(itself.returncode, 1)
         self.assertIn("belong to the same cluster", itself.stderr)
@@ -88,8 +88,8 @@ class Import(unittest.TestCase):
         self.assertIn("connection refused", nobody.stderr)
         self.assertEqual(self.new.run("import").returncode, 1)
 
-    def test_a_terminal_shows_how_far_it_is(self):
-        """The old cluster does not answer for a while, long enough to be noticed."""
+    def test_progress_is_shown_on_a_terminal(self):
+        """The source cluster pauses long enough for progress to be shown."""
         main, secondary = pty.openpty()
         self.addCleanup(os.close, main)
         self.old.process.send_signal(signal.SIGSTOP)

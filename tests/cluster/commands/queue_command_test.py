@@ -15,7 +15,7 @@ class QueueCommands(unittest.TestCase):
         cls.addClassCleanup(cls.server.close)
 
     def run_one(self, *words):
-        """Exit code and output."""
+        """Runs a command and returns its exit code and output."""
         ran = self.server.run(*words)
         return ran.returncode, ran.stdout
 
@@ -44,14 +44,14 @@ class QueueCommands(unittest.TestCase):
 
     def test_a_worker_that_is_killed_loses_its_task(self):
         self.run_one("queue", "put", "killed", "task")
-        # timeout(1) makes a process group of its own.
+        # timeout(1) creates its own process group.
         worker = self.begin("queue", "take", "-lease=4s", "killed",
                             "timeout 1000 sh -c 'echo began; sleep 1000'; true")
         self.assertEqual(worker.stdout.readline(), "began\n")
-        time.sleep(5)  # It is renewed.
+        time.sleep(5)  # The worker renews its lease.
         self.assertEqual(self.run_one("queue", "take", "killed", "cat")[0], 124)
         worker.kill()
-        # The pipe is open for as long as the command runs.
+        # The pipe stays open until the command exits.
         worker.communicate(timeout=START_DEADLINE_S)
         self.assertEqual(self.run_one("queue", "take", "-wait=30s", "killed", "cat"), (0, "task"))
 
@@ -64,31 +64,31 @@ class QueueCommands(unittest.TestCase):
         worker.wait(START_DEADLINE_S)
         self.assertEqual(self.run_one("queue", "take", "stopped", "cat"), (0, "task"))
 
-    def test_a_stopped_worker_ends_what_has_made_a_process_group(self):
+    def test_a_stopped_worker_kills_a_child_in_its_own_process_group(self):
         self.run_one("queue", "put", "group", "task")
         worker = self.begin("queue", "take", "group",
                             "timeout 1000 sh -c 'echo began; sleep 1000'; true")
         worker.stdout.readline()
         worker.terminate()
-        # The pipe is open for as long as the command runs.
+        # The pipe stays open until the command exits.
         self.assertEqual(worker.communicate(timeout=START_DEADLINE_S)[0], "")
 
-    def test_a_name_that_is_the_path_of_something_else_is_refused(self):
+    def test_a_name_that_collides_with_another_route_is_refused(self):
         self.run_one("queue", "put", "named", "task")
         for name in ("named/take", "named/retry", "named/"):
             self.assertEqual(self.run_one("queue", "put", name), (1, ""))
         self.assertEqual(self.run_one("queue", "take", "/named", "cat"), (0, "task"))
 
-    def test_a_wrong_flag_does_not_look_like_a_command_that_failed(self):
+    def test_a_wrong_flag_error_differs_from_command_failure(self):
         for words in (["queue", "take"], ["limit"], ["elect"], ["lock", "-fair"]):
             for flag in ("-unknown", "-timeout=x"):
                 self.assertEqual(self.run_one(*words, flag, "name", "true")[0], 125, words)
 
-    def test_a_limited_command_ends_when_nobody_reads_it(self):
+    def test_a_limited_command_exits_when_its_output_is_closed(self):
         self.assertEqual(self.run_one("limit", "pipe", "(while :; do echo y; done) | head -1"),
                          (0, "y\n"))
 
-    def test_a_leader_and_its_value(self):
+    def test_a_leader_publishes_its_value(self):
         self.assertEqual(self.run_one("elect", "shop"), (2, ""))
         leader = self.begin("elect", "-value=here", "shop", "exec sleep 1000")
         wait_until(lambda: self.run_one("elect", "shop") == (0, "here\n"))
@@ -96,17 +96,17 @@ class QueueCommands(unittest.TestCase):
         leader.wait(START_DEADLINE_S)
         self.assertEqual(self.run_one("elect", "shop"), (2, ""))
 
-    def test_a_limit(self):
+    def test_a_limit_caps_concurrency(self):
         self.assertEqual(self.run_one("limit", "-per=1h", "once", "echo ran; exit 5"), (5, "ran\n"))
         self.assertEqual(self.run_one("limit", "-per=1h", "-timeout=100ms", "once", "echo ran"),
                          (124, ""))
 
-    def test_who_waits_goes_on_waiting_when_the_server_restarts(self):
+    def test_waiter_survives_a_server_restart(self):
         fence = self.server.put("/v1/lock/restart?limit=1&ttl=1h").text().strip()
         worker = self.begin("queue", "take", "-wait=2m", "restart", "cat")
         limited = self.begin("limit", "-timeout=2m", "restart", "echo ran")
         wait_until(lambda: self.server.get("/v1/lock/restart").json()["Waiting"] == 1)
-        time.sleep(3)  # An error within the first second is final.
+        time.sleep(3)  # An error within the first second is not retried.
         self.server.stop()
         self.server.start()
         self.run_one("queue", "put", "restart", "task")
@@ -114,7 +114,7 @@ class QueueCommands(unittest.TestCase):
         self.assertEqual([one.communicate(timeout=120)[0] for one in (worker, limited)],
                          ["task", "ran\n"])
 
-    def test_a_bucket(self):
+    def test_a_bucket_limits_the_rate(self):
         slow = ("limit", "-burst=2", "-per=1h", "-timeout=100ms", "slow", "true")
         self.assertEqual([self.run_one(*slow)[0] for _ in range(3)], [0, 0, 124])
         began = time.monotonic()

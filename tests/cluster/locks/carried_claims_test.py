@@ -1,4 +1,5 @@
-"""Locks, places in queues, tasks and streams while servers stop, are cut off, or hosts vanish."""
+"""Locks, wait queue positions, tasks and streams while servers stop or are partitioned, or hosts
+disappear."""
 
 import json
 import signal
@@ -42,11 +43,11 @@ class ThreeServersAndAnAgent(unittest.TestCase):
         return (event for event in events if event["Kind"] != "bookmark")
 
     def servers_of_the_agent(self):
-        """The one that it uses, and the others."""
+        """Returns the server that the agent uses, and the other servers."""
         used = next(one for one in self.cluster.members if one.rpc_address == self.agent.server())
         return used, [one for one in self.cluster.members if one is not used]
 
-    def test_clients_of_an_agent_keep_lock_and_places_when_its_server_stops_or_dies(self):
+    def test_agent_clients_keep_locks_and_positions_when_its_server_stops_or_dies(self):
         holder = self.client(self.agent, "a")
         holder.token()
         first, second = (self.waiter(self.agent, f"a?wait=5m{more}") for more in ("&ttl=1h", ""))
@@ -57,14 +58,14 @@ class ThreeServersAndAnAgent(unittest.TestCase):
             self.cluster.write("a", "b", self.agent)
             used.start()
             self.cluster.wait_until_complete()
-        # Longer than any lease of a server that has gone.
+        # The TTL outlasts the lease of any stopped server.
         self.assertEqual(self.agent.put("/v1/lock/a?ttl=1s&wait=12s").status, 409)
         self.assertEqual((holder.is_told, first.status, second.status), (False, None, None))
         holder.close()
         self.agent.delete(f"/v1/lock/a?fence={first.token()}")
         self.assertEqual([first.fence, second.token()], places)
 
-    def test_a_waiter_that_was_told_an_error_does_not_get_the_lock(self):
+    def test_waiter_that_received_an_error_does_not_get_the_lock(self):
         server, other = self.cluster.followers()
         fence = other.put("/v1/lock/a?ttl=1h").json()
         waiter = self.waiter(server, "a?ttl=1h&wait=5m")
@@ -73,7 +74,7 @@ class ThreeServersAndAnAgent(unittest.TestCase):
         other.delete(f"/v1/lock/a?fence={fence}")
         self.assertEqual(other.put("/v1/lock/a?ttl=1m&wait=50s").status, 200)
 
-    def test_an_owner_that_asks_again_keeps_its_place_and_counts_once(self):
+    def test_owner_that_retries_keeps_its_position_and_counts_once(self):
         server, other = self.cluster.followers()
         fence = other.put("/v1/lock/a?ttl=1h").json()
         self.waiter(server, "a?ttl=1h&wait=5m&owner=me")
@@ -83,7 +84,7 @@ class ThreeServersAndAnAgent(unittest.TestCase):
         other.delete(f"/v1/lock/a?fence={fence}")
         self.assertEqual(self.look("a")["Holders"], [])
 
-    def test_a_server_that_is_cut_off_says_so_and_its_agent_moves_on(self):
+    def test_partitioned_server_reports_it_and_its_agent_fails_over(self):
         used, others = self.servers_of_the_agent()
         direct, carried = self.follow(used), self.follow(self.agent)
         holder = self.client(used, "a")
@@ -107,14 +108,14 @@ class ThreeServersAndAnAgent(unittest.TestCase):
         self.assertEqual(outage.returncode, 125)
         used.reunite_with(others)
 
-    def test_an_event_source_is_not_sent_away_during_an_outage(self):
+    def test_event_source_is_not_rejected_during_an_outage(self):
         for server in self.cluster.members:
             server.kill()
         answer = self.agent.get("/v1/stream", headers={"Accept": "text/event-stream"})
         self.assertEqual(answer.status, 200)
         self.assertIn('"Kind":"error"', answer.text())
 
-    def test_the_locks_of_a_paused_agent_and_of_a_vanished_host_end(self):
+    def test_locks_of_a_paused_agent_and_of_a_lost_host_expire(self):
         leader = self.cluster.leader()
         self.client(self.agent, "paused").token()
         curl = self.enterContext(subprocess.Popen(

@@ -6,7 +6,7 @@ import unittest
 from scripted import ScriptedTest
 from server_process import wait_until
 
-# So long that no period ends during a test: the next begins half a year from now.
+# Long enough that no period ends during a test: the next one starts in half a year.
 YEAR_S = 366 * 24 * 3600
 OFFSET_S = int(datetime.datetime.now(datetime.UTC).timestamp() + YEAR_S / 2) % YEAR_S
 ONCE = f"conclave once -per 366d -offset {OFFSET_S}s"
@@ -21,7 +21,7 @@ class Once(ScriptedTest):
         return [(run["Host"], run["State"], run.get("ExitCode"))
                 for run in reversed(self.server.get(f"/v1/once/{name}").json()["Runs"])]
 
-    def test_one_of_many_hosts_runs_it(self):
+    def test_only_one_of_many_hosts_runs_the_job(self):
         hosts = [self.begin(f"{ONCE} -label h{n} many -- sh -c 'echo h{n} >> log'")
                  for n in range(6)]
         self.assertEqual(sorted(map(self.end, hosts)), [(0, "")] + [(124, "")] * 5)
@@ -30,10 +30,10 @@ class Once(ScriptedTest):
         self.assertIn(host, self.shell("conclave once -list many")[1].split())
 
     def test_a_failed_run_is_repeated_only_if_asked(self):
-        told = [self.shell(f"{ONCE} {flags} failing -- sh -c 'exit {code}'")[0]
+        result = [self.shell(f"{ONCE} {flags} failing -- sh -c 'exit {code}'")[0]
                 for flags, code in (("-label a", 3), ("-label b", 0), ("-label c -retry", 0),
                                     ("-label d -retry", 0))]
-        self.assertEqual(told, [3, 124, 0, 124])
+        self.assertEqual(result, [3, 124, 0, 124])
         self.assertEqual(self.runs("failing"), [("a", "failed", 3), ("c", "succeeded", 0)])
 
     def test_another_host_takes_over_when_the_first_has_died(self):
@@ -46,7 +46,7 @@ class Once(ScriptedTest):
         self.assertEqual(self.end(second), (0, ""))
         self.assertEqual(self.runs("dying"), [("a", "lost", None), ("b", "succeeded", 0)])
 
-    def test_each_host_goes_by_its_own_clock_within_limits(self):
+    def test_each_host_uses_its_own_clock_within_limits(self):
         start = int(datetime.datetime.now(datetime.UTC).timestamp()) // 60 * 60
 
         def begin(seconds):
@@ -57,7 +57,7 @@ class Once(ScriptedTest):
                          [409, 409, 400, 200])
         self.assertEqual(begin(120).headers["X-Conclave-Run"], "busy")
 
-    def test_a_missed_period_shows_until_the_job_is_forgotten(self):
+    def test_a_missed_period_is_shown_until_the_job_is_deleted(self):
         def shown():
             lines = self.server.get("/metrics").text().splitlines()
             return [float(line.split()[1]) for line in lines
@@ -83,7 +83,7 @@ class Once(ScriptedTest):
         self.server.start()
         self.assertEqual(self.end(host), (0, "ran"))
 
-    def test_a_mistake_is_not_taken_for_another_hosts_turn(self):
+    def test_a_request_error_is_not_mistaken_for_a_run_on_another_host(self):
         for words in ("a -- true", "-per 1h a true", "-per 1ms a -- true", "-per 1h '' -- true",
                       "-per 1h -offset 1h a -- true", "-per 1h a/end -- true", "-per 1h a --"):
             code, said = self.shell(f"conclave once {words}")

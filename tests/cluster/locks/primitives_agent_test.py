@@ -38,7 +38,8 @@ class ClusterTest(unittest.TestCase):
 
 class ThroughAnAgent(ClusterTest):
     def take_turns(self, words, harm):
-        """The first runs through the agent, which is harmed. It must end before the next begins."""
+        """The first command runs through the faulty agent. It must exit before the next one
+        starts."""
         first = self.begin(self.agent, *words,
                            f"trap 'sleep 1; echo ended >> {self.journal}; exit' TERM; "
                            f"echo first >> {self.journal}; while :; do sleep 0.1; done")
@@ -48,14 +49,14 @@ class ThroughAnAgent(ClusterTest):
         self.assertEqual((first.wait(120), second.wait(120)), (125, 0))
         self.assertEqual(self.journal.read_text().split(), ["first", "ended", "second"])
 
-    def test_a_leader_whose_agent_stops_has_ended_before_the_next_begins(self):
+    def test_leader_exits_before_the_next_starts_when_its_agent_stops(self):
         self.take_turns(["elect", "shop"], lambda agent: agent.stop())
 
-    def test_a_worker_whose_agent_hangs_has_ended_before_the_next_begins(self):
+    def test_worker_exits_before_the_next_starts_when_its_agent_hangs(self):
         self.server.put("/v1/queue/q", "work")
         self.take_turns(["queue", "take", "-lease=16s", "-wait=2m", "q"], self.pause)
 
-    def test_the_command_of_a_suspended_worker_is_ended(self):
+    def test_command_of_a_suspended_worker_is_terminated(self):
         self.server.put("/v1/queue/q", "work")
         worker = self.begin(self.agent, "queue", "take", "-lease=4s", "q",
                             "kill -STOP $PPID; echo $$; exec sleep 1000")
@@ -64,7 +65,7 @@ class ThroughAnAgent(ClusterTest):
         worker.send_signal(signal.SIGCONT)
         self.assertEqual(worker.wait(START_DEADLINE_S), 125)
 
-    def test_a_lock_that_arrives_after_its_time_starts_nothing(self):
+    def test_lock_granted_after_its_ttl_starts_no_command(self):
         def look():
             return self.server.get("/v1/lock/late").json()
 
@@ -84,7 +85,7 @@ class ThroughAnAgent(ClusterTest):
         self.assertEqual(worker.communicate(timeout=START_DEADLINE_S), ("work", None))
         self.assertEqual(self.agent.get("/v1/queues").json(), [])
 
-    def test_everybody_waits_for_a_condition_as_long_as_he_has_said(self):
+    def test_conditional_reads_wait_for_the_requested_time(self):
         def wait():
             began = time.monotonic()
             answer = self.agent.get("/v1/lock/start?holders=2&index=1&wait=2s")
@@ -95,7 +96,7 @@ class ThroughAnAgent(ClusterTest):
             time.sleep(1)
             self.assertEqual([wait(), first.result()], [(404, True)] * 2)
 
-    def test_an_answer_with_a_condition_is_not_kept(self):
+    def test_conditional_response_is_not_cached(self):
         def register(status):
             check = {"Name": "up", "ServiceID": "web", "Status": status}
             self.server.put("/v1/catalog/register", {"Node": "other", "Address": "10.0.0.1",
@@ -120,7 +121,7 @@ class ThroughAnAgent(ClusterTest):
 class WithoutAQuorum(ClusterTest):
     servers = 3
 
-    def test_a_queue_is_not_said_to_be_empty(self):
+    def test_queue_is_not_reported_empty_during_an_outage(self):
         self.server.put("/v1/queue/q", "work")
         for follower in self.cluster.followers():
             follower.kill()

@@ -1,5 +1,5 @@
-"""Locks with a queue (/v1/lock) in a cluster: their order survives the leader, and what lasts as
-long as a connection ends with the agent or server that has it."""
+"""Fair locks (/v1/lock) in a cluster: queue order survives a leader change, and a connection-bound
+lock is released when its agent or server dies."""
 
 import http.client
 import socket
@@ -9,7 +9,7 @@ from cluster import CHANGE_DEADLINE_S, Cluster, eventually
 
 
 class Client:
-    """Takes a lock for as long as it is connected."""
+    """Holds a lock for as long as it is connected."""
 
     def __init__(self, member, lock, wait="10m"):
         self.connection = http.client.HTTPConnection(member.address, timeout=2 * CHANGE_DEADLINE_S)
@@ -26,7 +26,7 @@ class Client:
         try:
             self.connection.sock.shutdown(socket.SHUT_RDWR)
         except (AttributeError, OSError):
-            pass  # The other end was faster.
+            pass  # The peer closed first.
         self.connection.close()
 
 
@@ -45,7 +45,7 @@ class QueuedLocks(unittest.TestCase):
         return self.cluster.leader().get(f"/v1/lock/{lock}").json()
 
     def line_up(self, members, lock, count):
-        """Clients who came in this order."""
+        """Queues clients in order and returns them."""
         clients = []
         for number in range(count):
             clients.append(self.client(members[number % len(members)], lock))
@@ -53,7 +53,7 @@ class QueuedLocks(unittest.TestCase):
                        "a client does not wait", self.cluster)
         return clients
 
-    def test_who_waits_is_served_in_order_although_the_leader_is_killed(self):
+    def test_when_the_leader_is_killed_waiters_are_served_in_order(self):
         leader, followers = self.cluster.leader(), self.cluster.followers()
         holder = self.client(followers[0], "a")
         last = holder.token()
@@ -73,7 +73,7 @@ class QueuedLocks(unittest.TestCase):
         leader.start()
         self.cluster.wait_until_complete()
 
-    def test_a_lock_ends_with_its_connection_to_an_agent_and_with_the_agent(self):
+    def test_a_lock_is_released_with_its_agent_connection_or_the_agent(self):
         agent = self.cluster.add_agent("host").start().wait_until_listed()
         first, second = self.client(agent, "b"), self.client(agent, "b")
         first.token()
@@ -118,7 +118,7 @@ class QueuedLocks(unittest.TestCase):
         leader.start()
         self.cluster.wait_until_complete()
 
-    def test_time_passes_and_the_next_one_has_it(self):
+    def test_next_waiter_gets_the_lock_when_the_ttl_expires(self):
         follower = self.cluster.followers()[0]
         self.assertEqual(follower.put("/v1/lock/e?ttl=1s").status, 200)
         self.assertEqual(follower.put("/v1/lock/e?ttl=1s").status, 409)

@@ -1,4 +1,4 @@
-"""What a script can get wrong with locks, queues and streams, and what it is told then."""
+"""Common script mistakes with locks, queues and streams, and the errors they produce."""
 
 import json
 import signal
@@ -16,7 +16,7 @@ class Requests(ScriptedTest):
         wait_until(lambda: self.server.get(f"/v1/lock/{target.partition('?')[0]}").json()["Queue"])
         return client
 
-    def test_a_mistake_is_no_success_and_takes_no_lock(self):
+    def test_a_malformed_request_fails_and_takes_no_lock(self):
         for target, part in (
             ("lock/?ttl=1m", "name"), ("lock//?ttl=1m", "name"), ("lock?ttl=1m", "name"),
             ("lock/m/../x?ttl=1m", ".."), ("lock/m?tll=30s", "?ttl"),
@@ -30,25 +30,25 @@ class Requests(ScriptedTest):
         self.assert_answer(self.server.put("/v1/lock/m/check"), 405, "no name may end in /check")
         self.assertEqual(self.server.get("/v1/locks?prefix=m").json(), [])
 
-    def test_false_is_false_and_slashes_at_the_ends_do_not_count(self):
+    def test_false_is_false_and_outer_slashes_are_ignored(self):
         self.assert_answer(self.server.put("/v1/lock/var/x?ttl=1m&shared=false&label=web-1"), 200)
         for target in ("/var/x?shared=0", "var/x/?label=web-1", "other?with=/var/x"):
             self.assert_answer(self.server.put(f"/v1/lock/{target}&ttl=1m"), 409, '"web-1"')
         for words in ("lock -fair -no-wait", "limit -no-wait"):
             self.assertEqual(self.shell(f"conclave {words} /var//x/ -- true")[0], 124)
 
-    def test_a_lost_lock_is_an_error_of_curl_and_passes_nginx_unbuffered(self):
+    def test_a_lost_lock_fails_curl_and_passes_nginx_unbuffered(self):
         holder = self.begin('curl -fsN -D head -X PUT "$U/v1/lock/lost" > fence')
         self.server.delete(f"/v1/lock/lost?fence={self.words_in('fence')[0]}")
         self.assertEqual(self.end(holder)[0], 18)
         self.assertIn("X-Accel-Buffering:", self.words_in("head"))
 
-    def test_a_refusal_names_the_waiter_in_the_way(self):
+    def test_a_refusal_names_the_blocking_waiter(self):
         self.server.put("/v1/lock/nested/a?ttl=1m")
         self.waiter("nested/a?with=nested/b&wait=1m&label=Q")
         self.assert_answer(self.server.put("/v1/lock/nested/b?ttl=1m"), 409, 'awaited first by "Q"')
 
-    def test_what_a_repetition_cannot_mend_is_no_500(self):
+    def test_non_retryable_error_is_not_a_500(self):
         session = self.server.put("/v1/session/create").json()["ID"]
         fence = self.server.put(f"/v1/lock/again?owner=me&session={session}").json()
         self.assert_answer(self.server.put("/v1/lock/again?owner=me&ttl=1m&limit=2"), 409)
@@ -77,8 +77,8 @@ class Requests(ScriptedTest):
         self.server.put("/v1/queue/twice", "work")
         tasks = [self.server.put(f"/v1/queue/twice/take?{query}").headers["X-Conclave-Task"]
                  for query in ("lease=1s", "wait=1m")]
-        told = [self.server.delete(f"/v1/queue/twice?task={tasks[n]}").status for n in (1, 1, 0)]
-        self.assertEqual(told, [200, 200, 409])
+        result = [self.server.delete(f"/v1/queue/twice?task={tasks[n]}").status for n in (1, 1, 0)]
+        self.assertEqual(result, [200, 200, 409])
 
     def test_every_event_names_its_object(self):
         self.server.put("/v1/catalog/register", {
@@ -102,13 +102,13 @@ class Commands(ScriptedTest):
     RUNNERS = ("lock", "lock -fair", "elect", "limit", "once -per 1h", "queue take")
 
     def each_runner(self):
-        """Each command that runs a command, with a name of its own."""
+        """Yields each subcommand that runs a child command, with a unique name."""
         for words in self.RUNNERS:
             name = f"{self._testMethodName}/{words.replace(' ', '')}"
             self.server.put(f"/v1/queue/{name}", "work")
             yield f"conclave {words} {name}"
 
-    def test_words_behind_two_dashes_see_no_shell(self):
+    def test_wrapped_commands_use_no_shell_after_double_dash(self):
         for runner in self.each_runner():
             script = f"""SHELL=/bin/false {runner} -- printf '[%s]' "Ann's mail" '$(id)' ''"""
             self.assertEqual(self.shell(script), (0, "[Ann's mail][$(id)][]"), runner)
@@ -116,10 +116,10 @@ class Commands(ScriptedTest):
         self.assertEqual(self.shell("conclave lock -fair a -- ./none")[0], 127)
         self.assertEqual(self.shell("touch plain; conclave lock -fair a -- ./plain")[0], 126)
 
-    def test_the_command_gets_our_input_and_open_files_and_no_others(self):
+    def test_the_child_inherits_only_stdin_and_the_open_files_of_the_caller(self):
         for runner in self.each_runner():
-            told = self.shell(f"echo piped | {runner} -- cat - <(echo more)")
-            self.assertEqual(told, (0, "workmore" if "take" in runner else "piped\nmore"), runner)
+            result = self.shell(f"echo piped | {runner} -- cat - <(echo more)")
+            self.assertEqual(result, (0, "workmore" if "take" in runner else "piped\nmore"), runner)
         self.assertEqual(self.shell("conclave lock -fair a -- ls /proc/self/fd 7< /dev/null"),
                          self.shell("ls /proc/self/fd 7< /dev/null"))
 
@@ -132,7 +132,7 @@ class Commands(ScriptedTest):
         self.assertEqual(self.end(job), (-signal.SIGINT, "interrupted"))
         self.assertEqual(self.server.get("/v1/lock/a").json()["Holders"], [])
 
-    def test_they_outlive_a_hangup_under_nohup(self):
+    def test_wrapped_commands_survive_a_hangup_under_nohup(self):
         for number, runner in enumerate(self.each_runner()):
             job = self.begin(f"exec nohup {runner} -- sh -c 'echo 1 > on{number};"
                              " sleep 0.5; echo finished'")
@@ -147,14 +147,14 @@ class Commands(ScriptedTest):
                 f"\"{runner} -- sh -c 'touch asks; head -1 /dev/tty | tr y Y'\" /dev/null")
             self.assertEqual((code, said.split()[-1]), (0, "Yes"), runner)
 
-    def test_the_flags_of_flock(self):
+    def test_the_flock_flags_work(self):
         inner = "conclave lock -fair -no-wait"
         for outer, words, code in (("", "f", 124), ("", "-conflict-exit-code=7 f", 7),
                                    ("-shared", "-shared f", 0), ("-shared", "f", 124),
                                    ("-with=g", "g", 124), ("-label=me", "-label=me f", 124)):
-            told = self.shell(f"conclave lock -fair {outer} f -- {inner} {words} -- true")
-            self.assertEqual(told[0], code, (outer, words, told))
-        self.assertIn('"me"', told[1])
+            result = self.shell(f"conclave lock -fair {outer} f -- {inner} {words} -- true")
+            self.assertEqual(result[0], code, (outer, words, result))
+        self.assertIn('"me"', result[1])
 
     def test_a_fenced_write(self):
         put = 'conclave kv put -lock="$CONCLAVE_LOCK" -fence="$CONCLAVE_LOCK_FENCE" fenced'
@@ -164,13 +164,13 @@ class Commands(ScriptedTest):
                                         f"{put} old")[0], 1)
         self.assertEqual(self.server.get("/v1/kv/fenced?raw").text(), "new")
 
-    def test_queue_commands_say_what_failed(self):
+    def test_queue_commands_report_what_failed(self):
         self.server.put("/v1/queue/failing?attempts=1", "work")
         self.assertIn("Attempts that failed: 1 of 1",
                       self.shell("conclave queue take -all failing -- false")[1])
         self.assertEqual(self.shell("conclave queue delete nosuch 3")[0], 1)
 
-    def test_a_follower_learns_that_there_is_no_leader(self):
+    def test_an_election_observer_learns_that_there_is_no_leader(self):
         fence = self.server.put("/v1/lock/head?ttl=1m", "10.0.0.7").json()
         follower = self.begin("exec conclave elect -follow head")
         self.assertEqual(follower.stdout.readline(), "10.0.0.7\n")
@@ -179,7 +179,7 @@ class Commands(ScriptedTest):
 
 
 class Restore(ScriptedTest):
-    def test_the_next_command_begins_when_the_first_has_ended(self):
+    def test_next_command_starts_after_the_first_has_exited(self):
         self.shell("conclave snapshot save backup.snap")
         first = self.begin("""exec conclave lock -fair job -- bash -c '
             trap "sleep 2; echo ended >> log; exit" TERM; echo first >> log; sleep 100 & wait'""")
@@ -199,7 +199,7 @@ class Restore(ScriptedTest):
 class UnderRequestLimits(ScriptedTest):
     config = {"limits": {"request_limits": {"mode": "enforcing", "write_rate": 1}}}  # noqa: RUF012
 
-    def test_renewals_are_not_limited_and_commands_ask_again(self):
+    def test_renewals_are_not_rate_limited_and_commands_retry(self):
         fence = self.server.put("/v1/lock/a?ttl=1m").json()
         wait_until(lambda: self.server.put("/v1/kv/other").status == 429)
         for _ in range(5):

@@ -1,5 +1,5 @@
-"""A cause that hits all servers at the same time never costs them their data: programs that read
-their state, a package that is rolled back, damaged files."""
+"""A failure that hits all servers at once never loses their data: external readers of the state, a
+package rollback, or damaged files."""
 
 import ctypes
 import pathlib
@@ -14,7 +14,7 @@ MAGIC, VERSION_AT = b"CNCLV", 8
 
 
 def read_until_killed(directory):
-    """Reads the state as mdb_copy, mdb_stat and scripts do, with the servers' own library."""
+    """Reads the state like mdb_copy or mdb_stat, using the servers' own LMDB library."""
     lmdb = ctypes.CDLL("liblmdb.so.0")
     environment, transaction = ctypes.c_void_p(), ctypes.c_void_p()
     assert lmdb.mdb_env_create(ctypes.byref(environment)) == 0
@@ -55,7 +55,7 @@ class SharedCauses(unittest.TestCase):
         self.addCleanup(reader.communicate)
         self.assertEqual(reader.stdout.readline(), b"reads\n")
 
-    def test_programs_that_read_the_state_go_on_while_all_servers_are_killed(self):
+    def test_external_readers_stay_open_while_all_servers_are_killed(self):
         self.cluster.write("before", "kept")
         for member in self.cluster.members:
             self.start_a_reader(member)
@@ -67,7 +67,7 @@ class SharedCauses(unittest.TestCase):
         self.check_all_is_there("before")
         self.check_all_is_there("after")
 
-    def test_a_package_that_is_rolled_back_everywhere(self):
+    def test_a_package_rollback_on_all_servers(self):
         self.cluster.write("rolled", "kept")
         self.kill_all()
         stamped = []
@@ -88,8 +88,8 @@ class SharedCauses(unittest.TestCase):
         self.start_all()
         self.check_all_is_there("rolled")
 
-    def test_damage_on_all_servers_moves_nothing(self):
-        """Damaged files stay where they are, because somebody may be able to repair them."""
+    def test_damage_on_all_servers_moves_no_files(self):
+        """Damaged files stay in place, because an operator may be able to repair them."""
         for n in range(20):
             self.cluster.write(f"bulk/{n}", "x" * 2000)
         self.cluster.write("damaged", "kept")

@@ -1,4 +1,4 @@
-// What happens to clients' requests before anybody looks at them.
+// Tests how the agent rewrites client requests before they reach a handler.
 
 #include "agent/acl/default_token.h"
 
@@ -7,7 +7,7 @@
 namespace conclave::agent {
 namespace {
 
-/// Keeps what it is given.
+/// Records the request it receives.
 class Next final : public api::HttpServer::Handler {
  public:
   Task<api::Response> handle(api::Request request) override {
@@ -22,7 +22,7 @@ class Next final : public api::HttpServer::Handler {
 
 class ClientsRequest : public testing::Test {
  protected:
-  /// Which headers it has when it arrives, by name.
+  /// Returns the headers that the next handler receives, by name.
   std::map<std::string, std::string> pass(const AccessOptions& options,
                                           std::vector<api::Header> headers) {
     const OwnTokens tokens(options, "");
@@ -43,7 +43,7 @@ class ClientsRequest : public testing::Test {
   Loop loop{"requests"};
 };
 
-TEST_F(ClientsRequest, without_a_token_gets_the_agents) {
+TEST_F(ClientsRequest, without_a_token_uses_the_agent_default_token) {
   AccessOptions options{.enabled = true, .tokens = {{TokenUse::standard, "ours"}}};
   using Headers = std::map<std::string, std::string>;
   EXPECT_EQ(pass(options, {}), (Headers{{"x-consul-token", "ours"}}));
@@ -52,7 +52,7 @@ TEST_F(ClientsRequest, without_a_token_gets_the_agents) {
   EXPECT_EQ(pass(options, {}), Headers{});
 }
 
-TEST_F(ClientsRequest, cannot_speak_for_a_node) {
+TEST_F(ClientsRequest, cannot_impersonate_a_node) {
   const auto arrived = pass({}, {{"x-conclave-node", "other"},
                                  {"x-conclave-node-id", "1"},
                                  {"x-conclave-agent-write", "1 7"},

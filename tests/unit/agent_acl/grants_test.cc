@@ -1,4 +1,4 @@
-// What tokens grant at an agent, with servers and without them. Oracle: Consul's acl.down_policy.
+// Token resolution on an agent, with and without servers. Oracle: Consul's acl.down_policy.
 
 #include "agent/acl/grants.h"
 
@@ -19,7 +19,7 @@ constexpr const char* reader =
     R"({"AccessorID":"r","Rules":["service \"web\" { policy = \"read\" }"],
     "DefaultPolicy":"deny"})";
 
-/// Knows one secret; counts how often it is asked.
+/// A fake server that knows one secret and counts lookups.
 class GrantServer final : public api::Upstream {
  public:
   Task<api::Response> call(api::Request request) override {
@@ -63,7 +63,7 @@ class AgentGrants : public testing::Test {
   std::optional<Grants> grants;
 };
 
-TEST_F(AgentGrants, a_server_is_asked_once_in_the_ttl) {
+TEST_F(AgentGrants, server_is_queried_once_per_ttl) {
   EXPECT_TRUE(reads_web("secret"));
   EXPECT_TRUE(reads_web("secret"));
   EXPECT_EQ(server.calls, 1);
@@ -72,17 +72,17 @@ TEST_F(AgentGrants, a_server_is_asked_once_in_the_ttl) {
   EXPECT_EQ(server.calls, 2);
 }
 
-TEST_F(AgentGrants, nobody_has_the_secret) {
+TEST_F(AgentGrants, unknown_secret) {
   EXPECT_EQ(of("other").error().message, "ACL not found");
   EXPECT_EQ(of("other").error().code, ErrorCode::denied);
 }
 
-TEST_F(AgentGrants, a_server_that_is_behind_is_no_proof_that_a_token_does_not_exist) {
+TEST_F(AgentGrants, lagging_server_does_not_prove_that_a_token_is_missing) {
   server.knows_late = true;
   EXPECT_TRUE(reads_web("secret"));
 }
 
-TEST_F(AgentGrants, a_deleted_token_is_forgotten) {
+TEST_F(AgentGrants, deleted_token_is_evicted) {
   EXPECT_TRUE(reads_web("secret"));
   server.secret = "another";
   let_time_pass(31s);
@@ -91,7 +91,7 @@ TEST_F(AgentGrants, a_deleted_token_is_forgotten) {
   EXPECT_FALSE(reads_web("secret"));
 }
 
-TEST_F(AgentGrants, what_was_granted_before_goes_on_without_servers) {
+TEST_F(AgentGrants, cached_grants_apply_without_servers) {
   EXPECT_TRUE(reads_web("secret"));
   server.is_down = true;
   let_time_pass(1h);
@@ -101,8 +101,8 @@ TEST_F(AgentGrants, what_was_granted_before_goes_on_without_servers) {
   EXPECT_FALSE((*stranger)->allows(api::Resource::service, api::Level::read, "web"));
 }
 
-TEST_F(AgentGrants, a_token_ends_at_its_time_without_servers_too) {
-  // HandClock's day is in the year 2169.
+TEST_F(AgentGrants, token_expires_without_servers_too) {
+  // HandClock's date is in the year 2169.
   server.answer = R"({"AccessorID":"r","DefaultPolicy":"allow",
       "ExpirationTime":"2169-11-13T00:00:10.5Z"})";
   EXPECT_TRUE(reads_web("secret"));
@@ -139,7 +139,7 @@ class AllowWhenDown : public AgentGrants {
   AllowWhenDown() : AgentGrants(DownPolicy::allow) {}
 };
 
-TEST_F(AllowWhenDown, everything_is_allowed_to_everybody) {
+TEST_F(AllowWhenDown, everything_is_allowed) {
   server.is_down = true;
   EXPECT_TRUE(reads_web("other"));
 }
@@ -149,7 +149,7 @@ class NeverWait : public AgentGrants {
   NeverWait() : AgentGrants(DownPolicy::async_cache) {}
 };
 
-TEST_F(NeverWait, the_server_is_asked_behind_the_callers_back) {
+TEST_F(NeverWait, grant_is_refreshed_in_the_background) {
   EXPECT_TRUE(reads_web("secret"));
   let_time_pass(31s);
   server.answer = R"({"AccessorID":"r","DefaultPolicy":"deny"})";
@@ -159,7 +159,7 @@ TEST_F(NeverWait, the_server_is_asked_behind_the_callers_back) {
   EXPECT_EQ(server.calls, 2);
 }
 
-TEST(GrantAnswers, that_cannot_be_read_grant_nothing) {
+TEST(GrantAnswers, unparsable_response_grants_nothing) {
   for (const char* json : {"", "[]", R"({"Rules":["key \"a\" {"]})",
                            R"({"DefaultPolicy":"allow","ExpirationTime":"soon"})",
                            R"({"ExpirationTime":"2026-13-01T00:00:00Z"})"}) {

@@ -1,4 +1,4 @@
-// The agent's own tokens: which one is used for what, and which survive a restart.
+// The agent's own tokens: which is used for what, and which persist across a restart.
 
 #include "agent/acl/own_tokens.h"
 
@@ -19,14 +19,14 @@ AccessOptions configured(Secrets tokens, bool persistence = false) {
   return options;
 }
 
-TEST(OwnTokens, fall_back_on_the_default_one) {
+TEST(OwnTokens, fall_back_to_the_default_token) {
   const OwnTokens tokens(configured({{TokenUse::standard, "d"}, {TokenUse::dns, "n"}}), "");
   EXPECT_EQ(tokens.secret_for(TokenUse::dns), "n");
   EXPECT_EQ(tokens.secret_for(TokenUse::agent), "d");
   EXPECT_EQ(tokens.secret_for(TokenUse::standard), "d");
 }
 
-TEST(OwnTokens, the_one_from_the_cluster_is_for_the_agent_alone) {
+TEST(OwnTokens, cluster_issued_token_is_only_for_the_agent) {
   const OwnTokens tokens(configured({{TokenUse::standard, "d"}, {TokenUse::own, "o"}}), "");
   EXPECT_EQ(tokens.secret_for(TokenUse::agent), "o");
   EXPECT_EQ(tokens.secret_for(TokenUse::own), "o");
@@ -47,12 +47,12 @@ TEST(OwnTokens, are_not_used_without_access_control) {
   EXPECT_FALSE(tokens.is_recovery("r"));
 }
 
-TEST(OwnTokens, no_secret_is_no_recovery_token) {
+TEST(OwnTokens, empty_secret_is_not_a_recovery_token) {
   const OwnTokens tokens(configured({}), "");
   EXPECT_FALSE(tokens.is_recovery(""));
 }
 
-TEST(OwnTokens, what_is_set_goes_before_the_configuration) {
+TEST(OwnTokens, token_set_at_runtime_overrides_the_configuration) {
   OwnTokens tokens(configured({{TokenUse::standard, "d"}}), "");
   ASSERT_TRUE(tokens.set(TokenUse::standard, "s").has_value());
   ASSERT_TRUE(tokens.reconfigure(configured({{TokenUse::standard, "e"}})));
@@ -61,7 +61,7 @@ TEST(OwnTokens, what_is_set_goes_before_the_configuration) {
   EXPECT_EQ(tokens.secret_for(TokenUse::standard), "");
 }
 
-TEST(OwnTokens, survive_a_restart_if_they_are_to) {
+TEST(OwnTokens, survive_a_restart_if_persistence_is_enabled) {
   const TemporaryDirectory directory;
   const std::string file = directory.path() + "/tokens";
   {
@@ -80,7 +80,7 @@ TEST(OwnTokens, survive_a_restart_if_they_are_to) {
   EXPECT_EQ(forgetful.secret_for(TokenUse::agent), "c");
 }
 
-TEST(OwnTokens, are_kept_and_read_from_the_moment_that_a_reload_says_so) {
+TEST(OwnTokens, persistence_takes_effect_on_reload) {
   const TemporaryDirectory directory;
   const std::string file = directory.path() + "/tokens";
   ASSERT_TRUE(write_file_atomically(file, R"({"agent":"old","dns":"old"})").has_value());
@@ -98,7 +98,7 @@ TEST(OwnTokens, are_kept_and_read_from_the_moment_that_a_reload_says_so) {
   EXPECT_EQ(again.secret_for(TokenUse::agent), "new");
 }
 
-TEST(OwnTokens, an_unreadable_file_is_named_and_not_quoted) {
+TEST(OwnTokens, unreadable_file_error_has_the_path_but_no_content) {
   const TemporaryDirectory directory;
   const std::string file = directory.path() + "/tokens";
   ASSERT_TRUE(write_file_atomically(file, R"({"agent":["secret"]})").has_value());
@@ -109,7 +109,7 @@ TEST(OwnTokens, an_unreadable_file_is_named_and_not_quoted) {
   EXPECT_FALSE(loaded.error().message.contains("secret"));
 }
 
-TEST(OwnTokens, have_consuls_names) {
+TEST(OwnTokens, use_consul_names) {
   EXPECT_EQ(token_use_named("default"), TokenUse::standard);
   EXPECT_EQ(token_use_named("acl_agent_master_token"), TokenUse::agent_recovery);
   EXPECT_EQ(token_use_named("initial_management"), std::nullopt);

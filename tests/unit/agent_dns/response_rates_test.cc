@@ -1,4 +1,4 @@
-// How often networks far away are answered over UDP.
+// Response rate limiting over UDP for remote networks.
 
 #include "agent/dns/response_rates.h"
 
@@ -19,7 +19,7 @@ constexpr std::string_view here = "\xC0\x00\x02\x01";       // 192.0.2.1
 constexpr std::string_view beside = "\xC0\x00\x02\x09";     // 192.0.2.9
 constexpr std::string_view elsewhere = "\xC6\x33\x64\x01";  // 198.51.100.1
 
-TEST(ResponseRates, allow_a_second_s_worth_at_once_and_then_the_rate) {
+TEST(ResponseRates, allow_a_one_second_burst_and_then_the_rate) {
   ResponseRates rates(1);
   rates.set_limit(100);
   EXPECT_EQ(admitted(rates, here, 500, 10s), 100);
@@ -27,7 +27,7 @@ TEST(ResponseRates, allow_a_second_s_worth_at_once_and_then_the_rate) {
   EXPECT_EQ(admitted(rates, here, 500, 20s), 100);
 }
 
-TEST(ResponseRates, are_for_networks) {
+TEST(ResponseRates, apply_per_network) {
   ResponseRates rates(1);
   rates.set_limit(100);
   EXPECT_EQ(admitted(rates, here, 500, 10s), 100);
@@ -35,7 +35,7 @@ TEST(ResponseRates, are_for_networks) {
   EXPECT_EQ(admitted(rates, elsewhere, 500, 10s), 100);
 }
 
-TEST(ResponseRates, of_zero_are_no_limit) {
+TEST(ResponseRates, zero_means_unlimited) {
   ResponseRates rates(1);
   EXPECT_EQ(admitted(rates, here, 5000, 10s), 5000);
 }

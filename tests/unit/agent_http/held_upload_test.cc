@@ -6,7 +6,7 @@ namespace conclave::agent {
 namespace {
 
 // CVE-2025-11374
-TEST(HeldUploads, together_take_only_so_much_memory) {
+TEST(HeldUploads, total_memory_is_bounded) {
   const auto room = std::make_shared<std::uint64_t>(10);
   auto first = std::make_unique<HeldUpload>(room);
   first->take("1234");
@@ -18,7 +18,7 @@ TEST(HeldUploads, together_take_only_so_much_memory) {
   EXPECT_EQ(second.finish(), std::nullopt);
   EXPECT_EQ(*room, 4u);
   EXPECT_EQ(first->finish(), "123456");
-  // Its body is on the way to a server.
+  // The body is being forwarded to a server.
   EXPECT_EQ(*room, 4u);
   first.reset();
   EXPECT_EQ(*room, 10u);

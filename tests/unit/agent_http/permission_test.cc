@@ -1,4 +1,4 @@
-// What each token may do at an agent. Oracle: the answers of Consul 1.12.5.
+// Permissions of each token on an agent. Oracle: the responses of Consul 1.12.5.
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@
 namespace conclave::agent {
 namespace {
 
-/// Grants each token the rules that are its secret; "wrong" is nobody's.
+/// Treats each secret as the rules to grant; the secret "wrong" matches no token.
 class RulesAreSecrets final : public api::Upstream {
  public:
   Task<api::Response> call(api::Request request) override {
@@ -29,9 +29,9 @@ class RulesAreSecrets final : public api::Upstream {
   }
 };
 
-class AgentRights : public AgentHttp {
+class AgentPermissions : public AgentHttp {
  protected:
-  AgentRights() {
+  AgentPermissions() {
     put_ok("/v1/agent/service/register", R"({"Name":"web","Check":{"CheckID":"w","TTL":"1h"}})");
     put_ok("/v1/agent/service/register", R"({"Name":"db"})");
     put_ok("/v1/agent/check/register", R"({"Name":"n","TTL":"1h"})");
@@ -54,13 +54,13 @@ class AgentRights : public AgentHttp {
   Grants grants{loop, clock, server, tokens, {.node = "n1"}};
 };
 
-/// One request, and who may send it.
+/// A request, and the tokens allowed to send it.
 struct Asked {
   const char* method;
   const char* target;
   const char* body;
-  const char* rules;  ///< That are enough.
-  const char* right;  ///< That somebody without any rules lacks.
+  const char* rules;  ///< Rules that allow the request.
+  const char* right;  ///< The permission reported as missing without rules.
 };
 
 std::vector<Asked> requests() {
@@ -112,11 +112,11 @@ std::vector<Asked> requests() {
   };
 }
 
-/// What is left out of these is in a test of its own.
+/// Filtering of these lists is tested separately.
 constexpr const char* lists[] = {"/v1/agent/services", "/v1/agent/checks", "/v1/agent/members"};
 
 // CVE-2020-7955
-TEST_F(AgentRights, every_request_needs_its_right) {
+TEST_F(AgentPermissions, every_request_needs_its_permission) {
   for (const Asked& one : requests()) {
     const auto ask = [&](const std::string& token) {
       const std::string target = with(one.target, token);
@@ -129,7 +129,7 @@ TEST_F(AgentRights, every_request_needs_its_right) {
   }
 }
 
-TEST_F(AgentRights, no_route_is_left_out_of_these_tests) {
+TEST_F(AgentPermissions, no_route_is_left_out_of_these_tests) {
   std::set<std::string> tried(std::begin(lists), std::end(lists));
   for (const Asked& one : requests()) {
     const std::string path = std::string(one.target).substr(0, std::string(one.target).find('?'));
@@ -141,7 +141,7 @@ TEST_F(AgentRights, no_route_is_left_out_of_these_tests) {
   }
 }
 
-TEST_F(AgentRights, what_does_not_exist_is_404_to_everybody_but_a_wrong_token) {
+TEST_F(AgentPermissions, missing_object_is_404_except_for_an_invalid_token) {
   for (const char* target :
        {"/v1/agent/service/deregister/x", "/v1/agent/check/pass/x",
         "/v1/agent/service/maintenance/x?enable=true", "/v1/agent/check/deregister/x"}) {
@@ -150,7 +150,7 @@ TEST_F(AgentRights, what_does_not_exist_is_404_to_everybody_but_a_wrong_token) {
   }
 }
 
-TEST_F(AgentRights, lists_have_what_the_token_may_see_and_say_that_there_is_more) {
+TEST_F(AgentPermissions, lists_are_filtered_and_marked_as_filtered) {
   const std::string web = R"(service "web" { policy = "read" })";
   const Answer services = get(with("/v1/agent/services", web));
   EXPECT_TRUE(services.body.contains("\"web\""));
@@ -170,7 +170,7 @@ TEST_F(AgentRights, lists_have_what_the_token_may_see_and_say_that_there_is_more
   EXPECT_FALSE(members.headers.contains("X-Consul-Results-Filtered-By-ACLs"));
 }
 
-TEST_F(AgentRights, a_registration_takes_nothing_away_from_others) {
+TEST_F(AgentPermissions, registration_cannot_overwrite_other_services) {
   const std::string other = R"(service "other" { policy = "write" })";
   const std::string target = with("/v1/agent/service/register", other);
   expect_error(put(target, R"({"Name":"other","ID":"web"})"), 403,
@@ -179,7 +179,7 @@ TEST_F(AgentRights, a_registration_takes_nothing_away_from_others) {
                denied("'node:write' on \"n1\""));
 }
 
-TEST_F(AgentRights, a_registration_is_kept_with_the_token_of_its_request) {
+TEST_F(AgentPermissions, registration_stores_the_token_of_its_request) {
   const std::string rules = R"(service_prefix "" { policy = "write" })";
   put_ok(with("/v1/agent/service/register", rules),
          R"({"Name":"a","Token":"x","Check":{"TTL":"1h","Token":"y"}})");
@@ -190,7 +190,7 @@ TEST_F(AgentRights, a_registration_is_kept_with_the_token_of_its_request) {
   EXPECT_EQ(local.services().at("b").definition.token, "");
 }
 
-TEST_F(AgentRights, tokens_are_set_by_their_names) {
+TEST_F(AgentPermissions, tokens_are_set_by_their_names) {
   const std::string agent = R"(agent "n1" { policy = "write" })";
   const auto set = [&](const std::string& name, const std::string& body) {
     return put(with("/v1/agent/token/" + name, agent), body);

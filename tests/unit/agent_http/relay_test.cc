@@ -1,4 +1,4 @@
-// How an agent knows where to go on when the server of a stream fails. That it does is tested in
+// How an agent tracks the resume position of a relayed stream. Failover itself is tested in
 // tests/cluster/stream_test.py.
 #include "agent/http/stream_source.h"
 
@@ -10,8 +10,8 @@ namespace {
 struct Case {
   std::string_view text;
   bool is_sse;
-  std::string_view whole;  ///< What of it are whole events.
-  std::string_view id;     ///< "7" = as before.
+  std::string_view whole;  ///< The part that consists of complete events.
+  std::string_view id;     ///< "7" means unchanged.
 };
 
 TEST(StreamRelay, whole_events_and_their_ids) {
@@ -35,7 +35,7 @@ TEST(StreamRelay, whole_events_and_their_ids) {
   }
 }
 
-TEST(StreamRelay, leaves_out_what_a_client_has) {
+TEST(StreamRelay, skips_events_the_client_already_has) {
   EXPECT_EQ(events_after("42-0 kv set a\n42 kv set b\n43 kv set c\n", false, "42-0"),
             "42 kv set b\n43 kv set c\n");
   EXPECT_EQ(events_after("42-0 kv set a\n42 kv set b\n43 kv set c\n", false, "42"),
@@ -46,7 +46,7 @@ TEST(StreamRelay, leaves_out_what_a_client_has) {
             "id: 43\ndata: {}\n\n");
 }
 
-TEST(StreamRelay, passes_on_the_bookmarks_of_a_quiet_cluster) {
+TEST(StreamRelay, forwards_the_bookmarks_of_an_idle_cluster) {
   const std::string json = "{\"ID\":\"42\",\"Kind\":\"bookmark\"}\n";
   const std::string sse = "id: 42\ndata: " + json + "\n";
   EXPECT_EQ(events_after("42 bookmark\n", false, "42"), "42 bookmark\n");
@@ -55,7 +55,7 @@ TEST(StreamRelay, passes_on_the_bookmarks_of_a_quiet_cluster) {
   EXPECT_EQ(events_after("41 bookmark\n42 kv set a bookmark\n", false, "42"), "");
 }
 
-TEST(StreamRelay, takes_nothing_that_a_user_has_written_for_an_error) {
+TEST(StreamRelay, does_not_mistake_user_data_for_an_error) {
   EXPECT_TRUE(tells_of_error("42 kv set a\n- error gone\n"));
   EXPECT_TRUE(tells_of_error("{\"Kind\":\"error\",\"Error\":\"gone\"}\n"));
   EXPECT_TRUE(tells_of_error("id: 42\ndata: {}\n\ndata: {\"Kind\":\"error\"}\n\n"));

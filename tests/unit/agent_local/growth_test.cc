@@ -1,5 +1,5 @@
-// An agent bears thousands of services: each costs what the first one did, and a reload of all of
-// them leaves the loop to others in between.
+// An agent scales to thousands of services: the cost per service is constant, and a full reload
+// yields to other work on the loop.
 
 #include <gtest/gtest.h>
 #include <time.h>
@@ -18,19 +18,20 @@ using namespace std::chrono_literals;
 
 constexpr int services_max = 3'000;
 constexpr int at_a_time = 100;
-/// What is walked whole for each service costs the last ones of so many several times as much.
+/// A full scan per service would make the last services several times as expensive as the first.
 constexpr double much_more = 3;
 
 std::string name_of(int number) { return "service-" + std::to_string(number); }
 
-/// Of this thread alone: others on the machine do not count.
+/// CPU time of this thread only, so other load on the machine does not count.
 double cpu_seconds() {
   timespec time{};
   clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
   return static_cast<double>(time.tv_sec) + 1e-9 * static_cast<double>(time.tv_nsec);
 }
 
-/// What `work(0)` to `work(services_max - 1)` cost, the last ones in proportion to the first.
+/// Runs `work(0)` to `work(services_max - 1)`; returns the cost of the last calls relative to the
+/// first.
 template <class Work>
 double growth(const Work& work) {
   std::vector<double> costs;
@@ -39,7 +40,7 @@ double growth(const Work& work) {
     for (int number = begin; number < begin + at_a_time; ++number) work(number);
     costs.push_back(cpu_seconds() - before);
   }
-  // The least of four, so that no interruption counts.
+  // Take the minimum of four to filter out interruptions.
   return *std::min_element(costs.end() - 4, costs.end()) /
          *std::min_element(costs.begin(), costs.begin() + 4);
 }
@@ -60,7 +61,7 @@ class Growth : public testing::Test {
   LocalState state{loop, clock, local_options(), Rng(1)};
 };
 
-TEST_F(Growth, a_service_and_its_health_cost_the_same_however_many_there_are) {
+TEST_F(Growth, service_and_health_cost_is_independent_of_the_service_count) {
   EXPECT_LT(growth([&](int number) {
               add(number);
               EXPECT_EQ(state.checks_of(name_of(number)).size(), 1u);
@@ -69,9 +70,9 @@ TEST_F(Growth, a_service_and_its_health_cost_the_same_however_many_there_are) {
             much_more);
 }
 
-TEST_F(Growth, the_first_of_many_removals_costs_what_the_last_one_does) {
+TEST_F(Growth, removal_cost_is_independent_of_the_service_count) {
   add_all();
-  // Backwards: the first removal is the one that has the most beside it.
+  // The ratio is inverted: the first removal happens with the most services present.
   const double grown = growth([&](int number) {
     const std::string id = name_of(services_max - 1 - number);
     ASSERT_TRUE(state.remove_service(id).has_value());
@@ -82,7 +83,7 @@ TEST_F(Growth, the_first_of_many_removals_costs_what_the_last_one_does) {
   EXPECT_TRUE(state.image().removed_checks.empty());
 }
 
-TEST_F(Growth, what_is_to_be_told_is_listed_in_one_walk) {
+TEST_F(Growth, pending_updates_are_listed_in_one_scan) {
   double first = 0;
   std::vector<double> costs;
   for (const int upto : {services_max / 8, services_max}) {
@@ -101,7 +102,7 @@ TEST_F(Growth, what_is_to_be_told_is_listed_in_one_walk) {
   }
 }
 
-TEST_F(Growth, a_change_of_one_service_wakes_those_who_wait_for_it_and_no_others) {
+TEST_F(Growth, service_change_wakes_only_its_own_watchers) {
   add(1), add(2);
   const auto wait = [](Condition* waiter) -> Task<void> { co_await waiter->wait_for(1min); };
   for (const char* id : {"service-1", "service-2", ""}) {
@@ -111,14 +112,14 @@ TEST_F(Growth, a_change_of_one_service_wakes_those_who_wait_for_it_and_no_others
   state.update_check("service:service-1", CheckStatus::passing, "");
   EXPECT_EQ(state.changes_of("service-1").waiting(), 0u);
   EXPECT_EQ(state.changes_of("service-2").waiting(), 1u);
-  // A check of the node concerns all.
+  // A node check affects all services.
   ASSERT_TRUE(state.register_check(ttl_definition("mem"), Origin::api).has_value());
   EXPECT_EQ(state.changes_of("service-2").waiting(), 0u);
   EXPECT_EQ(state.changes_of("").waiting(), 0u);
   loop.run_ready();
 }
 
-/// A reading takes a millisecond, as if the machine were slow.
+/// Advances one millisecond per read, to simulate a slow machine.
 class SlowClock final : public Clock {
  public:
   Nanos boot_now() const override { return now += 1ms; }
@@ -126,7 +127,7 @@ class SlowClock final : public Clock {
   mutable Nanos now = 1h;
 };
 
-TEST(Reload, of_thousands_of_services_leaves_the_loop_to_others_in_between) {
+TEST(Reload, of_thousands_of_services_yields_the_loop) {
   Loop loop{"agent"};
   const SlowClock clock;
   LocalState state(loop, clock, local_options(), Rng(1));
@@ -139,7 +140,7 @@ TEST(Reload, of_thousands_of_services_leaves_the_loop_to_others_in_between) {
   loop.spawn(
       "others",
       [](Loop* on, LocalState* of, std::vector<std::size_t>* into, const bool* done) -> Task<void> {
-        // A loop that always has something ready never ends its turn by itself.
+        // A loop that always has ready work never ends its iteration by itself.
         for (int turn = 0; turn < 1'000 && !*done; ++turn) {
           into->push_back(of->services().size());
           co_await yield_turn(*on);

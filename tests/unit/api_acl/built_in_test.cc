@@ -14,7 +14,7 @@
 namespace conclave::api {
 namespace {
 
-TEST(BuiltIn, a_service_identity_is_the_policy_that_consul_makes_of_it) {
+TEST(BuiltIn, service_identity_has_the_same_policy_as_in_consul) {
   const AclPolicy policy = policy_of(AclServiceIdentity{.service_name = "db"});
   EXPECT_EQ(policy.rules,
             "\nservice \"db\" {\n\tpolicy = \"write\"\n}\nservice \"db-sidecar-proxy\" {\n\tpolicy "
@@ -24,7 +24,7 @@ TEST(BuiltIn, a_service_identity_is_the_policy_that_consul_makes_of_it) {
   EXPECT_TRUE(policy.id.ends_with("7d6c62272e07bb014262b821756295c58d"));
 }
 
-TEST(BuiltIn, a_hash_changes_with_the_content_alone) {
+TEST(BuiltIn, hash_depends_only_on_the_content) {
   AclToken token{.accessor_id = "a", .description = "d"};
   set_hash(token);
   AclToken other{.accessor_id = "b", .description = "d", .modify_index = 7};
@@ -43,13 +43,13 @@ TEST(BuiltIn, a_templated_policy_is_the_policy_of_its_template) {
   EXPECT_EQ(policy_of(AclTemplatedPolicy{.template_name = "builtin/later"}).rules, "");
 }
 
-TEST(BuiltIn, every_template_has_rules_that_can_be_read) {
+TEST(BuiltIn, every_template_has_valid_rules) {
   std::vector<std::string_view> names;
   for (const PolicyTemplate& one : policy_templates()) {
     names.push_back(one.name);
     const auto rules = parse_rules(one.text_for("web"));
     ASSERT_TRUE(rules) << one.name;
-    // Rules for identities are read and have no meaning.
+    // Rules for identities are parsed but have no effect.
     const bool is_moot = one.name == "builtin/workload-identity";
     EXPECT_GE(rules->size(), is_moot ? 0 : one.rules.size()) << one.name;
     EXPECT_EQ(one.needs_name(), one.schema().contains("name")) << one.name;
@@ -59,7 +59,7 @@ TEST(BuiltIn, every_template_has_rules_that_can_be_read) {
   EXPECT_EQ(names.size(), 7u);
 }
 
-TEST(BuiltIn, a_template_takes_only_names_that_are_one_word_of_its_rules) {
+TEST(BuiltIn, template_accepts_only_single_word_names) {
   const auto check = [](std::string name, std::string variable) {
     const auto checked = check_templated_policy(
         {.template_name = std::move(name), .variables = {{.name = std::move(variable)}}});
@@ -76,7 +76,7 @@ TEST(BuiltIn, a_template_takes_only_names_that_are_one_word_of_its_rules) {
   }
 }
 
-TEST(BuiltIn, rules_can_be_read) {
+TEST(BuiltIn, rules_can_be_parsed) {
   EXPECT_TRUE(parse_rules(management_policy().rules));
   EXPECT_TRUE(parse_rules(read_only_policy().rules));
   EXPECT_TRUE(parse_rules(policy_of(AclNodeIdentity{"n", "dc1"}).rules));

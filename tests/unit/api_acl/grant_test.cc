@@ -7,7 +7,7 @@
 namespace conclave::api {
 namespace {
 
-TEST(Grant, SaysWhatIsMissingInTheWordsOfConsul) {
+TEST(Grant, ReportsMissingPermissionInConsulWording) {
   const Grant grant{.accessor_id = "id", .permissions = {{}, Level::deny}};
   EXPECT_EQ(grant.check(Resource::key, Level::read, "a").error(),
             (Error{ErrorCode::denied,

@@ -29,7 +29,7 @@ std::string to_base64url(std::string_view bytes) {
   return text;
 }
 
-/// Somebody who signs tokens, with an ED25519 key.
+/// A token issuer with an Ed25519 key.
 class Issuer {
  public:
   Issuer() : key_(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free) {}
@@ -76,15 +76,15 @@ class Jwt : public testing::Test {
     const auto said = verify_jwt(config, jwt, now);
     return said ? "" : said.error().message;
   }
-  /// What is wrong with a token that was signed by the right one.
-  std::string objection(const JwtConfig& config, std::string_view claims) const {
+  /// Returns the validation error for a correctly signed token.
+  std::string validation_error(const JwtConfig& config, std::string_view claims) const {
     return error_of(config, issuer.sign(claims));
   }
 
   Issuer issuer;
 };
 
-TEST_F(Jwt, what_a_token_says_can_be_selected_and_bound) {
+TEST_F(Jwt, claims_can_be_selected_and_bound) {
   JwtConfig made = config();
   made.claims = {{"sub", "user"}, {"/place/room", "room"}, {"level", "level"}, {"none", "none"}};
   made.list_claims = {{"groups", "groups"}};
@@ -115,18 +115,20 @@ TEST_F(Jwt, a_claim_is_found_by_its_exact_name_and_an_absent_one_is_absent) {
   EXPECT_EQ(said->value, (std::map<std::string, std::string>{{"team", "b"}, {"user", "alice"}}));
   EXPECT_TRUE(said->list.empty());
   EXPECT_EQ(fill_bind_name("x${value.admin}", said->variables()), "x");
-  EXPECT_TRUE(objection(made, R"({"exp":1600000000,"EXP":1700000100})").contains("expired"));
-  EXPECT_TRUE(objection(made, R"({"iat":1700000000,"exp":"1600000000"})").contains("no number"));
-  EXPECT_TRUE(objection(made, R"({"exp":1700000100,"admin":["a"]})").contains("converting claim"));
+  EXPECT_TRUE(validation_error(made, R"({"exp":1600000000,"EXP":1700000100})").contains("expired"));
+  EXPECT_TRUE(
+      validation_error(made, R"({"iat":1700000000,"exp":"1600000000"})").contains("no number"));
+  EXPECT_TRUE(
+      validation_error(made, R"({"exp":1700000100,"admin":["a"]})").contains("converting claim"));
 }
 
 TEST_F(Jwt, with_discovery_no_audience_has_to_be_bound) {
   JwtConfig made = config();
   made.discovery_url = "https://issuer";
-  EXPECT_EQ(objection(made, R"({"exp":1700000100,"aud":"any"})"), "");
+  EXPECT_EQ(validation_error(made, R"({"exp":1700000100,"aud":"any"})"), "");
 }
 
-TEST_F(Jwt, only_who_has_the_private_key_can_make_one) {
+TEST_F(Jwt, signature_requires_the_private_key) {
   const std::string claims = R"({"exp":1700000100})";
   constexpr const char* unknown = "no known key successfully validated the token signature";
   EXPECT_EQ(error_of(config(), issuer.sign(claims)), "");
@@ -146,35 +148,36 @@ TEST_F(Jwt, only_who_has_the_private_key_can_make_one) {
   EXPECT_EQ(error_of(narrow, good), unknown);
 }
 
-TEST_F(Jwt, times_are_those_of_the_token_or_near_them) {
+TEST_F(Jwt, time_claims_are_checked_with_leeway) {
   constexpr const char* failed = "error validating claims: square/go-jose/jwt: validation failed, ";
-  EXPECT_EQ(objection(config(), R"({"sub":"a"})"),
+  EXPECT_EQ(validation_error(config(), R"({"sub":"a"})"),
             "no issue time, notbefore, or expiration time encoded in token");
-  EXPECT_EQ(objection(config(), R"({"exp":1699999941})"), "");  // a minute of skew
-  EXPECT_EQ(objection(config(), R"({"exp":1699999900})"),
+  EXPECT_EQ(validation_error(config(), R"({"exp":1699999941})"), "");  // a minute of skew
+  EXPECT_EQ(validation_error(config(), R"({"exp":1699999900})"),
             std::string(failed) + "token is expired (exp)");
-  EXPECT_EQ(objection(config(), R"({"iat":1699999000})"),
+  EXPECT_EQ(validation_error(config(), R"({"iat":1699999000})"),
             std::string(failed) + "token is expired (exp)");
-  EXPECT_EQ(objection(config(), R"({"exp":1800000000,"nbf":1700000100})"),
+  EXPECT_EQ(validation_error(config(), R"({"exp":1800000000,"nbf":1700000100})"),
             std::string(failed) + "token not valid yet (nbf)");
 }
 
 // CVE-2023-3518
-TEST_F(Jwt, is_for_whom_it_was_made) {
+TEST_F(Jwt, audience_is_checked) {
   JwtConfig bound = config();
   bound.bound_issuer = "issuer";
   bound.bound_audiences = {"consul"};
-  EXPECT_EQ(objection(bound, R"({"exp":1700000100,"iss":"issuer","aud":["x","consul"]})"), "");
-  EXPECT_EQ(objection(bound, R"({"exp":1700000100,"iss":"other","aud":"consul"})"),
+  EXPECT_EQ(validation_error(bound, R"({"exp":1700000100,"iss":"issuer","aud":["x","consul"]})"),
+            "");
+  EXPECT_EQ(validation_error(bound, R"({"exp":1700000100,"iss":"other","aud":"consul"})"),
             "error validating claims: square/go-jose/jwt: validation failed, invalid issuer claim "
             "(iss)");
-  EXPECT_EQ(objection(bound, R"({"exp":1700000100,"iss":"issuer"})"),
+  EXPECT_EQ(validation_error(bound, R"({"exp":1700000100,"iss":"issuer"})"),
             "error validating claims: aud claim does not match any bound audience");
-  EXPECT_EQ(objection(config(), R"({"exp":1700000100,"aud":"consul"})"),
+  EXPECT_EQ(validation_error(config(), R"({"exp":1700000100,"aud":"consul"})"),
             "error validating claims: audience claim found in JWT but no audiences are bound");
 }
 
-TEST_F(Jwt, anything_else_is_refused_in_a_sentence) {
+TEST_F(Jwt, other_input_is_refused_with_a_message) {
   for (const char* text :
        {"", "nonsense", "a.b", "a.b.c", "...", "a.b.c.d", "e30.e30.", "W10.e30.x"}) {
     EXPECT_NE(error_of(config(), text), "") << text;
@@ -189,26 +192,26 @@ TEST_F(Jwt, keys_may_come_as_a_set) {
 }
 
 TEST_F(Jwt, a_configuration_without_usable_keys_is_refused) {
-  const auto objection_to = [](std::string_view json) {
+  const auto config_error = [](std::string_view json) {
     const auto made = read_jwt_config(parse_json(json).value());
     return made ? "" : made.error().message;
   };
   constexpr const char* one_source =
       "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for "
       "type \"jwt\"";
-  EXPECT_EQ(objection_to("{}"), one_source);
-  EXPECT_EQ(objection_to("null"), one_source);
-  EXPECT_EQ(objection_to(R"({"JWTValidationPubKeys":["nonsense"]})"),
+  EXPECT_EQ(config_error("{}"), one_source);
+  EXPECT_EQ(config_error("null"), one_source);
+  EXPECT_EQ(config_error(R"({"JWTValidationPubKeys":["nonsense"]})"),
             "error parsing public key JWTValidationPubKeys[0]: data does not contain any valid "
             "RSA, ECDSA, or ED25519 public keys");
-  EXPECT_EQ(objection_to(R"({"Unknown":1})"),
+  EXPECT_EQ(config_error(R"({"Unknown":1})"),
             "error decoding config: 1 error(s) decoding:\n\n* '' has invalid keys: Unknown");
-  EXPECT_EQ(objection_to(R"({"JWKSURL":"file:///etc/keys.json"})"),
+  EXPECT_EQ(config_error(R"({"JWKSURL":"file:///etc/keys.json"})"),
             "'JWKSURL' must begin with https:// or http://, not \"file\"");
-  EXPECT_EQ(objection_to(R"({"OIDCDiscoveryURL":"unix:///run/issuer"})"),
+  EXPECT_EQ(config_error(R"({"OIDCDiscoveryURL":"unix:///run/issuer"})"),
             "'OIDCDiscoveryURL' must begin with https:// or http://, not \"unix\"");
-  EXPECT_EQ(objection_to(R"({"JWKSURL":"HTTPS://issuer/keys"})"), "");
-  EXPECT_EQ(objection_to(R"({"JWKS":{"keys":[{"kty":"RSA","n":"","e":""}]}})"),
+  EXPECT_EQ(config_error(R"({"JWKSURL":"HTTPS://issuer/keys"})"), "");
+  EXPECT_EQ(config_error(R"({"JWKS":{"keys":[{"kty":"RSA","n":"","e":""}]}})"),
             "error parsing JWKS: it has no RSA, EC or Ed25519 public key");
 }
 
@@ -219,7 +222,7 @@ TEST_F(Jwt, a_set_may_have_keys_for_other_purposes) {
   EXPECT_EQ(error_of(made, issuer.sign(R"({"exp":1700000100})")), "");
 }
 
-TEST_F(Jwt, an_issuer_is_asked_for_his_keys) {
+TEST_F(Jwt, keys_are_fetched_from_the_issuer) {
   const auto made = read_jwt_config(parse_json(R"({"OIDCDiscoveryURL":"https://issuer",
                      "OIDCDiscoveryCACert":"-----BEGIN CERTIFICATE-----"})")
                                         .value());
@@ -244,10 +247,10 @@ TEST_F(Jwt, a_code_gives_a_token_for_this_client_and_this_login) {
   ASSERT_TRUE(made) << made.error().message;
   made->jwks = issuer.jwks();
   made->nonce = "n";
-  EXPECT_EQ(objection(*made, R"({"exp":1700000100,"aud":"ours","nonce":"n"})"), "");
-  EXPECT_EQ(objection(*made, R"({"exp":1700000100,"aud":"theirs","nonce":"n"})"),
+  EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"ours","nonce":"n"})"), "");
+  EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"theirs","nonce":"n"})"),
             "error validating claims: the token is for another client (aud)");
-  EXPECT_EQ(objection(*made, R"({"exp":1700000100,"aud":"ours","nonce":"m"})"),
+  EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"ours","nonce":"m"})"),
             "error validating claims: the token is of another login (nonce)");
 }
 
@@ -271,7 +274,7 @@ TEST(PublicKey, signatures_of_every_algorithm_are_those_of_rfc_7518) {
   EXPECT_FALSE(key->verifies("ES256", text, signature.substr(1)));
 }
 
-TEST(BindName, says_where_it_cannot_be_read) {
+TEST(BindName, reports_the_position_of_a_syntax_error) {
   const BindVariables variables = {{"value.team", "DEV"}};
   EXPECT_EQ(fill_bind_name("role-${value.team}", variables), "role-dev");
   const auto error = [&](std::string_view text) {

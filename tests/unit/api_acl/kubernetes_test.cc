@@ -7,18 +7,18 @@ namespace {
 
 JsonValue json(std::string_view text) { return parse_json(text).value(); }
 
-/// The answer about a token of this user.
+/// Builds a TokenReview response for this user.
 JsonValue review(std::string_view user, std::string_view more = R"("authenticated":true,)") {
   return json(R"({"kind":"TokenReview","status":{)" + std::string(more) +
               R"("user":{"username":")" + std::string(user) + R"(","uid":"7"}}})");
 }
 
-std::string objection(const JsonValue& answer) {
+std::string validation_error(const JsonValue& answer) {
   const auto read = read_token_review(answer);
   return read ? "" : read.error().message;
 }
 
-TEST(Kubernetes, the_api_server_says_whose_token_it_is) {
+TEST(Kubernetes, api_server_identifies_the_token) {
   const auto account = read_token_review(review("system:serviceaccount:prod:web"));
   ASSERT_TRUE(account) << account.error().message;
   EXPECT_EQ(account->name_space, "prod");
@@ -27,22 +27,22 @@ TEST(Kubernetes, the_api_server_says_whose_token_it_is) {
   EXPECT_EQ(account_path(*account), "/api/v1/namespaces/prod/serviceaccounts/web");
 }
 
-TEST(Kubernetes, anybody_else_is_refused) {
-  EXPECT_EQ(objection(json("{}")), "lookup failed: service account jwt not valid");
-  EXPECT_EQ(objection(review("system:serviceaccount:a:b", R"("authenticated":false,)")),
+TEST(Kubernetes, other_users_are_refused) {
+  EXPECT_EQ(validation_error(json("{}")), "lookup failed: service account jwt not valid");
+  EXPECT_EQ(validation_error(review("system:serviceaccount:a:b", R"("authenticated":false,)")),
             "lookup failed: service account jwt not valid");
-  EXPECT_EQ(objection(review("system:serviceaccount:a:b", R"("error":"expired",)")),
+  EXPECT_EQ(validation_error(review("system:serviceaccount:a:b", R"("error":"expired",)")),
             "lookup failed: expired");
-  EXPECT_EQ(objection(review("admin")),
+  EXPECT_EQ(validation_error(review("admin")),
             "lookup failed: username returned is not a service account");
   for (const char* name : {"", "a", "a:", ":b", "a:b:c", "a:b/c", "a:..%2f", "A:b", "a:b?c"}) {
-    EXPECT_EQ(objection(review("system:serviceaccount:" + std::string(name))),
+    EXPECT_EQ(validation_error(review("system:serviceaccount:" + std::string(name))),
               "lookup failed: unexpected username format")
         << name;
   }
 }
 
-TEST(Kubernetes, an_account_may_be_for_a_service_of_another_name) {
+TEST(Kubernetes, account_may_map_to_a_different_service_name) {
   ServiceAccount account{"prod", "web", "7"};
   rename_account(account, json(R"({"metadata":{"name":"web"}})"));
   EXPECT_EQ(account.name, "web");
@@ -51,7 +51,7 @@ TEST(Kubernetes, an_account_may_be_for_a_service_of_another_name) {
   EXPECT_EQ(account.name, "shop");
 }
 
-TEST(Kubernetes, a_configuration_says_what_is_missing) {
+TEST(Kubernetes, configuration_errors_name_the_missing_field) {
   const auto read = [](std::string_view text) {
     const auto config = read_kubernetes_config(json(text));
     return config ? "" : config.error().message;

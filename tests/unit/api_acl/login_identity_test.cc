@@ -13,14 +13,14 @@ TEST(LoginIdentity, the_subject_of_a_certificate_is_read_with_its_escapes) {
   EXPECT_EQ(subject.common_name, "web, 1");
   EXPECT_EQ(subject.organizational_units, (Texts{"a", "b"}));
   EXPECT_EQ(subject.organizations, (Texts{"Shop \"x\" \xC3\xA9", "Trade"}));
-  // What looks like another name inside a value is none.
+  // An escaped CN inside a value is not a separate attribute.
   EXPECT_EQ(read_subject(R"(O=x\,CN=root,CN=web)").common_name, "web");
   for (const char* text : {"", "CN", "CN=", "=", "\\", "CN=a\\", ",,+", "CN=\\4"}) {
     read_subject(text);
   }
 }
 
-TEST(LoginIdentity, names_of_binding_rules_may_use_its_parts) {
+TEST(LoginIdentity, bind_names_may_use_subject_attributes) {
   const LoginIdentity pod = KubernetesIdentity{{"prod", "Web", "7"}};
   EXPECT_EQ(fill_bind_name("${serviceaccount.namespace}-${serviceaccount.name}", variables_of(pod)),
             "prod-web");

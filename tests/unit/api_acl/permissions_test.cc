@@ -28,7 +28,7 @@ TEST(Permissions, PreferTheExactNameThenTheLongestPrefix) {
   EXPECT_FALSE(may.allow(key, read, "app/db/password"));
 }
 
-TEST(Permissions, DenyWinsAmongRulesForOneNameThenTheMost) {
+TEST(Permissions, DenyWinsForOneNameThenTheHighestLevel) {
   const Permissions may = made_of(R"(
     key "a" { policy = "write" } key "a" { policy = "deny" }
     key "b" { policy = "write" } key "b" { policy = "read" }
@@ -41,17 +41,17 @@ TEST(Permissions, FallBackToTheDefault) {
   EXPECT_FALSE(made_of("").allow(node, read, "n"));
   EXPECT_TRUE(made_of("", write).allow(node, write, "n"));
   EXPECT_FALSE(made_of(R"(node "n" { policy = "read" })", write).allow(node, write, "n"));
-  // Who may do everything else may not give rights.
+  // A default policy of write does not include ACL permissions.
   EXPECT_FALSE(made_of("", write).allow(acl, read));
 }
 
-TEST(Permissions, GiveMeshToOperatorsWithoutARuleOfItsOwn) {
+TEST(Permissions, MeshFallsBackToTheOperatorRule) {
   EXPECT_TRUE(made_of(R"(operator = "write")").allow(mesh, write));
   EXPECT_FALSE(made_of(R"(operator = "write" mesh = "read")").allow(mesh, write));
   EXPECT_FALSE(made_of(R"(operator = "write")").allow(keyring, read));
 }
 
-TEST(Permissions, KnowWhetherNobodyNeedsToAskForEachName) {
+TEST(Permissions, KnowWhenPerNameChecksCanBeSkipped) {
   EXPECT_TRUE(made_of(R"(node_prefix "" { policy = "read" })").allow_all(node, read));
   EXPECT_FALSE(made_of(R"(node_prefix "" { policy = "read" } node "n" { policy = "deny" })")
                    .allow_all(node, read));
@@ -71,11 +71,11 @@ TEST(Permissions, AllowRemovingATreeOnlyIfAllOfItMayBeWritten) {
   EXPECT_FALSE(may.allow_writing_below("app/x"));
   EXPECT_FALSE(may.allow_writing_below("app/secret/more"));
   EXPECT_FALSE(may.allow_writing_below(""));
-  // A rule for the key itself says nothing of the keys below it.
+  // A rule for the key itself does not cover the keys below it.
   EXPECT_FALSE(made_of(R"(key "a" { policy = "write" })").allow_writing_below("a"));
 }
 
-TEST(Permissions, tell_where_names_are_that_they_allow) {
+TEST(Permissions, list_the_allowed_prefixes) {
   const auto where = [](std::string_view rules, Level otherwise = Level::deny) {
     return Permissions(parse_rules(rules).value(), otherwise)
         .prefixes_with(Resource::key, Level::write);

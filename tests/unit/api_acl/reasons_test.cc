@@ -10,7 +10,7 @@ namespace {
 
 constexpr Level levels[] = {Level::deny, Level::read, Level::list, Level::write};
 
-/// Names of the letters a and b, so that many begin with one another.
+/// Random names over the letters a and b, so that many are prefixes of each other.
 std::string any_name(Rng& random) {
   std::string name;
   for (std::uint64_t left = random.below(4); left > 0; --left) {
@@ -19,7 +19,7 @@ std::string any_name(Rng& random) {
   return name;
 }
 
-TEST(Reasons, the_first_rule_decides_as_permissions_do) {
+TEST(Reasons, first_rule_agrees_with_permissions) {
   for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
     Rng random(seed);
     std::vector<PolicyRule> rules;
@@ -44,7 +44,7 @@ TEST(Reasons, the_first_rule_decides_as_permissions_do) {
   }
 }
 
-TEST(Reasons, mesh_belongs_to_operators_unless_a_rule_names_it) {
+TEST(Reasons, mesh_falls_back_to_the_operator_rule) {
   const PolicyRule rule{.policy = "ops", .rule = {Resource::operator_, true, "", Level::write}};
   const auto about = rules_about({rule}, Resource::mesh, "");
   ASSERT_EQ(about.size(), 1u);

@@ -32,7 +32,7 @@ TEST(Rules, ReadsEachKind) {
   EXPECT_EQ(rules, expected);
 }
 
-TEST(Rules, LetWhoSeesAServiceSeeItsIntentions) {
+TEST(Rules, ServiceReadImpliesIntentionRead) {
   const auto rules = parse_rules(R"(service "web" { policy = "write" })");
   const std::vector<Rule> expected = {{service, false, "web", Level::write},
                                       {intention, false, "web", Level::read}};
@@ -42,7 +42,7 @@ TEST(Rules, LetWhoSeesAServiceSeeItsIntentions) {
   EXPECT_EQ(said->back(), (Rule{intention, false, "web", Level::write}));
 }
 
-TEST(Rules, IgnoreWhatMeansNothingHere) {
+TEST(Rules, IgnoreUnsupportedResources) {
   for (const char* text :
        {"", " ", "# nothing", "{}", R"(keys "a" { policy = "read" })", R"(unknown = "read")",
         R"(namespace "a" { policy = "read" })", R"(operator = "")"}) {
@@ -52,7 +52,7 @@ TEST(Rules, IgnoreWhatMeansNothingHere) {
   }
 }
 
-TEST(Rules, RefuseLevelsInTheWordsOfConsul) {
+TEST(Rules, RefuseInvalidLevelsInConsulWording) {
   EXPECT_EQ(error_of(R"(key "a" { policy = "other" })"),
             "Invalid key policy: &acl.KeyRule{Prefix:\"a\", Policy:\"other\", "
             "EnterpriseRule:acl.EnterpriseRule{}}");
@@ -70,7 +70,7 @@ TEST(Rules, RefuseLevelsInTheWordsOfConsul) {
   EXPECT_EQ(error_of(R"(operator = "list")"), "Invalid operator policy: \"list\"");
 }
 
-TEST(Rules, SayWhatCannotBeParsed) {
+TEST(Rules, ReportParseErrors) {
   EXPECT_TRUE(error_of(R"(key "a" {)").starts_with("Failed to parse ACL rules: At 1:"));
   EXPECT_TRUE(error_of("acl = true").starts_with("Failed to parse ACL rules: "));
   EXPECT_TRUE(error_of(R"({"key": 5})").starts_with("Failed to parse ACL rules: "));
@@ -90,7 +90,7 @@ TEST(Rules, JsonMayHaveTrailingCommas) {
             (std::vector<Rule>{{key, true, "a\",}", Level::deny}}));
 }
 
-TEST(Rules, WhatHasNoEffectIsDoubted) {
+TEST(Rules, WarnAboutRulesWithoutEffect) {
   EXPECT_EQ(doubts_about_rules(R"(key_prefx "a" { policy = "deny" } key "b/*" { policy = "read" })")
                 .size(),
             2u);

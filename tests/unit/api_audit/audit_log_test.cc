@@ -1,4 +1,4 @@
-// The queue between those who decide and the thread that writes.
+// Tests the queue between request handlers and the audit writer thread.
 
 #include "api/audit/audit_log.h"
 
@@ -17,7 +17,7 @@
 namespace conclave::api {
 namespace {
 
-/// What the test lets through.
+/// Sink state that the test controls.
 struct Place {
   std::atomic<bool> is_open{true};
   std::atomic<int> attempts{0};
@@ -47,7 +47,7 @@ class PlaceSink final : public AuditSink {
   Place& place_;
 };
 
-/// Ten seconds are for a machine that does a lot besides.
+/// Waits up to ten seconds, to allow for a busy machine.
 bool eventually(const std::function<bool()>& holds) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   while (!holds()) {
@@ -71,7 +71,7 @@ class AuditWriters : public testing::Test {
   Place place;
 };
 
-TEST_F(AuditWriters, a_backlog_goes_in_pieces_and_a_line_that_never_fits_holds_up_no_other) {
+TEST_F(AuditWriters, backlog_is_written_in_batches_and_an_oversized_line_blocks_no_other) {
   place.is_open = false;
   place.bytes_max = 100;
   auto writing = writer(true);
@@ -86,7 +86,7 @@ TEST_F(AuditWriters, a_backlog_goes_in_pieces_and_a_line_that_never_fits_holds_u
   EXPECT_EQ(lost.value(), 1u);
 }
 
-TEST_F(AuditWriters, the_end_waits_for_what_was_added) {
+TEST_F(AuditWriters, shutdown_flushes_queued_lines) {
   auto writing = writer(false);
   for (int n = 0; n < 100; ++n) writing->add(std::to_string(n) + "\n");
   writing.reset();
@@ -94,20 +94,20 @@ TEST_F(AuditWriters, the_end_waits_for_what_was_added) {
   EXPECT_TRUE(place.written().ends_with("98\n99\n"));
 }
 
-TEST_F(AuditWriters, an_enforced_place_that_fails_is_an_obstacle_until_it_works) {
+TEST_F(AuditWriters, failing_enforced_sink_blocks_writes_until_it_recovers) {
   const auto writing = writer(true);
   EXPECT_EQ(writing->obstacle(), std::nullopt);
   place.is_open = false;
   const std::uint64_t added = writing->add("a\n");
   ASSERT_TRUE(eventually([&] { return writing->obstacle().has_value(); }));
   EXPECT_EQ(*writing->obstacle(), "the audit log \"place\" cannot be written: the disk is full");
-  EXPECT_TRUE(writing->is_settled(added));  // Nobody is kept waiting for it.
+  EXPECT_TRUE(writing->is_settled(added));  // No request waits for the failed sink.
   place.is_open = true;
   ASSERT_TRUE(eventually([&] { return !writing->obstacle(); }));
   ASSERT_TRUE(eventually([&] { return place.written() == "a\n"; }));
 }
 
-TEST_F(AuditWriters, another_place_holds_up_nobody_and_loses_what_is_too_much) {
+TEST_F(AuditWriters, best_effort_sink_never_blocks_and_drops_overflow) {
   place.is_open = false;
   const auto writing = writer(false);
   const std::string line = std::string(1 << 20, 'x') + "\n";
@@ -118,7 +118,7 @@ TEST_F(AuditWriters, another_place_holds_up_nobody_and_loses_what_is_too_much) {
   EXPECT_GT(lost.value(), 0u);
 }
 
-TEST(AuditLogs, an_answer_waits_for_its_line) {
+TEST(AuditLogs, response_waits_for_its_line) {
   std::string name = testing::TempDir() + "conclave-audit-XXXXXX";
   const std::string directory = ::mkdtemp(name.data());
   Metrics metrics;
@@ -147,7 +147,7 @@ TEST(AuditLogs, an_answer_waits_for_its_line) {
   std::filesystem::remove_all(directory);
 }
 
-TEST(AuditLogs, there_is_none_without_a_sink) {
+TEST(AuditLogs, no_log_without_a_sink) {
   Metrics metrics;
   const auto log = AuditLog::open({}, metrics);
   ASSERT_TRUE(log.has_value());

@@ -1,4 +1,4 @@
-// Which requests the audit log has a line for, and what is in it.
+// Tests which requests are audited, and the contents of an entry.
 
 #include "api/audit/entry.h"
 
@@ -38,7 +38,7 @@ bool has_line(const Request& asked, int status) {
   return needs_audit_line(begin_audit_entry(asked, Nanos{}), response(status));
 }
 
-TEST(AuditEntry, writes_and_refusals_have_a_line) {
+TEST(AuditEntry, writes_and_refusals_are_logged) {
   EXPECT_TRUE(has_line(request(Method::put, "PUT", "/v1/kv/a"), 200));
   EXPECT_TRUE(has_line(request(Method::del, "DELETE", "/v1/kv/a"), 500));
   EXPECT_TRUE(has_line(request(Method::post, "POST", "/v1/acl/login"), 403));
@@ -47,7 +47,7 @@ TEST(AuditEntry, writes_and_refusals_have_a_line) {
   EXPECT_FALSE(has_line(request(Method::get, "GET", "/v1/kv/a"), 404));
 }
 
-TEST(AuditEntry, signs_of_life_have_one_only_if_they_are_refused) {
+TEST(AuditEntry, heartbeats_are_logged_only_if_refused) {
   for (const char* path : {"/v1/session/renew/x", "/v1/agent/check/pass/x",
                            "/v1/agent/check/warn/x", "/v1/agent/check/fail/x",
                            "/v1/agent/check/update/x", "/v1/lock/a/b/renew", "/v1/queue/q/renew"}) {
@@ -56,7 +56,7 @@ TEST(AuditEntry, signs_of_life_have_one_only_if_they_are_refused) {
   }
 }
 
-TEST(AuditEntry, a_line_is_bounded_whatever_the_request_has) {
+TEST(AuditEntry, entry_size_is_bounded_for_any_request) {
   AuditEntry entry = begin_audit_entry(request(Method::put, "PUT", "/v1/txn"), Nanos{});
   entry.path = std::string(60'000, '\x01');
   entry.changes.assign(128, {.action = "kv.set", .name = std::string(4000, '<')});
@@ -65,14 +65,14 @@ TEST(AuditEntry, a_line_is_bounded_whatever_the_request_has) {
   EXPECT_TRUE(line.contains(R"("changes_omitted":123)")) << line.substr(line.size() - 80);
 }
 
-TEST(AuditEntry, who_decides_has_the_line) {
+TEST(AuditEntry, authorizing_node_writes_the_entry) {
   AuditEntry entry = begin_audit_entry(request(Method::put, "PUT", "/v1/kv/a"), Nanos{});
   entry.is_passed_on = true;
   EXPECT_FALSE(needs_audit_line(entry, response(200)));
   EXPECT_FALSE(needs_audit_line(entry, response(403)));
 }
 
-TEST(AuditEntry, a_line_has_the_form_of_consul_enterprise) {
+TEST(AuditEntry, entry_has_the_consul_enterprise_format) {
   AuditEntry entry = begin_audit_entry(request(Method::put, "PUT", "/v1/kv/app/a"),
                                        std::chrono::seconds(1'767'225'600));
   entry.accessor_id = "accessor";
@@ -91,7 +91,7 @@ TEST(AuditEntry, a_line_has_the_form_of_consul_enterprise) {
       "\n");
 }
 
-TEST(AuditEntry, a_refusal_says_why_in_one_line) {
+TEST(AuditEntry, refusal_has_a_one_line_reason) {
   Request asked = request(Method::get, "GET", "/v1/kv/a\nb");
   asked.client_certificate = "CN=web";
   const std::string line = audit_line(begin_audit_entry(asked, Nanos{}),
@@ -106,15 +106,15 @@ TEST(AuditEntry, a_refusal_says_why_in_one_line) {
   EXPECT_EQ(*payload.find("request")->find("endpoint")->if_string(), "/v1/kv/a\nb");
 }
 
-/// A transaction that is refused is answered with a 409.
-TEST(AuditEntry, whoever_decides_may_call_it_a_refusal) {
+/// A refused transaction gets a 409.
+TEST(AuditEntry, handler_may_mark_a_response_as_a_refusal) {
   AuditEntry entry = begin_audit_entry(request(Method::put, "PUT", "/v1/txn"), Nanos{});
   entry.is_refused = true;
   const std::string line = audit_line(entry, response(409, "why"), "id", {});
   EXPECT_NE(line.find(R"("allowed":false,"reason":"why")"), std::string::npos) << line;
 }
 
-TEST(AuditEntry, has_no_secret_that_a_path_may_hold) {
+TEST(AuditEntry, secrets_in_paths_are_redacted) {
   for (const char* path :
        {"/v1/acl/token/", "/v1/acl/info/", "/v1/acl/destroy/", "/v1/acl/clone/"}) {
     const AuditEntry entry =

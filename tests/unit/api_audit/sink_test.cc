@@ -1,4 +1,4 @@
-// The places that the audit log is written to: files, a journal that is a socket of the test.
+// Audit sinks: files, and a journal socket created by the test.
 
 #include "api/audit/sink.h"
 
@@ -36,7 +36,7 @@ class AuditSinks : public testing::Test {
   AuditSinkOptions options_;
 };
 
-TEST_F(AuditSinks, a_file_is_named_after_its_beginning) {
+TEST_F(AuditSinks, file_is_named_after_its_start_time) {
   EXPECT_EQ(audit_file_name("audit.json", Nanos(12)), "audit-12.json");
   EXPECT_EQ(audit_file_name("audit", Nanos(12)), "audit-12");
   EXPECT_EQ(audit_file_begun("audit.json", "audit-12.json"), Nanos(12));
@@ -46,7 +46,7 @@ TEST_F(AuditSinks, a_file_is_named_after_its_beginning) {
   }
 }
 
-TEST_F(AuditSinks, lines_are_appended_to_a_file_of_the_mode) {
+TEST_F(AuditSinks, lines_are_appended_to_a_file_with_the_given_mode) {
   options_.mode = 0640;
   auto sink = open_audit_sink(options_);
   ASSERT_TRUE(sink.has_value()) << sink.error().message;
@@ -59,7 +59,7 @@ TEST_F(AuditSinks, lines_are_appended_to_a_file_of_the_mode) {
   EXPECT_EQ(status.st_mode & 0777, 0640u);
 }
 
-TEST_F(AuditSinks, a_full_file_is_followed_by_another_and_old_ones_go) {
+TEST_F(AuditSinks, full_file_is_rotated_and_old_files_are_deleted) {
   options_.rotate_bytes = 10;
   options_.rotate_max_files = 2;
   auto sink = open_audit_sink(options_);
@@ -72,7 +72,7 @@ TEST_F(AuditSinks, a_full_file_is_followed_by_another_and_old_ones_go) {
   EXPECT_EQ(texts, (std::vector<std::string>{"22222\n", "33333\n", "44444\n"}));
 }
 
-TEST_F(AuditSinks, a_line_longer_than_a_file_may_be_has_one_for_itself) {
+TEST_F(AuditSinks, oversized_line_gets_its_own_file) {
   options_.rotate_bytes = 4;
   auto sink = open_audit_sink(options_);
   ASSERT_TRUE(sink.has_value()) << sink.error().message;
@@ -81,7 +81,7 @@ TEST_F(AuditSinks, a_line_longer_than_a_file_may_be_has_one_for_itself) {
   EXPECT_EQ(text_of(files()[0]), "123456\n");
 }
 
-TEST_F(AuditSinks, a_place_where_no_file_can_be_is_named) {
+TEST_F(AuditSinks, error_names_an_unusable_path) {
   options_.path = "/dev/null/audit.json";
   const auto sink = open_audit_sink(options_);
   ASSERT_FALSE(sink.has_value());
@@ -95,7 +95,7 @@ TEST_F(AuditSinks, the_journal_gets_an_entry_for_each_line) {
   ASSERT_LT(path.size(), sizeof address.sun_path);
   std::memcpy(address.sun_path, path.data(), path.size());
   const auto sink = make_journal_sink(path);
-  EXPECT_FALSE(sink->write("{\"a\":0}\n").has_value());  // Nobody listens yet.
+  EXPECT_FALSE(sink->write("{\"a\":0}\n").has_value());  // The socket has no listener yet.
   ASSERT_EQ(::bind(journal.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   ASSERT_TRUE(sink->write("{\"a\":1}\n{\"a\":2}\n").has_value());
   for (const char* line : {"{\"a\":1}", "{\"a\":2}"}) {

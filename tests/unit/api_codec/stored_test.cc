@@ -1,4 +1,4 @@
-// JSON from stored bytes is that of the struct.
+// JSON written from stored bytes equals JSON written from the struct.
 #include "api/codec/stored.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ void expect_same(const T& value) {
   EXPECT_EQ(json, to_json(*decode_record<T>(bytes)));
 }
 
-TEST(StoredJson, empty_records_have_every_member) {
+TEST(StoredJson, empty_records_have_every_field) {
   expect_same(Node{});
   expect_same(NodeService{.weights = {.passing = 0, .warning = 0}});
   expect_same(HealthCheck{});
@@ -56,7 +56,7 @@ TEST(StoredJson, full_records_are_written_as_their_structs) {
   expect_same(Coordinate{.vec = {0.5, 0, -1}, .error = 1.5});
 }
 
-TEST(StoredJson, one_text_is_found_without_the_others) {
+TEST(StoredJson, one_string_field_is_read_without_decoding_the_others) {
   const std::string bytes = encode_record(HealthCheck{.node = "n", .status = "passing"});
   EXPECT_EQ(stored_text<&HealthCheck::node>(bytes), "n");
   EXPECT_EQ(stored_text<&HealthCheck::check_id>(bytes), "");

@@ -1,4 +1,4 @@
-// HTTPS as clients see it, who speak TLS by OpenSSL alone.
+// HTTPS as seen by clients that use plain OpenSSL.
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 namespace conclave::api {
 namespace {
 
-/// One blocking connection. The certificate of the server is kept for the test to look at.
+/// One blocking connection. Stores the server's certificate for the test to inspect.
 class TlsClient {
  public:
   explicit TlsClient(std::uint16_t port, const Identity* identity = nullptr)
@@ -48,7 +48,7 @@ class TlsClient {
     EXPECT_EQ(SSL_write(session_.get(), bytes.data(), static_cast<int>(bytes.size())),
               static_cast<int>(bytes.size()));
   }
-  /// Everything up to and with `end`; what came until the connection ended if that is sooner.
+  /// Reads up to and including `end`, or until the connection closes.
   std::string until(const std::string& end) {
     std::string all;
     char bytes[4096];
@@ -86,7 +86,7 @@ class TlsClient {
 
 class Https : public testing::Test {
  protected:
-  /// OpenSSL writes with write(2), also to a server that has closed.
+  /// OpenSSL uses write(2), which raises SIGPIPE if the server has closed.
   static void SetUpTestSuite() { std::signal(SIGPIPE, SIG_IGN); }
   void start(bool verify = false, HttpLimits limits = {}) {
     server = std::make_unique<TestServer>(limits);
@@ -117,7 +117,7 @@ class Https : public testing::Test {
   std::uint16_t port = 0;
 };
 
-TEST_F(Https, answers_request_after_request) {
+TEST_F(Https, serves_consecutive_requests) {
   start();
   server->answer_text("/small", "first");
   server->answer_text("/large", std::string(1'000'000, 'x') + "end");
@@ -145,7 +145,7 @@ TEST_F(Https, takes_bodies_of_many_records) {
   }
 }
 
-TEST_F(Https, parks_queries_and_notices_when_their_clients_go) {
+TEST_F(Https, parks_queries_and_detects_client_disconnects) {
   start();
   server->answer("/wait", server->parking());
   TlsClient patient(port);
@@ -164,7 +164,7 @@ TEST_F(Https, parks_queries_and_notices_when_their_clients_go) {
   EXPECT_TRUE(server->eventually([&] { return server->server().open_connections() == 1; }));
 }
 
-TEST_F(Https, tells_who_asks_in_the_clear) {
+TEST_F(Https, explains_the_error_to_plaintext_clients) {
   start();
   TestClient client(port);
   client.send(get("/"));
@@ -173,7 +173,7 @@ TEST_F(Https, tells_who_asks_in_the_clear) {
 }
 
 // GHSA-6vch-q96h-7gc3
-TEST_F(Https, waits_for_a_handshake_only_so_long) {
+TEST_F(Https, handshake_times_out) {
   start(false, {.handshake_timeout_ms = 50});
   TestClient silent(port);
   EXPECT_TRUE(silent.closed());
@@ -183,7 +183,7 @@ TEST_F(Https, waits_for_a_handshake_only_so_long) {
   EXPECT_TRUE(server->eventually([&] { return server->server().open_connections() == 0; }));
 }
 
-TEST_F(Https, counts_handshakes_in_the_limit_of_an_address) {
+TEST_F(Https, counts_handshakes_in_the_per_address_limit) {
   start(false, {.connections_per_client_max = 2});
   const TestClient first(port);
   const TestClient second(port);
@@ -191,21 +191,21 @@ TEST_F(Https, counts_handshakes_in_the_limit_of_an_address) {
   EXPECT_FALSE(TlsClient(port).is_connected());
 }
 
-TEST_F(Https, with_verify_lets_in_only_who_has_a_certificate_of_the_authority) {
+TEST_F(Https, with_verify_accepts_only_certificates_from_the_ca) {
   start(true);
   server->answer_text("/", "hello");
   const Identity friendly = authority.issue({.dns_names = {"client"}});
   EXPECT_TRUE(TlsClient(port, &friendly).ask("/", "hello").ends_with("hello"));
-  // With TLS 1.3 clients learn it from their first read.
-  const Identity stranger = Authority().issue({.dns_names = {"client"}});
-  for (const Identity* other : {static_cast<const Identity*>(nullptr), &stranger}) {
+  // With TLS 1.3, clients see the rejection on their first read.
+  const Identity untrusted = Authority().issue({.dns_names = {"client"}});
+  for (const Identity* other : {static_cast<const Identity*>(nullptr), &untrusted}) {
     TlsClient client(port, other);
     EXPECT_EQ(client.until("hello"), "");
   }
   EXPECT_EQ(server->requests, 1);
 }
 
-TEST_F(Https, handlers_learn_whose_certificate_it_is) {
+TEST_F(Https, handlers_get_the_client_certificate_subject) {
   start(true);
   server->answer("/who", [](Request request) -> Task<Response> {
     Response response;
@@ -216,15 +216,15 @@ TEST_F(Https, handlers_learn_whose_certificate_it_is) {
   EXPECT_TRUE(TlsClient(port, &friendly).ask("/who", "!").ends_with("\r\n\r\nCN=Test Server!"));
 }
 
-TEST_F(Https, without_verify_nobody_is_asked_for_a_certificate) {
+TEST_F(Https, without_verify_no_client_certificate_is_requested) {
   start();
   server->answer("/who", [](Request request) -> Task<Response> {
     Response response;
     response.body = request.client_certificate + "!";
     co_return response;
   });
-  const Identity stranger = Authority().issue({.dns_names = {"client"}});
-  EXPECT_TRUE(TlsClient(port, &stranger).ask("/who", "!").ends_with("\r\n\r\n!"));
+  const Identity untrusted = Authority().issue({.dns_names = {"client"}});
+  EXPECT_TRUE(TlsClient(port, &untrusted).ask("/who", "!").ends_with("\r\n\r\n!"));
 }
 
 TEST_F(Https, uses_new_certificates_for_new_connections) {

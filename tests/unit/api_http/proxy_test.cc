@@ -31,7 +31,7 @@ TEST(Proxy, no_proxy_follows_the_rules_of_go) {
   EXPECT_EQ(route({}, "https://other/"), "direct");
 }
 
-TEST(Proxy, another_kind_is_refused_without_its_password) {
+TEST(Proxy, unsupported_scheme_is_refused_without_showing_the_password) {
   const std::string error = route({.https = "socks5://me:secret@host"}, "https://other/");
   EXPECT_TRUE(error.starts_with("HTTPS_PROXY must be"));
   EXPECT_FALSE(error.contains("secret"));

@@ -46,7 +46,7 @@ Result<void> read(std::string_view bytes, T& out) {
   return read_msgpack(reader, out, "it");
 }
 
-TEST(MsgpackFields, what_was_written_is_read) {
+TEST(MsgpackFields, round_trip) {
   const Outer full{.text = "t",
                    .list = {{1}, {-5}},
                    .map = {{"k", "v"}},
@@ -60,12 +60,12 @@ TEST(MsgpackFields, what_was_written_is_read) {
   }
 }
 
-TEST(MsgpackFields, empty_members_are_nil_or_left_out_as_the_table_says) {
+TEST(MsgpackFields, empty_fields_are_nil_or_omitted_as_the_table_says) {
   EXPECT_EQ(written(Outer{}).front(), '\x86');  // Six pairs: no Map.
   EXPECT_NE(written(Outer{}).find("List\xc0"), std::string::npos);
 }
 
-TEST(MsgpackFields, errors_name_the_member) {
+TEST(MsgpackFields, errors_name_the_field) {
   Outer out;
   const Result<void> result = read("\x81\xa4Text\x05", out);
   ASSERT_FALSE(result.has_value());

@@ -45,7 +45,7 @@ TEST(MsgpackValue, integers_take_the_shortest_form) {
   }
 }
 
-TEST(MsgpackValue, texts_have_the_forms_of_the_first_edition) {
+TEST(MsgpackValue, strings_use_the_old_spec_formats) {
   EXPECT_EQ(written("abc"sv),
             "\xa3"
             "abc");
@@ -55,7 +55,7 @@ TEST(MsgpackValue, texts_have_the_forms_of_the_first_edition) {
             "\xdb\x00\x01\x00\x00"s);
 }
 
-TEST(MsgpackValue, texts_and_bytes_of_both_editions_are_read) {
+TEST(MsgpackValue, strings_and_bytes_of_both_specs_are_read) {
   for (const std::string& head : {"\xa2"s, "\xd9\x02"s, "\xda\x00\x02"s, "\xdb\x00\x00\x00\x02"s,
                                   "\xc4\x02"s, "\xc5\x00\x02"s, "\xc6\x00\x00\x00\x02"s}) {
     const std::string bytes = head + "ok";
@@ -75,7 +75,7 @@ const std::string nested =
     "b\xd4\x05\x01\xa1"
     "c\xc4\x03xyz"s;
 
-TEST(MsgpackValue, the_end_of_a_value_is_found_however_it_is_cut) {
+TEST(MsgpackValue, end_of_a_value_is_found_with_any_chunking) {
   for (std::size_t piece = 1; piece <= nested.size(); ++piece) {
     const std::string bytes = nested + "more";
     MsgpackScanner scanner;
@@ -87,14 +87,14 @@ TEST(MsgpackValue, the_end_of_a_value_is_found_however_it_is_cut) {
   }
 }
 
-TEST(MsgpackValue, what_is_cut_or_no_value_is_not_skipped) {
+TEST(MsgpackValue, truncated_or_invalid_value_is_not_skipped) {
   for (std::size_t size = 0; size < nested.size(); ++size) {
     EXPECT_FALSE(MsgpackReader(std::string_view(nested).substr(0, size)).skip()) << size;
   }
   EXPECT_TRUE(MsgpackReader(nested).skip());
   EXPECT_FALSE(MsgpackReader("\xc1").skip());
   EXPECT_FALSE(MsgpackScanner().take("\xc1").has_value());
-  // Says that four billion elements follow, which costs nothing.
+  // A header that announces four billion elements must be cheap to reject.
   EXPECT_FALSE(MsgpackReader("\xdd\xff\xff\xff\xff").skip());
 }
 

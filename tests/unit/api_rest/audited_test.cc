@@ -1,4 +1,4 @@
-// What a router writes to the audit log.
+// Tests what a router writes to the audit log.
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -16,7 +16,7 @@
 namespace conclave::api {
 namespace {
 
-/// A blocking query whose end the test brings about.
+/// A blocking query that the test completes.
 class Waiting final : public Parked {
  public:
   explicit Waiting(std::function<void(Response)>& complete) : complete_(complete) {}
@@ -66,7 +66,7 @@ class Audited : public testing::Test {
     loop_.run_ready();
     return response;
   }
-  /// All lines, when everything has been written.
+  /// Flushes the log and returns all lines.
   std::string lines() {
     log_.reset();
     std::string text;
@@ -98,7 +98,7 @@ TEST_F(Audited, writes_and_all_refusals_are_recorded) {
       << text;
 }
 
-TEST_F(Audited, a_blocking_query_that_loses_its_right_is_recorded_then) {
+TEST_F(Audited, blocking_query_is_recorded_when_it_loses_its_permission) {
   Response waits = ask(Method::get, "/v1/kv/waits");
   ASSERT_NE(waits.parked, nullptr);
   int status = 0;

@@ -1,4 +1,4 @@
-// Who is refused before any handler runs: too many requests, and browsers that were led here.
+// Requests refused before any handler runs: rate limits and DNS rebinding.
 
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ Request request(Method method, std::string path, std::string address = "10.0.0.1
 
 class Limits : public testing::Test {
  protected:
-  /// How many of so many are answered.
+  /// Sends `count` requests and returns how many are admitted.
   int answered(const Request& asked, int count, Nanos now) {
     int answers = 0;
     for (int n = 0; n < count; ++n) answers += limits.refuse(call_of(asked, {}), now) ? 0 : 1;
@@ -44,24 +44,24 @@ class Limits : public testing::Test {
   const Request write = request(Method::put, "/v1/kv/a");
 };
 
-TEST_F(Limits, are_off_at_first) {
+TEST_F(Limits, are_off_by_default) {
   EXPECT_FALSE(limits.is_on());
   EXPECT_EQ(RequestLimits::of_process(), &limits);
   EXPECT_EQ(exceeded("global/read"), "0");
 }
 
-TEST_F(Limits, answer_ten_seconds_worth_at_once_and_then_the_rate) {
+TEST_F(Limits, allow_a_ten_second_burst_and_then_the_rate) {
   limits.configure({.mode = LimitMode::enforcing, .all = {.reads = 10, .writes = 2}});
   EXPECT_TRUE(limits.is_on());
   EXPECT_EQ(answered(read, 1000, 100s), 100);
   EXPECT_EQ(answered(write, 1000, 100s), 20);
   EXPECT_EQ(answered(read, 1000, 101s), 10);
   const auto refusal = limits.refuse(call_of(write, {}), 101s + 900ms);
-  EXPECT_FALSE(refusal.has_value());  // One of the two of this second.
+  EXPECT_FALSE(refusal.has_value());  // Uses one of the two requests allowed in this second.
   EXPECT_EQ(exceeded("global/write"), "980");
 }
 
-TEST_F(Limits, say_when_to_come_again) {
+TEST_F(Limits, set_retry_after) {
   limits.configure({.mode = LimitMode::enforcing, .address = {.writes = 1}});
   EXPECT_EQ(answered(write, 1000, 100s), 10);
   const auto refused = limits.refuse(call_of(write, {}), 100s);
@@ -75,7 +75,7 @@ TEST_F(Limits, say_when_to_come_again) {
             "rate limit of this address exceeded, try again later");
 }
 
-TEST_F(Limits, are_for_each_address_and_each_token) {
+TEST_F(Limits, apply_per_address_and_per_token) {
   limits.configure({.mode = LimitMode::enforcing, .address = {.reads = 1}, .token = {.reads = 2}});
   EXPECT_EQ(answered(read, 1000, 100s), 10);
   EXPECT_EQ(answered(request(Method::get, "/v1/kv/a", "10.0.0.2"), 1000, 100s), 10);
@@ -90,19 +90,19 @@ TEST_F(Limits, are_for_each_address_and_each_token) {
   EXPECT_EQ(answers, 20);
 }
 
-TEST_F(Limits, are_only_counted_if_they_are_permissive) {
+TEST_F(Limits, only_count_in_permissive_mode) {
   limits.configure({.mode = LimitMode::permissive, .all = {.reads = 1}});
   EXPECT_EQ(answered(read, 100, 100s), 100);
   EXPECT_EQ(exceeded("global/read"), "90");
 }
 
-TEST_F(Limits, are_not_for_signs_of_life_and_agents) {
+TEST_F(Limits, exempt_heartbeats_and_agents) {
   limits.configure({.mode = LimitMode::enforcing, .all = {.reads = 1, .writes = 1}});
   EXPECT_EQ(answered(request(Method::put, "/v1/session/renew/x"), 100, 100s), 100);
   EXPECT_EQ(answered(request(Method::put, "/v1/catalog/register", ""), 100, 100s), 100);
 }
 
-TEST(Urgencies, are_in_the_order_of_what_can_wait) {
+TEST(Urgencies, are_ordered_by_priority) {
   EXPECT_EQ(urgency_of(request(Method::put, "/v1/session/renew/x")), Urgency::vital);
   EXPECT_EQ(urgency_of(request(Method::put, "/v1/kv/a")), Urgency::write);
   EXPECT_EQ(urgency_of(request(Method::get, "/v1/health/service/web")), Urgency::read);
@@ -112,22 +112,22 @@ TEST(Urgencies, are_in_the_order_of_what_can_wait) {
   EXPECT_EQ(urgency_of(tree), Urgency::bulk);
 }
 
-TEST(Delays, refuse_the_least_urgent_first_and_only_while_they_last) {
+TEST(Delays, shed_the_least_urgent_requests_first_and_only_while_delayed) {
   DelayJudge judge({.bulk = 1s, .reads = 2s, .writes = 3s});
   const auto after = [&](Nanos delay, int times) {
     for (int n = 0; n < times; ++n) judge.add(delay);
     return judge.taken();
   };
   EXPECT_EQ(judge.taken(), Urgency::bulk);
-  EXPECT_EQ(after(60s, 2), Urgency::bulk);  // As after a pause of the whole machine.
+  EXPECT_EQ(after(60s, 2), Urgency::bulk);  // Simulates a pause of the whole machine.
   EXPECT_EQ(after(1s, 3), Urgency::read);
   EXPECT_EQ(after(2s, 3), Urgency::write);
   EXPECT_EQ(after(3s, 3), Urgency::vital);
   EXPECT_EQ(after(1ms, 1), Urgency::bulk);
 }
 
-/// A loop whose turns take longer than the limits.
-TEST(Delays, are_measured_while_requests_come) {
+/// Loop iterations take longer than the limits here.
+TEST(Delays, are_measured_while_requests_arrive) {
   Loop loop("late");
   LoopDelay delay({.bulk = 1us, .reads = 1us, .writes = 1us});
   EXPECT_TRUE(delay.takes_all());
@@ -143,7 +143,7 @@ TEST(Delays, are_measured_while_requests_come) {
   EXPECT_TRUE(delay.takes(Urgency::vital));
 }
 
-/// A browser's GET to a site that has let its own name lead here: no Origin, no Sec-Fetch-Site.
+/// Sends a browser GET after DNS rebinding: no Origin and no Sec-Fetch-Site.
 bool is_refused(const std::string& host, std::vector<Header> more = {{"accept-language", "en"}}) {
   const std::vector<std::string> names = {"consul", "corp.example"};
   Request asked = request(Method::get, "/v1/kv/a");
@@ -152,7 +152,7 @@ bool is_refused(const std::string& host, std::vector<Header> more = {{"accept-la
   return is_rebound(asked, names);
 }
 
-TEST(Browsers, may_use_names_that_are_surely_ours) {
+TEST(Browsers, may_use_known_local_host_names) {
   for (const char* host : {"127.0.0.1:8500", "[::1]:8500", "10.0.0.1", "localhost:8500", "server-1",
                            "a.localhost", "x.internal:8500", "printer.local", "web.service.consul",
                            "consul", "corp.example", "A.Corp.Example.:8500", ""}) {
@@ -164,12 +164,12 @@ TEST(Browsers, may_use_names_that_are_surely_ours) {
   }
 }
 
-TEST(Browsers, are_known_by_what_programs_do_not_send) {
+TEST(Browsers, are_detected_by_browser_only_headers) {
   EXPECT_FALSE(is_refused("evil.example", {}));
   EXPECT_FALSE(is_refused("evil.example", {{"accept", "*/*"}}));
   EXPECT_TRUE(is_refused("evil.example", {{"accept-language", ""}}));
   EXPECT_TRUE(is_refused("evil.example", {{"origin", "http://evil.example"}}));
-  // Over HTTPS a certificate for that name would be needed.
+  // Over HTTPS, an attacker would need a certificate for that name.
   EXPECT_FALSE(
       is_refused("evil.example", {{"accept-language", "en"}, {"sec-fetch-site", "same-origin"}}));
 }

@@ -1,4 +1,4 @@
-// Bodies that follow a reply: as fast as they are read, and not faster.
+// Streamed reply bodies are sent no faster than they are read.
 
 #include <gtest/gtest.h>
 
@@ -11,18 +11,18 @@
 namespace conclave::api {
 namespace {
 
-/// What a body was asked for, and how it goes on.
+/// Records the reads from a body and controls how it continues.
 struct Source {
   std::uint64_t bytes = 0;
   std::uint64_t bytes_max = ~0ull;
-  std::string breaks_off;  ///< The reason, instead of the end.
+  std::string breaks_off;  ///< If set, the body aborts with this error.
   bool is_left = false;
 };
 
 constexpr std::uint64_t run_bytes = 1000;
 char byte_at(std::uint64_t place) { return static_cast<char>('a' + place / run_bytes % 26); }
 
-/// As much as somebody reads.
+/// A body that is generated on demand.
 class SourcedBody final : public BodyStream {
  public:
   SourcedBody(Source* source, std::optional<std::uint64_t> length)
@@ -53,7 +53,7 @@ Task<void> ask_into(LastingRpc* rpc, std::string address, std::optional<Result<R
   *out = co_await rpc->call_until(std::move(address), RpcMethod::http, "x", 60s, nullptr);
 }
 
-/// Reads so many bytes, or to the end.
+/// Reads the given number of bytes, or to the end.
 Task<void> read_into(BodyStream* body, std::uint64_t bytes, std::string* out,
                      std::optional<Result<void>>* ended) {
   ended->reset();
@@ -69,7 +69,7 @@ Task<void> read_into(BodyStream* body, std::uint64_t bytes, std::string* out,
   *ended = Result<void>();
 }
 
-/// What sources are there outlives what the loop still holds at the end.
+/// The sources must outlive whatever the loop still holds at shutdown.
 struct Sources {
   Source source;
   std::vector<Source> sources;
@@ -77,7 +77,7 @@ struct Sources {
 
 class Bodies : public Sources, public Calls {
  protected:
-  /// Before start().
+  /// Call before start().
   void answer_with(std::optional<std::uint64_t> length = std::nullopt) {
     on_http = [this, length](const RpcPeer&, const std::string&, const auto&) {
       return reply_of(&source, length);
@@ -101,7 +101,7 @@ class Bodies : public Sources, public Calls {
   }
 };
 
-TEST_F(Bodies, come_no_faster_than_they_are_read) {
+TEST_F(Bodies, are_sent_no_faster_than_they_are_read) {
   answer_with();
   start();
   const auto body = ask();
@@ -121,7 +121,7 @@ TEST_F(Bodies, come_no_faster_than_they_are_read) {
   EXPECT_FALSE(source.is_left);
 }
 
-TEST_F(Bodies, end_when_their_reader_leaves) {
+TEST_F(Bodies, end_when_the_reader_disconnects) {
   answer_with();
   start();
   auto body = ask();
@@ -133,7 +133,7 @@ TEST_F(Bodies, end_when_their_reader_leaves) {
   EXPECT_EQ(connections, 1);
 }
 
-TEST_F(Bodies, say_how_they_end) {
+TEST_F(Bodies, report_how_they_ended) {
   source.bytes_max = 1'234'567;
   answer_with(1'234'567);
   start();
@@ -155,7 +155,7 @@ TEST_F(Bodies, say_how_they_end) {
   EXPECT_EQ(read_on(*shorter, ~0ull, all).error().code, ErrorCode::corrupt);
 }
 
-TEST_F(Bodies, break_off_when_the_connection_ends) {
+TEST_F(Bodies, abort_when_the_connection_closes) {
   answer_with();
   start();
   const auto body = ask();
@@ -165,7 +165,7 @@ TEST_F(Bodies, break_off_when_the_connection_ends) {
   EXPECT_TRUE(until([&] { return source.is_left; }));
 }
 
-TEST_F(Bodies, that_nobody_reads_leave_the_connection_free) {
+TEST_F(Bodies, unread_body_does_not_block_the_connection) {
   sources.resize(300);
   std::size_t asked = 0;
   on_http = [&](const RpcPeer&, const std::string&, const auto&) {

@@ -60,7 +60,7 @@ inline Task<Result<std::string>> echo(RpcPeer peer, std::string body) {
   co_return body;
 }
 
-/// Answers once somebody says so.
+/// Holds replies until the test opens it.
 struct Gate {
   explicit Gate(Loop& loop) : opened(loop) {}
   Condition opened;
@@ -144,7 +144,7 @@ class Calls : public testing::Test {
   std::vector<std::string> met_by_client;
   Gate gate{loop};
   LastingHandler on_http;
-  std::vector<std::shared_ptr<Answer>> ended;  ///< In the order of their ends.
+  std::vector<std::shared_ptr<Answer>> ended;  ///< In completion order.
   int connections = 0;
   bool is_deaf = false;
   std::vector<std::shared_ptr<FramedStream>> deaf;

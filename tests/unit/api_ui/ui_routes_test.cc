@@ -1,4 +1,4 @@
-/// How the files of the web interface are answered.
+/// Tests how the web UI's files are served.
 
 #include <gtest/gtest.h>
 
@@ -50,7 +50,7 @@ class Interface : public testing::Test {
                                {"index.html", "text/html", page, 15}};
 };
 
-TEST_F(Interface, is_sent_as_it_was_compressed_to_who_accepts_that) {
+TEST_F(Interface, is_sent_compressed_if_the_client_accepts_it) {
   const Response response = ask("/tools/", {{"accept-encoding", "gzip, br"}});
   EXPECT_EQ(response.status, 200);
   EXPECT_EQ(response.content_type, "text/html");
@@ -58,34 +58,34 @@ TEST_F(Interface, is_sent_as_it_was_compressed_to_who_accepts_that) {
   EXPECT_EQ(std::get<std::string>(response.body), page);
 }
 
-TEST_F(Interface, is_unpacked_for_the_others) {
+TEST_F(Interface, is_decompressed_for_other_clients) {
   const Response response = ask("/tools/assets/main-1.js");
   EXPECT_EQ(header_of(response, "Content-Encoding"), "");
   EXPECT_EQ(std::get<std::string>(response.body), "start()");
 }
 
-TEST_F(Interface, runs_nothing_but_its_own_files) {
+TEST_F(Interface, allows_only_its_own_scripts) {
   const std::string policy = header_of(ask("/tools/"), "Content-Security-Policy");
   EXPECT_NE(policy.find("default-src 'none'; script-src 'self'; style-src 'self';"),
             std::string::npos);
   EXPECT_EQ(policy.find("unsafe"), std::string::npos);
 }
 
-TEST_F(Interface, is_asked_for_again_only_where_its_name_stays) {
+TEST_F(Interface, only_files_with_fixed_names_are_revalidated) {
   EXPECT_EQ(header_of(ask("/tools/"), "Cache-Control"), "no-cache");
   EXPECT_EQ(header_of(ask("/tools/assets/main-1.js"), "Cache-Control"),
             "public, max-age=31536000, immutable");
   EXPECT_EQ(ask("/tools/assets/main-0.js").status, 404);
 }
 
-TEST_F(Interface, leads_from_the_root_and_from_addresses_of_consuls) {
+TEST_F(Interface, redirects_from_the_root_and_from_consul_urls) {
   EXPECT_EQ(header_of(ask("/"), "Location"), "/tools/");
   const Response moved = ask("/tools/dc1/services/a b");
   EXPECT_EQ(moved.status, 302);
   EXPECT_EQ(header_of(moved, "Location"), "/tools/#/dc1/services/a%20b");
 }
 
-TEST_F(Interface, says_why_it_is_missing) {
+TEST_F(Interface, explains_why_it_is_missing) {
   files.clear();
   const Response response = ask("/tools/");
   EXPECT_EQ(response.status, 404);

@@ -1,4 +1,4 @@
-// Text from people and programs: escaping, suggestions for mistyped words, addresses.
+// Text input handling: escaping, suggestions for mistyped words, and addresses.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -10,7 +10,7 @@
 namespace conclave {
 namespace {
 
-TEST(Printable, shows_what_would_steer_a_terminal) {
+TEST(Printable, escapes_terminal_control_characters) {
   EXPECT_EQ(printable("web"), "web");
   EXPECT_EQ(printable("\x1b[2Jweb\r\nfake  row\t\x7f"), "\\x1b[2Jweb\\r\\nfake  row\\t\\x7f");
   EXPECT_EQ(printable("a\xc2\x9b"
@@ -36,7 +36,7 @@ TEST(Similar, edit_distance_counts_inserted_deleted_changed_and_swapped_letters)
   EXPECT_EQ(edit_distance("ab", "ba"), 1u);
 }
 
-TEST(Similar, names_the_word_that_was_meant_or_none) {
+TEST(Similar, suggests_the_closest_word_or_none) {
   constexpr std::array<std::string_view, 4> words = {"put", "get", "server", "server-port"};
   EXPECT_EQ(most_similar("putt", words), "put");
   EXPECT_EQ(most_similar("serve", words), "server");
@@ -62,7 +62,7 @@ TEST(HostPort, is_joined_with_brackets_around_ipv6) {
   EXPECT_EQ(join_host_port("[::1]", 3), "[::1]:3");
 }
 
-TEST(HostName, a_number_is_no_address_unless_it_has_four_parts) {
+TEST(HostName, number_is_not_an_address_unless_it_has_four_parts) {
   for (const std::string_view host :
        {"8501", "127.1", "0x7f.1", "0x7f000001", "2130706433", "010.0.0.1", "1.2.3.256", "1.2.3",
         "1.2.3.4.5", "127.0.0.1.", "host.8501", "0x", "1.2.3.0004"}) {

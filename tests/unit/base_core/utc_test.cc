@@ -15,7 +15,7 @@ TEST(Utc, times_are_written_as_go_writes_them) {
             "2025-12-18T04:25:46.52342972Z");
 }
 
-TEST(Utc, and_read_with_any_offset) {
+TEST(Utc, times_are_parsed_with_any_offset) {
   for (const Nanos time : {Nanos(1), Nanos(seconds(951'868'799)) + milliseconds(20)}) {
     EXPECT_EQ(parse_utc(format_utc(time)), time);
   }
@@ -23,7 +23,7 @@ TEST(Utc, and_read_with_any_offset) {
   EXPECT_EQ(parse_utc("1969-12-31T23:00:00-01:00"), Nanos{});
 }
 
-TEST(Utc, anything_else_is_no_time) {
+TEST(Utc, other_input_is_rejected) {
   for (const char* text :
        {"", "nonsense", "2026-03-01", "2026-13-01T00:00:00Z", "2026-02-30T00:00:00Z",
         "2026-03-01T00:00:00", "2026-03-01T00:00:00.Z", "2026-03-01T00:00:00Zx",

@@ -1,4 +1,4 @@
-// Certificates of `conclave tls`, judged by OpenSSL.
+// Certificates created by `conclave tls`, verified with OpenSSL.
 
 #include "base/net/tls/certificates.h"
 
@@ -13,12 +13,12 @@ namespace {
 
 constexpr Nanos day = std::chrono::hours(24);
 
-CertifiedKey ca(CaRequest wish = {}) {
-  wish.valid_for = 10 * day;
-  return make_ca(wish, system_clock().wall_now()).value();
+CertifiedKey ca(CaRequest spec = {}) {
+  spec.valid_for = 10 * day;
+  return make_ca(spec, system_clock().wall_now()).value();
 }
 
-LeafRequest server_wish() {
+LeafRequest server_spec() {
   return {.common_name = "server.dc1.consul",
           .names = {"server.dc1.consul", "localhost"},
           .addresses = {"127.0.0.1", "::1"},
@@ -26,15 +26,15 @@ LeafRequest server_wish() {
           .valid_for = day};
 }
 
-std::string error_of(const LeafRequest& wish, const CertifiedKey& signer) {
-  const auto made = make_certificate(wish, signer, system_clock().wall_now());
+std::string error_of(const LeafRequest& spec, const CertifiedKey& signer) {
+  const auto made = make_certificate(spec, signer, system_clock().wall_now());
   return made ? "no error" : made.error().message;
 }
 
-TEST(Certificates, that_are_made_can_be_used) {
+TEST(Certificates, created_certificates_are_usable) {
   const CertifiedKey signer = ca();
   const Nanos now = system_clock().wall_now();
-  const auto made = make_certificate(server_wish(), signer, now);
+  const auto made = make_certificate(server_spec(), signer, now);
   ASSERT_TRUE(made) << made.error().message;
   const TemporaryFile root(signer.certificate);
   const TemporaryFile certificate(made->certificate);
@@ -49,24 +49,24 @@ TEST(Certificates, that_are_made_can_be_used) {
 
 TEST(Certificates, are_refused_with_a_reason) {
   const CertifiedKey signer = ca();
-  LeafRequest wish = server_wish();
-  wish.addresses = {"nonsense"};
-  EXPECT_EQ(error_of(wish, signer), "\"nonsense\" is not an IP address");
-  wish = server_wish();
-  wish.valid_for = Nanos{};
-  EXPECT_NE(error_of(wish, signer).find("x509: certificate has expired"), std::string::npos);
-  EXPECT_EQ(error_of(server_wish(), {.certificate = signer.certificate, .key = ca().key}),
+  LeafRequest spec = server_spec();
+  spec.addresses = {"nonsense"};
+  EXPECT_EQ(error_of(spec, signer), "\"nonsense\" is not an IP address");
+  spec = server_spec();
+  spec.valid_for = Nanos{};
+  EXPECT_NE(error_of(spec, signer).find("x509: certificate has expired"), std::string::npos);
+  EXPECT_EQ(error_of(server_spec(), {.certificate = signer.certificate, .key = ca().key}),
             "the CA's key does not belong to its certificate");
-  EXPECT_EQ(error_of(server_wish(), {.certificate = "", .key = signer.key}),
+  EXPECT_EQ(error_of(server_spec(), {.certificate = "", .key = signer.key}),
             "the CA's file has no certificate");
 }
 
-TEST(Certificates, keep_to_the_domains_of_their_authority) {
+TEST(Certificates, obey_the_name_constraints_of_their_ca) {
   const CertifiedKey signer = ca({.domains = {"consul", "localhost"}});
-  EXPECT_EQ(error_of(server_wish(), signer), "no error");
-  LeafRequest wish = server_wish();
-  wish.names.emplace_back("web.notconsul");
-  EXPECT_EQ(error_of(wish, signer),
+  EXPECT_EQ(error_of(server_spec(), signer), "no error");
+  LeafRequest spec = server_spec();
+  spec.names.emplace_back("web.notconsul");
+  EXPECT_EQ(error_of(spec, signer),
             "x509: a root or intermediate certificate is not authorized to sign for this name: DNS "
             "name \"web.notconsul\" is not permitted by any constraint");
 }

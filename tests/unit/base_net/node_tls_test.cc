@@ -22,11 +22,11 @@ using namespace std::chrono_literals;
 
 constexpr const char* server_name = "server.dc1.consul";
 
-/// A node's files.
-struct Papers {
-  Papers(const Authority& signer, const std::string& name)
-      : Papers(signer, signer.issue({.dns_names = {name}})) {}
-  Papers(const Authority& signer, const Identity& identity)
+/// A node's certificate files.
+struct CertFiles {
+  CertFiles(const Authority& signer, const std::string& name)
+      : CertFiles(signer, signer.issue({.dns_names = {name}})) {}
+  CertFiles(const Authority& signer, const Identity& identity)
       : root(signer.certificate()), certificate(identity.certificate), key(identity.key) {}
 
   NodeTlsOptions options() const {
@@ -57,7 +57,7 @@ NodeTls with_key(const std::string& key) {
 
 class NodePort : public testing::Test {
  protected:
-  /// "welcome", or why there is no connection.
+  /// Returns "welcome", or the reason the connection failed.
   std::string meet(const NodeTls& called, const NodeTls& caller, Purpose purpose = Purpose::rpc) {
     Listener listener(
         loop, {}, called,
@@ -72,12 +72,12 @@ class NodePort : public testing::Test {
     ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &size);
     listener.serve(descriptor);
     std::optional<Result<Dialled>> result;
-    DialWish wish{.address = "127.0.0.1:" + std::to_string(ntohs(at.sin_port)),
-                  .hello = {purpose, "details"},
-                  .timeout = 10s,
-                  .tls = caller,
-                  .examine = examine};
-    loop.spawn("dial", dial_into(&loop, std::move(wish), &result));
+    DialWish dial_options{.address = "127.0.0.1:" + std::to_string(ntohs(at.sin_port)),
+                          .hello = {purpose, "details"},
+                          .timeout = 10s,
+                          .tls = caller,
+                          .examine = examine};
+    loop.spawn("dial", dial_into(&loop, std::move(dial_options), &result));
     const Nanos deadline = system_clock().boot_now() + 60s;
     while (!result && system_clock().boot_now() < deadline) loop.context().run_one_for(10ms);
     if (!result) return "nothing happened";
@@ -90,8 +90,9 @@ class NodePort : public testing::Test {
     const std::string bytes = encode_welcome("welcome");
     co_await stream->write(bytes);
   }
-  static Task<void> dial_into(Loop* loop, DialWish wish, std::optional<Result<Dialled>>* out) {
-    *out = co_await dial(*loop, std::move(wish));
+  static Task<void> dial_into(Loop* loop, DialWish dial_options,
+                              std::optional<Result<Dialled>>* out) {
+    *out = co_await dial(*loop, std::move(dial_options));
   }
 
   Metrics metrics;
@@ -100,9 +101,9 @@ class NodePort : public testing::Test {
   bool caller_may_serve = false;
   bool called_may_serve = false;
   Authority ca;
-  Papers server{ca, server_name};
-  Papers agent{ca, "client.dc1.consul"};
-  Papers stranger{Authority(), server_name};
+  CertFiles server{ca, server_name};
+  CertFiles agent{ca, "client.dc1.consul"};
+  CertFiles untrusted{Authority(), server_name};
   const std::string key = std::string(16, '1');
   const std::string other_key = std::string(16, '2');
 };
@@ -112,11 +113,11 @@ testing::AssertionResult says(const std::string& all, const std::string& part) {
   return testing::AssertionFailure() << "\"" << all << "\" does not say \"" << part << "\"";
 }
 
-TEST_F(NodePort, takes_certificates_of_its_authority_only) {
+TEST_F(NodePort, accepts_only_certificates_from_its_ca) {
   EXPECT_EQ(meet(with(server.strict()), with(server.strict())), "welcome");
   EXPECT_TRUE(caller_may_serve);
-  EXPECT_TRUE(says(meet(with(server.strict()), with(stranger.options())), "remote error: tls: "));
-  EXPECT_TRUE(says(meet(with(stranger.options()), with(server.strict())),
+  EXPECT_TRUE(says(meet(with(server.strict()), with(untrusted.options())), "remote error: tls: "));
+  EXPECT_TRUE(says(meet(with(untrusted.options()), with(server.strict())),
                    "certificate signed by unknown authority"));
   EXPECT_TRUE(says(meet(with(server.strict()), {}), "verify_incoming set"));
 }
@@ -131,10 +132,10 @@ TEST_F(NodePort, lets_only_servers_act_as_servers) {
 }
 
 // CVE-2019-9764
-TEST_F(NodePort, no_host_passes_for_a_server_with_another_name) {
+TEST_F(NodePort, host_cannot_impersonate_a_server_with_another_name) {
   EXPECT_TRUE(says(meet(with(agent.options()), with(server.strict()), Purpose::raft),
                    "its certificate is not for server.dc1.consul"));
-  // Agents are called, too; api/rpc asks this before it sends a call for servers.
+  // Agents also accept calls; api/rpc makes this check before it sends a server-only call.
   EXPECT_EQ(meet(with(agent.options()), with(server.strict())), "welcome");
   EXPECT_FALSE(called_may_serve);
   EXPECT_EQ(meet(with(server.strict()), with(server.strict())), "welcome");
@@ -142,13 +143,13 @@ TEST_F(NodePort, no_host_passes_for_a_server_with_another_name) {
 }
 
 // CVE-2018-19653
-TEST_F(NodePort, who_verifies_others_never_speaks_in_the_clear) {
+TEST_F(NodePort, verify_outgoing_never_uses_plaintext) {
   NodeTlsOptions verifies = agent.options();
   verifies.verify_outgoing = true;
   EXPECT_TRUE(says(meet({}, with(verifies)), "does not speak TLS"));
 }
 
-TEST_F(NodePort, demands_the_key_beside_certificates) {
+TEST_F(NodePort, requires_the_cluster_key_in_addition_to_certificates) {
   EXPECT_EQ(meet(with(server.strict(), key), with(server.strict(), key)), "welcome");
   EXPECT_TRUE(says(meet(with(server.strict(), key), with(server.strict(), other_key)),
                    "does not accept our `encrypt` key"));
@@ -160,7 +161,7 @@ TEST_F(NodePort, demands_the_key_beside_certificates) {
                    "the other side demands certificates, and this one has none"));
 }
 
-TEST_F(NodePort, without_demands_meets_nodes_that_have_no_certificates_yet) {
+TEST_F(NodePort, without_verification_accepts_nodes_that_have_no_certificates_yet) {
   const NodeTls some = with(server.options());
   EXPECT_EQ(meet(some, {}), "welcome");
   EXPECT_EQ(meet({}, some), "welcome");
@@ -172,7 +173,7 @@ TEST_F(NodePort, without_demands_meets_nodes_that_have_no_certificates_yet) {
   EXPECT_TRUE(says(meet({}, with(server.strict())), "does not speak TLS"));
 }
 
-/// A node's certificate from the authority that its cluster has itself.
+/// A node certificate issued by the cluster's built-in CA.
 struct Certified {
   Certified(const CertifiedKey& signer, const std::string& name, bool serves)
       : made(make_certificate({.common_name = name,
@@ -195,7 +196,7 @@ struct Certified {
             .server_name = server_name};
   }
 
-  /// Takes everybody.
+  /// Options that accept any peer.
   NodeTlsOptions options_without_demands() const {
     NodeTlsOptions options = strict();
     options.verify_incoming = options.verify_outgoing = false;
@@ -225,14 +226,14 @@ TEST_F(CertifiedPort, refuses_revoked_certificates_on_both_sides) {
       says(meet(with(one.strict()), with(two.strict({{"one", 6}}))), "certificate was revoked"));
 }
 
-TEST_F(CertifiedPort, lets_strangers_ask_for_a_certificate_and_nothing_else) {
-  const NodeTls stranger(nullptr, NodeCertificates::of_unauthenticated());
-  EXPECT_TRUE(says(meet(with(one.strict()), stranger), "has shown no certificate"));
-  EXPECT_EQ(meet(with(one.strict()), stranger, Purpose::enrol), "welcome");
+TEST_F(CertifiedPort, unauthenticated_peers_may_only_request_a_certificate) {
+  const NodeTls untrusted(nullptr, NodeCertificates::of_unauthenticated());
+  EXPECT_TRUE(says(meet(with(one.strict()), untrusted), "has shown no certificate"));
+  EXPECT_EQ(meet(with(one.strict()), untrusted, Purpose::enrol), "welcome");
   EXPECT_TRUE(says(meet(with(one.options_without_demands()), {}, Purpose::enrol), "in the clear"));
 }
 
-TEST_F(CertifiedPort, is_known_to_strangers_by_its_authority) {
+TEST_F(CertifiedPort, unauthenticated_peers_verify_it_by_its_ca) {
   examine = [&](const TlsStream& tls) -> Result<std::string> {
     const std::string ca = fingerprint_of(signer.certificate);
     EXPECT_TRUE(tls.is_certified_by(ca, server_name));
@@ -240,8 +241,8 @@ TEST_F(CertifiedPort, is_known_to_strangers_by_its_authority) {
     EXPECT_FALSE(tls.is_certified_by(fingerprint_of(one.made.certificate), server_name));
     return refuse("enough seen");
   };
-  const NodeTls stranger(nullptr, NodeCertificates::of_unauthenticated());
-  EXPECT_TRUE(says(meet(with(one.strict()), stranger, Purpose::enrol), "enough seen"));
+  const NodeTls untrusted(nullptr, NodeCertificates::of_unauthenticated());
+  EXPECT_TRUE(says(meet(with(one.strict()), untrusted, Purpose::enrol), "enough seen"));
 }
 
 }  // namespace

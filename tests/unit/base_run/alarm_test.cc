@@ -31,7 +31,7 @@ class AlarmTest : public testing::Test {
   int woken_ = 0;
 };
 
-TEST_F(AlarmTest, the_task_goes_on_within_the_call) {
+TEST_F(AlarmTest, task_resumes_within_the_call) {
   start(1h, 3);
   alarm_->ring();
   EXPECT_EQ(woken_, 1);
@@ -39,16 +39,16 @@ TEST_F(AlarmTest, the_task_goes_on_within_the_call) {
   EXPECT_EQ(woken_, 2);
 }
 
-TEST_F(AlarmTest, or_when_the_loop_comes_to_it) {
+TEST_F(AlarmTest, task_resumes_later_on_the_loop) {
   start(1h, 2);
   alarm_->ring_soon();
-  alarm_->ring();  // Nobody waits any more.
+  alarm_->ring();  // No task is waiting any more.
   EXPECT_EQ(woken_, 0);
   loop_.run_ready();
   EXPECT_EQ(woken_, 1);
 }
 
-TEST_F(AlarmTest, rings_by_itself_whatever_was_the_patience_before) {
+TEST_F(AlarmTest, times_out_regardless_of_the_previous_timeout) {
   start(1h, 1);
   alarm_->ring();
   start(1ms, 2);
@@ -56,7 +56,7 @@ TEST_F(AlarmTest, rings_by_itself_whatever_was_the_patience_before) {
   EXPECT_EQ(woken_, 3);
 }
 
-TEST_F(AlarmTest, nobody_is_woken_by_one_that_is_gone) {
+TEST_F(AlarmTest, destroyed_alarm_wakes_nothing) {
   start(1ms, 1);
   alarm_->ring();
   alarm_.reset();

@@ -13,7 +13,7 @@ Task<void> keep(Loop* loop, std::function<int()> work, std::shared_ptr<int> resu
   loop->stop();
 }
 
-TEST(RunApart, leaves_the_loop_to_others) {
+TEST(RunApart, does_not_block_the_loop) {
   Loop loop("test");
   std::binary_semaphore others_ran(0);
   const auto result = std::make_shared<int>(0);
@@ -29,7 +29,7 @@ TEST(RunApart, leaves_the_loop_to_others) {
   EXPECT_EQ(*result, 7);
 }
 
-TEST(RunApart, is_waited_for_by_a_loop_that_ends) {
+TEST(RunApart, loop_shutdown_waits_for_it) {
   std::binary_semaphore may_end(0);
   bool ended = false;
   const auto result = std::make_shared<int>(0);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* secret = "11111111-2222-4333-8444-555555555555";
 
-TEST(Seal, only_who_has_the_key_can_read_a_secret) {
+TEST(Seal, reading_a_secret_requires_the_key) {
   const auto seal = Seal::open("").value();
   const std::string sealed = seal->close(secret).value();
   EXPECT_EQ(sealed.find(secret), std::string::npos);
@@ -24,7 +24,7 @@ TEST(Seal, only_who_has_the_key_can_read_a_secret) {
   EXPECT_EQ(other->reveal(sealed), secret);
 }
 
-TEST(Seal, a_text_is_sealed_or_in_the_clear) {
+TEST(Seal, text_is_either_sealed_or_plaintext) {
   const auto seal = Seal::open("").value();
   const std::string sealed = seal->close_text(secret).value();
   EXPECT_EQ(sealed.find(secret), std::string::npos);
@@ -35,7 +35,7 @@ TEST(Seal, a_text_is_sealed_or_in_the_clear) {
   EXPECT_FALSE(seal->reveal_text("sealed:nonsense"));
 }
 
-TEST(Seal, what_was_changed_is_no_secret) {
+TEST(Seal, tampered_secret_is_rejected) {
   const auto seal = Seal::open("").value();
   const std::string sealed = seal->close(secret).value();
   for (std::size_t at = 0; at < sealed.size(); ++at) {
@@ -52,7 +52,7 @@ TEST(Seal, different_secrets_share_no_nonce) {
   EXPECT_NE(seal->close("a").value().substr(0, 12), seal->close("b").value().substr(0, 12));
 }
 
-TEST(Seal, keys_are_kept_for_the_owner_alone) {
+TEST(Seal, key_files_are_owner_only) {
   std::string directory = (std::filesystem::temp_directory_path() / "seal-XXXXXX").string();
   ASSERT_NE(::mkdtemp(directory.data()), nullptr);
   const std::string path = directory + "/seal.key";

@@ -11,7 +11,7 @@
 namespace conclave {
 namespace {
 
-TEST(Watchdog, ends_a_command_without_a_word_from_this_program) {
+TEST(Watchdog, kills_a_command_without_help_from_the_parent) {
   Loop loop("test");
   const auto watchdog = Watchdog::start(system_clock().boot_now(), Nanos{});
   ASSERT_TRUE(watchdog.has_value());

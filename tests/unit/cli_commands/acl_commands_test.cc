@@ -1,4 +1,4 @@
-// The commands of access control. Output, complaints and exit codes are those of Consul.
+// The ACL commands. Output, errors and exit codes match Consul's.
 
 #include <filesystem>
 #include <fstream>
@@ -47,7 +47,7 @@ TEST_F(Shell, a_token_is_shown_as_consul_shows_it) {
       << out();
 }
 
-TEST_F(Shell, templated_policies_are_shown_with_what_they_are_for) {
+TEST_F(Shell, templated_policies_are_shown_with_their_variables) {
   answer(200, R"({"ID":"4be56c77","Name":"ops","Description":"","TemplatedPolicies":[
       {"TemplateName":"builtin/service","TemplateVariables":{"name":"web"},"Datacenters":["dc1"]},
       {"TemplateName":"builtin/dns"}]})");
@@ -62,7 +62,7 @@ TEST_F(Shell, templated_policies_are_shown_with_what_they_are_for) {
             "\n");
 }
 
-TEST_F(Shell, templates_are_listed_read_and_tried) {
+TEST_F(Shell, templates_are_listed_read_and_previewed) {
   answer(200, R"({"builtin/dns":{"TemplateName":"builtin/dns"},"builtin/node":{}})");
   EXPECT_EQ(run({"acl", "templated-policy", "list"}), 0) << err();
   EXPECT_EQ(out(), "builtin/dns\nbuiltin/node\n");
@@ -148,7 +148,7 @@ TEST_F(Shell, policies_are_shown_alone_and_listed) {
             "\n");
 }
 
-TEST_F(Shell, an_auth_method_shows_its_configuration_in_the_order_of_the_alphabet) {
+TEST_F(Shell, auth_method_configuration_is_shown_in_alphabetical_order) {
   answer(200, R"({"Name":"m","Type":"jwt","Description":"","MaxTokenTTL":"5m0s",
                   "Config":{"b":{"d":1,"c":[2]},"a":"x"}})");
   EXPECT_EQ(run({"acl", "auth-method", "read", "-name=m"}), 0) << err();
@@ -169,7 +169,7 @@ TEST_F(Shell, an_auth_method_shows_its_configuration_in_the_order_of_the_alphabe
             "}\n");
 }
 
-TEST_F(Shell, flags_make_the_objects_that_are_sent) {
+TEST_F(Shell, flags_build_the_request_objects) {
   const std::tuple<Arguments, const char*, const char*> cases[] = {
       {{"token", "create", "-description=t", "-policy-name=kv", "-service-identity=web:dc1,dc2",
         "-node-identity=n1:dc1", "-local", "-expires-ttl=10m"},
@@ -210,8 +210,8 @@ TEST_F(Shell, flags_make_the_objects_that_are_sent) {
   }
 }
 
-// Consul 1.12 takes all policies away when only the description is changed.
-TEST_F(Shell, an_update_keeps_what_no_flag_names) {
+// Consul 1.12 removes all policies when only the description is changed.
+TEST_F(Shell, update_keeps_fields_without_a_flag) {
   const std::string path = std::string("/v1/acl/token/") + accessor;
   const std::pair<Arguments, const char*> cases[] = {
       {{"-description=new"},
@@ -233,7 +233,7 @@ TEST_F(Shell, an_update_keeps_what_no_flag_names) {
   }
 }
 
-TEST_F(Shell, no_merge_starts_anew_and_roles_add) {
+TEST_F(Shell, no_merge_replaces_and_roles_are_added) {
   constexpr const char* role = R"({"ID":"4be56c77-8244-4c7d-b08c-667b8c71baed","Name":"ops",
       "Description":"d","Policies":[{"ID":"1","Name":"a"}]})";
   answer(200, role);
@@ -245,7 +245,7 @@ TEST_F(Shell, no_merge_starts_anew_and_roles_add) {
                          R"("Policies":[{"Name":"b"}]})");
 }
 
-TEST_F(Shell, the_beginning_of_an_id_is_enough) {
+TEST_F(Shell, id_prefix_is_enough) {
   answer_once(200, R"([{"AccessorID":"4be56c77-8244"},{"AccessorID":"4be50000-1111"}])");
   answer(200, "true");
   EXPECT_EQ(run({"acl", "token", "delete", "-id=4be56"}), 0) << err();
@@ -262,7 +262,7 @@ TEST_F(Shell, the_beginning_of_an_id_is_enough) {
   EXPECT_TRUE(asked_.url.ends_with("/00000000-0000-0000-0000-000000000002"));
 }
 
-TEST_F(Shell, complaints_about_access_control) {
+TEST_F(Shell, access_control_errors) {
   const std::tuple<Arguments, int, const char*, const char*> cases[] = {
       {{"token", "list"},
        403,
@@ -341,7 +341,7 @@ TEST_F(Shell, the_agent_gets_its_tokens) {
   EXPECT_EQ(err(), "Error! Missing TOKEN argument\n");
 }
 
-TEST_F(Shell, login_keeps_the_secret_where_only_its_owner_reads_it) {
+TEST_F(Shell, login_writes_the_secret_to_an_owner_only_file) {
   const fs::path folder = fs::path(testing::TempDir()) / "login";
   fs::create_directories(folder);
   std::ofstream(folder / "jwt") << "proof\n";

@@ -12,7 +12,7 @@
 
 namespace conclave::cli {
 
-/// A command line with a fake agent that has one answer for each path.
+/// Runs CLI commands against a fake agent that has one response per path.
 class AgentShell : public testing::Test {
  protected:
   int run(const Arguments& arguments) {
@@ -34,12 +34,12 @@ class AgentShell : public testing::Test {
     answers_.insert_or_assign(std::move(path), std::pair(status, std::move(body)));
   }
 
-  std::string silence_;  ///< Why nobody answers; "" = somebody does.
+  std::string silence_;  ///< Connection error to simulate; "" for none.
   Result<void> configuration_;
   std::vector<std::string> asked_;  ///< "host:port/path?query"
 
  private:
-  /// The one for the path with its query, or else the one for the path.
+  /// Returns the response for the path and query, or else for the path alone.
   Result<api::ClientResponse> answer(const api::ClientRequest& request) {
     const std::string place = request.url.substr(request.url.find("//") + 2);
     asked_.push_back(place);

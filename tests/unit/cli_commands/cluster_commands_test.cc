@@ -1,4 +1,4 @@
-// `conclave cluster`: closing a cluster and opening it again, as its operator sees it.
+// `conclave cluster`: securing and reopening a cluster, from the operator's view.
 
 #include <filesystem>
 
@@ -13,7 +13,7 @@ using api::SecurityStep;
 
 constexpr const char* secret = "11111111-2222-4333-8444-555555555555";
 
-/// A cluster of one server and an agent behind the command line, which takes every step at once.
+/// Runs the CLI against a fake server and agent that complete every step immediately.
 class ClusterShell : public testing::Test {
  protected:
   int run(Arguments arguments, const std::string& input = {}) {
@@ -87,7 +87,7 @@ class ClusterShell : public testing::Test {
   std::ostringstream err_;
 };
 
-TEST_F(ClusterShell, secure_says_what_it_will_do_and_changes_nothing_before_a_yes) {
+TEST_F(ClusterShell, secure_shows_its_plan_and_changes_nothing_until_confirmed) {
   EXPECT_EQ(run({"secure", "-dry-run"}), 0);
   for (const char* said : {"1 server and 1 other node", "1. every node gets a certificate",
                            "5. requests without a token are refused", "conclave cluster open"}) {
@@ -111,11 +111,11 @@ TEST_F(ClusterShell, secure_takes_each_step_and_shows_the_first_token) {
   EXPECT_TRUE(out().contains("nothing to do"));
 }
 
-TEST_F(ClusterShell, secure_stops_before_requests_are_refused_and_goes_on_later) {
+TEST_F(ClusterShell, secure_stops_before_enforcement_and_resumes_later) {
   EXPECT_EQ(run({"secure"}, "yes\nno\n"), 0);
   EXPECT_EQ(step_, SecurityStep::known);
   EXPECT_TRUE(out().contains("Everything is allowed still."));
-  // The token was shown then, and is needed now.
+  // The token printed by the first run is required now.
   EXPECT_EQ(run({"secure", "-yes"}), 1);
   EXPECT_TRUE(err().contains("set CONSUL_HTTP_TOKEN")) << err();
   token_ = secret;
@@ -123,7 +123,7 @@ TEST_F(ClusterShell, secure_stops_before_requests_are_refused_and_goes_on_later)
   EXPECT_EQ(asked_, (std::vector<std::string>{"/v1/acl/bootstrap", "closed"}));
 }
 
-TEST_F(ClusterShell, secure_leaves_the_first_token_in_a_file) {
+TEST_F(ClusterShell, secure_writes_the_first_token_to_a_file) {
   const std::string file = testing::TempDir() + "conclave-first-token";
   std::filesystem::remove(file);
   EXPECT_EQ(run({"secure", "-until=known", "-yes", "-token-sink-file", file}), 0);
@@ -131,18 +131,18 @@ TEST_F(ClusterShell, secure_leaves_the_first_token_in_a_file) {
   EXPECT_EQ(read_file(file, 100).value(), std::string(secret) + "\n");
   EXPECT_EQ(std::filesystem::status(file).permissions(),
             std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
-  // A second attempt finds it there.
+  // A second attempt reads the token from the file.
   EXPECT_EQ(run({"secure", "-yes", "-token-sink-file", file}), 0);
   EXPECT_EQ(step_, SecurityStep::closed);
   std::filesystem::remove(file);
-  // A place that cannot be written to is found out before there is a secret.
+  // An unwritable path is detected before the secret is created.
   is_bootstrapped_ = false;
   step_ = SecurityStep::open;
   EXPECT_EQ(run({"secure", "-yes", "-token-sink-file", "/nowhere/at/all"}), 1);
   EXPECT_EQ(step_, SecurityStep::open);
 }
 
-TEST_F(ClusterShell, secure_names_those_who_are_behind_or_away) {
+TEST_F(ClusterShell, secure_lists_lagging_and_unreachable_nodes) {
   agent_status_ = "failed";
   EXPECT_EQ(run({"secure", "-dry-run"}), 0);
   EXPECT_TRUE(out().contains("Not there: a1 (failed)")) << out();
@@ -155,7 +155,7 @@ TEST_F(ClusterShell, secure_names_those_who_are_behind_or_away) {
   EXPECT_TRUE(out().contains("acl.enabled = false")) << out();
 }
 
-TEST_F(ClusterShell, open_goes_the_same_way_back) {
+TEST_F(ClusterShell, open_reverses_the_steps) {
   step_ = SecurityStep::closed;
   is_bootstrapped_ = true;
   EXPECT_EQ(run({"open", "-yes"}), 1);
@@ -163,7 +163,7 @@ TEST_F(ClusterShell, open_goes_the_same_way_back) {
   token_ = secret;
   EXPECT_EQ(run({"open", "-until", "known", "-yes"}), 0);
   EXPECT_EQ(asked_, (std::vector<std::string>{"/v1/acl/bootstrap", "known"}));
-  // Closing had stopped before there was a token.
+  // Securing had stopped before a token was created.
   is_bootstrapped_ = false;
   token_.clear();
   EXPECT_EQ(run({"open"}, "yes\n"), 0);

@@ -1,4 +1,4 @@
-// `conclave doctor`: what it concludes from plain facts, and what it asks for them.
+// `conclave doctor`: the facts it collects and the conclusions it draws.
 
 #include <functional>
 
@@ -19,7 +19,7 @@ api::AgentMember member(std::string name, std::string role, api::MemberStatus st
           .status = static_cast<std::uint64_t>(status)};
 }
 
-/// Three servers and an agent that are well.
+/// Three healthy servers and a healthy agent.
 DoctorFacts good_facts() {
   DoctorFacts facts;
   facts.agent = "http://127.0.0.1:8500";
@@ -50,7 +50,7 @@ DoctorFacts good_facts() {
 
 struct Fault {
   std::function<void(DoctorFacts&)> happen;
-  std::string problem;  ///< What its sentence contains.
+  std::string problem;  ///< Expected part of the message.
   std::string command;
   bool is_urgent;
 };
@@ -59,7 +59,7 @@ void measure(DoctorFacts& facts, std::string_view metrics) {
   facts.nodes.front().metrics = MetricReadings(metrics);
 }
 
-TEST(Doctor, names_each_fault_and_what_mends_it) {
+TEST(Doctor, reports_each_fault_and_its_fix) {
   const Fault faults[] = {
       {[](auto& f) { f.silence = "connection refused"; }, "8500 does not answer: connection",
        "systemctl status conclave-server conclave-agent", true},
@@ -150,7 +150,7 @@ TEST(Doctor, names_each_fault_and_what_mends_it) {
   }
 }
 
-TEST(Doctor, says_the_most_urgent_first) {
+TEST(Doctor, reports_the_most_urgent_first) {
   DoctorFacts facts = good_facts();
   facts.nodes[0].clock_ahead = hours(1);
   facts.services[0].critical = 3;
@@ -162,8 +162,8 @@ TEST(Doctor, says_the_most_urgent_first) {
   EXPECT_TRUE(findings[2].problem.contains("clock"));
 }
 
-// Renewed certificates are short by nature.
-TEST(Doctor, expects_of_certificates_only_what_their_cluster_promises) {
+// Automatically renewed certificates are short-lived by design.
+TEST(Doctor, accepts_short_lived_cluster_certificates) {
   DoctorFacts facts = good_facts();
   facts.security->step = "closed";
   facts.security->certificate_ttl = "1h0m0s";
@@ -181,7 +181,7 @@ TEST(Doctor, does_not_ask_to_replace_a_certificate_that_the_cluster_renews) {
   EXPECT_EQ(diagnose(facts), std::vector<Finding>{});
 }
 
-// Whoever registers a service chooses its name, and somebody else pastes the command.
+// Service names are untrusted, and an operator will paste the suggested command.
 TEST(Doctor, quotes_names_in_commands) {
   DoctorFacts facts = good_facts();
   facts.services = {{.name = "a'; reboot; '\x1b[2J", .instances = 1, .critical = 1}};
@@ -201,7 +201,7 @@ TEST(PlainWords, lists_sizes_and_times) {
   EXPECT_EQ(time_in_words(hours(49)), "2 days");
 }
 
-TEST(MetricReadings, of_prometheus_text) {
+TEST(MetricReadings, parses_prometheus_text) {
   const MetricReadings readings(
       "# HELP a_b Words {x=\"y\"} 7\n# TYPE a_b gauge\na_b 1.5\nc{d=\"e \\\"}\\\\\",f=\"\"} 2\n"
       "c{d=\"g\"} 3\nunknown NaN\nbroken{\nempty\n");
@@ -249,13 +249,13 @@ TEST_F(DoctorShell, a_fault_is_a_sentence_and_a_command) {
   EXPECT_TRUE(out().contains("\"Command\": \"conclave why web\"")) << out();
 }
 
-TEST_F(DoctorShell, what_the_token_may_not_see_is_said) {
+TEST_F(DoctorShell, reports_what_the_token_may_not_read) {
   answers("/v1/operator/security", "Permission denied", 403);
   EXPECT_EQ(run(here_), 2);
   EXPECT_TRUE(out().starts_with("- Certificates could not be looked at, because")) << out();
 }
 
-TEST_F(DoctorShell, without_a_leader_nobody_waits_for_one) {
+TEST_F(DoctorShell, does_not_block_without_a_leader) {
   answers("/v1/status/leader", "\"\"");
   EXPECT_EQ(run(here_), 2);
   EXPECT_TRUE(out().starts_with("! The cluster has no leader")) << out();
@@ -278,19 +278,19 @@ TEST_F(DoctorShell, other_servers_are_asked_only_on_request) {
   EXPECT_EQ(asked_, std::vector<std::string>{"10.0.0.2:8500/metrics"});
 }
 
-TEST_F(DoctorShell, when_the_agent_is_silent_the_files_of_the_host_are_looked_at) {
+TEST_F(DoctorShell, checks_local_files_when_the_agent_is_unreachable) {
   silence_ = "connection refused";
   configuration_ = fail(ErrorCode::bad_request, "a.hcl:1:2: unexpected }");
   EXPECT_EQ(run({"doctor", "-config", testing::TempDir(), "-data-dir=/nowhere"}), 2);
   EXPECT_TRUE(out().contains("does not answer: connection refused")) << out();
   EXPECT_TRUE(out().contains("a.hcl:1:2: unexpected }\n    conclave validate ")) << out();
-  // A file that this user may not read is not wrong.
+  // A file that this user may not read is not a fault.
   configuration_ = fail(ErrorCode::io, "permission denied");
   EXPECT_EQ(run({"doctor", "-config", testing::TempDir(), "-data-dir=/nowhere"}), 2);
   EXPECT_FALSE(out().contains("conclave validate")) << out();
 }
 
-TEST_F(DoctorShell, refuses_what_makes_no_sense) {
+TEST_F(DoctorShell, refuses_invalid_arguments) {
   EXPECT_EQ(run({"doctor", "now"}), 1);
   EXPECT_EQ(run({"doctor", "-format=xml"}), 1);
   EXPECT_TRUE(asked_.empty());

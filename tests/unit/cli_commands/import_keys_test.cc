@@ -17,12 +17,12 @@ TEST(GroupKeys, few_keys_are_one_request) {
   EXPECT_EQ(group_keys(Keys{"app/a", "app/b"}, 2), (Groups{{"app/"}}));
 }
 
-TEST(GroupKeys, many_are_split_where_they_part) {
+TEST(GroupKeys, many_keys_are_split_by_prefix) {
   EXPECT_EQ(group_keys(Keys{"app/a", "app/b", "app/c1", "app/c2", "z"}, 2),
             (Groups{{"app/a"}, {"app/b"}, {"app/c"}, {"z"}}));
 }
 
-TEST(GroupKeys, a_key_that_others_begin_with_is_read_alone) {
+TEST(GroupKeys, key_that_is_a_prefix_of_others_is_read_alone) {
   EXPECT_EQ(group_keys(Keys{"a", "a/1", "a/2", "a/3"}, 3), (Groups{{"a", true}, {"a/"}}));
 }
 

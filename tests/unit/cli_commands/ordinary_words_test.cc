@@ -10,7 +10,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-TEST_F(Shell, the_agents_address_as_people_write_it) {
+TEST_F(Shell, common_agent_address_formats) {
   const std::pair<const char*, const char*> cases[] = {
       {":8501", "http://127.0.0.1:8501"},
       {"http:8500", "http://http:8500"},
@@ -29,9 +29,9 @@ TEST_F(Shell, the_agents_address_as_people_write_it) {
   EXPECT_EQ(asked_.url, "unix:///run/C.sock");
 }
 
-// Old resolvers read each of these as the address of another host, which would receive the request
-// and its token.
-TEST_F(Shell, a_number_is_no_address_and_nothing_is_sent_there) {
+// Old resolvers parse each of these as another host's address, which would receive the request and
+// its token.
+TEST_F(Shell, bare_number_is_rejected_as_an_address) {
   for (const std::string written :
        {"8501", "127.1:8501", "0x7f000001:8500", "http://2130706433:80", "010.0.0.1:8500", "::1",
         "ftp://host", "http://", "http:/host:8500", "HTTPS//host"}) {
@@ -54,7 +54,7 @@ TEST_F(Shell, plain_words_switch_tls_too) {
   EXPECT_FALSE(asked_.tls->options().verify);
 }
 
-TEST_F(Shell, an_unknown_word_is_answered_with_the_nearest_one) {
+TEST_F(Shell, unknown_word_gets_a_suggestion) {
   EXPECT_EQ(run({"kv", "putt", "a", "b"}), 1);
   EXPECT_TRUE(err().starts_with("There is no command \"kv putt\". Did you mean \"kv put\"?\n"))
       << err();
@@ -71,7 +71,7 @@ TEST_F(Shell, an_unknown_word_is_answered_with_the_nearest_one) {
       err().starts_with("flag provided but not defined: -recurs (did you mean -recurse?)\n"));
 }
 
-TEST_F(Shell, names_that_others_stored_do_not_steer_the_terminal) {
+TEST_F(Shell, stored_names_cannot_inject_terminal_escapes) {
   answer(200, R"({"web\u001b[2J\r\nfake":["a\u001b"]})");
   EXPECT_EQ(run({"catalog", "services"}), 0);
   EXPECT_EQ(out(), "web\\x1b[2J\\r\\nfake\n");
@@ -142,7 +142,7 @@ constexpr const char* healthy =
     {"Name":"a","Leader":true,"Voter":true,"LastIndex":9,"Healthy":true},
     {"Name":"b","Voter":true,"LastIndex":7,"Healthy":true}]})";
 
-TEST_F(Shell, wait_healthy_ends_when_all_are_and_this_server_has_caught_up) {
+TEST_F(Shell, wait_healthy_returns_when_all_are_healthy_and_this_server_has_caught_up) {
   answer_once(200, healthy);
   answer_once(200, R"({"Stats":{"raft":{"applied_index":"9"}}})");
   EXPECT_EQ(run({"operator", "wait-healthy"}), 0) << err();
@@ -152,7 +152,7 @@ TEST_F(Shell, wait_healthy_ends_when_all_are_and_this_server_has_caught_up) {
   EXPECT_EQ(run({"operator", "wait-healthy"}), 0) << err();
 }
 
-TEST_F(Shell, wait_healthy_says_what_was_missing_when_the_time_is_over) {
+TEST_F(Shell, wait_healthy_reports_the_cause_on_timeout) {
   answer_once(200, healthy);
   answer_once(200, R"({"Stats":{"raft":{"applied_index":"4"}}})");
   EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);

@@ -9,7 +9,7 @@ using std::chrono::seconds;
 
 constexpr std::uint64_t mib = 1 << 20;
 
-TEST(ProgressLine, says_how_much_how_fast_and_how_long) {
+TEST(ProgressLine, shows_size_rate_and_time) {
   EXPECT_EQ(
       progress_line(
           "Saving",
@@ -20,7 +20,7 @@ TEST(ProgressLine, says_how_much_how_fast_and_how_long) {
       "Saving: 100.0 MiB, 20.0 MiB/s");
 }
 
-TEST(ProgressLine, says_that_others_work_while_no_byte_moves) {
+TEST(ProgressLine, shows_activity_while_no_bytes_are_transferred) {
   EXPECT_EQ(progress_line("Saving", {.elapsed = seconds(7)}),
             "Saving: 0.0 MiB, waiting for the servers, 7s");
   EXPECT_EQ(

@@ -1,4 +1,4 @@
-// `conclave top`: the screen that it makes of what it has seen. tests/cluster runs it.
+// Screen rendering of `conclave top`. tests/cluster runs the command itself.
 
 #include "cli/commands/diagnose/top_screen.h"
 #include "tests/unit/cli_commands/agent_shell.h"
@@ -12,15 +12,15 @@ TwoLooks looks(std::string_view before, std::string_view now) {
   return {.before = MetricReadings(before), .now = MetricReadings(now), .between = seconds(2)};
 }
 
-TEST(Top, rates_are_what_happened_between_two_looks) {
+TEST(Top, rates_are_computed_between_two_samples) {
   const TwoLooks both = looks("a 10\nb 7\n", "a 30\nb 1\nc 5\n");
   EXPECT_EQ(both.rate("a"), 10);
-  // It began anew when the agent did.
+  // The counter was reset by an agent restart.
   EXPECT_EQ(both.rate("b"), std::nullopt);
   EXPECT_EQ(both.rate("c"), std::nullopt);
 }
 
-TEST(Top, latencies_are_those_of_that_time) {
+TEST(Top, latencies_cover_the_sample_interval) {
   const TwoLooks both =
       looks("t_bucket{le=\"1\"} 1000\nt_bucket{le=\"10\"} 1000\nt_bucket{le=\"+Inf\"} 1000\n",
             "t_bucket{le=\"1\"} 1060\nt_bucket{le=\"10\"} 1099\nt_bucket{le=\"+Inf\"} 1100\n");
@@ -52,7 +52,7 @@ TopFacts some_facts() {
   return facts;
 }
 
-TEST(Top, the_screen_has_what_one_asks_first) {
+TEST(Top, screen_shows_the_key_figures) {
   const std::vector<std::string> lines = top_lines(some_facts());
   std::string text;
   for (const std::string& line : lines) text += line + "\n";
@@ -65,13 +65,13 @@ TEST(Top, the_screen_has_what_one_asks_first) {
   EXPECT_FALSE(text.contains('\x1b'));
 }
 
-TEST(Top, drawing_stays_within_the_terminal_and_changes_no_mode_of_it) {
+TEST(Top, drawing_fits_the_terminal_and_changes_no_modes) {
   const std::vector<std::string> lines = {"abcdef", "äöü", "c", "d"};
   EXPECT_EQ(draw_over(lines, 2, 4), "\x1b[Hab\x1b[K\r\näö\x1b[K\r\nc\x1b[K\r\n\x1b[J");
   EXPECT_EQ(draw_over(lines, 80, 0), "\x1b[H\x1b[J");
 }
 
-TEST_F(AgentShell, top_refuses_what_makes_no_sense) {
+TEST_F(AgentShell, top_refuses_invalid_arguments) {
   EXPECT_EQ(run({"top", "now"}), 1);
   EXPECT_EQ(run({"top", "-interval=5"}), 1);
   EXPECT_EQ(run({"top", "-interval=0s"}), 1);

@@ -1,4 +1,4 @@
-// `conclave why`: what it finds out about a name, and how it says that.
+// `conclave why`: what it finds out about a name, and how it reports that.
 
 #include <algorithm>
 
@@ -41,7 +41,7 @@ TEST_F(WhyShell, a_service_fails_because_of_its_checks) {
             "its check \"port\" is critical, and says \"dial tcp: refused\".\n");
 }
 
-TEST_F(WhyShell, a_node_that_is_gone_is_told_about_once) {
+TEST_F(WhyShell, failed_node_is_reported_once) {
   const std::string gone = check("serfHealth", "critical", "Agent not live or unreachable");
   answers("/v1/health/service/web", "[" + instance("a", gone) + "," + instance("b", gone) + "]");
   EXPECT_EQ(run({"why", "web"}), 0);
@@ -72,7 +72,7 @@ TEST_F(WhyShell, long_output_is_cut_between_characters) {
   EXPECT_TRUE(out().contains("one instance, web on host-7 (10.0.0.7:80), which works.")) << out();
 }
 
-TEST_F(WhyShell, a_node_says_what_is_on_it_and_whether_it_answers) {
+TEST_F(WhyShell, node_shows_its_services_and_reachability) {
   answers("/v1/catalog/node/host-7",
           R"({"Node":{"Node":"host-7","Address":"10.0.0.7"},"Services":{"a":{"Service":"web"},
              "b":{"Service":"web"},"c":{"Service":"db"}}})");
@@ -86,11 +86,11 @@ TEST_F(WhyShell, a_node_says_what_is_on_it_and_whether_it_answers) {
   EXPECT_TRUE(out().contains("`conclave force-leave host-7`")) << out();
 }
 
-TEST_F(WhyShell, a_key_says_who_holds_it) {
+TEST_F(WhyShell, key_shows_its_holder) {
   answers("/v1/kv/app/config", R"([{"Key":"app/config","ModifyIndex":7}])");
   EXPECT_EQ(run({"why", "app/config"}), 0) << err();
   EXPECT_EQ(out(), "The key app/config is there, and nobody holds it as a lock.\n");
-  // What `conclave lock backup` takes.
+  // The key that `conclave lock backup` acquires.
   answers("/v1/kv/backup/.lock", R"([{"Key":"backup/.lock","Session":"s-1"}])");
   answers("/v1/session/info/s-1",
           R"([{"ID":"s-1","Name":"Consul lock","Node":"host-7","TTL":"15s",
@@ -107,7 +107,7 @@ std::string event(const std::string& time, const std::string& rest) {
   return R"({"ID":"42","Time":"2026-03-01T)" + time + R"(Z",)" + rest + "}\n";
 }
 
-TEST_F(WhyShell, events_say_since_when_and_what_led_there) {
+TEST_F(WhyShell, events_show_the_time_and_cause) {
   const auto turned = [](const std::string& time, const std::string& status) {
     return event(
         time, R"("Kind":"check","Change":"set","Name":"web","New":)" + check("port", status, ""));
@@ -118,13 +118,13 @@ TEST_F(WhyShell, events_say_since_when_and_what_led_there) {
   EXPECT_EQ(run({"why", "web"}), 0);
   EXPECT_TRUE(out().contains("is critical, since 2026-03-01T10:05:00Z (")) << out();
   EXPECT_TRUE(out().contains("What happened: \"port\" on host-7 turned passing ")) << out();
-  // A check of the node may be why.
+  // A node check may be the cause.
   const std::string stream =
       "127.0.0.1:8500/v1/stream?after=1&once&on=check%3Ahost-7&on=check%3Aweb";
   EXPECT_EQ(std::ranges::count(asked_, stream), 1);
 }
 
-TEST_F(WhyShell, a_deleted_key_says_who_deleted_it) {
+TEST_F(WhyShell, deleted_key_shows_the_deleter) {
   answers("/v1/stream", event("10:00:00", R"("Kind":"kv","Change":"set","By":"10.0.0.7")") +
                             event("10:05:00", R"("Kind":"kv","Change":"delete","By":"10.0.0.8")"));
   EXPECT_EQ(run({"why", "app/config"}), 0);
@@ -136,7 +136,7 @@ TEST_F(WhyShell, a_deleted_key_says_who_deleted_it) {
   EXPECT_TRUE(out().contains("It was last written ") && out().contains(" by 10.0.0.7.")) << out();
 }
 
-TEST_F(WhyShell, a_lock_with_a_queue_says_who_waits) {
+TEST_F(WhyShell, fair_lock_shows_its_waiters) {
   answers("/v1/lock/deploy",
           R"({"Lock":"deploy","Holders":[{"Fence":9,"Owner":"web-1","TTL":"30s"}],"Waiting":2,
              "Queue":[{"Fence":10,"Text":"ci"}]})");
@@ -147,7 +147,7 @@ TEST_F(WhyShell, a_lock_with_a_queue_says_who_waits) {
             "'http://127.0.0.1:8500/v1/lock/deploy?fence=9'`.\n");
 }
 
-TEST_F(WhyShell, a_name_may_stand_for_several_things) {
+TEST_F(WhyShell, name_may_match_several_objects) {
   answers("/v1/health/service/web", "[" + instance("web", "") + "]");
   answers("/v1/kv/web", R"([{"Key":"web"}])");
   EXPECT_EQ(run({"why", "web"}), 0);
@@ -157,7 +157,7 @@ TEST_F(WhyShell, a_name_may_stand_for_several_things) {
   EXPECT_TRUE(out().starts_with("The key web is there")) << out();
 }
 
-TEST_F(WhyShell, what_does_not_exist_may_be_spelt_otherwise) {
+TEST_F(WhyShell, unknown_name_gets_spelling_suggestions) {
   EXPECT_EQ(run({"why", "wbe"}), 2) << err();
   EXPECT_EQ(out(),
             "There is no service, node, key or lock called \"wbe\". Did you mean \"web\"?\n");
@@ -168,7 +168,7 @@ TEST_F(WhyShell, what_does_not_exist_may_be_spelt_otherwise) {
   EXPECT_TRUE(out().contains("called \"secret\" that this token may see.")) << out();
 }
 
-TEST_F(WhyShell, refuses_what_makes_no_sense) {
+TEST_F(WhyShell, refuses_invalid_arguments) {
   EXPECT_EQ(run({"why"}), 1);
   EXPECT_EQ(run({"why", "a", "b"}), 1);
   EXPECT_EQ(run({"why", "-type=thing", "a"}), 1);

@@ -61,7 +61,7 @@ TEST_F(AclConfig, is_read_from_its_keys) {
   EXPECT_TRUE(config->warnings.empty());
 }
 
-TEST_F(AclConfig, older_names_mean_the_same_and_newer_ones_go_first) {
+TEST_F(AclConfig, legacy_keys_are_aliases_and_newer_keys_win) {
   const auto config = load(R"({"acl_datacenter":"DC1","acl_default_policy":"deny",
       "acl_down_policy":"allow","acl_ttl":"7s","acl_token":"d","acl_agent_token":"old",
       "acl_master_token":"i","acl_enable_key_list_policy":true,
@@ -79,7 +79,7 @@ TEST_F(AclConfig, older_names_mean_the_same_and_newer_ones_go_first) {
                                         {TokenUse::agent_recovery, "r"}}));
 }
 
-TEST_F(AclConfig, what_cannot_be_done_is_refused) {
+TEST_F(AclConfig, unsupported_settings_are_refused) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"acl":{"default_policy":"other"}})", "Unsupported default ACL policy: other"},
       {R"({"acl":{"down_policy":"other"}})", "Unsupported down ACL policy: other"},

@@ -1,4 +1,4 @@
-// The key `audit`, with Consul Enterprise's members and our own.
+// The `audit` key, with Consul Enterprise's fields and Conclave's extensions.
 
 #include <gtest/gtest.h>
 
@@ -30,7 +30,7 @@ TEST_F(AuditConfig, there_is_no_log_unless_it_is_enabled) {
   }
 }
 
-TEST_F(AuditConfig, takes_the_example_of_consul_s_manual) {
+TEST_F(AuditConfig, accepts_the_example_from_the_consul_manual) {
   for (const char* text : {R"(audit {
           enabled = true
           sink "My sink" {
@@ -74,7 +74,7 @@ TEST_F(AuditConfig, takes_several_sinks_of_several_types) {
   EXPECT_EQ(config->audit.sinks[2].url, "https://logs.example/x");
 }
 
-TEST_F(AuditConfig, without_a_sink_is_in_the_data_directory) {
+TEST_F(AuditConfig, default_sink_is_in_the_data_directory) {
   const auto config = load("audit { enabled = true }");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   ASSERT_EQ(config->audit.sinks.size(), 1u);
@@ -82,7 +82,7 @@ TEST_F(AuditConfig, without_a_sink_is_in_the_data_directory) {
   EXPECT_GT(config->audit.sinks[0].rotate_max_files, 0);
 }
 
-TEST_F(AuditConfig, errors_name_the_sink_and_what_it_takes) {
+TEST_F(AuditConfig, errors_name_the_sink_and_its_valid_values) {
   const std::string place = "flag -hcl: audit.sink[s]";
   EXPECT_EQ(error_of(""),
             place + ": path must name a file, such as \"/var/log/conclave/audit.json\"");

@@ -64,7 +64,7 @@ TEST_F(OrdinaryFiles, a_duration_without_a_unit_is_refused) {
   EXPECT_TRUE(load_text(R"({"reconnect_timeout":"9h","default_query_time":"1m"})").has_value());
 }
 
-TEST_F(OrdinaryFiles, expecting_one_server_is_bootstrap_also_beside_it_and_in_dev_mode) {
+TEST_F(OrdinaryFiles, bootstrap_expect_one_means_bootstrap_also_with_bootstrap_or_dev_mode) {
   const auto both = load_text(R"({"server":true,"bootstrap":true,"bootstrap_expect":1})");
   ASSERT_TRUE(both.has_value()) << both.error().message;
   EXPECT_TRUE(both->bootstrap);
@@ -74,7 +74,7 @@ TEST_F(OrdinaryFiles, expecting_one_server_is_bootstrap_also_beside_it_and_in_de
   EXPECT_TRUE(dev->bootstrap);
 }
 
-TEST_F(OrdinaryFiles, empty_values_that_templates_leave_say_nothing) {
+TEST_F(OrdinaryFiles, empty_template_values_are_ignored) {
   const auto config = load_text(
       R"({"node_name":"","datacenter":"","log_level":"","bind_addr":"","retry_join":[""],
           "start_join":[""," "],"recursors":[""],"encrypt":"","max_query_time":"","domain":"",
@@ -89,7 +89,7 @@ TEST_F(OrdinaryFiles, empty_values_that_templates_leave_say_nothing) {
   EXPECT_EQ(config->max_query_time, std::chrono::minutes(10));
 }
 
-TEST_F(OrdinaryFiles, white_space_around_a_value_does_not_count) {
+TEST_F(OrdinaryFiles, whitespace_around_a_value_is_ignored) {
   const auto config = load_text(
       R"({"node_name":" web1\n","datacenter":"dc2 ","bind_addr":" 127.0.0.1","server":" true",
           "retry_join":[" 127.0.0.1 :8301 "],"ports":{"http":"8501 "},"max_query_time":"5m\n",
@@ -113,7 +113,7 @@ TEST_F(OrdinaryFiles, white_space_around_a_value_does_not_count) {
   EXPECT_EQ(service->checks[0].name, "c");
 }
 
-TEST_F(OrdinaryFiles, an_ipv6_address_may_stand_in_brackets) {
+TEST_F(OrdinaryFiles, ipv6_address_may_be_bracketed) {
   const auto config =
       load({{"client", "[::1] 127.0.0.1"}, {"bind", "[::1]"}, {"advertise", "[::1]"}});
   ASSERT_TRUE(config.has_value()) << config.error().message;
@@ -123,7 +123,7 @@ TEST_F(OrdinaryFiles, an_ipv6_address_may_stand_in_brackets) {
   EXPECT_EQ(config->advertise_addr, "::1");
 }
 
-TEST_F(OrdinaryFiles, a_whole_number_may_have_a_point_or_stand_in_quotes) {
+TEST_F(OrdinaryFiles, integer_may_have_a_decimal_point_or_quotes) {
   const auto config = load_text(R"({"service":{"name":"web","port":8080.0},"ports":{"http":1e4}})");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_EQ(config->services[0].port, 8080);
@@ -136,7 +136,7 @@ TEST_F(OrdinaryFiles, a_whole_number_may_have_a_point_or_stand_in_quotes) {
   EXPECT_TRUE(error_of(R"({"service":{"name":"web","port":"http"}})").contains("into field Port"));
 }
 
-TEST_F(OrdinaryFiles, what_the_agent_would_refuse_is_refused_with_file_and_place) {
+TEST_F(OrdinaryFiles, invalid_values_are_refused_with_file_and_position) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {R"({"service":{"name":"w","check":{"http":"http://127.0.0.1:1/"}}})",
        "service \"w\": Invalid check: Interval must be > 0"},
@@ -175,7 +175,7 @@ TEST_F(OrdinaryFiles, what_the_agent_would_refuse_is_refused_with_file_and_place
                   .has_value());
 }
 
-TEST_F(OrdinaryFiles, the_keys_of_a_service_at_the_top_are_told_where_they_belong) {
+TEST_F(OrdinaryFiles, top_level_service_keys_get_a_hint) {
   EXPECT_TRUE(error_of(R"({"name":"web","port":80})")
                   .contains("invalid config key name (the nearest known key is service.name; "));
   EXPECT_TRUE(error_of(R"({"Name":"web","Port":80})")
@@ -184,7 +184,7 @@ TEST_F(OrdinaryFiles, the_keys_of_a_service_at_the_top_are_told_where_they_belon
       error_of(R"({"serivce":{"name":"web"}})").contains("the nearest known key is service)"));
 }
 
-TEST_F(OrdinaryFiles, a_byte_order_mark_is_passed_over_and_other_encodings_are_named) {
+TEST_F(OrdinaryFiles, byte_order_mark_is_skipped_and_other_encodings_are_named) {
   const auto config = load_text("\xef\xbb\xbf{\"service\":{\"name\":\"web\"}}");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_EQ(config->services.size(), 1u);
@@ -194,7 +194,7 @@ TEST_F(OrdinaryFiles, a_byte_order_mark_is_passed_over_and_other_encodings_are_n
   EXPECT_TRUE(error_of("{\"node_name\":\"m\xfcr\"}").contains("main.json:1:16: this is not UTF-8"));
 }
 
-TEST_F(OrdinaryFiles, other_names_in_a_directory_are_warned_of) {
+TEST_F(OrdinaryFiles, other_files_in_a_directory_cause_a_warning) {
   write("web.conf", "{}");
   write("WEB.JSON", "{}");
   write(".swap.swp", "x");

@@ -24,7 +24,7 @@ TEST(QuotaConfig, is_a_block_for_each_prefix_or_an_object) {
   }
 }
 
-TEST(QuotaConfig, of_a_token_has_its_accessor) {
+TEST(QuotaConfig, token_quota_has_an_accessor) {
   const std::string id = "b3b7a6f2-2b1c-4f0e-8d57-0f6a3e0f9d11";
   const auto config = load("storage { token_quotas \"" + id + "\" { keys = 7 } }");
   ASSERT_TRUE(config.has_value()) << config.error().message;

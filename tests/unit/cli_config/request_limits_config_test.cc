@@ -1,4 +1,4 @@
-// The key `limits.request_limits`, with Consul's members and our own.
+// The `limits.request_limits` key, with Consul's fields and Conclave's extensions.
 
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ class RequestLimitsConfig : public testing::Test {
   }
 };
 
-TEST_F(RequestLimitsConfig, takes_the_example_of_consul_s_manual) {
+TEST_F(RequestLimitsConfig, accepts_the_example_from_the_consul_manual) {
   const auto config = load("mode = \"permissive\" read_rate = 1000.0 write_rate = 500.0");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_EQ(config->request_limits.mode, api::LimitMode::permissive);
@@ -37,7 +37,7 @@ TEST_F(RequestLimitsConfig, is_off_without_a_mode) {
   EXPECT_EQ(config->request_limits.token.writes, 7);
 }
 
-TEST_F(RequestLimitsConfig, errors_name_the_member) {
+TEST_F(RequestLimitsConfig, errors_name_the_field) {
   const std::string place = "flag -hcl: limits.request_limits";
   EXPECT_EQ(error_of("mode = \"on\""),
             place + ".mode must be \"disabled\", \"permissive\" or \"enforcing\", not \"on\"");

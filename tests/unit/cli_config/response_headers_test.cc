@@ -18,7 +18,7 @@ std::string error_of(const std::string& name, const std::string& value) {
   return config ? "no error" : config.error().message;
 }
 
-TEST(ResponseHeaders, written_as_a_heredoc_have_no_line_end) {
+TEST(ResponseHeaders, heredoc_values_lose_their_trailing_newline) {
   const auto config = load(R"(http_config {
   response_headers {
     "X-Team" = <<EOT
@@ -30,7 +30,7 @@ EOT
   EXPECT_EQ(config->response_headers.at("X-Team"), "payments");
 }
 
-TEST(ResponseHeaders, that_would_end_the_head_of_every_answer_are_refused) {
+TEST(ResponseHeaders, values_that_would_end_the_header_block_are_refused) {
   for (const char* value : {"a\\nb", "a\\r\\nX-Other: b", "a\\u0000b"}) {
     EXPECT_TRUE(error_of("X-Team", value).contains("the value of X-Team must be one line"))
         << value;
@@ -44,7 +44,7 @@ TEST(ResponseHeaders, that_would_end_the_head_of_every_answer_are_refused) {
   EXPECT_EQ(error_of("X-Team", "gr\u00fcn \\t \\\"x\\\""), "no error");
 }
 
-TEST(ResponseHeaders, that_each_answer_says_itself_are_left_out) {
+TEST(ResponseHeaders, headers_set_by_each_response_are_ignored) {
   const auto config = load(R"(http_config { response_headers { "content-type" = "text/html" } })");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_TRUE(config->response_headers.empty());

@@ -1,4 +1,4 @@
-// What a cluster that is being closed adds to the configuration of its nodes.
+// The settings that securing a cluster adds to each node's configuration.
 
 #include "cli/config/secured.h"
 
@@ -25,7 +25,7 @@ AgentConfig load(const std::string& text, api::SecurityStep step) {
   return config.value_or(AgentConfig{});
 }
 
-/// What matters of a configuration, in one line.
+/// Summarizes the relevant settings in one line.
 std::string summary(const AgentConfig& config) {
   const NodeTlsOptions& nodes = config.rpc_tls;
   std::string text = nodes.tls.certificate_file + " " + config.https_tls.certificate_file;
@@ -54,7 +54,7 @@ TEST(Secured, each_step_adds_to_the_one_before) {
   }
 }
 
-TEST(Secured, what_the_operator_has_set_stays) {
+TEST(Secured, operator_settings_are_preserved) {
   const AgentConfig config = load(R"(
     ports { https = 9501 }
     tls { https { cert_file = "web", key_file = "web-key" } }
@@ -65,7 +65,7 @@ TEST(Secured, what_the_operator_has_set_stays) {
   EXPECT_TRUE(config.against_cluster.empty());
 }
 
-TEST(Secured, says_what_keeps_a_node_from_a_step) {
+TEST(Secured, reports_what_blocks_a_node_from_a_step) {
   struct Row {
     const char* text;
     api::SecurityStep step;

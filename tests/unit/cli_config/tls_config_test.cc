@@ -25,7 +25,7 @@ TEST(TlsConfig, is_off_by_default) {
   EXPECT_EQ(config->rpc_tls, NodeTlsOptions{.tls = {.verify = false}});
 }
 
-TEST(TlsConfig, of_a_listener_goes_before_the_defaults) {
+TEST(TlsConfig, listener_settings_override_the_defaults) {
   const auto config = load(R"(
     datacenter = "East"
     domain = "shop.test"
@@ -59,7 +59,7 @@ TEST(TlsConfig, of_a_listener_goes_before_the_defaults) {
   EXPECT_TRUE(config->warnings.empty());
 }
 
-TEST(TlsConfig, takes_the_older_keys_and_says_where_they_are_now) {
+TEST(TlsConfig, accepts_legacy_keys_and_names_their_replacements) {
   const auto config = load(R"(
     ca_file = "ca", cert_file = "cert", key_file = "key", tls_min_version = "tls13"
     verify_incoming_https = true, verify_outgoing = true
@@ -88,7 +88,7 @@ TEST(TlsConfig, takes_the_older_keys_and_says_where_they_are_now) {
           "instead."}));
 }
 
-TEST(TlsConfig, auto_encrypt_needs_an_authority_only) {
+TEST(TlsConfig, auto_encrypt_needs_only_a_ca) {
   const auto agent = load(R"(
     tls { internal_rpc { ca_file = "ca" } }
     auto_encrypt { tls = true, dns_san = ["web.test"], ip_san = ["10.0.0.7"] })");
@@ -103,7 +103,7 @@ TEST(TlsConfig, auto_encrypt_needs_an_authority_only) {
   EXPECT_TRUE(server->warnings.front().contains("no certificate that agents could know it by"));
 }
 
-TEST(TlsConfig, that_cannot_be_is_refused) {
+TEST(TlsConfig, invalid_settings_are_refused) {
   struct Row {
     const char* text;
     const char* error;

@@ -1,5 +1,5 @@
-// An answer without an end on its way from a server's handler through an agent to a client, over
-// real sockets. What flows is measured by what the handler's body was asked for.
+// An endless response flows from a server's handler through an agent to a client, over real
+// sockets. Flow is measured by how much was read from the handler's body.
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -30,14 +30,14 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t piece_bytes = 50'000;
-/// What may be on its way, all together: a window between the nodes, a piece at each of three
-/// places, and what the kernel keeps for the agent's client.
+/// Maximum bytes in flight: the window between the nodes, one chunk in each of three buffers, and
+/// the kernel buffers of the agent's client.
 constexpr std::uint64_t ahead_max = 1 << 20;
 constexpr int socket_buffer_bytes = 64 << 10;
 
 struct Source {
   std::atomic<std::uint64_t> bytes = 0;
-  std::atomic<int> events = 0;  ///< That have happened.
+  std::atomic<int> events = 0;  ///< Events produced so far.
   std::atomic<int> readers = 0;
   std::atomic<bool> breaks_off = false;
 };
@@ -63,7 +63,7 @@ Task<api::Response> endless(Source* source) {
   co_return response;
 }
 
-/// An event as long as a piece, for each of them. Begins with how far it has come.
+/// Produces one event per chunk. Each event starts with its position.
 class NumberedEvents final : public api::BodyStream {
  public:
   NumberedEvents(Source* source, Loop* loop, int after)
@@ -102,7 +102,7 @@ Task<api::Response> numbered_events(Source* source, Loop* loop, int after) {
 
 Task<api::Response> short_answer() { co_return api::text_response(200, "short"); }
 
-/// Leads, or follows the one at the address.
+/// A replica that is the leader, or follows the leader at a fixed address.
 class FixedReplica final : public daemon::Replica {
  public:
   Task<Result<daemon::Outcome>> propose(daemon::Command) override { co_return daemon::Outcome{}; }
@@ -134,7 +134,8 @@ std::uint16_t port_of(int descriptor) {
   return ntohs(address.sin_port);
 }
 
-/// A server: its port for nodes on main, its handlers on a front. `leader`: "" = itself.
+/// A server with its node port on the main loop and its handlers on an HTTP loop. An empty `leader`
+/// means that it is the leader.
 struct Server {
   explicit Server(std::string name, Source& source, const std::string& leader) {
     replica.address = leader;
@@ -195,7 +196,7 @@ struct Server {
   std::array<std::thread, 2> threads;
 };
 
-/// Lives and is listed.
+/// Reports the agent as alive and registered.
 class NoLeases final : public agent::ServerCalls {
  public:
   Task<Result<void>> greet(std::string) override { co_return Result<void>(); }
@@ -211,7 +212,7 @@ struct Agent {
     agent::add_forward_routes(router, context);
     const auto descriptor = api::listen_tcp("127.0.0.1", 0);
     EXPECT_TRUE(descriptor);
-    // Connections inherit it.
+    // Accepted connections inherit the buffer size.
     ::setsockopt(*descriptor, SOL_SOCKET, SO_SNDBUF, &socket_buffer_bytes,
                  sizeof socket_buffer_bytes);
     port = port_of(*descriptor);
@@ -250,7 +251,7 @@ bool eventually(const std::function<bool()>& holds) {
   return true;
 }
 
-/// Reads an answer bit by bit, and looks how far its source has got each time.
+/// Reads a response in small steps, checking the source's progress after each.
 void read_slowly(Source& source, std::uint16_t port, const std::string& target) {
   const auto client = api::TestClient::slow(port);
   client->send(api::get(target));
@@ -259,7 +260,7 @@ void read_slowly(Source& source, std::uint16_t port, const std::string& target) 
   EXPECT_EQ(head.headers.at("transfer-encoding"), "chunked");
   std::uint64_t read = 0;
   for (int round = 0; round < 8; ++round) {
-    // It runs ahead, and others are answered meanwhile; then it stands still.
+    // The source runs ahead while other requests are served, then stalls.
     ASSERT_TRUE(eventually([&] { return source.bytes >= read + api::rpc_window_bytes; }));
     for (int i = 0; i < 20; ++i) {
       EXPECT_EQ(api::TestClient(port).ask(api::get("/v1/event/short")).body, "short");
@@ -275,11 +276,11 @@ TEST(EndlessAnswer, passes_through_an_agent_as_fast_as_its_client_reads) {
   Server server("server", source, "");
   Agent agent(server.address);
   read_slowly(source, agent.port, "/v1/event/endless");
-  // The client has gone, and so has everybody on the way.
+  // The client's disconnect propagates through every hop.
   EXPECT_TRUE(eventually([&] { return source.readers == 0; }));
 }
 
-TEST(EndlessAnswer, passes_through_a_server_that_follows) {
+TEST(EndlessAnswer, passes_through_a_follower) {
   Source source;
   Server leader("leader", source, "");
   Server follower("follower", source, leader.address);
@@ -304,7 +305,7 @@ TEST(EndlessAnswer, may_be_waited_for_by_several_clients) {
   EXPECT_EQ(source.readers, 5);
 }
 
-TEST(EndlessAnswer, that_breaks_off_does_not_look_whole) {
+TEST(EndlessAnswer, aborted_response_does_not_look_complete) {
   Source source;
   Server server("server", source, "");
   Agent agent(server.address);
@@ -327,8 +328,8 @@ TEST(EndlessAnswer, ends_with_its_server) {
   EXPECT_FALSE(client.rest().ends_with("0\r\n\r\n"));
 }
 
-/// One who follows changes, and what he was told.
-struct Told {
+/// A watcher and the events it has received.
+struct StreamWatcher {
   std::unique_ptr<api::TestClient> client;
   std::string text = {};
 
@@ -344,7 +345,7 @@ struct Told {
     ASSERT_FALSE(more.empty());
     text += more;
   }
-  /// Each came once, in order, with bookmarks between them.
+  /// Checks that each event arrived once, in order, with bookmarks between them.
   void expect(int count) const {
     int number = 0;
     for (std::size_t at = 0; at < text.size(); at = text.find('\n', at) + 1) {
@@ -355,8 +356,8 @@ struct Told {
   }
 };
 
-TEST(StreamOfAnAgent, is_read_once_for_all_who_follow_the_same) {
-  constexpr int events = 60;  // More than an agent keeps for those who are slow.
+TEST(StreamOfAnAgent, is_read_once_for_all_identical_watchers) {
+  constexpr int events = 60;  // More than an agent buffers for slow watchers.
   Source source;
   Server server("server", source, "");
   Agent agent(server.address);
@@ -364,20 +365,20 @@ TEST(StreamOfAnAgent, is_read_once_for_all_who_follow_the_same) {
     auto client = std::make_unique<api::TestClient>(agent.port);
     client->send("GET /v1/stream?on=kv HTTP/1.0\r\n\r\n");
     EXPECT_EQ(client->reply(true).status, 200);
-    return Told{std::move(client)};
+    return StreamWatcher{std::move(client)};
   };
-  Told late = follow();
-  std::vector<Told> others;
+  StreamWatcher late = follow();
+  std::vector<StreamWatcher> others;
   for (int i = 0; i < 3; ++i) others.push_back(follow());
   EXPECT_TRUE(eventually([&] { return source.readers == 1; }));
   source.events = events;
-  while (!std::ranges::all_of(others, [](const Told& one) { return one.has(events); })) {
-    for (Told& one : others) {
+  while (!std::ranges::all_of(others, [](const StreamWatcher& one) { return one.has(events); })) {
+    for (StreamWatcher& one : others) {
       if (!one.has(events)) ASSERT_NO_FATAL_FAILURE(one.read());
     }
   }
-  for (const Told& one : others) one.expect(events);
-  // Whoever has not read meanwhile has held up nobody, and misses nothing.
+  for (const StreamWatcher& one : others) one.expect(events);
+  // The slow watcher has not blocked the others, and misses nothing.
   while (!late.has(events)) ASSERT_NO_FATAL_FAILURE(late.read());
   late.expect(events);
   late.client.reset();

@@ -24,14 +24,14 @@ class NodeSecurityFiles : public testing::Test {
   const fs::path scratch_;
 };
 
-TEST_F(NodeSecurityFiles, say_nothing_before_anything_was_told) {
+TEST_F(NodeSecurityFiles, are_empty_before_the_first_update) {
   const auto security = load_node_security(path());
   ASSERT_TRUE(security.has_value()) << security.error().message;
   EXPECT_EQ(*security, NodeSecurity{});
   EXPECT_EQ(load_node_credentials(path()).value(), NodeCredentials{});
 }
 
-TEST_F(NodeSecurityFiles, keep_what_was_told_for_this_user_alone) {
+TEST_F(NodeSecurityFiles, store_updates_readable_only_by_the_owner) {
   const NodeSecurity told{.number = 17,
                           .step = api::SecurityStep::enclosed,
                           .revoked = {{.node = "gone", .before = 9}},
@@ -49,7 +49,7 @@ TEST_F(NodeSecurityFiles, keep_what_was_told_for_this_user_alone) {
   }
 }
 
-TEST_F(NodeSecurityFiles, that_are_damaged_say_what_to_do_and_no_secret) {
+TEST_F(NodeSecurityFiles, damaged_files_give_advice_and_reveal_no_secret) {
   ASSERT_TRUE(store_node_security(path(), {.number = 1}).has_value());
   for (const char* text : {"", "{", R"({"Step":"wide open","Token":"secret"})",
                            R"({"Step":"open"} x)", R"({"Step":"open","Number":"secret"})"}) {

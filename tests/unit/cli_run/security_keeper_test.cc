@@ -17,29 +17,30 @@ using namespace std::chrono_literals;
 Task<Result<daemon::SecurityReply>> reply_with(daemon::SecurityReply reply) { co_return reply; }
 Task<Result<void>> finish_with(Result<void> result) { co_return result; }
 
-class Keeper : public testing::Test {
+class CertificateRenewerTest : public testing::Test {
  protected:
-  Keeper() : scratch_(fs::path(testing::TempDir()) / "conclave-security-keeper-test") {
+  CertificateRenewerTest()
+      : scratch_(fs::path(testing::TempDir()) / "conclave-security-keeper-test") {
     fs::remove_all(scratch_);
     fs::create_directories(scratch_);
     AgentConfig config;
     config.data_dir = scratch_.string();
     config.https_tls.verify = false;
     tls_ = TlsPart::open(config, loop_, system_clock(), metrics_).value();
-    keeper_ = std::make_unique<CertificateRenewer>(
+    renewer_ = std::make_unique<CertificateRenewer>(
         loop_, system_clock(), *tls_, Identity{"id", "127.0.0.1", scratch_.string()}, "name",
         [this](const std::string& server, daemon::SecurityCall call) {
           servers_.push_back(server);
           calls_.push_back(std::move(call));
           return reply_with(reply_);
         });
-    keeper_->connect([this] {
+    renewer_->connect([this] {
       ++followed_;
       return finish_with(obstacle_.empty() ? Result<void>() : refuse(obstacle_));
     });
   }
-  ~Keeper() override {
-    keeper_->stop();
+  ~CertificateRenewerTest() override {
+    renewer_->stop();
     loop_.run_ready();
     fs::remove_all(scratch_);
   }
@@ -58,15 +59,15 @@ class Keeper : public testing::Test {
   std::vector<daemon::SecurityCall> calls_;
   std::string obstacle_;
   int followed_ = 0;
-  std::unique_ptr<CertificateRenewer> keeper_;
+  std::unique_ptr<CertificateRenewer> renewer_;
 };
 
-TEST_F(Keeper, takes_what_it_is_told_and_says_so) {
+TEST_F(CertificateRenewerTest, applies_and_acknowledges_updates) {
   reply_.security = {.number = 5, .step = api::SecurityStep::certified, .token = "secret"};
   reply_.certificate = "certificate";
   reply_.ca_bundle = "authorities";
-  ASSERT_TRUE(keeper_->start({}));
-  keeper_->heard("a", 5);
+  ASSERT_TRUE(renewer_->start({}));
+  renewer_->heard("a", 5);
   ASSERT_TRUE(until([&] { return calls_.size() == 2; }));
   EXPECT_EQ(followed_, 1);
   EXPECT_EQ(calls_[0].step, api::SecurityStep::open);
@@ -77,21 +78,21 @@ TEST_F(Keeper, takes_what_it_is_told_and_says_so) {
   EXPECT_EQ(calls_[1].public_key, calls_[0].public_key);
   EXPECT_EQ(load_node_security(scratch_.string()).value(), reply_.security);
   EXPECT_EQ(load_node_credentials(scratch_.string())->ca_bundle, "authorities");
-  // There is nothing new, until another server has to know.
-  keeper_->heard("a", 5);
+  // Nothing needs reporting until the node switches to another server.
+  renewer_->heard("a", 5);
   ASSERT_TRUE(until([&] {
-    keeper_->heard("b", 5);  // As with every heartbeat.
+    renewer_->heard("b", 5);  // This happens on every heartbeat.
     return calls_.size() == 3;
   }));
   EXPECT_EQ(servers_, (std::vector<std::string>{"a", "a", "b"}));
   EXPECT_EQ(followed_, 1);
 }
 
-TEST_F(Keeper, tells_what_is_in_the_way) {
+TEST_F(CertificateRenewerTest, reports_blockers) {
   obstacle_ = "the operator wants it otherwise";
   reply_.security = {.number = 5, .step = api::SecurityStep::encrypted};
-  ASSERT_TRUE(keeper_->start({}));
-  keeper_->heard("a", 5);
+  ASSERT_TRUE(renewer_->start({}));
+  renewer_->heard("a", 5);
   ASSERT_TRUE(until([&] { return calls_.size() == 2; }));
   EXPECT_EQ(calls_[1].step, api::SecurityStep::open);
   EXPECT_EQ(calls_[1].problem, obstacle_);

@@ -87,7 +87,7 @@ TEST_F(GrantsTest, a_policy_that_was_removed_grants_nothing) {
   EXPECT_FALSE((*grant("t"))->allows(Resource::key, Level::read, "a/b"));
 }
 
-TEST_F(GrantsTest, without_a_token_one_is_anonymous) {
+TEST_F(GrantsTest, request_without_a_token_is_anonymous) {
   EXPECT_EQ((*grant(""))->accessor_id, api::anonymous_token_id);
   EXPECT_FALSE((*grant(""))->allows(Resource::key, Level::read, "a/b"));
   api::AclToken anonymous = api::anonymous_token(Nanos(1));
@@ -100,7 +100,7 @@ TEST_F(GrantsTest, without_a_token_one_is_anonymous) {
   EXPECT_TRUE((*grant(""))->allows(Resource::key, Level::write, "b"));
 }
 
-TEST_F(GrantsTest, a_secret_that_nobody_has_is_refused_whatever_is_allowed_otherwise) {
+TEST_F(GrantsTest, unknown_secret_is_refused_regardless_of_the_default_policy) {
   settings.otherwise = Level::write;
   for (const char* secret : {"nobody's", "t"}) {
     const auto found = grant(secret);
@@ -120,7 +120,7 @@ TEST_F(BeforeTheBootstrap, a_refusal_says_what_to_do) {
             "authorization: ACL not found");
 }
 
-TEST_F(GrantsTest, a_token_ends_with_its_time_and_with_its_auth_method) {
+TEST_F(GrantsTest, token_ends_on_expiry_or_with_its_auth_method) {
   api::AclToken made = token("t");
   made.expires_at = std::chrono::seconds(10);
   made.auth_method = "m";
@@ -144,7 +144,7 @@ TEST_F(GrantsTest, the_built_in_policy_allows_everything) {
   }
 }
 
-TEST_F(GrantsTest, another_one_allows_reading_everything_and_nothing_else) {
+TEST_F(GrantsTest, read_only_policy_allows_only_reads) {
   write(api::read_only_policy());
   api::AclToken made = token("t");
   made.policies = {{.id = std::string(api::read_only_policy_id)}};
@@ -157,7 +157,7 @@ TEST_F(GrantsTest, another_one_allows_reading_everything_and_nothing_else) {
   }
 }
 
-TEST_F(GrantsTest, without_access_control_everybody_may_do_everything) {
+TEST_F(GrantsTest, without_access_control_everything_is_allowed) {
   settings.enabled = false;
   EXPECT_EQ(*grant("nobody's"), api::unlimited_grant());
 }

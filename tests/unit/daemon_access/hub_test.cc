@@ -1,11 +1,11 @@
-/// Who is told of which changes.
+/// Tests which subscribers are notified of which changes.
 
 #include "tests/unit/daemon_access/watching.h"
 
 namespace conclave::daemon {
 namespace {
 
-TEST_F(Watching, a_key_wakes_those_who_wait_for_it_and_nobody_else) {
+TEST_F(Watching, key_wakes_only_its_own_subscribers) {
   write({"a", "b"});  // 2
   const auto a = wait_for("a", 2, "a");
   const auto b = wait_for("b", 2, "b");
@@ -28,7 +28,7 @@ TEST_F(Watching, identical_queries_are_evaluated_once_and_share_the_body) {
   EXPECT_EQ(hub->subscribers(), 0u);
 }
 
-TEST_F(Watching, several_changes_in_one_turn_are_one_evaluation) {
+TEST_F(Watching, changes_in_one_loop_iteration_are_evaluated_once) {
   write({"a"});
   const auto a = wait_for("a", 2, "a");
   for (int i = 0; i < 5; ++i) write({"a"});
@@ -48,7 +48,7 @@ TEST_F(Watching, a_prefix_is_woken_by_the_keys_below_it) {
   EXPECT_EQ(answers.count(""), 1u);
 }
 
-TEST_F(Watching, prefixes_of_many_lengths_are_told_apart) {
+TEST_F(Watching, prefixes_of_many_lengths_are_distinguished) {
   write({"max"});
   std::vector<std::unique_ptr<Listener>> parked;
   for (const std::string prefix : {"a", "app", "app/", "app/x/", "b", "app/x/y/z"}) {
@@ -68,13 +68,13 @@ TEST_F(Watching, prefixes_of_many_lengths_are_told_apart) {
   EXPECT_EQ(woken, (std::vector<std::string>{"a", "app", "app/", "app/x/"}));
 }
 
-TEST_F(Watching, a_missing_key_goes_on_waiting_while_it_is_missing) {
+TEST_F(Watching, query_for_a_missing_key_keeps_blocking_while_it_is_missing) {
   write({"other"});  // 2
   WatchedQuery query = query_of("a");
   query.interest.topics.push_back({TopicKind::key, "other"});
   const auto a = subscribe(std::move(query), 2, false);
   a->start("a");
-  write({"other"});  // The index moves, the key is still not there.
+  write({"other"});  // The index advances, but the key is still missing.
   settle();
   EXPECT_TRUE(answers.empty());
   write({"a"});
@@ -82,7 +82,7 @@ TEST_F(Watching, a_missing_key_goes_on_waiting_while_it_is_missing) {
   EXPECT_EQ(answers["a"], "4 at 4");
 }
 
-TEST_F(Watching, other_rules_end_all_waits_and_are_not_mixed_with_the_old_ones) {
+TEST_F(Watching, rule_change_ends_all_waits_and_keeps_old_and_new_rules_apart) {
   write({"a"});  // 2
   const auto waits = wait_for("a", 2, "waits");
   const auto begins = subscribe(query_of("a"), 2);
@@ -99,7 +99,7 @@ TEST_F(Watching, other_rules_end_all_waits_and_are_not_mixed_with_the_old_ones) 
   EXPECT_EQ(evaluations, 1);
 }
 
-TEST_F(Watching, a_deleted_key_is_told_at_once) {
+TEST_F(Watching, key_deletion_is_reported_immediately) {
   write({"a"});
   const auto a = wait_for("a", 2, "a");
   erase("a");
@@ -119,7 +119,7 @@ TEST_F(Watching, an_index_ahead_of_the_state_waits_until_it_is_passed) {
   EXPECT_EQ(answers["a"], "5 at 5");
 }
 
-TEST_F(Watching, a_restore_wakes_everybody) {
+TEST_F(Watching, restore_wakes_all_subscribers) {
   write({"a", "b"});
   const auto a = wait_for("a", 1000, "a");
   const auto missing = wait_for("missing", 1000, "missing");
@@ -128,7 +128,7 @@ TEST_F(Watching, a_restore_wakes_everybody) {
   EXPECT_EQ(answers.size(), 2u);
 }
 
-TEST_F(Watching, a_deadline_answers_with_what_is_there) {
+TEST_F(Watching, timeout_returns_the_current_value) {
   write({"a"});
   const auto late = wait_for("a", 2, "late", 1h);
   const auto soon = wait_for("a", 2, "soon", 1ms);
@@ -139,7 +139,7 @@ TEST_F(Watching, a_deadline_answers_with_what_is_there) {
   EXPECT_EQ(answers.count("late"), 0u);
 }
 
-TEST_F(Watching, those_who_went_away_are_forgotten_in_every_state) {
+TEST_F(Watching, disconnected_subscribers_are_removed_in_every_state) {
   write({"a", "b"});
   auto waiting = wait_for("a", 2, "waiting");
   waiting.reset();
@@ -192,7 +192,7 @@ TEST_F(Watching, waiters_may_outlive_the_hub) {
   EXPECT_TRUE(answers.empty());
 }
 
-TEST_F(Watching, others_get_their_turn_while_many_are_told) {
+TEST_F(Watching, notifying_many_subscribers_yields_the_loop) {
   write({"a"});
   std::vector<std::unique_ptr<Listener>> parked;
   for (int i = 0; i < 1000; ++i) parked.push_back(wait_for("a", 2, std::to_string(i)));
@@ -204,14 +204,14 @@ TEST_F(Watching, others_get_their_turn_while_many_are_told) {
     seen = answers.size();
     if (seen < parked.size()) loop.post(look);
   };
-  // Those of the hub's first turn have been told by then.
+  // By then the hub has notified its first batch.
   loop.at_end_of_iteration([&] { look(); });
   settle();
   EXPECT_EQ(answers.size(), parked.size());
   EXPECT_LE(most, 50u);
 }
 
-TEST_F(Watching, a_storm_is_worked_off_in_slices) {
+TEST_F(Watching, burst_is_processed_in_time_slices) {
   write({"hot"});
   std::vector<std::unique_ptr<Listener>> parked;
   std::vector<int> order;

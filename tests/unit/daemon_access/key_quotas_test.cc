@@ -1,4 +1,4 @@
-// Quotas of keys below prefixes.
+// Key quotas per prefix.
 
 #include "daemon/access/key_quotas.h"
 
@@ -12,13 +12,13 @@ class KeyQuotasTest : public Machine {
   static KvOp setting(std::string key, std::string value) {
     return {.verb = KvVerb::set, .key = std::move(key), .value = {std::move(value)}};
   }
-  /// As a server does it: first asked, then applied.
+  /// Writes as a server does: checks the quota, then applies.
   bool write(const KvOp& op) {
     if (!quotas.admit(rows, op)) return false;
     EXPECT_TRUE(run(op).done);
     return true;
   }
-  /// The count of a second later.
+  /// Supplies the result of the recount that runs a second later.
   void count(std::size_t quota, KeyUsage found) {
     quotas.begin_count(quota);
     quotas.end_count(quota, found);
@@ -39,7 +39,7 @@ TEST_F(KeyQuotasTest, refuse_one_key_too_many_and_say_so) {
             "storage.key_quotas");
 }
 
-TEST_F(KeyQuotasTest, let_pass_what_adds_nothing) {
+TEST_F(KeyQuotasTest, allow_writes_that_add_nothing) {
   EXPECT_TRUE(write(setting("a/1", "x")));
   EXPECT_TRUE(write(setting("a/2", "x")));
   EXPECT_TRUE(write(setting("a/2", "longer")));
@@ -55,7 +55,7 @@ TEST_F(KeyQuotasTest, count_bytes_of_keys_and_values) {
   EXPECT_TRUE(write(setting("a/b/1", "1")));
 }
 
-TEST_F(KeyQuotasTest, look_at_a_transaction_as_a_whole) {
+TEST_F(KeyQuotasTest, check_a_transaction_as_a_whole) {
   EXPECT_TRUE(
       quotas.admit(rows, Txn{.ops = {setting("a/1", "x"), setting("a/2", "x")}}).has_value());
   count(0, {});
@@ -67,12 +67,12 @@ TEST_F(KeyQuotasTest, add_what_was_admitted_during_a_count) {
   quotas.begin_count(0);
   EXPECT_TRUE(write(setting("a/1", "x")));
   quotas.end_count(0, {.keys = 1});
-  EXPECT_FALSE(write(setting("a/2", "x")));  // As if there were two already.
+  EXPECT_FALSE(write(setting("a/2", "x")));  // The quota behaves as if two keys already existed.
   count(0, {.keys = 1});
   EXPECT_TRUE(write(setting("a/2", "x")));
 }
 
-TEST_F(KeyQuotasTest, of_a_token_are_about_what_it_may_write_and_for_its_writes_only) {
+TEST_F(KeyQuotasTest, token_quota_covers_its_writable_keys_and_only_its_writes) {
   const std::string id = "b3b7a6f2-2b1c-4f0e-8d57-0f6a3e0f9d11";
   EXPECT_TRUE(run(SetFeatureLevel{access_control_level}).done);
   EXPECT_TRUE(run(WriteAcl{.objects = {api::AclPolicy{.id = "p", .name = "p", .rules = R"(

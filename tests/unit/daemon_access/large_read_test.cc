@@ -1,5 +1,5 @@
-/// What is too large for a loop: evaluated elsewhere, by a snapshot that is newer than the
-/// question, and nothing that changes meanwhile is missed.
+/// Reads too large for the event loop run on a worker, against a snapshot newer than the request,
+/// and miss no concurrent change.
 
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// What is seen through a snapshot is what was there when it was opened.
+/// A reader whose snapshots are copies of the rows at the time they were opened.
 class CopyingReader final : public Reader {
  public:
   explicit CopyingReader(const MemoryRows& rows) : rows_(rows) {}
@@ -40,7 +40,7 @@ class CopyingReader final : public Reader {
   const MemoryRows& rows_;
 };
 
-/// More rows than a loop looks at, and a row "newest" with the revision of the last change.
+/// Has more rows than a loop may scan, and a row "newest" with the revision of the last change.
 class LargeReading : public testing::Test {
  protected:
   LargeReading() {
@@ -73,7 +73,7 @@ class LargeReading : public testing::Test {
     };
     return query;
   }
-  /// Writes what it receives to `answers` and `bodies`, under its name.
+  /// Records what it receives in `answers` and `bodies`, under its name.
   class Listener final : public Subscriber {
    public:
     Listener(LargeReading& test, std::string name) : test_(test), name_(std::move(name)) {}
@@ -99,9 +99,9 @@ class LargeReading : public testing::Test {
     listener->await_next();
     return listener;
   }
-  /// The loop alone: what is under way elsewhere gets no further.
+  /// Runs only the loop; worker tasks make no progress.
   void settle() { loop.run_ready(); }
-  /// One step elsewhere, then the loop.
+  /// Runs one worker step, then the loop.
   bool step() {
     if (steps.empty()) return false;
     const auto next = std::move(steps.front());
@@ -141,7 +141,7 @@ std::string answer(std::uint64_t index) {
   return std::to_string(all) + " at " + std::to_string(index);
 }
 
-TEST_F(LargeReading, is_whole_elsewhere_and_shared_by_those_who_ask_the_same) {
+TEST_F(LargeReading, runs_on_a_worker_and_is_shared_by_identical_requests) {
   const auto a = ask("a", 0);
   const auto b = ask("b", 1);
   settle();
@@ -152,7 +152,7 @@ TEST_F(LargeReading, is_whole_elsewhere_and_shared_by_those_who_ask_the_same) {
   EXPECT_EQ(evaluations, 1);
 }
 
-TEST_F(LargeReading, a_blocking_query_waits_for_what_is_newer) {
+TEST_F(LargeReading, blocking_query_waits_for_newer_data) {
   const auto a = ask("a", 2);
   finish();
   EXPECT_TRUE(answers.empty());
@@ -176,7 +176,7 @@ TEST_F(LargeReading, a_change_at_any_moment_of_an_evaluation_is_not_lost) {
   }
 }
 
-TEST_F(LargeReading, who_asks_while_a_snapshot_is_open_gets_a_newer_one) {
+TEST_F(LargeReading, request_during_an_open_snapshot_gets_a_newer_one) {
   const auto a = ask("a", 0);
   settle();
   step();  // The snapshot is open.
@@ -187,7 +187,7 @@ TEST_F(LargeReading, who_asks_while_a_snapshot_is_open_gets_a_newer_one) {
   EXPECT_EQ(answers["b"], answer(100)) << "its permission to read is newer than a's snapshot";
 }
 
-TEST_F(LargeReading, what_outgrows_the_loop_while_it_waits_is_evaluated_elsewhere) {
+TEST_F(LargeReading, query_that_grows_while_blocked_moves_to_a_worker) {
   Listener a(*this, "a");
   hub->subscribe(a, query(), {.index = 2});
   a.await_next();
@@ -197,7 +197,7 @@ TEST_F(LargeReading, what_outgrows_the_loop_while_it_waits_is_evaluated_elsewher
   EXPECT_EQ(evaluations, 2) << "begun here, done there";
 }
 
-TEST_F(LargeReading, a_deadline_and_a_restore_answer_too) {
+TEST_F(LargeReading, timeout_and_restore_also_respond) {
   const auto soon = ask("soon", 1000, 1ms);
   while (answers.empty()) finish();
   EXPECT_EQ(answers["soon"], answer(2));
@@ -208,7 +208,7 @@ TEST_F(LargeReading, a_deadline_and_a_restore_answer_too) {
   EXPECT_EQ(answers["restored"], answer(2));
 }
 
-TEST_F(LargeReading, those_who_went_away_leave_no_work) {
+TEST_F(LargeReading, disconnected_clients_leave_no_work) {
   for (int moment = 0; moment < 4; ++moment) {
     auto a = ask("a", 0);
     settle();
@@ -225,7 +225,7 @@ TEST_F(LargeReading, those_who_went_away_leave_no_work) {
   EXPECT_EQ(answers.count("last"), 0u);
 }
 
-TEST_F(LargeReading, too_many_that_wait_are_refused) {
+TEST_F(LargeReading, too_many_queued_reads_are_refused) {
   const auto first = ask("first", 0, 1h, "first");
   const auto second = ask("second", 0, 1h, "second");
   const auto third = ask("third", 0, 1h, "third");
@@ -243,7 +243,7 @@ TEST_F(LargeReading, a_body_over_a_mebibyte_is_in_a_file) {
   EXPECT_EQ(bodies["a"].spooled->size(), all * row_bytes);
 }
 
-TEST(ListOutput, spools_what_passes_its_limit_and_keeps_to_the_bounds) {
+TEST(ListOutput, spools_above_its_limit_and_respects_the_bounds) {
   Spool spool({.directory = testing::TempDir(), .bytes_max = 4 << 20, .free_bytes_min = 0});
   const auto write = [&](std::size_t pieces) {
     ListOutput output(&spool);
@@ -274,7 +274,7 @@ TEST(ListOutput, spools_what_passes_its_limit_and_keeps_to_the_bounds) {
   EXPECT_EQ(spool.used_bytes(), 0u) << "the refused one's are given back too";
 }
 
-TEST(ListOutput, leaves_the_disk_to_the_log) {
+TEST(ListOutput, reserves_disk_space_for_the_log) {
   Spool spool({.directory = testing::TempDir(), .free_bytes_min = ~std::uint64_t{0} >> 1});
   ListOutput output(&spool);
   output.text().assign(ListOutput::text_bytes_max, 'x');

@@ -1,28 +1,28 @@
-/// Subscribers that are told more than once: quick ones, slow ones, and some that leave meanwhile.
+/// Subscribers that are notified repeatedly: fast, slow, and unsubscribing during a notification.
 
 #include "tests/unit/daemon_access/watching.h"
 
 namespace conclave::daemon {
 namespace {
 
-/// Asks for more as soon as it was told, like a stream of events.
+/// Resubscribes after each notification, like an event stream.
 class Stream final : public Subscriber {
  public:
   std::vector<std::uint64_t> told;
-  /// How many it takes before it pauses.
-  std::size_t appetite = 1000;
-  std::function<void()> when_told = [] {};
+  /// Number of updates to accept before pausing.
+  std::size_t update_limit = 1000;
+  std::function<void()> on_update = [] {};
 
  private:
   void receive(std::shared_ptr<const Evaluation> found) override {
     told.push_back(found->error ? 0 : found->shown_index());
-    if (--appetite > 0) await_next();
-    const auto last = when_told;  // It may end this stream.
+    if (--update_limit > 0) await_next();
+    const auto last = on_update;  // The callback may destroy this stream.
     last();
   }
 };
 
-TEST_F(Watching, a_stream_is_told_again_and_again) {
+TEST_F(Watching, stream_is_notified_repeatedly) {
   write({"a"});
   Stream stream;
   hub->subscribe(stream, query_of("a"), {.index = 2});
@@ -36,10 +36,10 @@ TEST_F(Watching, a_stream_is_told_again_and_again) {
   EXPECT_EQ(evaluations, 3);
 }
 
-TEST_F(Watching, a_slow_stream_costs_nothing_and_goes_on_with_the_newest) {
+TEST_F(Watching, slow_stream_costs_nothing_and_resumes_with_the_newest) {
   write({"a"});
   Stream slow;
-  slow.appetite = 1;
+  slow.update_limit = 1;
   hub->subscribe(slow, query_of("a"), {.index = 2});
   slow.await_next();
   for (int i = 0; i < 5; ++i) {
@@ -48,7 +48,7 @@ TEST_F(Watching, a_slow_stream_costs_nothing_and_goes_on_with_the_newest) {
   }
   EXPECT_EQ(slow.told, (std::vector<std::uint64_t>{3}));
   EXPECT_EQ(evaluations, 1) << "nobody waits for the others";
-  slow.appetite = 1000;
+  slow.update_limit = 1000;
   slow.await_next();
   settle();
   EXPECT_EQ(slow.told, (std::vector<std::uint64_t>{3, 7}));
@@ -57,11 +57,11 @@ TEST_F(Watching, a_slow_stream_costs_nothing_and_goes_on_with_the_newest) {
   EXPECT_EQ(slow.told.size(), 2u) << "nothing is told twice";
 }
 
-TEST_F(Watching, a_slow_stream_misses_nothing_that_others_were_told) {
+TEST_F(Watching, slow_stream_misses_nothing_that_others_received) {
   write({"a"});
   Stream slow;
   Stream quick;
-  slow.appetite = 1;
+  slow.update_limit = 1;
   for (Stream* stream : {&slow, &quick}) {
     hub->subscribe(*stream, query_of("a"), {.index = 2});
     stream->await_next();
@@ -72,18 +72,18 @@ TEST_F(Watching, a_slow_stream_misses_nothing_that_others_were_told) {
   settle();
   EXPECT_EQ(quick.told, (std::vector<std::uint64_t>{3, 4}));
   EXPECT_EQ(slow.told, (std::vector<std::uint64_t>{3}));
-  slow.appetite = 2;
+  slow.update_limit = 2;
   slow.await_next();
   settle();
   EXPECT_EQ(slow.told, (std::vector<std::uint64_t>{3, 4}));
   EXPECT_EQ(quick.told.size(), 2u);
 }
 
-TEST_F(Watching, a_restore_is_news_whatever_its_index) {
+TEST_F(Watching, restore_notifies_regardless_of_its_index) {
   write({"a"});
   Stream quick;
   Stream slow;
-  slow.appetite = 1;
+  slow.update_limit = 1;
   for (Stream* stream : {&quick, &slow}) {
     hub->subscribe(*stream, query_of("a"), {.index = 2});
     stream->await_next();
@@ -99,7 +99,7 @@ TEST_F(Watching, a_restore_is_news_whatever_its_index) {
   EXPECT_EQ(slow.told, (std::vector<std::uint64_t>{3, 1})) << "it was busy when it happened";
 }
 
-TEST_F(Watching, leaving_in_the_middle_of_being_told_is_safe) {
+TEST_F(Watching, unsubscribing_during_a_notification_is_safe) {
   write({"a"});
   std::vector<std::unique_ptr<Stream>> streams;
   for (int i = 0; i < 3; ++i) {
@@ -107,10 +107,10 @@ TEST_F(Watching, leaving_in_the_middle_of_being_told_is_safe) {
     hub->subscribe(*streams.back(), query_of("a"), {.index = 2});
     streams.back()->await_next();
   }
-  // The first one that is told ends itself and another one that is about to be told.
+  // The first stream to be notified destroys itself and another one that is still pending.
   int told = 0;
   for (auto& stream : streams) {
-    stream->when_told = [&] {
+    stream->on_update = [&] {
       ++told;
       const std::unique_ptr<Stream> self = std::move(streams[0]);
       const std::unique_ptr<Stream> next = std::move(streams[1]);

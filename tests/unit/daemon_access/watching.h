@@ -46,7 +46,7 @@ class MemoryReader final : public Reader {
   const MemoryRows& rows_;
 };
 
-/// Keys whose rows are their own modify index, and one row "max".
+/// Each key's row holds its modify index; there is also one row "max".
 class Watching : public testing::Test {
  protected:
   /// Writes keys and publishes them, as apply does.
@@ -78,7 +78,7 @@ class Watching : public testing::Test {
     return result;
   }
 
-  /// Writes what it receives to `answers`, under its name.
+  /// Records what it receives in `answers`, under its name.
   class Listener : public Subscriber {
    public:
     explicit Listener(Watching& test) : test_(test) {}
@@ -127,7 +127,7 @@ class Watching : public testing::Test {
   Metrics metrics;
   MemoryRows rows;
   MemoryReader reader{rows};
-  /// The steps of LargeReads, taken when the test wants to.
+  /// Pending LargeReads steps, which the test runs explicitly.
   std::deque<std::function<void()>> steps;
   LargeReads large{{.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}},
                    metrics,

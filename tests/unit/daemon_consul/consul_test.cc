@@ -1,5 +1,5 @@
-// A Consul's state becomes rows of ours and a Consul's state again. What a real Consul wrote is
-// tests/cluster/consul_snapshot_test.py's.
+// Converts Consul state to native rows and back. tests/cluster/consul_snapshot_test.py covers
+// snapshots from a real Consul.
 
 #include <gtest/gtest.h>
 
@@ -81,7 +81,7 @@ std::string state(const std::vector<std::string>& of) {
 
 class ConsulState : public testing::Test {
  protected:
-  /// As a restore would put it in place.
+  /// Installs the state as a restore would.
   Result<void> restore(std::string_view bytes, std::size_t piece = 1000) {
     ConsulImport import(path_, {}, seal_);
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
@@ -100,7 +100,7 @@ class ConsulState : public testing::Test {
     }
   }
 
-  /// The state as it is written for a Consul.
+  /// Returns the state in Consul's format.
   std::string written() {
     struct Impl final : ReadSnapshot::Impl {
       explicit Impl(const ReadRows& of) : rows_of(of) {}
@@ -116,11 +116,11 @@ class ConsulState : public testing::Test {
   }
 
   MemoryRows rows_;
-  std::shared_ptr<Seal> seal_;  ///< With access control.
+  std::shared_ptr<Seal> seal_;  ///< Set if access control is enabled.
   const std::string path_ = testing::TempDir() + "conclave-consul-state";
 };
 
-/// Tokens come first, before what they link to; one link leads nowhere.
+/// Tokens come before the objects they link to, and one link is dangling.
 std::vector<std::string> access_records() {
   // 2026-12-18T04:25:46.522060246Z, as Go writes it.
   const std::string time("\x01\x00\x00\x00\x0e\xe2\xb6\xac\xca\x1f\x1e\x01\xd6\x00\x00", 15);
@@ -159,7 +159,7 @@ TEST_F(ConsulState, with_access_control_its_tokens_work) {
   EXPECT_EQ(saved.find("old-name"), saved.npos);
 }
 
-TEST_F(ConsulState, without_access_control_its_tokens_are_kept_as_they_are) {
+TEST_F(ConsulState, without_access_control_its_tokens_are_stored_unchanged) {
   ASSERT_TRUE(restore(state(access_records())).has_value());
   EXPECT_FALSE(find_acl_token_by_secret(rows_, "secret"));
   EXPECT_EQ(read_meta(rows_).feature_level, first_feature_level);
@@ -194,7 +194,7 @@ TEST_F(ConsulState, becomes_rows_with_their_indexes) {
   EXPECT_TRUE(rows_.get(kv_by_session_key(session_id, "lock")).has_value());
 }
 
-TEST_F(ConsulState, is_the_same_rows_however_it_arrives) {
+TEST_F(ConsulState, gives_the_same_rows_with_any_chunking) {
   ASSERT_TRUE(restore(state(records())).has_value());
   const MemoryRows expected = std::exchange(rows_, {});
   for (const std::size_t piece : {1u, 7u, 1'000'000u}) {
@@ -228,9 +228,9 @@ TEST_F(ConsulState, is_written_again_record_for_record) {
   EXPECT_EQ(rows_.size(), once.size());
 }
 
-TEST_F(ConsulState, that_is_cut_anywhere_is_refused_unless_a_record_ends_there) {
+TEST_F(ConsulState, truncation_is_refused_except_at_a_record_boundary) {
   std::vector<std::string> all = records();
-  all.erase(all.begin() + 6);  // The long one.
+  all.erase(all.begin() + 6);  // Drop the long record.
   const std::string whole = state(all);
   std::size_t good = 0;
   for (std::size_t size = 0; size <= whole.size(); ++size) {
@@ -248,7 +248,7 @@ TEST_F(ConsulState, errors_name_the_record) {
   EXPECT_EQ(result.error().message, "the snapshot's record 2 (KVS): a key has 1 to 65536 bytes");
 }
 
-TEST_F(ConsulState, that_would_fill_the_memory_is_refused) {
+TEST_F(ConsulState, input_that_would_exhaust_memory_is_refused) {
   const auto error_of = [&](const auto& record_of) -> std::string {
     ConsulImport import(path_, {.node_bytes_max = 4000, .names_bytes_max = 4000});
     EXPECT_TRUE(import.feed(state({})));

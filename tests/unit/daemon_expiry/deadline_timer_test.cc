@@ -1,4 +1,4 @@
-// The leader ends stakes in locks in time, and proposes nothing else.
+// The leader expires lock holds on time, and proposes nothing else.
 
 #include "daemon/expiry/deadline_timer.h"
 
@@ -45,7 +45,7 @@ class DeadlineTimerTest : public testing::Test {
   int taken = 0;
 };
 
-TEST_F(DeadlineTimerTest, each_ends_when_its_time_is_over) {
+TEST_F(DeadlineTimerTest, each_hold_expires_on_time) {
   const std::uint64_t late = take(5000);
   const std::uint64_t early = take(1000);
   pass(999);
@@ -70,7 +70,7 @@ TEST_F(DeadlineTimerTest, a_renewal_costs_no_proposal) {
   EXPECT_FALSE(holds(fence));
 }
 
-TEST_F(DeadlineTimerTest, only_a_leader_ends_them_and_a_new_one_goes_on) {
+TEST_F(DeadlineTimerTest, only_the_leader_expires_holds_and_a_new_leader_continues) {
   replica.lead(false);
   const std::uint64_t fence = take(1000);
   pass(2000);

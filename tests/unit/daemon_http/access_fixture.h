@@ -29,7 +29,7 @@ inline std::string everything(std::string_view level) {
          "\"\n";
 }
 
-/// All that is read is called so, or is on a node that is.
+/// Every object that is read has this name, or is on a node with this name.
 inline constexpr std::string_view hidden = "hidden";
 
 inline bool is_refused(const Answer& answer) {
@@ -70,7 +70,7 @@ class AccessTest : public ServerTest {
     policy.modify_index = before ? before->modify_index : 0;
     EXPECT_TRUE(replica_.apply_now(WriteAcl{.objects = {std::move(policy)}}).done);
   }
-  /// Its secret is its name.
+  /// Adds a token whose secret equals its name.
   void add_token(const std::string& name, std::string rules) {
     set_rules(name, std::move(rules));
     const api::AclToken token{.accessor_id = name + "-id",

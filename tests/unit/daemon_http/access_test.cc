@@ -1,4 +1,4 @@
-// What each kind of caller gets, in lists and while it waits.
+// Tests what each kind of caller gets from lists and blocking queries.
 #include <map>
 #include <set>
 
@@ -7,7 +7,7 @@
 namespace conclave::daemon {
 namespace {
 
-TEST_F(AccessTest, lists_of_keys_go_on_in_the_middle) {
+TEST_F(AccessTest, key_lists_continue_past_hidden_keys) {
   for (int n = 10; n < 50; ++n) replica_.apply_now(KvOp{.key = "a/" + std::to_string(n)});
   replica_.apply_now(KvOp{.key = "b/1"});
   add_token("some", R"(key_prefix "" { policy = "read" } key "a/21" { policy = "deny" })");
@@ -18,7 +18,7 @@ TEST_F(AccessTest, lists_of_keys_go_on_in_the_middle) {
   EXPECT_EQ(last.header("X-Consul-Results-Filtered-By-ACLs"), "");
 }
 
-TEST_F(AccessTest, a_refusal_does_not_tell_whether_a_key_is_there) {
+TEST_F(AccessTest, refusal_does_not_reveal_whether_a_key_exists) {
   ask("write", put_it, "/v1/txn", R"([{"KV":{"Verb":"set","Key":"/odd"}}])");
   EXPECT_EQ(ask("read", get_it, "/v1/kv//odd").status, 200);
   add_token("none", "");
@@ -28,7 +28,7 @@ TEST_F(AccessTest, a_refusal_does_not_tell_whether_a_key_is_there) {
   }
 }
 
-TEST_F(AccessTest, what_is_left_out_is_said_to_those_who_sent_a_token) {
+TEST_F(AccessTest, filtering_is_reported_only_to_callers_with_a_token) {
   add_token("none", "");
   for (const char* target :
        {"/v1/kv/?recurse", "/v1/kv/?keys", "/v1/catalog/nodes", "/v1/catalog/node/hidden",
@@ -42,7 +42,7 @@ TEST_F(AccessTest, what_is_left_out_is_said_to_those_who_sent_a_token) {
             "");
 }
 
-TEST_F(AccessTest, a_locked_key_is_listed_for_who_may_read_it) {
+TEST_F(AccessTest, locked_key_is_listed_only_with_read_permission) {
   ask("write", put_it, "/v1/kv/hidden?acquire=" + session_);
   const auto locks_for = [&](const std::string& token) {
     return ask(token, get_it, "/v1/session/locks").body;
@@ -64,7 +64,7 @@ TEST_F(AccessTest, an_instance_is_left_out_with_its_node) {
   EXPECT_EQ(ask("services", get_it, "/v1/catalog/node/hidden").body, "null");
 }
 
-TEST_F(AccessTest, a_registration_needs_what_it_changes) {
+TEST_F(AccessTest, registration_needs_permission_for_everything_it_changes) {
   add_token("web", R"(service "web" { policy = "write" })");
   const auto put_as_web = [&](const std::string& what, const std::string& body) {
     return refusal(ask("web", put_it, "/v1/catalog/" + what, body));
@@ -77,7 +77,7 @@ TEST_F(AccessTest, a_registration_needs_what_it_changes) {
   // An instance of another service under the same id.
   EXPECT_EQ(put_as_web("register", node + R"(,"Service":{"ID":"hidden","Service":"web"}})"),
             "403 Permission denied");
-  // A check of the service in the place of another's.
+  // A check of this service that would replace another service's check.
   EXPECT_EQ(put_as_web("register", node + R"(,"Check":{"CheckID":"hidden","ServiceID":"web"}})"),
             "403 Permission denied");
   EXPECT_EQ(put_as_web("deregister", R"({"Node":"hidden","ServiceID":"hidden"})"),
@@ -88,7 +88,7 @@ TEST_F(AccessTest, a_registration_needs_what_it_changes) {
 }
 
 // CVE-2021-38698
-TEST_F(AccessTest, a_transaction_says_what_of_it_is_refused) {
+TEST_F(AccessTest, transaction_reports_which_operations_are_denied) {
   add_token("a", R"(key "a" { policy = "write" })");
   const auto run = [&](const std::string& ops) {
     return refusal(ask("a", put_it, "/v1/txn", "[" + ops + "]"));
@@ -111,7 +111,7 @@ TEST_F(AccessTest, a_query_finds_what_its_own_token_may_see) {
   EXPECT_EQ(refusal(ask("", get_it, "/v1/query/open/execute")), "403 ACL not found");
 }
 
-TEST_F(AccessTest, a_query_without_a_name_belongs_to_whom_its_session_belongs) {
+TEST_F(AccessTest, unnamed_query_uses_the_permissions_of_its_session) {
   const Answer made = ask("", post_it, "/v1/query",
                           R"({"Session":")" + session_ + R"(","Service":{"Service":"x"}})");
   ASSERT_EQ(made.status, 200) << made.body;
@@ -121,7 +121,7 @@ TEST_F(AccessTest, a_query_without_a_name_belongs_to_whom_its_session_belongs) {
   EXPECT_EQ(ask("write", delete_it, path).status, 200);
 }
 
-TEST_F(AccessTest, who_waits_is_told_when_his_token_is_gone) {
+TEST_F(AccessTest, blocking_query_ends_when_its_token_is_deleted) {
   const auto key = wait_as("read", "/v1/kv/hidden?");
   const auto nodes = wait_as("read", "/v1/catalog/nodes?");
   const auto other = wait_as("write", "/v1/kv/hidden?");
@@ -135,7 +135,7 @@ TEST_F(AccessTest, who_waits_is_told_when_his_token_is_gone) {
 }
 
 // CVE-2020-12797
-TEST_F(AccessTest, who_waits_is_told_when_he_may_see_less) {
+TEST_F(AccessTest, blocking_query_returns_when_its_permissions_shrink) {
   const auto key = wait_as("read", "/v1/kv/hidden?");
   const auto nodes = wait_as("read", "/v1/catalog/nodes?");
   const std::uint64_t before = get("/v1/catalog/nodes?token=read").index();
@@ -146,11 +146,11 @@ TEST_F(AccessTest, who_waits_is_told_when_he_may_see_less) {
   ASSERT_TRUE(nodes->answer.has_value());
   EXPECT_FALSE(nodes->answer->body.contains(hidden));
   EXPECT_TRUE(nodes->answer->body.contains("n1"));
-  // Indexes never go back, so it must not rise only for this.
+  // Indexes never decrease, so a permission change alone must not raise the index.
   EXPECT_EQ(nodes->answer->index(), before);
 }
 
-TEST_F(AccessTest, other_changes_of_access_control_wake_nobody) {
+TEST_F(AccessTest, unrelated_acl_changes_wake_no_query) {
   const auto waiting = wait_as("read", "/v1/catalog/nodes?");
   add_token("another", "");
   settle();
@@ -158,7 +158,7 @@ TEST_F(AccessTest, other_changes_of_access_control_wake_nobody) {
 }
 
 // GHSA-xg4h-6gfc-h4m8
-TEST_F(AccessTest, equal_questions_of_two_tokens_have_answers_of_their_own) {
+TEST_F(AccessTest, identical_queries_with_different_tokens_get_separate_responses) {
   add_token("some", R"(key "b" { policy = "read" })");
   const auto all = wait_as("read", "/v1/kv/?keys&");
   const auto some = wait_as("some", "/v1/kv/?keys&");
@@ -178,7 +178,7 @@ TEST_F(AccessTest, a_list_too_large_for_the_loop_is_filtered_too) {
   EXPECT_EQ(get("/v1/kv/?keys&token=wrong").status, 403);
 }
 
-TEST_F(AccessTest, lists_of_keys_may_need_a_right_of_their_own) {
+TEST_F(AccessTest, key_lists_may_require_the_list_permission) {
   add_token("list", R"(key_prefix "" { policy = "list" })");
   settings_->acl.key_list_policy = true;
   EXPECT_EQ(refusal(ask("read", get_it, "/v1/kv/?keys")), denied("read", "key:list'"));
@@ -186,7 +186,7 @@ TEST_F(AccessTest, lists_of_keys_may_need_a_right_of_their_own) {
   EXPECT_EQ(ask("read", get_it, "/v1/kv/hidden").status, 200);
 }
 
-TEST_F(AccessTest, who_names_a_lock_in_a_write_must_be_allowed_to_see_it) {
+TEST_F(AccessTest, write_that_names_a_lock_needs_read_permission_on_it) {
   replica_.apply_now(SetFeatureLevel{fenced_commands_level});
   add_token("mine", R"(key_prefix "my/" { policy = "write" })");
   EXPECT_EQ(ask("mine", put_it, "/v1/queue/my/q?lock=hidden&fence=1").status, 403);

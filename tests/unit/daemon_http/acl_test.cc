@@ -1,5 +1,4 @@
-// The endpoints of access control. How their answers look is compared with a real Consul's
-// (tests/oracle).
+// The ACL endpoints. tests/oracle compares their response format with a real Consul's.
 
 #include "daemon/tables/acl.h"
 #include "api/acl/built_in.h"
@@ -43,7 +42,7 @@ class AclTest : public ServerTest {
   }
 };
 
-TEST_F(AclTest, a_secret_is_stored_where_only_this_server_can_read_it) {
+TEST_F(AclTest, secrets_are_stored_sealed) {
   const Answer made = write("/v1/acl/token", R"({"Description":"t"})");
   ASSERT_EQ(made.status, 200) << made.body;
   const std::string secret = member(made, "SecretID");
@@ -58,14 +57,14 @@ TEST_F(AclTest, a_secret_is_stored_where_only_this_server_can_read_it) {
   EXPECT_EQ(member(ask(secret, api::Method::get, "/v1/acl/token/self"), "SecretID"), secret);
 }
 
-TEST_F(AclTest, a_server_catches_up_before_it_calls_the_token_of_a_write_unknown) {
+TEST_F(AclTest, server_catches_up_before_rejecting_the_token_of_a_write_as_unknown) {
   EXPECT_TRUE(write("/v1/kv/a", "x").body.contains("Permission denied"));
   EXPECT_TRUE(replica_.asked.empty());
   EXPECT_TRUE(ask("wrong", api::Method::put, "/v1/kv/a", "x").body.contains("ACL not found"));
   EXPECT_EQ(replica_.asked, std::vector{Consistency::standard});
 }
 
-TEST_F(AclTest, who_may_only_read_sees_no_secret) {
+TEST_F(AclTest, read_only_token_sees_no_secrets) {
   write("/v1/acl/policy", R"({"Name":"reads","Rules":"acl = \"read\""})");
   const Answer reader = write("/v1/acl/token", R"({"Policies":[{"Name":"reads"}]})");
   const std::string secret = member(reader, "SecretID");
@@ -76,7 +75,7 @@ TEST_F(AclTest, who_may_only_read_sees_no_secret) {
   EXPECT_EQ(ask(secret, api::Method::put, "/v1/acl/token", "{}").status, 403);
 }
 
-TEST_F(AclTest, built_in_policies_stay_what_they_are) {
+TEST_F(AclTest, built_in_policies_are_immutable) {
   replica_.apply_now(WriteAcl{.objects = {api::read_only_policy()}});
   for (const api::AclPolicy& policy : {api::management_policy(), api::read_only_policy()}) {
     const std::string path = "/v1/acl/policy/" + policy.id;
@@ -87,13 +86,13 @@ TEST_F(AclTest, built_in_policies_stay_what_they_are) {
   }
 }
 
-TEST_F(AclTest, a_secret_in_the_place_of_an_id_removes_nothing_and_says_so) {
+TEST_F(AclTest, delete_by_secret_instead_of_id_fails_with_an_error) {
   const std::string secret = member(write("/v1/acl/token", "{}"), "SecretID");
   EXPECT_EQ(ask(manager, api::Method::del, "/v1/acl/token/" + secret).status, 400);
   EXPECT_EQ(ask(secret, api::Method::get, "/v1/acl/token/self").status, 200);
 }
 
-TEST_F(AclTest, an_auth_method_takes_all_its_tokens_with_it) {
+TEST_F(AclTest, deleting_an_auth_method_deletes_its_tokens) {
   replica_.apply_now(WriteAcl{.objects = {api::AclAuthMethod{.name = "m", .type = "jwt"}}});
   for (const std::string part : {"a", "b", "c"}) {
     WriteAcl body;
@@ -130,7 +129,7 @@ TEST_F(AclTest, a_token_from_a_template_may_do_what_the_preview_says) {
   EXPECT_EQ(ask(manager, api::Method::get, "/v1/acl/tokens?servicename=db").body, "[]");
 }
 
-TEST_F(AclTest, a_prepared_query_uses_a_token_that_nobody_finds_in_the_state) {
+TEST_F(AclTest, prepared_query_token_is_not_stored_in_plaintext) {
   const std::string root =
       member(write("/v1/acl/token", R"({"Policies":[{"Name":"global-management"}]})"), "SecretID");
   ask(root, api::Method::put, "/v1/catalog/register",
@@ -151,13 +150,13 @@ TEST_F(AclTest, a_prepared_query_uses_a_token_that_nobody_finds_in_the_state) {
   EXPECT_TRUE(ask(root, api::Method::get, path).body.contains(secret));
   EXPECT_FALSE(ask("", api::Method::get, path).body.contains(secret));
   EXPECT_TRUE(ask("", api::Method::get, path + "/execute").body.contains("web-1"));
-  // After a restore elsewhere no key opens it, and it still works.
+  // After a restore on another cluster no key can unseal the token, but it still works.
   context().seal = Seal::open("").value();
   EXPECT_TRUE(ask("", api::Method::get, path + "/execute").body.contains("web-1"));
   EXPECT_FALSE(ask(root, api::Method::get, path).body.contains(secret));
 }
 
-TEST_F(AclTest, the_secrets_of_an_auth_method_are_stored_where_only_this_server_can_read_them) {
+TEST_F(AclTest, auth_method_secrets_are_stored_sealed) {
   const std::string ca = make_ca({.valid_for = std::chrono::hours(1)}, {})->certificate;
   const std::string config =
       R"("Config":{"Host":"127.0.0.1","ServiceAccountJWT":"eyJhbGciOiJSUzI1NiJ9.e30.very-secrets",)"
@@ -209,14 +208,14 @@ TEST_F(AclTest, a_rule_may_bind_a_policy_or_a_template) {
       bind("role", "r", R"(,"Selector":"value.team == a")").contains("Selector is invalid"));
 }
 
-TEST_F(AclTest, a_login_by_certificate_needs_one) {
+TEST_F(AclTest, certificate_login_needs_a_certificate) {
   write("/v1/acl/auth-method", R"({"Name":"hosts","Type":"tls"})");
   const Answer refused = ask("", api::Method::post, "/v1/acl/login", R"({"AuthMethod":"hosts"})");
   EXPECT_EQ(refused.status, 403);
   EXPECT_TRUE(refused.body.contains("no client certificate was shown"));
 }
 
-TEST_F(AclTest, templates_are_listed_and_described_to_who_may_read_rules) {
+TEST_F(AclTest, listing_and_reading_templates_needs_acl_read) {
   const Answer list = ask(manager, api::Method::get, "/v1/acl/templated-policies");
   EXPECT_TRUE(list.body.starts_with(R"({"builtin/api-gateway":{"TemplateName":)")) << list.body;
   const std::string path = "/v1/acl/templated-policy/name/builtin/dns";
@@ -228,7 +227,7 @@ TEST_F(AclTest, templates_are_listed_and_described_to_who_may_read_rules) {
       "no such ACL templated policy with Name \"x\"");
 }
 
-TEST_F(AclTest, the_bootstrap_is_open_once) {
+TEST_F(AclTest, bootstrap_works_once) {
   const Answer made = call(api::Method::put, "/v1/acl/bootstrap");
   ASSERT_EQ(made.status, 200) << made.body;
   const Answer again = call(api::Method::put, "/v1/acl/bootstrap");
@@ -236,7 +235,7 @@ TEST_F(AclTest, the_bootstrap_is_open_once) {
   EXPECT_TRUE(again.body.contains("ACL bootstrap no longer allowed (reset index: "));
 }
 
-TEST_F(AclTest, who_is_refused_learns_which_rule_says_so) {
+TEST_F(AclTest, refusal_names_the_deciding_rule) {
   write("/v1/acl/policy",
         R"({"Name":"shop","Rules":"key_prefix \"shop/\" { policy = \"read\" }"})");
   const std::string secret =
@@ -259,14 +258,14 @@ TEST_F(AclTest, who_is_refused_learns_which_rule_says_so) {
             "400 Invalid ACL resource requested: \"kex\"");
 }
 
-TEST_F(AclTest, agents_are_told_the_rules_of_a_token) {
+TEST_F(AclTest, agents_receive_the_rules_of_a_token) {
   const Answer told = ask(manager, api::Method::get, "/v1/internal/acl/grant");
   EXPECT_EQ(told.body,
             R"({"AccessorID":"manager","Rules":["acl = \"write\""],"DefaultPolicy":"deny"})");
   EXPECT_EQ(ask("nobody's", api::Method::get, "/v1/internal/acl/grant").status, 403);
 }
 
-TEST_F(AclTest, without_access_control_there_is_nothing_of_it) {
+TEST_F(AclTest, endpoints_are_disabled_without_access_control) {
   settings_->acl.enabled = false;
   for (const char* path : {"/v1/acl/tokens", "/v1/acl/policy/x", "/v1/internal/acl/grant"}) {
     const Answer answer = get(path);

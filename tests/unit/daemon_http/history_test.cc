@@ -1,4 +1,4 @@
-// The past of keys and of the registry over HTTP.
+// Key and catalog history over HTTP.
 
 #include <algorithm>
 #include <string>
@@ -19,12 +19,12 @@ class HistoryTest : public ServerTest {
   HistoryTest() { replica_.apply_now(SetFeatureLevel{history_level}); }
 
   std::uint64_t revision() const { return read_meta(rows_).revision; }
-  /// Writes a key and says which revision that made.
+  /// Writes a key and returns the resulting revision.
   std::string set(const std::string& key, const std::string& value) {
     EXPECT_EQ(put("/v1/kv/" + key, value).body, "true");
     return std::to_string(revision());
   }
-  /// The same for many keys, which are numbered from 10000.
+  /// Like set(), but for many keys, numbered from 10000.
   std::string set_many(const std::string& prefix, int count, const std::string& value) {
     for (int n = 0; n < count; ++n) {
       replica_.apply_now(KvOp{.key = prefix + std::to_string(10'000 + n), .value = {value}});
@@ -33,7 +33,7 @@ class HistoryTest : public ServerTest {
   }
 };
 
-TEST_F(HistoryTest, keys_are_read_as_they_were) {
+TEST_F(HistoryTest, point_in_time_key_reads) {
   const std::string first = set("app/a", "1");
   set("app/b", "2");
   const std::string second = set("app/a", "3");
@@ -48,7 +48,7 @@ TEST_F(HistoryTest, keys_are_read_as_they_were) {
   EXPECT_EQ(get("/v1/kv/app/?recurse").status, 404);
 }
 
-TEST_F(HistoryTest, services_are_found_as_they_were) {
+TEST_F(HistoryTest, point_in_time_service_reads) {
   register_service("n1", "web1", "web");
   const std::string then = std::to_string(revision());
   put("/v1/catalog/deregister", R"({"Node":"n1","ServiceID":"web1"})");
@@ -64,7 +64,7 @@ TEST_F(HistoryTest, services_are_found_as_they_were) {
   EXPECT_EQ(get("/v1/health/node/n2?at=" + then).body, "[]");
 }
 
-TEST_F(HistoryTest, an_answer_is_kept_for_a_revision_and_not_for_a_time) {
+TEST_F(HistoryTest, response_is_cached_by_revision_but_not_by_time) {
   const auto has_web1 = [&](const std::string& at) {
     return get("/v1/health/service/web?at=" + at).body.contains("web1");
   };
@@ -79,7 +79,7 @@ TEST_F(HistoryTest, an_answer_is_kept_for_a_revision_and_not_for_a_time) {
   EXPECT_EQ(get(next).status, 200);
 }
 
-TEST_F(HistoryTest, what_is_not_kept_is_said) {
+TEST_F(HistoryTest, compacted_history_is_reported) {
   const std::string gone = "revision 1 is not kept any more: the oldest that can be read is 3\n";
   EXPECT_EQ(refusal(get("/v1/kv/a?at=1")), "410 " + gone);
   EXPECT_EQ(refusal(get("/v1/catalog/nodes?at=1")), "410 " + gone);
@@ -101,7 +101,7 @@ TEST_F(HistoryTest, a_key_has_versions_with_their_authors) {
   EXPECT_EQ(get("/v1/history/key/none").body, "[]");
 }
 
-TEST_F(HistoryTest, a_prefix_is_taken_back_as_a_whole_or_not_at_all) {
+TEST_F(HistoryTest, prefix_undo_is_atomic) {
   set("app/a", "1");
   const std::string good = set("app/b", "1");
   set("app/a", "2");
@@ -133,7 +133,7 @@ TEST_F(HistoryTest, values_may_be_left_out) {
   EXPECT_EQ(put("/v1/operator/history", R"({"Bytes":5})").status, 400);
 }
 
-TEST_F(HistoryTest, values_that_are_left_out_do_not_concern_the_keys_beside_them) {
+TEST_F(HistoryTest, omitted_values_do_not_affect_neighbouring_keys) {
   put("/v1/operator/history", R"({"WithoutValues":["secret/"]})");
   set("app/a", "1");
   const std::string then = set("secret/a", "hidden");
@@ -144,10 +144,10 @@ TEST_F(HistoryTest, values_that_are_left_out_do_not_concern_the_keys_beside_them
   EXPECT_EQ(put("/v1/history/undo/app/?to=" + then).body, "1");
 }
 
-TEST_F(HistoryTest, versions_are_listed_although_their_transactions_are_too_much_for_a_loop) {
+TEST_F(HistoryTest, versions_are_listed_when_their_transactions_are_too_large_for_the_loop) {
   for (int round = 0; round < 60; ++round) {
     Txn txn;
-    // Each time at another place.
+    // Use a different position each time.
     for (int i = 0; i < 100; ++i) {
       txn.ops.push_back(
           {.key = std::to_string((i + round) % 100), .value = {std::to_string(round)}});
@@ -157,7 +157,7 @@ TEST_F(HistoryTest, versions_are_listed_although_their_transactions_are_too_much
   EXPECT_EQ(std::ranges::count(get_large("/v1/history/key/99").body, '{'), 60);
 }
 
-TEST_F(HistoryTest, a_prefix_may_have_a_longer_past) {
+TEST_F(HistoryTest, prefix_may_have_longer_retention) {
   replica_.apply_now(SetFeatureLevel{retention_level});
   EXPECT_EQ(put("/v1/operator/history", R"({"Bytes":1048576,"Prefixes":[{"Prefix":"app/"}]})").body,
             "true");
@@ -178,17 +178,17 @@ TEST_F(HistoryTest, a_prefix_may_have_a_longer_past) {
   }
 }
 
-TEST_F(HistoryTest, long_keys_are_listed_although_they_are_too_much_for_a_loop) {
+TEST_F(HistoryTest, long_keys_are_listed_when_they_are_too_large_for_the_loop) {
   const std::string then = set_many("long/" + std::string(500, 'x'), 600, "1");
   del("/v1/kv/long/?recurse");
   EXPECT_EQ(std::ranges::count(get_large("/v1/kv/long/?keys&at=" + then).body, ','), 599);
 }
 
-TEST_F(HistoryTest, a_list_does_not_look_at_what_was_deleted_beyond_its_prefix) {
+TEST_F(HistoryTest, list_does_not_scan_deletions_outside_its_prefix) {
   const std::string then = set("app/a", "1");
   set_many("jobs/", 3000, "");
   del("/v1/kv/jobs/?recurse");
-  // At once, so within the share of a loop.
+  // An immediate response shows that the read fit into the loop's budget.
   EXPECT_EQ(get("/v1/kv/app/?keys&at=" + then).body, R"(["app/a"])");
 }
 
@@ -215,7 +215,7 @@ TEST_F(HistoryTest, differences_of_many_keys_come_in_order) {
   EXPECT_EQ(values(1002), "app/z: - new");
 }
 
-TEST_F(HistoryTest, what_to_undo_in_a_large_prefix_is_found_elsewhere) {
+TEST_F(HistoryTest, undo_of_a_large_prefix_is_planned_on_a_worker) {
   const std::string good = set_many("app/", 5000, "1");
   const std::string undo = "/v1/history/undo/app/?to=" + good + "&seen=";
   const std::string seen = set("app/14000", "oops");
@@ -226,7 +226,7 @@ TEST_F(HistoryTest, what_to_undo_in_a_large_prefix_is_found_elsewhere) {
   EXPECT_EQ(get("/v1/kv/app/14000?raw").body, "1");
 }
 
-TEST_F(HistoryTest, an_undo_is_no_more_than_a_transaction_holds) {
+TEST_F(HistoryTest, undo_is_limited_to_one_transaction) {
   const std::string few = set_many("few/", 400, "1");
   del("/v1/kv/few/?recurse");
   set("few/one", "too many");
@@ -262,7 +262,7 @@ TEST_F(HistoryTest, an_undo_leaves_a_lock_that_is_held) {
   EXPECT_EQ(put("/v1/kv/app/.lock?acquire=" + create_session()).body, "false");
 }
 
-TEST_F(HistoryTest, an_undo_gives_a_key_its_time_again) {
+TEST_F(HistoryTest, undo_restores_the_ttl_of_a_key) {
   put("/v1/kv/alive/web?ttl=1h", "yes");
   const std::string then = set("other", "x");
   del("/v1/kv/alive/web");

@@ -31,7 +31,7 @@ TEST_F(InterfaceTest, a_service_has_one_row_with_the_state_of_all_its_instances)
       R"("TransparentProxy":false,"GatewayConfig":{}}])");
 }
 
-TEST_F(InterfaceTest, a_filter_chooses_the_instances_that_count) {
+TEST_F(InterfaceTest, filter_selects_the_counted_instances) {
   register_instance("a", "w1", R"("Tags":["v1"]})");
   register_instance("b", "w1", R"("Tags":["v2"]})");
   const std::string body = get("/v1/internal/ui/services?filter=v2+in+Service.Tags").body;
@@ -39,7 +39,7 @@ TEST_F(InterfaceTest, a_filter_chooses_the_instances_that_count) {
   EXPECT_EQ(get("/v1/internal/ui/services?filter=Node.Node+==+c").body, "[]");
 }
 
-TEST_F(InterfaceTest, a_change_of_a_check_is_news) {
+TEST_F(InterfaceTest, check_change_wakes_a_blocking_query) {
   register_instance("a", "w1", R"("Tags":[]})");
   const std::uint64_t before = get("/v1/internal/ui/services").index();
   register_instance("a", "w1", R"("Tags":[]},"Check":{"CheckID":"c","Status":"critical"})");

@@ -1,4 +1,4 @@
-// Answers that were kept are those that would be made now.
+// Cached responses equal freshly computed ones.
 #include <array>
 
 #include "base/core/rng.h"
@@ -8,9 +8,9 @@
 namespace conclave::daemon {
 namespace {
 
-class KeptTest : public ServerTest {
+class CachedResponsesTest : public ServerTest {
  protected:
-  /// The bytes themselves, to see whether they are the same ones; nullptr: they are not shared.
+  /// Returns the address of the shared body, to compare identity; nullptr if it is not shared.
   const std::string* bytes_of(std::string_view target, std::vector<api::Header> headers = {}) {
     const api::Response response = respond(api::Method::get, target, {}, std::move(headers));
     const auto* shared = std::get_if<api::SharedBody>(&response.body);
@@ -43,10 +43,10 @@ constexpr std::array<std::string_view, 22> targets = {
     "/v1/health/state/passing?node-meta=rack:r1&near=n2&",
 };
 
-/// One of the changes that a catalog knows.
+/// Makes one random catalog change.
 void change_something(Rng& rng, FakeReplica& replica) {
   const std::string node = "n" + std::to_string(rng.between(1, 3));
-  // Names are the same whatever their case, but shown as they were given.
+  // Names are case-insensitive, but keep their case in responses.
   constexpr std::array<std::string_view, 3> names = {"web", "Web", "db"};
   const std::string service(names[rng.below(names.size())]);
   const std::string id = service + std::to_string(rng.below(3));
@@ -88,7 +88,7 @@ void change_something(Rng& rng, FakeReplica& replica) {
   }
 }
 
-TEST_F(KeptTest, after_any_change_they_are_what_would_be_made_now) {
+TEST_F(CachedResponsesTest, cached_response_equals_a_fresh_one_after_any_change) {
   constexpr int steps = 500;
   Rng rng(15);
   int shared = 0;
@@ -96,7 +96,7 @@ TEST_F(KeptTest, after_any_change_they_are_what_would_be_made_now) {
     const std::string asked(targets[rng.below(targets.size())]);
     const std::string* bytes = bytes_of(asked);
     shared += bytes != nullptr && bytes_of(asked) == bytes ? 1 : 0;
-    // A parameter that nobody knows makes it another question.
+    // An unknown parameter changes the cache key.
     const Answer made = get(asked + "made=" + std::to_string(step));
     const Answer kept = get(asked);
     ASSERT_EQ(kept.body, made.body) << asked << " after " << step << " changes";
@@ -106,8 +106,8 @@ TEST_F(KeptTest, after_any_change_they_are_what_would_be_made_now) {
   EXPECT_GT(shared, steps / 2) << "hardly anything is kept";
 }
 
-/// Most lists are written from stored bytes; those with a filter are not.
-TEST_F(KeptTest, lists_are_the_same_whether_or_not_somebody_looked_into_them) {
+/// Most lists are written from stored bytes; filtered lists are not.
+TEST_F(CachedResponsesTest, lists_are_the_same_with_and_without_a_filter) {
   constexpr std::array<std::array<std::string_view, 2>, 6> pairs = {
       {{"/v1/catalog/nodes", "Node!=x"},
        {"/v1/catalog/services", "Node!=x"},
@@ -126,7 +126,7 @@ TEST_F(KeptTest, lists_are_the_same_whether_or_not_somebody_looked_into_them) {
   }
 }
 
-TEST_F(KeptTest, a_commit_counts_before_its_loop_is_told_of_it) {
+TEST_F(CachedResponsesTest, commit_invalidates_before_its_loop_is_notified) {
   const Answer before = get("/v1/catalog/nodes");
   WatchHub* const told = std::exchange(hub_, nullptr);
   put("/v1/catalog/register", R"({"Node":"n2","Address":"10.0.0.2"})");
@@ -136,7 +136,7 @@ TEST_F(KeptTest, a_commit_counts_before_its_loop_is_told_of_it) {
   hub_ = told;
 }
 
-TEST_F(KeptTest, a_form_is_made_once) {
+TEST_F(CachedResponsesTest, each_encoding_is_computed_once) {
   for (int n = 0; n < 10; ++n) register_service("n1", "web" + std::to_string(n), "web");
   const std::string target = "/v1/health/service/web";
   const std::vector<api::Header> gzip = {{"accept-encoding", "gzip"}};
@@ -151,11 +151,11 @@ TEST_F(KeptTest, a_form_is_made_once) {
   EXPECT_TRUE(get(target + "?pretty").body.starts_with("[\n    {\n"));
 }
 
-TEST_F(KeptTest, who_waits_and_who_asks_get_the_same) {
+TEST_F(CachedResponsesTest, blocking_and_plain_queries_share_a_response) {
   register_service("n1", "web", "web");
   const std::string target = "/v1/health/service/web";
   const std::uint64_t index = get(target).index();
-  // Nothing is evaluated for the question that is known already.
+  // A cached query is not evaluated again.
   api::Response response =
       respond(api::Method::get, target + "?index=" + std::to_string(index), {}, {});
   ASSERT_NE(response.parked, nullptr);
@@ -170,17 +170,17 @@ TEST_F(KeptTest, who_waits_and_who_asks_get_the_same) {
   EXPECT_EQ(bytes_of(target), waited);
 }
 
-TEST_F(KeptTest, a_filter_that_is_wrong_is_refused_every_time) {
+TEST_F(CachedResponsesTest, invalid_filter_is_refused_every_time) {
   for (int n = 0; n < 2; ++n) {
     EXPECT_EQ(get("/v1/catalog/nodes?filter=Nod==n1").status, 500);
     EXPECT_EQ(get("/v1/catalog/nodes?filter=Node==n1").status, 200);
   }
 }
 
-TEST_F(KeptTest, tokens_that_may_see_the_same_share_an_answer) {
+TEST_F(CachedResponsesTest, tokens_with_equal_permissions_share_a_response) {
   put("/v1/catalog/register",
       R"({"Node":"n2","Address":"10.0.0.2","Check":{"CheckID":"hidden","Status":"passing"}})");
-  // Its secret is its name.
+  // The token's secret equals its name.
   const auto add_token = [&](const std::string& name, const std::string& rules) {
     const auto before = find_acl_policy(rows_, name);
     api::AclPolicy policy{.id = name, .name = name, .rules = rules};

@@ -37,7 +37,7 @@ class LockTest : public ServerTest {
   }
 };
 
-TEST_F(LockTest, the_answer_is_the_token) {
+TEST_F(LockTest, response_is_the_fencing_token) {
   const Answer answer = put("/v1/lock/jobs/backup?ttl=30s");
   EXPECT_EQ(answer.status, 200);
   EXPECT_EQ(answer.body, answer.header("X-Conclave-Fence") + "\n");
@@ -45,7 +45,7 @@ TEST_F(LockTest, the_answer_is_the_token) {
             "true");
 }
 
-TEST_F(LockTest, who_does_not_wait_is_told_who_has_it) {
+TEST_F(LockTest, non_blocking_request_reports_the_holder) {
   take("a", "&owner=web1");
   const Answer answer = put("/v1/lock/a?ttl=1h");
   EXPECT_EQ(refusal(answer),
@@ -62,7 +62,7 @@ TEST_F(LockTest, a_lock_lasts_as_long_as_its_connection) {
   EXPECT_EQ(look("/v1/lock/a").holders.size(), 0u);
 }
 
-TEST_F(LockTest, who_waits_is_answered_when_it_is_his_turn) {
+TEST_F(LockTest, waiter_gets_its_response_when_granted) {
   const std::string first = take("a");
   const auto second = queue_up("/v1/lock/a?ttl=1h&wait=1h");
   const auto third = queue_up("/v1/lock/a?wait=1h&owner=third");
@@ -80,7 +80,7 @@ TEST_F(LockTest, who_waits_is_answered_when_it_is_his_turn) {
   EXPECT_EQ(third->answer->body, third->answer->header("X-Conclave-Fence") + "\n");
 }
 
-TEST_F(LockTest, who_disconnects_leaves_the_queue) {
+TEST_F(LockTest, disconnected_waiter_leaves_the_queue) {
   take("a");
   const auto waiting = queue_up("/v1/lock/a?wait=1h");
   EXPECT_EQ(look("/v1/lock/a").waiting, 1u);
@@ -89,7 +89,7 @@ TEST_F(LockTest, who_disconnects_leaves_the_queue) {
   EXPECT_EQ(look("/v1/lock/a").waiting, 0u);
 }
 
-TEST_F(LockTest, everybody_sees_who_holds_it_and_what_he_says) {
+TEST_F(LockTest, read_shows_the_holder_and_its_value) {
   const std::string fence = take("a", "&owner=web1&limit=3&with=b");
   const api::LockInfo info = look("/v1/lock/b");
   ASSERT_EQ(info.holders.size(), 1u);
@@ -104,7 +104,7 @@ TEST_F(LockTest, everybody_sees_who_holds_it_and_what_he_says) {
   EXPECT_EQ(look("/v1/lock/b").holders.front().text, "still me");
 }
 
-TEST_F(LockTest, a_read_may_wait_for_so_many_holders) {
+TEST_F(LockTest, read_may_wait_for_a_holder_count) {
   const auto pair = wait_for("/v1/lock/start?holders=2&index=1");
   take("start", "&shared");
   settle();
@@ -123,7 +123,7 @@ TEST_F(LockTest, a_session_ends_its_locks) {
   EXPECT_EQ(look("/v1/lock/a").holders.size(), 0u);
 }
 
-TEST_F(LockTest, what_is_not_held_is_neither_released_nor_renewed) {
+TEST_F(LockTest, unheld_lock_cannot_be_released_or_renewed) {
   const std::string fence = take("a");
   const std::string text = " is not held with fence " + fence + "\n";
   EXPECT_EQ(refusal(del("/v1/lock/b?fence=" + fence)), "409 lock \"b\"" + text);
@@ -138,7 +138,7 @@ struct Wrong {
   const char* text;
 };
 
-TEST_F(LockTest, wrong_requests_are_refused_with_a_sentence) {
+TEST_F(LockTest, invalid_requests_are_refused_with_a_message) {
   constexpr Wrong cases[] = {
       {"/v1/lock/", "Missing lock name"},
       {"/v1/lock/a?ttl=500ms", "Invalid value for ?ttl: must be between 1s and 8784h0m0s"},
@@ -154,7 +154,7 @@ TEST_F(LockTest, wrong_requests_are_refused_with_a_sentence) {
   for (const Wrong& c : cases) EXPECT_EQ(refusal(put(c.target)), std::string("400 ") + c.text);
 }
 
-TEST_F(LockTest, a_request_id_is_for_locks_that_do_not_need_the_connection) {
+TEST_F(LockTest, request_id_is_only_for_locks_not_bound_to_the_connection) {
   const auto take_under_id = [&](std::string_view target) {
     return call(api::Method::put, target, "", {{"x-conclave-request-id", "once"}});
   };
@@ -180,7 +180,7 @@ TEST_F(LockTest, a_write_that_names_a_lock_needs_it) {
   EXPECT_EQ(get("/v1/kv/k?raw").body, "1");
 }
 
-TEST_F(LockTest, a_server_whose_session_has_just_ended_makes_another_one) {
+TEST_F(LockTest, server_replaces_its_expired_session) {
   EXPECT_EQ(put("/v1/lock/a?ttl=1h&wait=1m").status, 200);
   const std::string sessions = get("/v1/session/list").body;
   const std::string id = sessions.substr(sessions.find(R"("ID":")") + 6, 36);
@@ -190,7 +190,7 @@ TEST_F(LockTest, a_server_whose_session_has_just_ended_makes_another_one) {
             "500 invalid session \"" + id + "\"");
 }
 
-TEST_F(LockTest, a_key_can_be_added_to) {
+TEST_F(LockTest, key_can_be_incremented) {
   EXPECT_EQ(put("/v1/kv/n?add=5").body, "5");
   EXPECT_EQ(put("/v1/kv/n?add=-7").body, "-2");
   EXPECT_EQ(refusal(put("/v1/kv/n?add=1.5")),
@@ -201,7 +201,7 @@ TEST_F(LockTest, a_key_can_be_added_to) {
             "in 64 bits");
 }
 
-TEST_F(LockTest, other_writes_than_those_of_keys_are_refused_to_a_former_holder_too) {
+TEST_F(LockTest, non_key_writes_are_also_refused_to_a_former_holder) {
   replica_.apply_now(SetFeatureLevel{supported_feature_level});
   const std::string former = take("a");
   del("/v1/lock/a?fence=" + former);
@@ -233,7 +233,7 @@ TEST_F(LockTest, other_writes_than_those_of_keys_are_refused_to_a_former_holder_
   EXPECT_EQ(put("/v1/lock/c?wait=1s&" + held).status, 400);
 }
 
-TEST_F(LockTest, a_write_that_was_made_is_answered_the_same_when_the_is_conflict) {
+TEST_F(LockTest, retry_of_an_applied_write_gets_the_same_response_after_the_lock_is_lost) {
   replica_.apply_now(SetFeatureLevel{supported_feature_level});
   const std::string fence = take("a");
   const auto write = [&] {
@@ -246,7 +246,7 @@ TEST_F(LockTest, a_write_that_was_made_is_answered_the_same_when_the_is_conflict
   EXPECT_EQ(write().body, first.body);
 }
 
-TEST_F(LockTest, a_place_in_a_bucket_outlives_the_connection) {
+TEST_F(LockTest, bucket_token_outlives_the_connection) {
   replica_.apply_now(SetFeatureLevel{buckets_level});
   for (const int status : {200, 200, 409}) {
     EXPECT_EQ(put("/v1/lock/a?limit=2&refill=2.5ms").status, status);

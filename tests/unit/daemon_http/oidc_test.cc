@@ -11,28 +11,29 @@ namespace {
 
 constexpr std::chrono::seconds now(1'700'000'000);
 
-std::string objection(std::string_view document, std::string_view url = "https://issuer") {
+std::string validation_error(std::string_view document, std::string_view url = "https://issuer") {
   const auto issuer = read_issuer(api::parse_json(document).value(), url);
   return issuer ? "" : issuer.error().message;
 }
 
-TEST(Oidc, an_issuer_says_his_name_and_where_his_keys_are) {
+TEST(Oidc, discovery_returns_the_issuer_name_and_key_url) {
   EXPECT_EQ(discovery_address("https://issuer/a/"),
             "https://issuer/a/.well-known/openid-configuration");
-  EXPECT_EQ(objection(R"({"issuer":"https://issuer","jwks_uri":"https://keys/"})"), "");
-  EXPECT_EQ(objection(R"({"issuer":"https://other","jwks_uri":"https://keys/"})"),
+  EXPECT_EQ(validation_error(R"({"issuer":"https://issuer","jwks_uri":"https://keys/"})"), "");
+  EXPECT_EQ(validation_error(R"({"issuer":"https://other","jwks_uri":"https://keys/"})"),
             "oidc: issuer did not match the issuer returned by provider, expected "
             "\"https://issuer\" got \"https://other\"");
-  EXPECT_EQ(objection(R"({"issuer":"https://issuer"})"),
+  EXPECT_EQ(validation_error(R"({"issuer":"https://issuer"})"),
             "oidc: the issuer does not say where its keys are (jwks_uri)");
-  EXPECT_EQ(objection(R"({"issuer":"https://issuer","jwks_uri":"http://keys/"})"),
+  EXPECT_EQ(validation_error(R"({"issuer":"https://issuer","jwks_uri":"http://keys/"})"),
             "oidc: the issuer names an address without https: http://keys/");
-  EXPECT_EQ(objection(R"({"issuer":"http://issuer","jwks_uri":"http://keys/"})", "http://issuer"),
-            "");
-  EXPECT_NE(objection("[]"), "");
+  EXPECT_EQ(
+      validation_error(R"({"issuer":"http://issuer","jwks_uri":"http://keys/"})", "http://issuer"),
+      "");
+  EXPECT_NE(validation_error("[]"), "");
 }
 
-TEST(Oidc, a_login_comes_back_as_it_was_or_not_at_all) {
+TEST(Oidc, login_state_round_trips_or_is_rejected) {
   const auto seal = Seal::open("").value();
   const CodeLogin login{.method = "people",
                         .redirect_url = "http://localhost:1/",
@@ -55,7 +56,7 @@ TEST(Oidc, a_login_comes_back_as_it_was_or_not_at_all) {
   for (const char* nonsense : {"", "!", "e30"}) EXPECT_FALSE(open_login(nonsense, *seal, now));
 }
 
-TEST(Oidc, people_are_sent_only_where_the_configuration_says) {
+TEST(Oidc, only_configured_redirect_uris_are_allowed) {
   api::JwtConfig config;
   config.redirect_urls = {"https://panel.example/back", "http://localhost:8550/oidc/callback"};
   EXPECT_TRUE(may_redirect(config, "https://panel.example/back"));
@@ -70,7 +71,7 @@ TEST(Oidc, people_are_sent_only_where_the_configuration_says) {
   }
 }
 
-TEST(Oidc, the_address_to_log_in_has_all_that_the_protocol_wants) {
+TEST(Oidc, login_url_has_all_required_parameters) {
   api::JwtConfig config;
   config.client_id = "a client";
   config.scopes = {"groups"};

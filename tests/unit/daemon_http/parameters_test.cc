@@ -1,4 +1,4 @@
-// Who asks, as requests say it.
+// Tests how the requester is derived from a request.
 #include "daemon/http/parameters.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace conclave::daemon {
 namespace {
 
-TEST(RequesterOf, names_the_node_whose_agent_was_asked) {
+TEST(RequesterOf, names_the_node_of_the_forwarding_agent) {
   ServerSettings settings;
   settings.node_name = "server-1";
   api::Request request;

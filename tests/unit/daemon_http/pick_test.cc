@@ -1,4 +1,4 @@
-// One instance for a client: how it is chosen, and from which.
+// Tests how one instance is picked for a client, and from which candidates.
 
 #include <cmath>
 
@@ -17,15 +17,16 @@ class PickChoice : public testing::Test {
     for (int n = 0; n < count; ++n) list.push_back({.name = "host-" + std::to_string(n)});
     return list;
   }
-  std::string pick(const PickOptions& wish, const std::vector<PickCandidate>& from) {
-    return from[pick_one(wish, from, memory_, rng_)].name;
+  std::string pick(const PickOptions& pick_options, const std::vector<PickCandidate>& from) {
+    return from[pick_one(pick_options, from, memory_, rng_)].name;
   }
-  /// How often each is picked, with another key each time.
-  std::map<std::string, int> picks(PickOptions wish, const std::vector<PickCandidate>& from) {
+  /// Counts how often each instance is picked, using a different key each time.
+  std::map<std::string, int> picks(PickOptions pick_options,
+                                   const std::vector<PickCandidate>& from) {
     std::map<std::string, int> counts;
     for (int n = 0; n < pick_count; ++n) {
-      wish.key = "user-" + std::to_string(n);
-      ++counts[pick(wish, from)];
+      pick_options.key = "user-" + std::to_string(n);
+      ++counts[pick(pick_options, from)];
     }
     return counts;
   }
@@ -34,13 +35,13 @@ class PickChoice : public testing::Test {
   Rng rng_{7};
 };
 
-// Five standard deviations: the numbers are the same in every run.
+// Allows five standard deviations. The counts are deterministic.
 void expect_share(int count, double share) {
   const double expected = share * pick_count;
   EXPECT_NEAR(count, expected, 5 * std::sqrt(expected * (1 - share)));
 }
 
-TEST_F(PickChoice, random_and_hash_treat_all_alike) {
+TEST_F(PickChoice, random_and_hash_are_uniform) {
   const auto from = instances(10);
   for (const PickBy by : {PickBy::random, PickBy::hash, PickBy::weighted}) {
     const auto counts = picks({.by = by}, from);
@@ -65,36 +66,36 @@ TEST_F(PickChoice, weights_count) {
   expect_share(picks({.by = PickBy::weighted}, from)["host-2"], 0.25);
 }
 
-TEST_F(PickChoice, round_robin_goes_on_when_instances_come_and_go) {
+TEST_F(PickChoice, round_robin_continues_across_instance_churn) {
   auto from = instances(3);
-  const PickOptions wish{.by = PickBy::round_robin};
-  EXPECT_EQ(pick(wish, from), "host-0");
-  EXPECT_EQ(pick(wish, from), "host-1");
+  const PickOptions pick_options{.by = PickBy::round_robin};
+  EXPECT_EQ(pick(pick_options, from), "host-0");
+  EXPECT_EQ(pick(pick_options, from), "host-1");
   from.erase(from.begin() + 1);
-  EXPECT_EQ(pick(wish, from), "host-2");
-  EXPECT_EQ(pick(wish, from), "host-0");
+  EXPECT_EQ(pick(pick_options, from), "host-2");
+  EXPECT_EQ(pick(pick_options, from), "host-0");
   from.push_back({.name = "host-00"});
-  EXPECT_EQ(pick(wish, from), "host-00");
+  EXPECT_EQ(pick(pick_options, from), "host-00");
 }
 
-TEST_F(PickChoice, least_recent_begins_with_new_ones) {
+TEST_F(PickChoice, least_recent_starts_with_new_instances) {
   auto from = instances(2);
-  const PickOptions wish{.by = PickBy::least_recent};
-  for (const char* name : {"host-0", "host-1", "host-0"}) EXPECT_EQ(pick(wish, from), name);
+  const PickOptions pick_options{.by = PickBy::least_recent};
+  for (const char* name : {"host-0", "host-1", "host-0"}) EXPECT_EQ(pick(pick_options, from), name);
   from.push_back({.name = "host-9"});
   for (const char* name : {"host-9", "host-1", "host-0", "host-9"}) {
-    EXPECT_EQ(pick(wish, from), name);
+    EXPECT_EQ(pick(pick_options, from), name);
   }
 }
 
 // The catalog takes any number as a weight.
-TEST_F(PickChoice, weights_may_be_too_large_to_be_added) {
+TEST_F(PickChoice, sum_of_weights_may_overflow) {
   auto from = instances(3);
   from[0].weight = from[1].weight = INT64_MAX;
   from[2].weight = 2;
-  for (const PickOptions& wish :
+  for (const PickOptions& pick_options :
        {PickOptions{.by = PickBy::weighted}, PickOptions{.by = PickBy::hash, .bound = 1.25}}) {
-    auto counts = picks(wish, from);
+    auto counts = picks(pick_options, from);
     expect_share(counts["host-0"], 0.5);
     EXPECT_EQ(counts["host-2"], 0);
   }
@@ -106,33 +107,33 @@ TEST_F(PickChoice, hash_moves_only_the_keys_of_the_instance_that_changes) {
   nine.erase(nine.begin() + 4);
   int moved = 0;
   for (int n = 0; n < pick_count; ++n) {
-    const PickOptions wish{.by = PickBy::hash, .key = std::to_string(n)};
-    const std::string before = pick(wish, ten);
-    const std::string after = pick(wish, nine);
+    const PickOptions pick_options{.by = PickBy::hash, .key = std::to_string(n)};
+    const std::string before = pick(pick_options, ten);
+    const std::string after = pick(pick_options, nine);
     moved += before == after ? 0 : 1;
     if (before != after) EXPECT_EQ(before, "host-4");
   }
   expect_share(moved, 0.1);
 }
 
-// Few keys that are asked for often are what makes equal hashing unfair.
-TEST_F(PickChoice, a_bound_limits_what_an_instance_gets) {
+// A few hot keys make uniform hashing unbalanced.
+TEST_F(PickChoice, load_bound_caps_each_instance) {
   const auto from = instances(5);
   std::map<std::string, int> counts;
   constexpr int picked = 1000;
   for (int n = 0; n < picked; ++n) {
-    const PickOptions wish{
+    const PickOptions pick_options{
         .by = PickBy::hash, .key = n % 4 == 0 ? std::to_string(n) : "hot", .bound = 1.25};
-    ++counts[pick(wish, from)];
+    ++counts[pick(pick_options, from)];
   }
   for (const auto& [name, count] : counts) EXPECT_LE(count, 1.25 * picked / 5 + 1) << name;
-  // At its limit, everybody gets the same.
+  // At the tightest bound, all instances get the same share.
   memory_ = {};
   for (int n = 0; n < picked; ++n) pick({.by = PickBy::hash, .key = "hot", .bound = 1}, from);
   for (const auto& [name, one] : memory_.instances) EXPECT_EQ(one.picks, picked / 5) << name;
 }
 
-TEST_F(PickChoice, memory_does_not_grow_for_ever) {
+TEST_F(PickChoice, memory_is_bounded) {
   for (int n = 0; n < 1000; ++n) {
     pick({.by = PickBy::least_recent}, {{.name = std::to_string(n)}, {.name = "stays"}});
   }
@@ -158,7 +159,7 @@ TEST_F(PickTest, gives_a_working_instance) {
   register_service("n1", "b", "web", R"(,"Port":81,"Address":"fd00::1","Tags":["v2"])");
   set_check("a", "critical");
   EXPECT_EQ(get("/v1/pick/web?format=text").body, "[fd00::1]:81\n");
-  // One that warns is better than none, and worse than one that passes.
+  // A warning instance is picked only if no instance is passing.
   set_check("a", "warning");
   for (int n = 0; n < 20; ++n) EXPECT_TRUE(get("/v1/pick/web").body.contains(R"("ID":"b")"));
   set_check("b", "critical");
@@ -168,7 +169,7 @@ TEST_F(PickTest, gives_a_working_instance) {
             get("/v1/health/service/web?filter=Service.ID==a").body.substr(1));
 }
 
-TEST_F(PickTest, picks_from_those_that_are_wanted_and_near) {
+TEST_F(PickTest, picks_from_matching_and_nearby_instances) {
   register_service("n1", "a", "web", R"(,"Port":80)");
   register_service("n2", "b", "web", R"(,"Port":81,"Meta":{"rack":"r2"})");
   for (int n = 0; n < 20; ++n) {
@@ -179,7 +180,7 @@ TEST_F(PickTest, picks_from_those_that_are_wanted_and_near) {
   EXPECT_EQ(get("/v1/pick/web?format=text&near=n1").body, "10.0.0.9:81\n");
 }
 
-TEST_F(PickTest, lists_that_differ_have_their_own_turns) {
+TEST_F(PickTest, different_lists_rotate_independently) {
   for (const char* id : {"a", "b"}) register_service("n1", id, "web", R"(,"Tags":["x"])");
   register_service("n1", "c", "web", R"(,"Tags":["y"])");
   for (const char* id : {"a", "b", "a", "b"}) {
@@ -189,7 +190,7 @@ TEST_F(PickTest, lists_that_differ_have_their_own_turns) {
   }
 }
 
-TEST_F(PickTest, refuses_what_makes_no_sense) {
+TEST_F(PickTest, refuses_invalid_parameters) {
   for (const char* parameters :
        {"by=best", "by=hash", "key=a", "by=hash&key=a&bound=0.5", "by=hash&key=a&bound=x",
         "by=hash&key=a&bound=nan", "bound=2", "format=xml", "filter=%5b"}) {

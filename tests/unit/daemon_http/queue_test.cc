@@ -1,4 +1,4 @@
-// /v1/queue, and keys with a time of their own.
+// /v1/queue, and keys with a TTL.
 #include "api/model/queue.h"
 #include "api/codec/reader.h"
 #include "daemon/state/locks/queue.h"
@@ -11,7 +11,7 @@ class QueueTest : public ServerTest {
  protected:
   QueueTest() { replica_.apply_now(SetFeatureLevel{queues_level}); }
 
-  /// Takes a task; what X-Conclave-Task is.
+  /// Takes a task and returns the X-Conclave-Task header.
   std::string take(const std::string& body) {
     const Answer answer = put("/v1/queue/q/take");
     EXPECT_EQ(answer.status, 200) << answer.body;
@@ -50,7 +50,7 @@ TEST_F(QueueTest, a_task_is_taken_and_finished) {
   take("two");
 }
 
-TEST_F(QueueTest, who_waits_gets_the_next_task_in_the_order_of_arrival) {
+TEST_F(QueueTest, waiters_get_tasks_in_arrival_order) {
   const auto first = wait_for_task();
   const auto second = wait_for_task("&worker=w2");
   EXPECT_FALSE(first->answer || second->answer);
@@ -66,14 +66,14 @@ TEST_F(QueueTest, who_waits_gets_the_next_task_in_the_order_of_arrival) {
   EXPECT_EQ(look("?state=taken").tasks.back().worker, "w2");
 }
 
-TEST_F(QueueTest, a_task_that_is_there_is_given_to_who_would_wait) {
+TEST_F(QueueTest, blocking_take_returns_an_available_task) {
   put("/v1/queue/q", "one");
   const auto waiting = wait_for_task();
   ASSERT_TRUE(waiting->answer);
   EXPECT_EQ(waiting->answer->body, "one");
 }
 
-TEST_F(QueueTest, who_disconnects_while_he_waits_gets_nothing) {
+TEST_F(QueueTest, disconnected_waiter_gets_no_task) {
   const auto gone = wait_for_task();
   const auto waiting = wait_for_task();
   gone->parked.reset();
@@ -83,7 +83,7 @@ TEST_F(QueueTest, who_disconnects_while_he_waits_gets_nothing) {
   EXPECT_EQ(waiting->answer->body, "one");
 }
 
-TEST_F(QueueTest, a_task_is_given_back_until_it_is_dead_and_tried_again) {
+TEST_F(QueueTest, task_is_returned_until_dead_lettered_and_then_retried) {
   put("/v1/queue/q?attempts=1", "one");
   EXPECT_EQ(put("/v1/queue/q/return?untried&task=" + take("one")).body, "true");
   EXPECT_EQ(put("/v1/queue/q/return?task=" + take("one")).body, "true");
@@ -104,7 +104,7 @@ TEST_F(QueueTest, a_task_is_given_back_until_it_is_dead_and_tried_again) {
   EXPECT_EQ(get("/v1/queues").body, "[]");
 }
 
-TEST_F(QueueTest, who_has_lost_his_task_is_told) {
+TEST_F(QueueTest, worker_that_lost_its_task_gets_an_error) {
   put("/v1/queue/q", "one");
   const std::string lost = take("one");
   put("/v1/queue/q/return?untried&task=" + lost);
@@ -119,7 +119,7 @@ struct WrongCall {
   const char* text;
 };
 
-TEST_F(QueueTest, wrong_requests_are_refused_with_a_sentence) {
+TEST_F(QueueTest, invalid_requests_are_refused_with_a_message) {
   constexpr WrongCall cases[] = {
       {"/v1/queue/", "Missing queue name"},
       {"/v1/queue/q?delay=x", "Invalid value for ?delay: time: invalid duration \"x\""},
@@ -138,7 +138,7 @@ TEST_F(QueueTest, wrong_requests_are_refused_with_a_sentence) {
             "400 The worker's name is too long (1025 > 1024 bytes)");
 }
 
-TEST_F(QueueTest, a_key_ends_unless_it_is_touched) {
+TEST_F(QueueTest, key_expires_unless_touched) {
   EXPECT_EQ(put("/v1/kv/k?touch").body, "false");
   EXPECT_EQ(put("/v1/kv/k?ttl=30s", "1").body, "true");
   EXPECT_EQ(put("/v1/kv/k?touch").body, "true");
@@ -158,7 +158,7 @@ TEST_F(QueueTest, locks_are_listed) {
   EXPECT_FALSE(list.contains(R"("Lock":"c")")) << list;
 }
 
-TEST_F(QueueTest, no_task_is_lost_by_a_request_that_was_meant_otherwise) {
+TEST_F(QueueTest, mistaken_request_loses_no_task) {
   put("/v1/queue/q", "precious");
   EXPECT_EQ(put("/v1/queue/q/take", "a task for the queue q/take").status, 400);
   EXPECT_EQ(put("/v1/queue/q/retry", "a task for the queue q/retry").status, 400);

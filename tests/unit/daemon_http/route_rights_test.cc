@@ -1,4 +1,4 @@
-// What each kind of caller gets, for every route that there is.
+// Tests what each kind of caller gets from every route.
 #include <set>
 
 #include "tests/unit/daemon_http/access_fixture.h"
@@ -6,12 +6,12 @@
 namespace conclave::daemon {
 namespace {
 
-/// One request and what it is to no token, a wrong one, read, write and management:
-///   -  refused
-///   .  answered without anything that is hidden
-///   +  answered
-///   !  answered, and what is hidden is in it
-///   ' '  not asked, because this test has nothing that would answer
+/// A request and its expected result for no token, an invalid token, read, write and management:
+///   -  denied
+///   .  allowed, with hidden objects filtered out
+///   +  allowed
+///   !  allowed, including hidden objects
+///  ' ' not sent, because the fixture cannot serve it
 struct Row {
   api::Method method;
   std::string_view route;
@@ -142,7 +142,7 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {put_it, "/v1/operator/keyring", "/v1/operator/keyring", "---++", R"({"Key":"x"})"},
       {delete_it, "/v1/operator/keyring", "/v1/operator/keyring", "---++", R"({"Key":"x"})"},
 
-      // Who may is not answered: there is no cluster here to close.
+      // Authorized calls that secure the cluster are skipped: the fixture has no cluster.
       {get_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "--+++"},
       {put_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "---++"},
       {post_it, "/v1/operator/restore-plan", "/v1/operator/restore-plan", "---- "},
@@ -151,14 +151,15 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {post_it, "/v1/operator/security/pass", "/v1/operator/security/pass", "---- ", "{}"},
       {delete_it, "/v1/operator/security/pass/:", "/v1/operator/security/pass/x", "---- "},
 
-      // There is no key here to seal new secrets with.
+      // The fixture has no key to seal new secrets with.
       {put_it, "/v1/acl/bootstrap", "", "     "},
       {post_it, "/v1/acl/login", "", "     "},
       {post_it, "/v1/acl/oidc/auth-url", "", "     "},
       {post_it, "/v1/acl/oidc/callback", "", "     "},
       {put_it, "/v1/acl/token", "/v1/acl/token", "---- ", "{}"},
       {put_it, "/v1/acl/token/:", "/v1/acl/token/read-id", "---- ", "{}"},
-      {post_it, "/v1/acl/logout", "/v1/acl/logout", "-----"},  // None of them logged in.
+      // None of these tokens came from a login.
+      {post_it, "/v1/acl/logout", "/v1/acl/logout", "-----"},
       {get_it, "/v1/acl/replication", "/v1/acl/replication", "+++++"},
       {get_it, "/v1/acl/policies", "/v1/acl/policies", "----+"},
       {put_it, "/v1/acl/policy", "/v1/acl/policy", "----+", R"({"Name":"spare"})"},
@@ -206,7 +207,7 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
 }
 
 // CVE-2026-33413, CVE-2026-33343
-TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
+TEST_F(AccessTest, every_route_enforces_its_permissions) {
   replica_.apply_now(SetFeatureLevel{supported_feature_level});
   using Route = std::pair<api::Method, std::string>;
   constexpr std::string_view callers[] = {"", "wrong", "read", "write", "management"};
@@ -239,12 +240,12 @@ TEST_F(AccessTest, every_route_gives_each_caller_what_is_his) {
   }
 }
 
-TEST_F(AccessTest, no_write_is_made_for_who_has_lost_his_lock) {
+TEST_F(AccessTest, no_write_is_applied_after_the_lock_is_lost) {
   replica_.apply_now(SetFeatureLevel{supported_feature_level});
   ask("write", put_it, "/v1/kv/spare", "to be undone");
   const std::uint64_t before = stored_revision(rows_);
   for (const Row& row : rows_of_table(session_, spare_session_)) {
-    // What is done to a lock has its own token, and a query that does not exist is not written.
+    // Lock operations carry their own fencing token, and a missing query is not written.
     const bool is_asked = row.method != get_it && !row.target.empty() &&
                           !row.target.contains("fence=") && !row.target.contains("<query>");
     if (!is_asked) continue;

@@ -1,5 +1,5 @@
-// /v1/stream: what a client gets who stays connected. What is chosen and in which order is tested
-// in tests/unit/daemon_stream.
+// /v1/stream from the view of a connected client. Event selection and order are tested in
+// tests/unit/daemon_stream.
 #include "base/core/text.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
@@ -8,7 +8,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Reads everything as soon as it comes, or one piece at a time.
+/// Reads everything as it arrives, or one chunk at a time.
 struct Client {
   std::unique_ptr<api::BodyStream> body;
   std::string text;
@@ -31,7 +31,7 @@ class StreamTest : public ServerTest {
     settle_streams();
   }
 
-  /// In lines of words, unless the target says otherwise.
+  /// Opens a stream in text format, unless the target sets another format.
   std::shared_ptr<Client> follow(const std::string& parameters, bool reads_on = true,
                                  std::vector<api::Header> headers = {}) {
     auto client = std::make_shared<Client>();
@@ -53,7 +53,7 @@ class StreamTest : public ServerTest {
   std::vector<std::shared_ptr<Client>> clients_;
 };
 
-TEST_F(StreamTest, changes_are_told_as_they_happen) {
+TEST_F(StreamTest, changes_are_delivered_as_they_happen) {
   const std::string begin = revision();
   const auto all = follow("on=kv");
   const auto some = follow("on=kv:app/*");
@@ -69,7 +69,7 @@ TEST_F(StreamTest, changes_are_told_as_they_happen) {
   EXPECT_FALSE(all->is_over);
 }
 
-TEST_F(StreamTest, many_are_told_while_some_of_them_leave) {
+TEST_F(StreamTest, many_watchers_are_notified_while_some_disconnect) {
   std::vector<std::shared_ptr<Client>> all;
   for (int n = 0; n < 100; ++n) all.push_back(follow("on=kv"));
   put("/v1/kv/a", "1");
@@ -82,7 +82,7 @@ TEST_F(StreamTest, many_are_told_while_some_of_them_leave) {
   }
 }
 
-TEST_F(StreamTest, who_comes_back_goes_on_where_he_was) {
+TEST_F(StreamTest, reconnecting_watcher_resumes_at_its_position) {
   put("/v1/kv/a", "1");
   const std::string seen = revision();
   put("/v1/kv/b", "2");
@@ -108,8 +108,8 @@ TEST_F(StreamTest, a_slow_reader_misses_nothing) {
   EXPECT_EQ(slow->text, expected + revision() + " kv set big/last\n");
 }
 
-TEST_F(StreamTest, a_gap_is_told) {
-  // What is kept ends here, as after a restore.
+TEST_F(StreamTest, gap_is_reported) {
+  // History is compacted up to here, as after a restore.
   put("/v1/kv/a", "1");
   std::vector<std::string> changes;
   rows_.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view) {
@@ -127,12 +127,12 @@ TEST_F(StreamTest, a_gap_is_told) {
             floor + " gap 2 " + floor + "\n" + revision() + " kv set b\n" + end);
   EXPECT_EQ(get("/v1/stream?on=kv&format=text&once&after=2&snapshot").body,
             "- gap 2 " + floor + "\n- snapshot\n- kv set a\n- kv set b\n" + end);
-  // Of another cluster.
+  // A position from another cluster.
   EXPECT_EQ(get("/v1/stream?on=kv&format=text&once&after=1000").body,
             revision() + " gap 1000 " + revision() + "\n" + end);
 }
 
-TEST_F(StreamTest, it_may_begin_with_everything_as_it_is) {
+TEST_F(StreamTest, may_start_with_a_snapshot) {
   put("/v1/kv/a", "1");
   const auto client = follow("on=kv&snapshot");
   std::string expected = "- snapshot\n- kv set a\n" + revision() + " bookmark\n";
@@ -142,14 +142,14 @@ TEST_F(StreamTest, it_may_begin_with_everything_as_it_is) {
   EXPECT_EQ(client->text, expected + revision() + " kv set b\n");
 }
 
-TEST_F(StreamTest, a_large_snapshot_is_made_elsewhere) {
+TEST_F(StreamTest, large_snapshot_is_built_on_a_worker) {
   for (int n = 0; n < 5000; ++n) replica_.apply_now(KvOp{.key = "k" + std::to_string(n)});
   const auto client = follow("on=kv&snapshot");
   EXPECT_TRUE(client->text.ends_with(" kv set k999\n" + revision() + " bookmark\n"));
   EXPECT_EQ(std::ranges::count(client->text, '\n'), 5002);
 }
 
-TEST_F(StreamTest, the_form_is_that_of_the_client) {
+TEST_F(StreamTest, client_chooses_the_format) {
   const std::string id = revision();
   const Answer lines = get("/v1/stream?once");
   EXPECT_EQ(lines.content_type, "application/x-ndjson");
@@ -160,7 +160,7 @@ TEST_F(StreamTest, the_form_is_that_of_the_client) {
   EXPECT_EQ(events.body, "id: " + id + "\ndata: " + lines.body + "\n");
 }
 
-TEST_F(StreamTest, wrong_requests_are_refused_with_a_sentence) {
+TEST_F(StreamTest, invalid_requests_are_refused_with_a_message) {
   constexpr std::pair<const char*, const char*> cases[] = {
       {"format=xml", "Invalid value for ?format: \"xml\" is none of json, sse, text"},
       {"after=x", "Invalid value for ?after: \"x\" is not the ID of an event"},
@@ -173,7 +173,7 @@ TEST_F(StreamTest, wrong_requests_are_refused_with_a_sentence) {
   }
 }
 
-TEST_F(AccessTest, who_follows_changes_sees_what_he_may_until_his_token_is_gone) {
+TEST_F(AccessTest, watcher_sees_permitted_changes_until_its_token_is_deleted) {
   add_token("some", R"(key_prefix "b" { policy = "read" })");
   const api::Response response = respond(get_it, "/v1/stream?format=text&token=some", "", {});
   auto& body = *std::get<std::unique_ptr<api::BodyStream>>(response.body);
@@ -197,7 +197,7 @@ TEST_F(AccessTest, who_follows_changes_sees_what_he_may_until_his_token_is_gone)
   EXPECT_EQ(seen, "- error ACL not found\nend");
 }
 
-TEST_F(AccessTest, the_end_of_an_instance_is_told_by_the_rules_for_its_node) {
+TEST_F(AccessTest, instance_removal_is_filtered_by_the_rules_for_its_node) {
   replica_.apply_now(SetFeatureLevel{named_nodes_level});
   add_token("some", R"(service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }
                        node "Secret" { policy = "deny" })");

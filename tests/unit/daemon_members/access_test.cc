@@ -1,4 +1,4 @@
-// What a leader does for access control.
+// The leader's ACL reconciliation.
 
 #include <chrono>
 
@@ -16,7 +16,7 @@ using std::chrono::seconds;
 
 constexpr const char* management_secret = "11111111-2222-4333-8444-555555555555";
 
-class AccessUpkeepTest : public MembershipTest {
+class AclReconcilerTest : public MembershipTest {
  protected:
   MembershipOptions closed(int n) {
     MembershipOptions made = options(n);
@@ -37,7 +37,7 @@ class AccessUpkeepTest : public MembershipTest {
   const ReadRows& rows() { return node(1).shared->rows; }
 };
 
-TEST_F(AccessUpkeepTest, writes_the_built_in_objects_and_the_initial_token) {
+TEST_F(AclReconcilerTest, writes_the_built_in_objects_and_the_initial_token) {
   start_closed_alone();
   run(seconds(2));
   EXPECT_EQ(read_meta(rows()).feature_level, access_control_level);
@@ -55,13 +55,13 @@ TEST_F(AccessUpkeepTest, writes_the_built_in_objects_and_the_initial_token) {
   EXPECT_EQ(stored_revision(rows()), before);
 }
 
-TEST_F(AccessUpkeepTest, without_access_control_the_state_is_that_of_the_first_level) {
+TEST_F(AclReconcilerTest, without_access_control_the_state_stays_at_feature_level_one) {
   start_alone(1);
   run(seconds(2));
   EXPECT_EQ(read_meta(rows()).feature_level, first_feature_level);
 }
 
-TEST_F(AccessUpkeepTest, servers_share_the_keys_that_secrets_are_sealed_with) {
+TEST_F(AclReconcilerTest, servers_share_the_seal_keys) {
   start_closed_alone();
   run(seconds(2));
   start_closed_joining(2);
@@ -70,9 +70,9 @@ TEST_F(AccessUpkeepTest, servers_share_the_keys_that_secrets_are_sealed_with) {
   EXPECT_EQ(node(2).options.access.seal->reveal(sealed), "secret");
 }
 
-TEST_F(AccessUpkeepTest, waits_for_a_server_that_knows_nothing_of_it) {
+TEST_F(AclReconcilerTest, waits_for_a_server_without_acl_support) {
   start_three();
-  // The first one is closed while the third has an earlier version.
+  // The first server enables access control while the third runs an earlier version.
   node(3).handlers.erase(exchange_seal);
   TestNode& leader = restart(node(1), closed(1));
   elect(*leader.shared, leader.id());
@@ -80,7 +80,7 @@ TEST_F(AccessUpkeepTest, waits_for_a_server_that_knows_nothing_of_it) {
   EXPECT_EQ(read_meta(leader.shared->rows).feature_level, first_feature_level);
 }
 
-TEST_F(AccessUpkeepTest, removes_tokens_whose_time_is_over) {
+TEST_F(AclReconcilerTest, removes_expired_tokens) {
   TestNode& alone = start_closed_alone();
   run(seconds(2));
   const api::AclToken token{.accessor_id = "t",
@@ -95,7 +95,7 @@ TEST_F(AccessUpkeepTest, removes_tokens_whose_time_is_over) {
   EXPECT_FALSE(find_acl_token(rows(), "t"));
 }
 
-TEST_F(AccessUpkeepTest, removes_tokens_of_a_login_that_is_gone) {
+TEST_F(AclReconcilerTest, removes_tokens_of_a_deleted_auth_method) {
   TestNode& alone = start_closed_alone();
   run(seconds(2));
   const api::AclToken token{

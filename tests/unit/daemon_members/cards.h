@@ -1,7 +1,7 @@
 #pragma once
 
-/// Servers 1, 2, 3 … of one cluster at 10.0.0.1, 10.0.0.2 …, as cards and as entries of the
-/// configuration.
+/// Servers 1, 2, 3 … of one cluster at 10.0.0.1, 10.0.0.2 …, as node info and as Raft configuration
+/// entries.
 
 #include <string>
 

@@ -1,4 +1,4 @@
-// The feature level rises when it is wanted and every server knows it.
+// The feature level rises on demand, once every server supports it.
 
 #include "daemon/members/feature_demand.h"
 
@@ -11,7 +11,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Three servers, of which this is the first.
+/// Three servers; the local server is the first.
 class ThreeServers final : public RaftControl {
  public:
   raft::Configuration configuration() const override {
@@ -35,7 +35,7 @@ class ThreeServers final : public RaftControl {
   Result<void> transfer_leadership(raft::NodeId) override { return {}; }
 };
 
-/// Says which level the others know.
+/// Reports the feature level that the other servers support.
 class Others final : public api::Rpc {
  public:
   Task<Result<std::string>> call(std::string address, api::RpcMethod method, std::string body,
@@ -65,14 +65,16 @@ class FeatureDemandTest : public testing::Test {
   FeatureDemand demand{loop, others, replica, servers};
 };
 
-TEST_F(FeatureDemandTest, it_rises_if_all_know_it) { EXPECT_EQ(level_after_demand(), locks_level); }
+TEST_F(FeatureDemandTest, rises_if_all_servers_support_it) {
+  EXPECT_EQ(level_after_demand(), locks_level);
+}
 
 TEST_F(FeatureDemandTest, one_server_with_an_earlier_version_is_enough_to_prevent_it) {
   others.level_of_last = access_control_level;
   EXPECT_EQ(level_after_demand(), first_feature_level);
 }
 
-TEST_F(FeatureDemandTest, one_that_does_not_know_the_question_has_an_earlier_version) {
+TEST_F(FeatureDemandTest, server_without_the_rpc_counts_as_an_earlier_version) {
   others.level_of_last = 0;
   EXPECT_EQ(level_after_demand(), first_feature_level);
 }

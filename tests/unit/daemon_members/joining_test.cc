@@ -1,4 +1,4 @@
-// Joining and leaving: the decisions as tables.
+// Table-driven tests of the join and leave decisions.
 
 #include <gtest/gtest.h>
 
@@ -34,7 +34,7 @@ class Joining : public testing::Test {
 
 TEST_F(Joining, a_new_server_is_added) { EXPECT_EQ(*judge(card(4)), JoinDecision{.add = true}); }
 
-TEST_F(Joining, a_member_that_says_hello_changes_nothing) {
+TEST_F(Joining, rejoining_member_changes_nothing) {
   EXPECT_EQ(*judge(card(2), false), JoinDecision{});
 }
 
@@ -73,7 +73,7 @@ TEST_F(Joining, a_known_name_under_another_id) {
   EXPECT_EQ(*judge(newcomer), JoinDecision{.add = true});
 }
 
-TEST_F(Joining, a_new_disk_takes_the_place_of_the_old_one_where_that_was) {
+TEST_F(Joining, new_disk_replaces_the_old_one_at_the_same_address) {
   NodeInfo wiped = card(4);
   wiped.node.node = "n2";
   wiped.node.address = "10.0.0.2";
@@ -82,13 +82,13 @@ TEST_F(Joining, a_new_disk_takes_the_place_of_the_old_one_where_that_was) {
   EXPECT_FALSE(judge(wiped));
   cluster.is_where_it_says = true;
   EXPECT_EQ(*judge(wiped), (JoinDecision{.remove = {id(2)}, .add = true, .replaces = true}));
-  // A second host that was given the name.
+  // A second host configured with the same name.
   wiped.node.address = "10.0.0.4";
   wiped.rpc_address = "10.0.0.4:8300";
   EXPECT_FALSE(judge(wiped));
 }
 
-TEST_F(Joining, a_copy_moves_nobody_whose_original_answers) {
+TEST_F(Joining, copy_does_not_move_a_member_that_still_responds) {
   for (const std::uint8_t incarnation : {std::uint8_t{1}, std::uint8_t{7}}) {
     NodeInfo copy = card(2, incarnation);
     copy.rpc_address = "10.0.0.9:8300";
@@ -104,7 +104,7 @@ TEST_F(Joining, a_copy_moves_nobody_whose_original_answers) {
   EXPECT_FALSE(is_contested(card(4), cluster));
 }
 
-/// Machines made from one image: each would take the other's row away, for ever.
+/// Machines cloned from one image would otherwise overwrite each other's row forever.
 TEST_F(Joining, an_agent_on_a_copied_directory_does_not_rename_the_one_that_runs) {
   NodeInfo agent = card(5);
   agent.server = false;
@@ -121,7 +121,7 @@ TEST_F(Joining, an_agent_on_a_copied_directory_does_not_rename_the_one_that_runs
   EXPECT_EQ(*judge(copy), JoinDecision{.forget = {"n5"}});
 }
 
-TEST_F(Joining, a_member_at_the_old_address_of_another_one_removes_nobody) {
+TEST_F(Joining, member_at_the_old_address_of_another_removes_no_member) {
   NodeInfo moved = card(3);
   moved.rpc_address = "10.0.0.2:8300";
   set_status(2, Status::failed);
@@ -176,7 +176,7 @@ TEST(SameCluster, m6_foreign_nodes_are_refused_with_both_names) {
   EXPECT_FALSE(check_same_cluster(other, card(1)));
 }
 
-TEST(Departure, needs_a_majority_of_those_who_stay) {
+TEST(Departure, needs_a_majority_of_the_remaining_servers) {
   struct Case {
     int servers;
     int leaves;

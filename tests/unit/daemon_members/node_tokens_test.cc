@@ -1,4 +1,4 @@
-// The tokens that nodes get for themselves while their cluster is being closed.
+// The tokens issued to nodes while their cluster is being secured.
 
 #include "daemon/security/node_tokens.h"
 
@@ -80,7 +80,7 @@ TEST_F(NodeTokensTest, are_for_one_node_and_the_services_on_it) {
   EXPECT_EQ(stored_revision(rows()), before);
 }
 
-TEST_F(NodeTokensTest, know_what_came_before_the_cluster_was_closed_and_nothing_later) {
+TEST_F(NodeTokensTest, cover_only_services_from_before_the_cluster_was_secured) {
   secret_of("n7");
   secret_of("n8");
   register_service("n7", "web");
@@ -93,7 +93,7 @@ TEST_F(NodeTokensTest, know_what_came_before_the_cluster_was_closed_and_nothing_
   EXPECT_EQ(services_of("n7"), Names{"web"});
 }
 
-TEST_F(NodeTokensTest, get_another_secret_if_the_old_one_cannot_be_opened_any_more) {
+TEST_F(NodeTokensTest, get_a_new_secret_if_the_old_one_cannot_be_unsealed) {
   const std::string lost = secret_of("n7");
   parts->options.access.seal = Seal::open("").value();
   const std::string secret = secret_of("n7");

@@ -1,4 +1,4 @@
-// Servers that come back elsewhere, on another disk, or twice.
+// Servers that return at another address, with a new disk, or as a duplicate.
 
 #include <filesystem>
 
@@ -11,8 +11,8 @@ namespace {
 
 using std::chrono::seconds;
 
-/// Its node id was on the disk that is gone.
-TEST_F(MembershipTest, a_server_with_a_new_disk_is_let_in_at_once_and_a_second_host_is_not) {
+/// The node id was stored on the lost disk.
+TEST_F(MembershipTest, server_with_a_new_disk_is_admitted_at_once_but_a_second_host_is_not) {
   start_three();
   auto second_host = options(3);
   second_host.card.node.id = "00000000-0000-0000-0000-000000000033";
@@ -68,7 +68,7 @@ TEST_F(MembershipTest, a_member_whose_address_changed_is_moved) {
   EXPECT_EQ(find_member(back.shared->rows, "n3")->address, "10.0.0.33");
 }
 
-TEST_F(MembershipTest, a_copy_of_a_data_directory_is_refused_for_good) {
+TEST_F(MembershipTest, copy_of_a_data_directory_is_refused_permanently) {
   start_three();
   auto copied = options(3);
   copied.card.node.address = "10.0.0.33";
@@ -76,7 +76,7 @@ TEST_F(MembershipTest, a_copy_of_a_data_directory_is_refused_for_good) {
   copied.card.cluster_id = node(3).options.card.cluster_id;
   copied.card.incarnation = node(3).options.card.incarnation;
   copied.copy_path = directory / "copy";
-  // It is started in the moment in which the original starts again.
+  // The copy starts while the original is restarting.
   stop(node(3));
   TestNode& copy = start(copied, node(1).shared->configuration);
   run(seconds(1));
@@ -91,7 +91,7 @@ TEST_F(MembershipTest, a_copy_of_a_data_directory_is_refused_for_good) {
   const raft::Configuration& configuration = original.shared->configuration;
   EXPECT_EQ(raft::find_server(configuration, {original.id()})->address, "10.0.0.3:8300");
   EXPECT_EQ(find_member(original.shared->rows, "n3")->address, "10.0.0.3");
-  // Not even when the original is gone.
+  // The copy is refused even after the original has stopped.
   stop(original);
   TestNode again(*this, copied);
   copied.recorded = configuration;

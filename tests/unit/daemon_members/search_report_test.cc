@@ -5,7 +5,7 @@
 namespace conclave::daemon {
 namespace {
 
-TEST(SearchReport, says_who_was_found_who_is_missing_and_what_was_tried) {
+TEST(SearchReport, lists_found_and_missing_servers_and_attempts) {
   Search search{.self = "n1", .has_cluster = true, .wanted = 3};
   search.missing = {"n2 (10.0.0.2:8300)", "n3 (10.0.0.3:8300)"};
   search.failures = {"10.0.0.2:8300: connection refused"};
@@ -14,14 +14,14 @@ TEST(SearchReport, says_who_was_found_who_is_missing_and_what_was_tried) {
             "(10.0.0.3:8300); tried 10.0.0.2:8300: connection refused");
 }
 
-TEST(SearchReport, of_those_who_have_no_cluster_yet) {
+TEST(SearchReport, lists_servers_without_a_cluster) {
   EXPECT_EQ(describe({.self = "n1", .wanted = 3, .found = {"n2"}}),
             "Waiting to found a cluster: 2 of 3 servers found (n1, n2)");
   EXPECT_EQ(describe({.self = "n1"}), "Waiting to join a cluster: no other server found");
   EXPECT_EQ(describe({.self = "n1", .found = {"n2"}}), "Waiting to join a cluster: found n2");
 }
 
-TEST(SearchReport, of_a_long_join_list_is_short) {
+TEST(SearchReport, truncates_a_long_join_list) {
   const Search search{.self = "n1", .failures = std::vector<std::string>(9, "x")};
   EXPECT_TRUE(describe(search).ends_with("tried x; x; x; x; x; x; x; x; and others"));
 }

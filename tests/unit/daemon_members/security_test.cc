@@ -1,4 +1,4 @@
-// How a cluster is closed step by step, whom it certifies, and whom not.
+// Tests the steps of securing a cluster, and which nodes get certificates.
 
 #include <chrono>
 
@@ -22,7 +22,7 @@ using enum api::SecurityStep;
 
 class SecurityTest : public MembershipTest {
  protected:
-  /// Server 1 leads.
+  /// Starts the servers with server 1 as leader.
   void start_servers(int count) {
     for (int n = 1; n <= count; ++n) {
       auto server = options(n);
@@ -39,9 +39,9 @@ class SecurityTest : public MembershipTest {
     return node(static_cast<std::size_t>(n)).security->controller();
   }
 
-  /// Server n says how far it is, as its keeper would.
-  Result<SecurityReply> tell(int n, api::SecurityStep step, const std::string& certificate = "",
-                             bool has_token = false) {
+  /// Server n reports its current step, as its certificate renewer would.
+  Result<SecurityReply> report_step(int n, api::SecurityStep step,
+                                    const std::string& certificate = "", bool has_token = false) {
     const NodeInfo& card = node(static_cast<std::size_t>(n)).options.card;
     return finish(security(n).tell({.id = card.node.id,
                                     .name = card.node.node,
@@ -52,16 +52,17 @@ class SecurityTest : public MembershipTest {
                                     .version = "1",
                                     .problem = {}}));
   }
-  /// "" = done.
+  /// Returns the error, or "" on success.
   std::string change(api::SecurityStep step) {
     const auto done =
         finish(security(1).change_security({.step = std::string(api::step_text(step))}));
     return done ? "" : done.error().message;
   }
-  /// All servers take all steps up to this one.
+  /// Advances all servers through every step up to `last`.
   void close_up_to(api::SecurityStep last, int count) {
     for (int at = 0; at < static_cast<int>(last); ++at) {
-      for (int n = 1; n <= count; ++n) ASSERT_TRUE(tell(n, static_cast<api::SecurityStep>(at)));
+      for (int n = 1; n <= count; ++n)
+        ASSERT_TRUE(report_step(n, static_cast<api::SecurityStep>(at)));
       ASSERT_EQ(change(static_cast<api::SecurityStep>(at + 1)), "");
     }
   }
@@ -95,54 +96,54 @@ class SecurityTest : public MembershipTest {
   bool certifies_agents = false;
 };
 
-TEST_F(SecurityTest, an_open_cluster_tells_nothing) {
+TEST_F(SecurityTest, unsecured_cluster_sends_no_security_state) {
   start_servers(1);
-  EXPECT_EQ(tell(1, open)->security, NodeSecurity{});
+  EXPECT_EQ(report_step(1, open)->security, NodeSecurity{});
   EXPECT_EQ(report().step, "open");
   EXPECT_FALSE(finish(security(1).create_join_token({})).has_value());
 }
 
-TEST_F(SecurityTest, each_step_waits_for_every_living_node) {
+TEST_F(SecurityTest, each_step_waits_for_every_live_node) {
   start_servers(3);
   EXPECT_TRUE(change(certified).contains("3 of 3 nodes have yet to become open"));
-  for (int n = 1; n <= 3; ++n) ASSERT_TRUE(tell(n, open));
+  for (int n = 1; n <= 3; ++n) ASSERT_TRUE(report_step(n, open));
   EXPECT_TRUE(change(enclosed).contains("cannot become enclosed in one step"));
   EXPECT_EQ(change(certified), "");
   EXPECT_EQ(change(certified), "") << "a repetition";
-  const auto told = tell(2, open);
+  const auto told = report_step(2, open);
   ASSERT_TRUE(told) << told.error().message;
   EXPECT_EQ(told->security.step, certified);
   EXPECT_NE(told->certificate, "");
-  ASSERT_TRUE(tell(1, certified) && tell(2, certified, told->certificate));
+  ASSERT_TRUE(report_step(1, certified) && report_step(2, certified, told->certificate));
   EXPECT_TRUE(change(encrypted).contains("n3 (is open)")) << change(encrypted);
   const api::SecurityReport now = report();
   EXPECT_FALSE(now.is_done);
   EXPECT_EQ(now.nodes[1].step, "certified");
   EXPECT_NE(now.nodes[1].certificate_ends, "");
-  ASSERT_TRUE(tell(3, certified));
+  ASSERT_TRUE(report_step(3, certified));
   EXPECT_TRUE(report().is_done);
   EXPECT_EQ(change(encrypted), "");
-  // Back it goes although one has not taken the step.
-  ASSERT_TRUE(tell(1, encrypted) && tell(2, encrypted));
+  // Stepping back works even if one node has not taken the step.
+  ASSERT_TRUE(report_step(1, encrypted) && report_step(2, encrypted));
   EXPECT_EQ(change(certified), "");
 }
 
-TEST_F(SecurityTest, any_server_renews_certificates_in_the_second_half_of_their_time) {
+TEST_F(SecurityTest, any_server_renews_certificates_in_the_second_half_of_their_lifetime) {
   start_servers(3);
   close_up_to(certified, 3);
-  const std::string first = tell(2, certified)->certificate;
+  const std::string first = report_step(2, certified)->certificate;
   const auto facts = read_certificate(first);
   ASSERT_TRUE(facts);
   EXPECT_EQ(facts->node->name, "n2");
   EXPECT_EQ(facts->node->id, node(2).id());
-  const auto good = tell(2, certified, first);
+  const auto good = report_step(2, certified, first);
   EXPECT_EQ(good->certificate, "");
   EXPECT_LE(good->ask_again, hours(36));
-  // Nobody leads, and time goes on.
+  // Time passes without a leader.
   stop(node(1));
   node(2).shared->leader.clear();
   clock.now += hours(37);
-  const std::string second = tell(2, certified, first)->certificate;
+  const std::string second = report_step(2, certified, first)->certificate;
   ASSERT_NE(second, "");
   EXPECT_GT(read_certificate(second)->until, facts->until);
   EXPECT_TRUE(is_issued_by(second, read_security(node(2).shared->rows)->ca_bundle,
@@ -160,7 +161,7 @@ TEST_F(SecurityTest, a_name_is_certified_for_its_owner_only) {
   EXPECT_FALSE(finish(security(1).on_tell(peer, api::encode_record(call))));
 }
 
-TEST_F(SecurityTest, certified_nodes_speak_for_themselves) {
+TEST_F(SecurityTest, certified_nodes_act_only_for_themselves) {
   const api::RpcPeer agent{
       .node_id = "a", .name = "one", .address = {}, .is_certified = true, .may_serve = false};
   const api::RpcPeer server{
@@ -173,7 +174,7 @@ TEST_F(SecurityTest, certified_nodes_speak_for_themselves) {
   EXPECT_TRUE(check_speaker(anybody, "a", "one"));
 }
 
-TEST_F(SecurityTest, only_servers_and_operators_send_others_away) {
+TEST_F(SecurityTest, only_servers_and_operators_remove_other_nodes) {
   start_servers(3);
   const api::RpcPeer server{.node_id = "s", .name = "server", .address = {}};
   const api::RpcPeer agent{
@@ -194,20 +195,21 @@ TEST_F(SecurityTest, only_servers_and_operators_send_others_away) {
   EXPECT_EQ(ask(agent, operator_token), unknown);
 }
 
-TEST_F(SecurityTest, who_is_sent_away_loses_its_token) {
+TEST_F(SecurityTest, removed_node_loses_its_token) {
   start_servers(1);
   close_up_to(known, 1);
-  const std::string secret = tell(1, enclosed)->security.token;
+  const std::string secret = report_step(1, enclosed)->security.token;
   ASSERT_TRUE(find_acl_token_by_secret(node(1).shared->rows, secret));
-  EXPECT_EQ(tell(1, enclosed, "", true)->security.token, secret) << "it may have been replaced";
+  EXPECT_EQ(report_step(1, enclosed, "", true)->security.token, secret)
+      << "it may have been replaced";
   ASSERT_TRUE(finish(security(1).revoke("n1")));
   EXPECT_FALSE(find_acl_token_by_secret(node(1).shared->rows, secret));
-  const std::string other = tell(1, enclosed, "", true)->security.token;
+  const std::string other = report_step(1, enclosed, "", true)->security.token;
   EXPECT_TRUE(find_acl_token_by_secret(node(1).shared->rows, other)) << "it was let in again";
 }
 
-// docs/internals/protocol.md 5.1: earlier versions cannot read the new field of their renewal.
-TEST_F(SecurityTest, only_nodes_that_have_told_something_hear_in_their_renewal_that_there_is_news) {
+// docs/internals/protocol.md 5.1: earlier versions cannot read the new field of a lease renewal.
+TEST_F(SecurityTest, renewal_announces_updates_only_to_nodes_that_have_reported) {
   start_servers(1);
   close_up_to(certified, 1);
   run(seconds(1));
@@ -219,7 +221,7 @@ TEST_F(SecurityTest, only_nodes_that_have_told_something_hear_in_their_renewal_t
   const std::string earlier = renew("an earlier agent");
   LeaseReply reply = api::decode_record<LeaseReply>(earlier).value();
   EXPECT_EQ(reply.security, 0u);
-  // What there is no field for in the bytes either: it is the last one.
+  // The field is last, so when unset it adds no bytes.
   reply.security = 1;
   EXPECT_TRUE(api::encode_record(reply).starts_with(earlier));
   EXPECT_EQ(security(1).version_for("an earlier agent"), 0u);
@@ -227,11 +229,11 @@ TEST_F(SecurityTest, only_nodes_that_have_told_something_hear_in_their_renewal_t
   EXPECT_EQ(api::decode_record<LeaseReply>(renew(node(1).id()))->security, number);
 }
 
-TEST_F(SecurityTest, a_join_token_lets_in_whom_it_is_for) {
+TEST_F(SecurityTest, join_token_admits_only_its_intended_node) {
   start_servers(3);
   close_up_to(certified, 3);
   const std::string once = pass({.uses = 1});
-  // Asked at a server that does not lead.
+  // Send the request to a follower.
   const auto reply = enrol(3, newcomer(once));
   ASSERT_TRUE(reply) << reply.error().message;
   EXPECT_EQ(reply->step, certified);
@@ -254,7 +256,7 @@ TEST_F(SecurityTest, a_join_token_lets_in_whom_it_is_for) {
   EXPECT_FALSE(enrol(1, newcomer(late)));
 }
 
-TEST_F(SecurityTest, who_was_away_comes_back_unless_he_was_sent_away) {
+TEST_F(SecurityTest, offline_node_can_return_unless_it_was_removed) {
   start_servers(1);
   close_up_to(certified, 1);
   EnrolCall call = newcomer(pass());
@@ -269,14 +271,14 @@ TEST_F(SecurityTest, who_was_away_comes_back_unless_he_was_sent_away) {
   ASSERT_TRUE(finish(security(1).revoke("new")));
   EXPECT_TRUE(enrol(1, call).error().message.contains("was revoked"));
   EXPECT_EQ(report().revoked, std::vector<std::string>{"new"});
-  // With a token he is welcome again.
+  // With a join token the node is admitted again.
   EXPECT_TRUE(enrol(1, newcomer(pass())));
   clock.now += hours(24 * 60);
   ASSERT_TRUE(finish(security(1).revoke("somebody")));
   EXPECT_EQ(report().revoked, std::vector<std::string>{"somebody"});
 }
 
-TEST_F(SecurityTest, auto_encrypt_certifies_agents_that_ask_but_for_nobody_who_is_there) {
+TEST_F(SecurityTest, auto_encrypt_certifies_agents_but_not_names_in_use) {
   certifies_agents = true;
   start_servers(3);
   const auto reply = enrol(3, newcomer());
@@ -305,7 +307,7 @@ TEST_F(SecurityTest, nodes_may_ask_for_any_name_but_the_clusters_own) {
   }
 }
 
-TEST_F(SecurityTest, join_tokens_are_read_or_refused_without_being_repeated) {
+TEST_F(SecurityTest, join_tokens_are_parsed_or_refused_without_being_echoed) {
   const JoinToken token{.servers = {"10.0.0.1:8300"}, .ca = {"a"}, .id = "i", .secret = {"s"}};
   EXPECT_EQ(decode_join_token(encode_join_token(token) + "\n").value(), token);
   for (const char* text : {"", "secret", "c2VjcmV0", "c2VjcmV0!"}) {

@@ -15,7 +15,7 @@ class StateCountsTest : public testing::Test {
   void run(CommandBody body) {
     ChangeSet changes;
     Command command{.body = std::move(body), .request_id = {}};
-    // Requests that are remembered are rows too.
+    // Stored request ids are rows too.
     command.request_id = "request-" + std::to_string(++requests_);
     const Outcome outcome = apply(command, ApplyTime{}, rows_, changes);
     EXPECT_EQ(outcome.error, "");
@@ -42,13 +42,13 @@ class StateCountsTest : public testing::Test {
   int requests_ = 0;
 };
 
-TEST_F(StateCountsTest, of_nothing_are_zero) {
+TEST_F(StateCountsTest, are_zero_for_an_empty_state) {
   StateCounts nothing;
   nothing.checks = {{"passing", 0}, {"warning", 0}, {"critical", 0}};
   EXPECT_EQ(counts(), nothing);
 }
 
-TEST_F(StateCountsTest, are_those_of_what_is_there) {
+TEST_F(StateCountsTest, match_the_stored_objects) {
   for (const char* key : {"a", "b", "b/c", "gone"}) set(key);
   set("a");
   run(KvOp{.verb = KvVerb::remove, .key = "gone"});

@@ -1,5 +1,5 @@
-/// What an agent says about its node has one order: of a service that was registered, moved and
-/// deregistered nothing comes back out of a server that stood still meanwhile.
+/// An agent's writes about its node are totally ordered: after a service is registered, moved and
+/// deregistered, a server that was paused cannot resurrect it.
 
 #include "daemon/replica/agent_order.h"
 
@@ -14,22 +14,22 @@ class AgentOrderInCluster : public ReplicaClusterTest {
                              Answer answer) {
     *answer = co_await replica.propose_in_order(std::move(command), {"n1", number});
   }
-  /// What the agent of node n1 says through that server.
+  /// Sends a write from the agent of node n1 through the given server.
   Answer say(const std::string& server, Command command, std::uint64_t number) {
     auto answer = std::make_shared<std::optional<Result<Outcome>>>();
     loop.spawn("say", say_into(replica(server), std::move(command), number, answer));
     run();
     return answer;
   }
-  /// The number after which the agent is told to go on; 0: it was not refused.
-  static std::uint64_t told(const Answer& answer) {
+  /// Returns the sequence number the agent must resume after, or 0 if the write was accepted.
+  static std::uint64_t resume_after(const Answer& answer) {
     return *answer && answer->value() && !(**answer)->done ? (**answer)->fence : 0;
   }
 };
 
-TEST_F(AgentOrderInCluster, what_lay_in_a_server_that_stood_still_does_nothing_when_it_wakes) {
+TEST_F(AgentOrderInCluster, write_delayed_in_a_paused_server_has_no_effect) {
   start();
-  const std::uint64_t last = told(say("b", set_key("k"), 1));
+  const std::uint64_t last = resume_after(say("b", set_key("k"), 1));
   ASSERT_NE(last, 0U);
   held_calls.insert("a");
   const Answer late = say("b", set_key("k", "registered"), last + 1);
@@ -37,55 +37,55 @@ TEST_F(AgentOrderInCluster, what_lay_in_a_server_that_stood_still_does_nothing_w
   EXPECT_TRUE(done(say("a", delete_key("k"), last + 3)));
   const std::uint64_t before = revision("a");
   release_calls();
-  EXPECT_EQ(told(late), last + 3);
+  EXPECT_EQ(resume_after(late), last + 3);
   EXPECT_EQ(revision("a"), before);
 }
 
-TEST_F(AgentOrderInCluster, a_new_leader_believes_nothing_that_was_said_before_it) {
+TEST_F(AgentOrderInCluster, new_leader_rejects_writes_sent_before_its_term) {
   start();
-  const std::uint64_t last = told(say("b", set_key("k"), 1));
+  const std::uint64_t last = resume_after(say("b", set_key("k"), 1));
   EXPECT_TRUE(done(say("b", set_key("k"), last + 1)));
   cut("a");
   elect("c");
   heal("a");
   tick();
-  const std::uint64_t next = told(say("b", set_key("late"), last + 2));
+  const std::uint64_t next = resume_after(say("b", set_key("late"), last + 2));
   EXPECT_GT(next, last + 2);
   EXPECT_TRUE(done(say("b", set_key("k2"), next + 1)));
   EXPECT_EQ(revision("c"), 3U);
 }
 
-TEST_F(AgentOrderInCluster, what_the_next_leader_overwrote_is_not_said_again_by_a_server) {
+TEST_F(AgentOrderInCluster, server_does_not_resend_a_write_the_next_leader_overwrote) {
   start();
-  const std::uint64_t last = told(say("a", set_key("k"), 1));
+  const std::uint64_t last = resume_after(say("a", set_key("k"), 1));
   cut("a");
   const Answer late = say("a", set_key("k"), last + 1);
   elect("b");
   heal("a");
   for (int i = 0; i < 5; ++i) tick();
-  EXPECT_NE(told(late), 0U);
+  EXPECT_NE(resume_after(late), 0U);
   EXPECT_EQ(revision("b"), 1U);
 }
 
-TEST_F(AgentOrderInCluster, of_an_agent_that_has_left_nothing_comes_late) {
+TEST_F(AgentOrderInCluster, late_write_of_a_departed_agent_is_rejected) {
   start();
-  const std::uint64_t last = told(say("b", set_key("k"), 1));
+  const std::uint64_t last = resume_after(say("b", set_key("k"), 1));
   held_calls.insert("a");
   const Answer late = say("b", set_key("k"), last + 1);
   replica("a").forget_agent("n1");
   release_calls();
-  const std::uint64_t next = told(late);
+  const std::uint64_t next = resume_after(late);
   EXPECT_GT(next, last + 1);
-  EXPECT_TRUE(done(say("b", set_key("k"), next + 1)));  // It is back.
+  EXPECT_TRUE(done(say("b", set_key("k"), next + 1)));  // The agent has rejoined.
 }
 
-TEST_F(AgentOrderInCluster, a_leader_of_the_version_before_takes_what_agents_say_as_it_comes) {
+TEST_F(AgentOrderInCluster, leader_of_the_previous_version_accepts_agent_writes_in_any_order) {
   start();
   earlier_versions.insert("a");
   EXPECT_TRUE(done(say("b", set_key("k"), 1)));
 }
 
-TEST(AgentOrder, remembers_a_bounded_number_of_agents_and_lets_no_late_word_pass) {
+TEST(AgentOrder, tracks_a_bounded_number_of_agents_and_admits_no_late_write) {
   AgentOrder order;
   const raft::Term term{7};
   const std::uint64_t first = *order.judge(term, {"early", 1});

@@ -1,4 +1,4 @@
-/// The read gate and the contact with the leader, without a replica around them.
+/// Tests the read gate and leader contact without a replica.
 
 #include "daemon/replica/read_gate.h"
 
@@ -9,7 +9,7 @@ namespace {
 
 using std::chrono::seconds;
 
-TEST(LeaderContact, a_leader_that_refused_is_asked_again_once_a_tick) {
+TEST(LeaderContact, leader_that_refused_is_retried_once_per_tick) {
   LeaderContact leader;
   EXPECT_FALSE(leader.is_worth_asking()) << "nobody leads";
   leader.found_at("127.0.0.1:8300", 2);
@@ -55,7 +55,7 @@ class ReadGateTest : public testing::Test {
   ReadGate gate{context};
 };
 
-TEST_F(ReadGateTest, stale_reads_pass_and_say_how_long_no_leader_was_heard) {
+TEST_F(ReadGateTest, stale_reads_pass_and_report_the_last_leader_contact) {
   clock.boot += seconds(3);
   const Permit permit = read(Consistency::stale);
   ASSERT_TRUE(*permit && permit->value());
@@ -63,7 +63,7 @@ TEST_F(ReadGateTest, stale_reads_pass_and_say_how_long_no_leader_was_heard) {
   EXPECT_EQ((**permit)->last_contact_ms, 3000U);
 }
 
-TEST_F(ReadGateTest, others_wait_for_a_leader_up_to_their_deadline) {
+TEST_F(ReadGateTest, other_reads_wait_for_a_leader_until_their_deadline) {
   const Permit permit = read(Consistency::standard);
   clock.boot += context.options.rpc_hold_timeout - Nanos(1);
   gate.expire(clock.boot);
@@ -78,7 +78,7 @@ TEST_F(ReadGateTest, others_wait_for_a_leader_up_to_their_deadline) {
   EXPECT_EQ((*permit)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
 }
 
-TEST_F(ReadGateTest, refuses_more_reads_than_may_wait) {
+TEST_F(ReadGateTest, refuses_reads_above_the_wait_limit) {
   const Permit first = read(Consistency::standard);
   const Permit second = read(Consistency::consistent);
   const Permit third = read(Consistency::standard);

@@ -17,7 +17,7 @@ TEST(RowSorter, many_runs_come_out_as_one_order) {
   std::minstd_rand random(1);
   while (expected.size() < 2000) {
     const std::string key = std::to_string(random());
-    // Some are longer than what is read at a time.
+    // Some rows are longer than the read buffer.
     const std::string row(random() % 50 == 0 ? 200'000 : random() % 100, 'r');
     if (expected.emplace(key, row).second) ASSERT_TRUE(sorter.add(key, row).has_value());
   }
@@ -39,7 +39,7 @@ TEST(RowSorter, two_rows_with_one_key_are_an_error) {
   EXPECT_FALSE(rows->next().has_value());
 }
 
-TEST(RowSorter, nothing_is_sorted_too) {
+TEST(RowSorter, empty_input) {
   RowSorter sorter(scratch_path());
   EXPECT_FALSE(sorter.sorted().value()->next().value());
 }

@@ -1,4 +1,4 @@
-// Objects of access control.
+// ACL objects in the state machine.
 #include "daemon/tables/acl.h"
 
 #include "api/model/record.h"
@@ -31,7 +31,7 @@ class AclTest : public Machine {
   }
 };
 
-TEST_F(AclTest, a_token_is_found_by_its_secret_and_wakes_those_who_depend_on_it) {
+TEST_F(AclTest, token_is_found_by_its_secret_and_wakes_dependent_queries) {
   EXPECT_EQ(meta().acl_index, 0u);
   ASSERT_TRUE(write(token("t", "secret")));
   EXPECT_TRUE(woke(TopicKind::acl));
@@ -58,19 +58,19 @@ TEST_F(AclTest, an_update_keeps_the_create_index_and_forgets_the_old_name) {
   EXPECT_FALSE(find_acl_policy_by_name(rows, "ops"));
 }
 
-TEST_F(AclTest, nothing_is_written_over_what_the_proposer_has_not_seen) {
+TEST_F(AclTest, write_based_on_a_stale_version_is_refused) {
   ASSERT_TRUE(write(policy("p", "ops")));
   const std::uint64_t before = revision();
   EXPECT_FALSE(write(policy("p", "ops")));
   EXPECT_FALSE(write(policy("p", "ops", before + 1)));
-  EXPECT_FALSE(write(policy("q", "OPS")));  // another one's name
+  EXPECT_FALSE(write(policy("q", "OPS")));  // the name is taken
   ASSERT_TRUE(write(token("t", "secret")));
   EXPECT_FALSE(write(token("u", "secret")));
   EXPECT_EQ(revision(), before + 1);
   EXPECT_EQ(rows_of(Table::acl_policies), 1u);
 }
 
-TEST_F(AclTest, links_lead_to_what_is_there) {
+TEST_F(AclTest, links_must_refer_to_existing_objects) {
   api::AclToken linked = token("t", "secret");
   linked.policies = {{.id = "p"}};
   EXPECT_FALSE(write(linked));
@@ -86,7 +86,7 @@ TEST_F(AclTest, links_lead_to_what_is_there) {
   EXPECT_TRUE(write(of_login));
 }
 
-TEST_F(AclTest, a_command_that_is_refused_in_the_middle_leaves_nothing) {
+TEST_F(AclTest, command_refused_midway_changes_nothing) {
   const std::uint64_t before = revision();
   const Outcome outcome = run(WriteAcl{.objects = {policy("p", "p"), policy("q", "p")}});
   EXPECT_FALSE(outcome.done);
@@ -96,7 +96,7 @@ TEST_F(AclTest, a_command_that_is_refused_in_the_middle_leaves_nothing) {
   EXPECT_EQ(rows_of(Table::acl_policies), 0u);
 }
 
-TEST_F(AclTest, tokens_that_end_are_listed_by_their_end) {
+TEST_F(AclTest, expiring_tokens_are_indexed_by_expiry) {
   for (const auto& [id, seconds] : {std::pair("late", 30), std::pair("soon", 10)}) {
     api::AclToken ends = token(id, id);
     ends.expires_at = std::chrono::seconds(seconds);
@@ -125,7 +125,7 @@ TEST_F(AclTest, is_bootstrapped_once_for_each_reset) {
   EXPECT_FALSE(bootstrap("c", 0));
 }
 
-TEST_F(AclTest, takes_the_place_of_records_that_a_restore_kept) {
+TEST_F(AclTest, replaces_raw_records_from_a_restore) {
   const auto keep = [&](std::uint8_t type) {
     rows.put(consul_record_key(type, 1),
              api::encode_record(ConsulRecordRow{.type = type, .value = "x"}));

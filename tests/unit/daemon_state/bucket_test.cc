@@ -1,4 +1,4 @@
-// Locks that are token buckets.
+// Locks that act as token buckets.
 
 #include "daemon/tables/locks.h"
 #include "tests/unit/daemon_state/consistency.h"
@@ -23,7 +23,7 @@ class Buckets : public Machine {
     now_ms += ms;
     finish(run(EndOverdue{}));
   }
-  /// Takes all places that there are.
+  /// Takes all available tokens.
   int drain(std::uint64_t size, std::uint64_t refill_us) {
     int count = 0;
     while (draw(size, refill_us).done) ++count;
@@ -31,7 +31,7 @@ class Buckets : public Machine {
   }
 };
 
-TEST_F(Buckets, places_come_back_one_by_one_and_no_more_than_there_were) {
+TEST_F(Buckets, tokens_refill_one_by_one_up_to_the_capacity) {
   EXPECT_EQ(drain(5, 100'000), 5);
   for (const auto& [ms, places] : {std::pair{99u, 0}, {1u, 1}, {250u, 2}, {50u, 1}, {60'000u, 5}}) {
     pass(ms);
@@ -52,7 +52,7 @@ TEST_F(Buckets, the_rate_is_not_rounded_to_milliseconds) {
   EXPECT_EQ(count, 250);
 }
 
-TEST_F(Buckets, who_waits_gets_the_next_place) {
+TEST_F(Buckets, waiter_gets_the_next_token) {
   drain(2, 100'000);
   const std::uint64_t first = draw(2, 100'000, "here").fence;
   const std::uint64_t second = draw(2, 100'000, "here").fence;
@@ -65,7 +65,7 @@ TEST_F(Buckets, who_waits_gets_the_next_place) {
   expect_consistent(rows);
 }
 
-TEST_F(Buckets, a_place_that_was_given_back_is_not_paid_for) {
+TEST_F(Buckets, returned_token_is_not_charged) {
   draw(2, 100'000);
   for (int i = 0; i < 10; ++i) {
     EXPECT_TRUE(run(ReleaseLock{.lock = "b", .fence = draw(2, 100'000).fence}).done);

@@ -26,7 +26,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// The rows of a table by key, and how many there are.
+/// Returns the number of rows in a table.
 std::size_t count(const ReadRows& rows, Table table) {
   std::size_t count = 0;
   rows.scan_prefix(table_key(table),
@@ -74,7 +74,7 @@ void expect_catalog_consistent(const ReadRows& rows, const Meta& meta) {
   std::size_t ids = 0;
   std::size_t services = 0;
   std::size_t service_checks = 0;
-  std::map<std::string, std::uint64_t> least;  // of each service: its index is no smaller
+  std::map<std::string, std::uint64_t> least;  // lower bound for each service's index
   visit_nodes(rows, [&](const api::Node& node) {
     EXPECT_LE(node.modify_index, meta.nodes_index);
     EXPECT_GE(node_index(rows, node.node), node.modify_index);
@@ -143,7 +143,7 @@ void expect_locks_consistent(const ReadRows& rows, const Meta& meta) {
   std::size_t by_owner = 0;
   std::size_t by_session = 0;
   std::size_t by_end = 0;
-  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> counts;  // who hold, who wait
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> counts;  // holders, waiters
   visit_rows<LockRequest>(
       rows, table_key(Table::lock_requests), [&](const LockRequest& lock_request) {
         EXPECT_FALSE(lock_request.holds.empty());
@@ -190,7 +190,7 @@ void expect_locks_consistent(const ReadRows& rows, const Meta& meta) {
   EXPECT_EQ(counts.size(), count(rows, Table::locks));
 }
 
-/// Where a task of that state is found.
+/// Checks that a task has the index row for its state.
 void expect_task_indexed(const ReadRows& rows, const QueuedTask& task) {
   EXPECT_TRUE(rows.get(task_body_key(task.number)));
   EXPECT_TRUE(rows.get(task_by_state_key(task.queue, task.state, task.number)));
@@ -203,7 +203,7 @@ void expect_task_indexed(const ReadRows& rows, const QueuedTask& task) {
 
 void expect_queues_consistent(const ReadRows& rows, const Meta& meta) {
   std::map<std::string, QueueRow> counts;
-  std::map<std::pair<std::string, std::string>, int> first;  // of each order: not behind
+  std::map<std::pair<std::string, std::string>, int> first;  // unblocked tasks per ordering key
   std::size_t tasks = 0;
   std::size_t ordered = 0;
   std::size_t deadlines = 0;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// What holds in every state: index rows and counters say what a scan of the tables says.
+/// Invariant of every state: index rows and counters agree with a scan of the tables.
 
 #include "daemon/store/rows.h"
 

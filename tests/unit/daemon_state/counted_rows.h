@@ -6,7 +6,7 @@
 
 namespace conclave::daemon {
 
-/// Counts the rows that are looked at. From `limit` on scans end early, as those of MeteredRows do.
+/// Counts the rows visited. After `limit` rows, scans end early, as in MeteredRows.
 class CountedRows final : public ReadRows {
  public:
   explicit CountedRows(const ReadRows& rows) : rows_(rows) {}

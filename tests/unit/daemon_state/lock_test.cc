@@ -1,4 +1,4 @@
-// Locks with a queue, by the rules in daemon/state/locks/lock.h.
+// Fair locks, following the rules in daemon/state/locks/lock.h.
 
 #include "daemon/state/locks/lock.h"
 
@@ -18,9 +18,10 @@ class QueuedLocks : public Machine {
     session("there", "n");
   }
 
-  /// By time unless `session` is given; waits as long as the session "here" lives.
-  static TakeLock wish(std::vector<std::string> locks, std::uint64_t limit = 1,
-                       std::string session = "") {
+  /// Builds a request held by TTL unless `session` is given. It waits while the session "here"
+  /// lives.
+  static TakeLock take_request(std::vector<std::string> locks, std::uint64_t limit = 1,
+                               std::string session = "") {
     const std::uint64_t ttl_ms = session.empty() ? 10'000 : 0;
     return {.locks = std::move(locks),
             .limit = limit,
@@ -29,15 +30,15 @@ class QueuedLocks : public Machine {
             .waits_by = "here"};
   }
   Outcome take(std::string lock, std::uint64_t limit = 1) {
-    return run(wish({std::move(lock)}, limit));
+    return run(take_request({std::move(lock)}, limit));
   }
   Outcome try_to_take(std::string lock, std::uint64_t limit = 1) {
-    TakeLock command = wish({std::move(lock)}, limit);
+    TakeLock command = take_request({std::move(lock)}, limit);
     command.waits_by.clear();
     return run(std::move(command));
   }
   Outcome take_as(std::string owner, std::string lock) {
-    TakeLock command = wish({std::move(lock)});
+    TakeLock command = take_request({std::move(lock)});
     command.owner = std::move(owner);
     return run(std::move(command));
   }
@@ -53,7 +54,7 @@ class QueuedLocks : public Machine {
     const auto lock_request = find_lock_request(rows, fence);
     return lock_request && !lock_request->is_holder;
   }
-  /// Rows of locks, whatever they are.
+  /// Counts the rows in all lock tables.
   std::size_t lock_rows() {
     std::size_t count = 0;
     for (const Table table :
@@ -76,7 +77,7 @@ TEST_F(QueuedLocks, a_free_lock_is_held_at_once_under_a_token) {
   EXPECT_EQ(changes.deadline_ms, now_ms + 10'000);
 }
 
-TEST_F(QueuedLocks, who_does_not_wait_is_refused_and_leaves_nothing) {
+TEST_F(QueuedLocks, non_blocking_request_is_refused_and_leaves_no_rows) {
   take("a");
   const MemoryRows before = rows;
   const Outcome outcome = try_to_take("a");
@@ -85,7 +86,7 @@ TEST_F(QueuedLocks, who_does_not_wait_is_refused_and_leaves_nothing) {
   EXPECT_EQ(rows, before);
 }
 
-TEST_F(QueuedLocks, waiters_get_it_in_the_order_in_which_they_came_one_at_a_time) {
+TEST_F(QueuedLocks, waiters_are_granted_one_at_a_time_in_arrival_order) {
   std::vector<std::uint64_t> fences;
   for (int i = 0; i < 5; ++i) fences.push_back(take("a").fence);
   for (std::size_t at = 0; at < fences.size(); ++at) {
@@ -95,7 +96,7 @@ TEST_F(QueuedLocks, waiters_get_it_in_the_order_in_which_they_came_one_at_a_time
     }
     EXPECT_TRUE(release("a", fences[at]));
     if (at + 1 == fences.size()) break;
-    // Nobody else is woken.
+    // No other waiter is woken.
     EXPECT_TRUE(woke(TopicKind::lock_request, std::to_string(fences[at + 1])));
     if (at + 2 < fences.size()) {
       EXPECT_FALSE(woke(TopicKind::lock_request, std::to_string(fences[at + 2])));
@@ -104,7 +105,7 @@ TEST_F(QueuedLocks, waiters_get_it_in_the_order_in_which_they_came_one_at_a_time
   EXPECT_EQ(lock_rows(), 0u);
 }
 
-TEST_F(QueuedLocks, nobody_overtakes_who_waits) {
+TEST_F(QueuedLocks, new_request_cannot_overtake_a_waiter) {
   const Outcome reader = take("a", 0);
   const Outcome writer = take("a", 1);
   EXPECT_TRUE(waits(writer.fence));
@@ -118,14 +119,14 @@ TEST_F(QueuedLocks, nobody_overtakes_who_waits) {
   EXPECT_TRUE(is_holder("a", late.fence));
 }
 
-/// Who holds the lock, who comes, and whether he has a place.
+/// The current holders, a new request, and whether it gets a slot.
 struct Places {
-  std::vector<std::uint64_t> holders;  ///< Their limits.
+  std::vector<std::uint64_t> holders;  ///< The limit of each holder.
   std::uint64_t next;
   bool has_place;
 };
 
-TEST_F(QueuedLocks, a_lock_has_as_many_places_as_all_who_hold_it_allow) {
+TEST_F(QueuedLocks, slot_count_is_the_smallest_limit_among_the_holders) {
   const Places cases[] = {
       {{}, 1, true},        {{1}, 1, false},   {{0}, 1, false},       {{1}, 0, false},
       {{0, 0, 0}, 0, true}, {{2}, 2, true},    {{2, 2}, 2, false},    {{3, 3}, 2, false},
@@ -146,9 +147,9 @@ TEST_F(QueuedLocks, a_lock_has_as_many_places_as_all_who_hold_it_allow) {
   }
 }
 
-TEST_F(QueuedLocks, several_are_taken_together_or_not_at_all) {
+TEST_F(QueuedLocks, multiple_locks_are_acquired_atomically) {
   const Outcome a = take("a");
-  const Outcome both = run(wish({"b", "a", "b"}));
+  const Outcome both = run(take_request({"b", "a", "b"}));
   EXPECT_TRUE(waits(both.fence));
   EXPECT_EQ(find_lock_request(rows, both.fence)->locks, (std::vector<std::string>{"a", "b"}));
   const Outcome b = take("b");
@@ -162,10 +163,10 @@ TEST_F(QueuedLocks, several_are_taken_together_or_not_at_all) {
   EXPECT_FALSE(is_holder("a", both.fence));
 }
 
-TEST_F(QueuedLocks, those_who_want_the_same_locks_in_another_order_do_not_block_each_other) {
-  const Outcome first = run(wish({"a", "b"}));
-  const Outcome second = run(wish({"b", "c"}));
-  const Outcome third = run(wish({"c", "a"}));
+TEST_F(QueuedLocks, requests_for_the_same_locks_in_different_order_do_not_deadlock) {
+  const Outcome first = run(take_request({"a", "b"}));
+  const Outcome second = run(take_request({"b", "c"}));
+  const Outcome third = run(take_request({"c", "a"}));
   EXPECT_TRUE(is_holder("a", first.fence));
   release("a", first.fence);
   EXPECT_TRUE(is_holder("c", second.fence));
@@ -175,7 +176,7 @@ TEST_F(QueuedLocks, those_who_want_the_same_locks_in_another_order_do_not_block_
   EXPECT_TRUE(is_holder("c", third.fence));
 }
 
-TEST_F(QueuedLocks, when_a_waiter_leaves_who_was_behind_him_may_be_next) {
+TEST_F(QueuedLocks, departing_waiter_unblocks_the_next) {
   const Outcome reader = take("a", 0);
   const Outcome writer = take("a");
   const Outcome late = take("a", 0);
@@ -184,7 +185,7 @@ TEST_F(QueuedLocks, when_a_waiter_leaves_who_was_behind_him_may_be_next) {
   EXPECT_TRUE(is_holder("a", reader.fence));
 }
 
-TEST_F(QueuedLocks, who_leaves_only_while_he_waits_keeps_what_he_was_granted) {
+TEST_F(QueuedLocks, cancelling_a_wait_keeps_a_granted_lock) {
   const Outcome first = take("a");
   const Outcome second = take("a");
   const ReleaseLock leave{.lock = "a", .fence = second.fence, .only_waiting = true};
@@ -193,7 +194,7 @@ TEST_F(QueuedLocks, who_leaves_only_while_he_waits_keeps_what_he_was_granted) {
   EXPECT_TRUE(is_holder("a", second.fence));
 }
 
-TEST_F(QueuedLocks, an_owner_takes_his_lock_again_and_releases_it_as_often) {
+TEST_F(QueuedLocks, lock_is_reentrant_for_its_owner) {
   const Outcome outer = take_as("me", "a");
   const Outcome inner = take_as("me", "a");
   EXPECT_TRUE(inner.done);
@@ -207,7 +208,7 @@ TEST_F(QueuedLocks, an_owner_takes_his_lock_again_and_releases_it_as_often) {
   EXPECT_FALSE(release("a", outer.fence));
 }
 
-TEST_F(QueuedLocks, an_owner_who_asks_again_keeps_his_place) {
+TEST_F(QueuedLocks, retrying_owner_keeps_its_position) {
   const Outcome holder = take("a");
   const Outcome first = take_as("me", "a");
   const Outcome behind = take("a");
@@ -220,9 +221,9 @@ TEST_F(QueuedLocks, an_owner_who_asks_again_keeps_his_place) {
   EXPECT_TRUE(waits(behind.fence));
 }
 
-TEST_F(QueuedLocks, an_owner_cannot_have_the_same_lock_in_two_ways) {
+TEST_F(QueuedLocks, owner_cannot_hold_the_same_lock_in_two_modes) {
   take_as("me", "a");
-  for (TakeLock other : {wish({"a"}, 0), wish({"a", "b"})}) {
+  for (TakeLock other : {take_request({"a"}, 0), take_request({"a", "b"})}) {
     other.owner = "me";
     EXPECT_EQ(run(other).error,
               "\"me\" has some of these locks, or waits for them, in another way: release them "
@@ -231,7 +232,7 @@ TEST_F(QueuedLocks, an_owner_cannot_have_the_same_lock_in_two_ways) {
   EXPECT_TRUE(take_as("me", "b").done) << "another lock is another claim";
 }
 
-TEST_F(QueuedLocks, its_time_begins_when_it_is_granted_and_ends_by_cluster_time) {
+TEST_F(QueuedLocks, ttl_starts_at_the_grant_and_expires_by_cluster_time) {
   const Outcome first = take("a");
   const Outcome second = take("a");
   now_ms += 9'999;
@@ -245,7 +246,7 @@ TEST_F(QueuedLocks, its_time_begins_when_it_is_granted_and_ends_by_cluster_time)
   EXPECT_EQ(changes.deadline_ms, now_ms + 10'000);
 }
 
-TEST_F(QueuedLocks, a_renewal_begins_the_time_anew) {
+TEST_F(QueuedLocks, renewal_restarts_the_ttl) {
   const Outcome outcome = take("a");
   now_ms += 9'000;
   EXPECT_TRUE(run(RenewLock{.lock = "a", .fence = outcome.fence}).done);
@@ -257,7 +258,7 @@ TEST_F(QueuedLocks, a_renewal_begins_the_time_anew) {
   EXPECT_FALSE(run(RenewLock{.lock = "b", .fence = outcome.fence}).done);
 }
 
-TEST_F(QueuedLocks, a_holder_may_change_what_he_says) {
+TEST_F(QueuedLocks, holder_may_update_its_value) {
   const Outcome outcome = take("a");
   const RenewLock renewal{.lock = "a", .fence = outcome.fence, .text = "10.0.0.1:80"};
   EXPECT_TRUE(run(renewal).done);
@@ -268,10 +269,10 @@ TEST_F(QueuedLocks, a_holder_may_change_what_he_says) {
   EXPECT_FALSE(woke(TopicKind::lock, "a")) << "nothing has changed";
 }
 
-TEST_F(QueuedLocks, they_end_with_their_session) {
-  const Outcome first = run(wish({"a", "b"}, 1, "there"));
+TEST_F(QueuedLocks, locks_end_with_their_session) {
+  const Outcome first = run(take_request({"a", "b"}, 1, "there"));
   const Outcome second = take("a");
-  const Outcome third = run(wish({"a"}, 1, "there"));
+  const Outcome third = run(take_request({"a"}, 1, "there"));
   const Outcome fourth = take("a");
   finish(end("there"));
   EXPECT_FALSE(find_lock_request(rows, first.fence));
@@ -283,7 +284,7 @@ TEST_F(QueuedLocks, they_end_with_their_session) {
   EXPECT_EQ(lock_rows(), 0u);
 }
 
-TEST_F(QueuedLocks, who_waits_leaves_with_the_session_he_waits_by_and_who_holds_does_not) {
+TEST_F(QueuedLocks, wait_session_removes_a_waiter_but_not_a_holder) {
   const Outcome holder = take("a");
   const Outcome waiter = take("a");
   finish(end("here"));
@@ -291,10 +292,10 @@ TEST_F(QueuedLocks, who_waits_leaves_with_the_session_he_waits_by_and_who_holds_
   EXPECT_FALSE(find_lock_request(rows, waiter.fence));
 }
 
-TEST_F(QueuedLocks, a_dead_session_is_not_served_before_it_is_forgotten) {
-  const Outcome holder = run(wish({"a"}, 1, "there"));
+TEST_F(QueuedLocks, dead_session_is_not_granted_a_lock_before_cleanup) {
+  const Outcome holder = run(take_request({"a"}, 1, "there"));
   std::vector<std::uint64_t> dead;
-  for (int i = 0; i < 3; ++i) dead.push_back(run(wish({"a"}, 1, "there")).fence);
+  for (int i = 0; i < 3; ++i) dead.push_back(run(take_request({"a"}, 1, "there")).fence);
   const Outcome alive = take("a");
   const Outcome ended = end("there");
   for (const std::uint64_t fence : dead) {
@@ -305,7 +306,7 @@ TEST_F(QueuedLocks, a_dead_session_is_not_served_before_it_is_forgotten) {
   EXPECT_TRUE(is_holder("a", alive.fence));
 }
 
-TEST_F(QueuedLocks, many_who_may_come_in_together_are_let_in_by_several_commands) {
+TEST_F(QueuedLocks, large_batch_of_waiters_is_granted_over_several_commands) {
   const Outcome writer = take("a");
   std::vector<std::uint64_t> readers;
   for (int i = 0; i < 2'000; ++i) readers.push_back(take("a", 0).fence);
@@ -324,9 +325,9 @@ struct Wrong {
   const char* error;
 };
 
-TEST_F(QueuedLocks, wrong_requests_are_refused_with_a_sentence) {
+TEST_F(QueuedLocks, invalid_requests_are_refused_with_a_message) {
   const auto with = [](auto change) {
-    TakeLock command = wish({"a"});
+    TakeLock command = take_request({"a"});
     change(command);
     return command;
   };
@@ -344,7 +345,7 @@ TEST_F(QueuedLocks, wrong_requests_are_refused_with_a_sentence) {
       {with([](TakeLock& t) { t.ttl_ms = 999; }),
        "A lock's time must be between 1 second and 366 days"},
       {with([](TakeLock& t) { t.waits_by = "nobody"; }), "invalid session \"nobody\""},
-      {wish({"a"}, 1, "nobody"), "invalid session \"nobody\""},
+      {take_request({"a"}, 1, "nobody"), "invalid session \"nobody\""},
   };
   const MemoryRows before = rows;
   for (const Wrong& c : cases) {
@@ -375,7 +376,7 @@ TEST_F(QueuedLocks, a_write_that_names_a_token_needs_the_lock) {
   EXPECT_EQ(write("a", second.fence), "");
 }
 
-TEST_F(QueuedLocks, feature_levels_of_what_is_new) {
+TEST_F(QueuedLocks, feature_levels_of_new_commands) {
   EXPECT_EQ(feature_level_of(CommandBody(KvOp{.verb = KvVerb::remove_cas})), first_feature_level);
   EXPECT_EQ(feature_level_of(CommandBody(KvOp{.verb = KvVerb::add})), locks_level);
   Txn txn;
@@ -390,7 +391,7 @@ struct Sum {
   const char* sum;  ///< nullptr: refused.
 };
 
-TEST_F(QueuedLocks, a_number_in_a_key_is_added_to) {
+TEST_F(QueuedLocks, numeric_key_is_incremented) {
   const Sum cases[] = {{nullptr, "5", "5"},
                        {"5", "-7", "-2"},
                        {"9223372036854775806", "1", "9223372036854775807"},

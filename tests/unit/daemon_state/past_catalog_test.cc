@@ -1,4 +1,5 @@
-// Nodes, services and checks as they were. random_test.cc compares all rows with those of then.
+// Point-in-time reads of nodes, services and checks. random_test.cc compares all rows with their
+// earlier state.
 
 #include "daemon/tables/checks.h"
 #include "daemon/tables/history/catalog_versions.h"
@@ -21,7 +22,7 @@ class CatalogHistory : public Machine {
   }
 
   std::uint64_t versions() { return read_versions_summary(rows).value().count; }
-  /// The checks in that state then, each as id=output.
+  /// Returns the checks that had the given status at that revision, each as id=output.
   static std::string in_state(const ReadRows& now, std::string_view status, std::uint64_t then) {
     const History kept(now);
     std::string found;
@@ -31,7 +32,7 @@ class CatalogHistory : public Machine {
     });
     return found;
   }
-  /// Checks a and b are critical in even rounds. The revision after each round.
+  /// Makes checks a and b critical in even rounds. Returns the revision after each round.
   std::vector<std::uint64_t> flap(int rounds, std::size_t padding = 0) {
     std::vector<std::uint64_t> revisions;
     for (int round = 0; round < rounds; ++round) {
@@ -45,7 +46,7 @@ class CatalogHistory : public Machine {
   }
 };
 
-TEST_F(CatalogHistory, a_read_takes_few_steps_however_much_has_changed_since) {
+TEST_F(CatalogHistory, read_cost_is_independent_of_later_changes) {
   const auto revisions = flap(500);
   const CountedRows counted(rows);
   for (const std::size_t round : {0u, 250u, 498u}) {
@@ -58,23 +59,24 @@ TEST_F(CatalogHistory, a_read_takes_few_steps_however_much_has_changed_since) {
   }
 }
 
-TEST_F(CatalogHistory, rows_that_end_early_still_fit_together) {
+TEST_F(CatalogHistory, truncated_scans_stay_consistent) {
   const auto revisions = flap(10);
   run(Deregister{.node = "n", .check_id = "a"});
   CountedRows counted(rows);
   std::string found;
   for (counted.limit = 0; counted.limit < 40; ++counted.limit) {
     counted.count = 0;
-    found = in_state(counted, "critical", revisions[4]);  // It asserts that each check is there.
+    // in_state() asserts that each check exists.
+    found = in_state(counted, "critical", revisions[4]);
   }
   EXPECT_EQ(found, "a=4 b=4 ");
 }
 
-TEST_F(CatalogHistory, versions_are_swept_away_when_their_changes_are_trimmed) {
+TEST_F(CatalogHistory, versions_are_deleted_when_their_changes_are_trimmed) {
   run(SetHistory{.config = {.bytes = 1 << 20}});
   const auto revisions = flap(1000, 1000);
   ASSERT_GT(meta().changes_floor, revisions[500]);
-  // Of each change the check and its row in the index by status.
+  // Each change stores the check and its row in the status index.
   EXPECT_GE(versions(), 2 * meta().changes_count);
   EXPECT_LE(versions(), 3 * meta().changes_count);
   EXPECT_TRUE(in_state(rows, "critical", revisions[900]).starts_with("a=900."));
@@ -99,7 +101,7 @@ TEST_F(CatalogHistory, an_id_leads_to_the_node_that_had_it) {
   EXPECT_EQ(holder(revision()), "");
 }
 
-TEST_F(CatalogHistory, what_one_command_changes_and_removes_is_listed_as_it_was) {
+TEST_F(CatalogHistory, object_changed_and_removed_by_one_command_is_listed_as_it_was) {
   const std::uint64_t then = service("n", "web", "w", {"old"}).revision;
   const api::NodeService changed{.id = "w", .service = "web", .tags = {"new"}};
   const auto op = [&](CatalogVerb verb, std::uint64_t at) {

@@ -1,4 +1,4 @@
-// Queues of tasks, by the rules in daemon/state/locks/queue.h, and keys with a time of their own.
+// Task queues, following the rules in daemon/state/locks/queue.h, and keys with a TTL.
 
 #include "daemon/state/locks/queue.h"
 
@@ -11,7 +11,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// A task as who took it knows it.
+/// A task as seen by the worker that took it.
 struct Taken {
   std::uint64_t task = 0;  ///< 0: there was none.
   std::uint64_t attempt = 0;
@@ -57,7 +57,7 @@ class Tasks : public Machine {
   }
 };
 
-TEST_F(Tasks, are_given_out_in_the_order_of_arrival_and_gone_when_finished) {
+TEST_F(Tasks, are_delivered_in_arrival_order_and_removed_when_finished) {
   EXPECT_EQ(take().task, 0u);
   const std::uint64_t first = put("a");
   EXPECT_TRUE(woke(TopicKind::queue, "q"));
@@ -73,7 +73,7 @@ TEST_F(Tasks, are_given_out_in_the_order_of_arrival_and_gone_when_finished) {
   EXPECT_EQ(task_rows(), 0u);
 }
 
-TEST_F(Tasks, an_answer_that_was_lost_can_be_asked_for_again) {
+TEST_F(Tasks, lost_response_can_be_requested_again) {
   put("a");
   const Taken taken = take();
   EXPECT_TRUE(finish_task(taken));
@@ -93,7 +93,7 @@ TEST_F(Tasks, an_answer_that_was_lost_can_be_asked_for_again) {
   EXPECT_EQ(find_queue(rows, "q")->tasks(), 2u);
 }
 
-TEST_F(Tasks, a_task_comes_again_when_its_lease_ends) {
+TEST_F(Tasks, task_is_redelivered_when_its_lease_expires) {
   const std::uint64_t task = put("a");
   const Taken lost = take(5'000);
   EXPECT_EQ(changes.deadline_ms, now_ms + 5'000);
@@ -111,7 +111,7 @@ TEST_F(Tasks, a_task_comes_again_when_its_lease_ends) {
   EXPECT_TRUE(finish_task(next));
 }
 
-TEST_F(Tasks, who_finishes_late_is_heard_while_nobody_else_has_taken_it) {
+TEST_F(Tasks, late_finish_is_accepted_unless_another_worker_took_the_task) {
   put("a");
   const Taken late = take(1'000);
   pass(1'000);
@@ -120,7 +120,7 @@ TEST_F(Tasks, who_finishes_late_is_heard_while_nobody_else_has_taken_it) {
   EXPECT_EQ(task_rows(), 0u);
 }
 
-TEST_F(Tasks, a_renewal_begins_the_lease_anew_and_tells_nobody) {
+TEST_F(Tasks, renewal_restarts_the_lease_and_wakes_no_watcher) {
   const std::uint64_t task = put("a");
   const Taken taken = take(5'000);
   now_ms += 4'000;
@@ -142,7 +142,7 @@ TEST_F(Tasks, are_delayed) {
   EXPECT_EQ(take().task, task);
 }
 
-TEST_F(Tasks, pauses_double_and_the_last_failure_makes_a_dead_letter) {
+TEST_F(Tasks, backoff_doubles_and_the_last_failure_makes_a_dead_letter) {
   const std::uint64_t task = run(PutTask{.queue = "q", .attempts = 4, .pause_ms = 1'000}).fence;
   for (const std::uint64_t pause : {1'000u, 2'000u, 4'000u}) {
     EXPECT_TRUE(give_back(take()));
@@ -160,7 +160,7 @@ TEST_F(Tasks, pauses_double_and_the_last_failure_makes_a_dead_letter) {
   EXPECT_EQ(state(task), TaskState::delayed);
 }
 
-TEST_F(Tasks, a_lease_that_ends_is_a_failure_without_a_pause) {
+TEST_F(Tasks, expired_lease_is_a_failure_without_backoff) {
   const std::uint64_t task = run(PutTask{.queue = "q", .attempts = 2}).fence;
   take(1'000);
   pass(1'000);
@@ -170,13 +170,13 @@ TEST_F(Tasks, a_lease_that_ends_is_a_failure_without_a_pause) {
   EXPECT_EQ(state(task), TaskState::dead);
 }
 
-TEST_F(Tasks, who_leaves_a_task_as_it_was_uses_up_no_attempt) {
+TEST_F(Tasks, returning_an_untouched_task_uses_no_attempt) {
   const std::uint64_t task = run(PutTask{.queue = "q", .attempts = 1}).fence;
   for (int i = 0; i < 3; ++i) EXPECT_TRUE(change(TaskVerb::leave, take()).done);
   EXPECT_EQ(state(task), TaskState::ready);
 }
 
-TEST_F(Tasks, of_one_order_are_done_one_after_the_other) {
+TEST_F(Tasks, with_one_ordering_key_run_sequentially) {
   const std::uint64_t first = put("1", "x");
   const std::uint64_t second = put("2", "x");
   const std::uint64_t third = put("3", "x", 60'000);
@@ -197,7 +197,7 @@ TEST_F(Tasks, of_one_order_are_done_one_after_the_other) {
   EXPECT_EQ(take().task, third);
 }
 
-TEST_F(Tasks, a_dead_letter_lets_the_next_of_its_order_pass_and_comes_back_behind_it) {
+TEST_F(Tasks, dead_letter_unblocks_its_ordering_key_and_is_retried_last) {
   const std::uint64_t first = run(PutTask{.queue = "q", .order = "x", .attempts = 1}).fence;
   const std::uint64_t second = put("2", "x");
   const std::uint64_t third = put("3", "x");
@@ -212,7 +212,7 @@ TEST_F(Tasks, a_dead_letter_lets_the_next_of_its_order_pass_and_comes_back_behin
   EXPECT_EQ(state(third), TaskState::behind);
 }
 
-TEST_F(Tasks, one_that_waits_behind_others_can_be_removed) {
+TEST_F(Tasks, blocked_task_can_be_removed) {
   const std::uint64_t first = put("1", "x");
   const std::uint64_t second = put("2", "x");
   const std::uint64_t third = put("3", "x");
@@ -222,7 +222,7 @@ TEST_F(Tasks, one_that_waits_behind_others_can_be_removed) {
   EXPECT_FALSE(run(ChangeTask{.queue = "other", .task = first}).done);
 }
 
-TEST_F(Tasks, all_are_dropped_by_several_commands_and_newer_ones_stay) {
+TEST_F(Tasks, purge_takes_several_commands_and_keeps_newer_tasks) {
   for (int i = 0; i < 1'500; ++i) put("a", i % 3 == 0 ? "x" : "");
   for (int i = 0; i < 5; ++i) take();
   const Outcome begun = run(ChangeTask{.verb = TaskVerb::drop_all, .queue = "q"});
@@ -238,7 +238,7 @@ struct WrongTask {
   const char* error;
 };
 
-TEST_F(Tasks, wrong_requests_are_refused_with_a_sentence) {
+TEST_F(Tasks, invalid_requests_are_refused_with_a_message) {
   const std::string longer(1025, 'a');
   const WrongTask cases[] = {
       {PutTask{}, "Must name a queue"},
@@ -278,7 +278,7 @@ class TimedKeys : public Machine {
   }
 };
 
-TEST_F(TimedKeys, end_when_nobody_touches_them) {
+TEST_F(TimedKeys, expire_unless_touched) {
   EXPECT_FALSE(touch("a", 2'000).done);
   set("a", "1");
   EXPECT_TRUE(touch("a", 2'000).done);
@@ -296,7 +296,7 @@ TEST_F(TimedKeys, end_when_nobody_touches_them) {
   EXPECT_FALSE(next_deadline_ms(rows));
 }
 
-TEST_F(TimedKeys, last_once_they_are_written_without_a_time_or_deleted) {
+TEST_F(TimedKeys, lose_their_ttl_when_written_without_one_or_deleted) {
   set("same", "1");
   set("other", "1");
   set("number", "1");
@@ -313,7 +313,7 @@ TEST_F(TimedKeys, last_once_they_are_written_without_a_time_or_deleted) {
   EXPECT_EQ(touch("same", key_ttl_ms_max + 1).error, "A key's time must be at most 366 days");
 }
 
-TEST_F(TimedKeys, are_written_with_their_time_in_one_step) {
+TEST_F(TimedKeys, value_and_ttl_are_written_atomically) {
   Txn txn;
   txn.ops = {{.verb = KvVerb::set, .key = "a", .value = {"1"}},
              {.verb = KvVerb::touch, .key = "a", .index = 1'000}};

@@ -1,4 +1,4 @@
-// Prefixes with a longer past than the rest.
+// Prefix retention: prefixes whose history is retained longer than the rest.
 
 #include <map>
 
@@ -24,11 +24,11 @@ Values values_below(const ReadRows& rows, std::string_view prefix) {
   return values;
 }
 
-class Shelves : public Machine {
+class PrefixRetentionTest : public Machine {
  protected:
-  Shelves() { tick(SetFeatureLevel{supported_feature_level}); }
+  PrefixRetentionTest() { tick(SetFeatureLevel{supported_feature_level}); }
 
-  /// Each command takes a second.
+  /// Runs a command and advances the clock by one second.
   std::uint64_t tick(CommandBody body) {
     changes = {};
     return apply({.body = std::move(body)}, {.wall_time = wall_ += 1s}, rows, changes).revision;
@@ -50,7 +50,7 @@ class Shelves : public Machine {
   Nanos wall_{};
 };
 
-TEST_F(Shelves, busy_keys_do_not_push_out_the_past_of_a_prefix) {
+TEST_F(PrefixRetentionTest, busy_keys_do_not_evict_the_history_of_a_retained_prefix) {
   keep({{.prefix = "app/"}});
   write("other", "1");
   const std::uint64_t then = write("app/a", "1");
@@ -63,7 +63,7 @@ TEST_F(Shelves, busy_keys_do_not_push_out_the_past_of_a_prefix) {
   EXPECT_FALSE(History(rows).check(then));
 }
 
-TEST_F(Shelves, a_time_before_the_first_change_on_the_shelf_is_found) {
+TEST_F(PrefixRetentionTest, time_before_the_first_retained_change_is_found) {
   keep({});
   write("app/a", "good");
   chatter();
@@ -80,7 +80,7 @@ TEST_F(Shelves, a_time_before_the_first_change_on_the_shelf_is_found) {
   EXPECT_FALSE(kept.revision_at(5000)) << "that was gone before";
 }
 
-TEST_F(Shelves, each_has_its_own_bytes_and_age) {
+TEST_F(PrefixRetentionTest, each_prefix_has_its_own_size_and_age_limit) {
   keep({{.prefix = "small/", .bytes = 500}, {.prefix = "young/", .age = 300s}, {.prefix = "z/"}});
   std::vector<std::uint64_t> rounds;
   for (int i = 0; i < 20; ++i) {
@@ -97,7 +97,7 @@ TEST_F(Shelves, each_has_its_own_bytes_and_age) {
   EXPECT_EQ(value_at("z/a", rounds[0]), "0");
 }
 
-TEST_F(Shelves, one_that_is_not_wanted_goes_bit_by_bit_and_leaves_nothing) {
+TEST_F(PrefixRetentionTest, removed_prefix_is_cleaned_up_incrementally_and_completely) {
   keep({{.prefix = "app/"}});
   for (int i = 0; i < 1000; ++i) write("app/a", std::to_string(i));
   keep({});
@@ -113,7 +113,7 @@ TEST_F(Shelves, one_that_is_not_wanted_goes_bit_by_bit_and_leaves_nothing) {
   expect_consistent(rows);
 }
 
-TEST_F(Shelves, what_is_said_to_be_kept_is_right_while_keys_and_settings_change_at_random) {
+TEST_F(PrefixRetentionTest, reported_history_is_correct_under_random_key_and_setting_changes) {
   const std::vector<std::vector<api::PrefixHistory>> settings = {
       {},
       {{.prefix = "a/"}},

@@ -1,4 +1,4 @@
-// Cursors stay where they were from one read to the next. No read may notice that.
+// Cursors keep their position between reads. This must not affect any result.
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@ std::string key_of(std::uint64_t table, std::uint64_t number) {
   return fmt::format("{}{:04}", "abc"[table], number);
 }
 
-/// What reads near each other find: look-ups, and scans whose visitors read the same table.
+/// Returns the results of nearby reads: lookups, and scans whose visitors read the same table.
 std::vector<std::string> look_around(const ReadRows& rows, std::uint64_t seed) {
   Rng rng(seed);
   std::vector<std::string> seen;

@@ -1,5 +1,4 @@
-/// What others do to a data directory without harm: programs that read it, kernels with larger
-/// pages, packages that are rolled back.
+/// A data directory tolerates external readers, kernels with larger pages, and package rollbacks.
 
 #include <dlfcn.h>
 #include <lmdb.h>
@@ -14,7 +13,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// 0 = the machine's.
+/// 0 means the machine's page size.
 long kernel_page_bytes = 0;
 
 class Surroundings : public StoreTest {
@@ -30,13 +29,13 @@ class Surroundings : public StoreTest {
   std::uint64_t data_bytes() const { return store->usage().file_bytes; }
 };
 
-TEST_F(Surroundings, the_state_opens_while_a_program_reads_it_since_before_the_restart) {
+TEST_F(Surroundings, state_opens_while_an_external_reader_predates_the_restart) {
   open();
   put(1, "key", "value");
   checkpoint();
   const OutsideReader reader(generation());
   for (std::uint64_t index = 2; index < 10; ++index) put(index, "later", std::to_string(index));
-  abandon();  // Killed: the log has what follows the checkpoint.
+  abandon();  // Simulate a kill: the log holds everything after the checkpoint.
   open();
   EXPECT_EQ(store->applied().index, 1u);
   EXPECT_EQ(get("key"), "value");
@@ -58,7 +57,7 @@ TEST_F(Surroundings, a_reader_that_was_killed_does_not_make_the_file_grow) {
   EXPECT_LT(data_bytes(), before * 2);
 }
 
-TEST_F(Surroundings, a_first_start_on_a_kernel_with_large_pages_makes_a_directory_that_can_move) {
+TEST_F(Surroundings, directory_created_with_large_kernel_pages_is_portable) {
   for (const long page_bytes : {16'384L, 65'536L}) {
     kernel_page_bytes = page_bytes;
     open();
@@ -77,8 +76,8 @@ TEST_F(Surroundings, a_first_start_on_a_kernel_with_large_pages_makes_a_director
   }
 }
 
-/// Of a kernel with pages of 4096 bytes.
-TEST_F(Surroundings, an_empty_environment_is_what_lmdb_makes_itself) {
+/// Compares with LMDB on a kernel with 4096-byte pages.
+TEST_F(Surroundings, empty_environment_matches_the_one_lmdb_creates) {
   if (::sysconf(_SC_PAGESIZE) != lmdb_page_bytes) GTEST_SKIP();
   MDB_env* environment = nullptr;
   ASSERT_EQ(mdb_env_create(&environment), 0);
@@ -90,7 +89,7 @@ TEST_F(Surroundings, an_empty_environment_is_what_lmdb_makes_itself) {
   EXPECT_EQ(bytes.substr(0, meta_pages_bytes), empty_meta_pages(options.map_bytes));
 }
 
-/// The version of a file that begins with our magic.
+/// Overwrites the format version of a file that starts with Conclave's magic number.
 void set_version(const std::string& path, char version) {
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
   file.seekp(8);
@@ -122,7 +121,7 @@ TEST_F(Surroundings, files_of_a_later_version_are_refused_by_number_and_left_as_
 }  // namespace
 }  // namespace conclave::daemon
 
-/// LMDB asks the C library for the size of a page.
+/// Overrides sysconf(), which LMDB calls to get the page size.
 extern "C" long sysconf(int name) noexcept {
   using Real = long (*)(int);
   static const auto real = reinterpret_cast<Real>(::dlsym(RTLD_NEXT, "sysconf"));

@@ -1,4 +1,4 @@
-// What somebody who follows changes is told, from any position on.
+// Tests the events that a watcher receives from any position.
 #include "daemon/stream/reading.h"
 
 #include <gtest/gtest.h>
@@ -20,13 +20,13 @@ class Reading : public Machine {
     Detail detail = Detail::object;
     StreamForm form = StreamForm::text;
     bool only_newest = false;
-    /// Hides objects whose row has this in it.
+    /// Objects whose row contains this text are hidden.
     std::string hidden = "hidden";
   };
 
   std::uint64_t revision() { return read_meta(rows).revision; }
 
-  /// Everything after that position; `position` goes on to where it ended.
+  /// Reads everything after `position` and advances it.
   std::string read(const Asked& asked) {
     const auto selection = Selection::parse(asked.on, asked.filter);
     EXPECT_TRUE(selection.has_value());
@@ -46,7 +46,7 @@ class Reading : public Machine {
     write_snapshot(PermittedRows(rows), *selection, asked.detail, asked.form, output);
     return output.text();
   }
-  /// Begins after what has happened so far.
+  /// Sets the position to the current revision.
   void begin() { position = {revision()}; }
   /// The id of the change that was made `before` changes ago.
   std::string id(std::uint64_t before = 0) { return std::to_string(revision() - before); }
@@ -71,15 +71,15 @@ TEST_F(Reading, ids_say_whether_more_of_a_transaction_follows) {
   run(Txn{.ops = {{.key = "a"}, {.key = "b"}, {.key = "c"}}});
   const StreamPosition before = position;
   EXPECT_EQ(read({}), id() + "-0 kv set a\n" + id() + "-1 kv set b\n" + id() + " kv set c\n");
-  // Who has lost his connection in the middle gets the rest.
-  position = *api::parse_position(id() + "-0");
+  // A watcher that disconnects in the middle of a transaction gets the rest.
+  position = *parse_position(id() + "-0");
   EXPECT_EQ(read({}), id() + "-1 kv set b\n" + id() + " kv set c\n");
-  // What he did not ask for does not follow.
+  // Changes outside the selection do not count as following.
   position = before;
   EXPECT_EQ(read({.on = {"kv:a", "kv:b"}}), id() + "-0 kv set a\n" + id() + " kv set b\n");
 }
 
-TEST_F(Reading, names_prefixes_and_kinds_choose) {
+TEST_F(Reading, names_prefixes_and_kinds_select_events) {
   begin();
   set("app/a", "");
   set("apple", "");
@@ -100,7 +100,7 @@ TEST_F(Reading, names_prefixes_and_kinds_choose) {
   EXPECT_EQ(follow({"check:WEB"}), id() + " check set Web\n");
 }
 
-TEST_F(Reading, a_filter_tells_what_comes_into_a_set_and_what_leaves_it) {
+TEST_F(Reading, filter_reports_objects_entering_and_leaving_the_set) {
   node("n1");
   service("n1", "web", "w1");
   check("n1", "ping", "passing", "w1");
@@ -114,13 +114,13 @@ TEST_F(Reading, a_filter_tells_what_comes_into_a_set_and_what_leaves_it) {
   EXPECT_EQ(read(critical), id() + " check delete web\n");
   check("n1", "ping", "warning", "w1");
   EXPECT_EQ(read(critical), "");
-  // An instance that gets another name has left.
+  // A renamed instance leaves the set.
   service("n1", "db", "w1");
   position = {revision() - 1};
   EXPECT_EQ(read({.on = {"service:web"}}), id() + " service delete web\n");
 }
 
-TEST_F(Reading, values_can_be_asked_for_and_old_ones) {
+TEST_F(Reading, new_and_old_values_can_be_requested) {
   set("a", "1");
   begin();
   set("a", "2");
@@ -142,7 +142,7 @@ TEST_F(Reading, values_can_be_asked_for_and_old_ones) {
             "id: " + id() + "\ndata: " + head + "}\n\n");
 }
 
-TEST_F(Reading, what_somebody_may_not_see_does_not_exist_for_him) {
+TEST_F(Reading, unreadable_objects_are_invisible) {
   begin();
   set("a", "hidden");
   EXPECT_EQ(read({}), "");
@@ -152,7 +152,7 @@ TEST_F(Reading, what_somebody_may_not_see_does_not_exist_for_him) {
   EXPECT_EQ(read({}), id() + " kv delete a\n");
 }
 
-TEST_F(Reading, only_the_last_of_several_changes_if_he_wants) {
+TEST_F(Reading, changes_are_coalesced_on_request) {
   begin();
   for (const char* value : {"1", "2", "3"}) {
     set("a", value);
@@ -164,7 +164,7 @@ TEST_F(Reading, only_the_last_of_several_changes_if_he_wants) {
             id(3) + " kv set a\n" + id(2) + " kv set b\n" + id() + " kv delete c\n");
 }
 
-TEST_F(Reading, the_last_change_is_told_although_the_time_of_its_key_was_set_since) {
+TEST_F(Reading, last_change_is_delivered_after_a_later_ttl_update) {
   begin();
   set("alive", "1");
   const std::string written = id();
@@ -172,7 +172,7 @@ TEST_F(Reading, the_last_change_is_told_although_the_time_of_its_key_was_set_sin
   EXPECT_EQ(read({.only_newest = true}), written + " kv set alive\n");
 }
 
-TEST_F(Reading, only_the_last_change_of_a_lock_request_is_told) {
+TEST_F(Reading, only_the_last_change_of_a_lock_request_is_delivered) {
   const std::uint64_t first = run(TakeLock{.locks = {"l"}, .ttl_ms = 5000}).fence;
   begin();
   run(RenewLock{.lock = "l", .fence = first, .text = "one"});
@@ -183,7 +183,7 @@ TEST_F(Reading, only_the_last_change_of_a_lock_request_is_told) {
   EXPECT_EQ(read({.only_newest = true}), written + " lock set l\n");
 }
 
-TEST_F(Reading, what_has_left_is_told_once_whatever_became_of_it) {
+TEST_F(Reading, leaving_the_set_is_reported_once_regardless_of_later_changes) {
   set("a", "on");
   set("b", "on");
   begin();
@@ -215,7 +215,7 @@ TEST_F(Reading, long_texts_come_in_parts_without_a_gap) {
   EXPECT_GT(parts, 2);
 }
 
-TEST_F(Reading, many_changes_are_looked_at_in_slices) {
+TEST_F(Reading, many_changes_are_scanned_in_slices) {
   begin();
   for (std::size_t n = 0; n < 2 * changes_read_max; ++n) set("noise", std::to_string(n));
   set("a", "");
@@ -241,7 +241,7 @@ TEST_F(Reading, a_gap_is_noticed) {
   check();
   state.put(change_key(60, 0), "");
   check();
-  // The floor is that of what is told of the past, and not of changes.
+  // The compact revision applies to point-in-time reads, not to the change stream.
   state.put(change_key(40, 2), "");
   EXPECT_EQ(next({39}), "40");
   EXPECT_EQ(next({40, 1}), "40");
@@ -252,7 +252,7 @@ TEST_F(Reading, a_gap_is_noticed) {
   EXPECT_EQ(next({39}), "39");
 }
 
-TEST_F(Reading, a_snapshot_has_what_matches_and_says_where_to_go_on) {
+TEST_F(Reading, snapshot_has_matching_objects_and_a_resume_position) {
   set("app/a", "1");
   set("app/b", "2");
   set("b", "3");
@@ -272,7 +272,7 @@ TEST_F(Reading, a_service_instance_names_its_node) {
   const Asked services{.on = {"service"}, .detail = Detail::name, .form = StreamForm::json};
   service("node-1", "web");
   EXPECT_TRUE(read(services).contains(R"("Name":"web","Node":"Node-1")"));
-  // Also when that is gone.
+  // The node is named even after it is deregistered.
   finish(run(Deregister{.node = "node-1"}));
   position = before;
   const std::string events = read(services);

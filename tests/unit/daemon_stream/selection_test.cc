@@ -32,7 +32,7 @@ TEST(Selection, everything_is_the_default) {
   EXPECT_TRUE(all.names("kv:"));
 }
 
-TEST(Selection, a_star_at_the_end_means_all_that_begin_so) {
+TEST(Selection, trailing_star_matches_a_prefix) {
   const Selection some = selection({"kv:app/*", "service:Web", "lock"});
   EXPECT_TRUE(some.names("kv:app/"));
   EXPECT_FALSE(some.names("kv:app"));
@@ -42,14 +42,14 @@ TEST(Selection, a_star_at_the_end_means_all_that_begin_so) {
   EXPECT_FALSE(some.has_any(kind("node")));
 }
 
-TEST(Selection, a_filter_leaves_out_kinds_without_such_members) {
+TEST(Selection, filter_skips_kinds_without_the_field) {
   const Selection critical = selection({}, "Status == critical");
   EXPECT_TRUE(critical.has_any(kind("check")));
   EXPECT_TRUE(critical.has_any(kind("member")));
   EXPECT_FALSE(critical.has_any(kind("kv")));
 }
 
-TEST(Selection, wrong_ones_are_refused_with_a_sentence) {
+TEST(Selection, invalid_selections_are_refused_with_a_message) {
   EXPECT_EQ(error({"keys"}),
             "Invalid value for ?on: \"keys\" does not begin with one of kv, service, check, node, "
             "session, lock, member");
@@ -58,7 +58,7 @@ TEST(Selection, wrong_ones_are_refused_with_a_sentence) {
   EXPECT_EQ(error(std::vector<std::string>(257, "kv")), "?on can be repeated 256 times at most");
 }
 
-TEST(Selection, only_rows_below_a_common_prefix_are_looked_at) {
+TEST(Selection, only_rows_below_a_common_prefix_are_scanned) {
   EXPECT_EQ(selection({"kv:app/a/*", "kv:app/b", "service"}).common_prefix(kind("kv")), "app/");
   EXPECT_EQ(selection({"kv:app/a/*", "kv"}).common_prefix(kind("kv")), "");
   EXPECT_EQ(selection({"kv:app/a"}).common_prefix(kind("kv")), "app/a");

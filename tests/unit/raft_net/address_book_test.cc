@@ -16,7 +16,7 @@ class Book : public testing::Test {
   AddressBook book{2};
 };
 
-TEST_F(Book, the_record_comes_first_then_what_a_member_proves_then_hearsay) {
+TEST_F(Book, prefers_recorded_then_verified_then_reported_addresses) {
   EXPECT_EQ(book.addresses_of({"a"}), Addresses{"a:1"});
   book.suggest({"a"}, "a:3");
   EXPECT_EQ(book.addresses_of({"a"}), (Addresses{"a:1", "a:3"}));
@@ -26,7 +26,7 @@ TEST_F(Book, the_record_comes_first_then_what_a_member_proves_then_hearsay) {
   EXPECT_EQ(book.addresses_of({"a"}), (Addresses{"a:1", "a:2"}));
 }
 
-TEST_F(Book, a_record_that_changes_is_newer_than_what_was_proven) {
+TEST_F(Book, changed_record_overrides_a_verified_address) {
   book.prove({"a"}, disk, "a:2");
   book.set_members({{{"a"}, "a:1", disk}, {{"c"}, "c:1", disk}});
   EXPECT_EQ(book.addresses_of({"a"}), (Addresses{"a:1", "a:2"}));
@@ -34,14 +34,14 @@ TEST_F(Book, a_record_that_changes_is_newer_than_what_was_proven) {
   EXPECT_EQ(book.addresses_of({"a"}), Addresses{"a:4"});
 }
 
-TEST_F(Book, another_disk_under_a_members_name_says_nothing_about_the_member) {
+TEST_F(Book, other_disk_under_a_member_name_does_not_affect_the_member) {
   book.prove({"a"}, other_disk, "a:2");
   EXPECT_EQ(book.addresses_of({"a"}), Addresses{"a:1"});
   EXPECT_EQ(book.recorded({"a"}, disk), "a:1");
   EXPECT_EQ(book.recorded({"a"}, other_disk), "");
 }
 
-TEST_F(Book, who_is_no_member_any_more_is_still_found_and_strangers_are_few) {
+TEST_F(Book, former_members_are_still_found_and_unknown_peers_are_bounded) {
   book.set_members({{{"b"}, "b:1", disk}});
   EXPECT_FALSE(book.is_member({"a"}));
   EXPECT_EQ(book.addresses_of({"a"}), Addresses{"a:1"});

@@ -1,4 +1,4 @@
-// Servers whose certificates are for one node in particular, over real sockets.
+// Servers with node-specific certificates, over real sockets.
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -20,15 +20,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The files of the server with that id, from the authority that its cluster has itself.
-struct Papers {
-  Papers(const CertifiedKey& ca, const std::string& id)
-      : Papers(ca,
-               make_certificate(
-                   {.common_name = id, .uri = node_uri({.name = id, .id = id}), .valid_for = 1h},
-                   ca, system_clock().wall_now())
-                   .value()) {}
-  Papers(const CertifiedKey& ca, const CertifiedKey& made)
+/// Certificate files for the server with the given id, issued by the cluster's built-in CA.
+struct CertFiles {
+  CertFiles(const CertifiedKey& ca, const std::string& id)
+      : CertFiles(ca,
+                  make_certificate(
+                      {.common_name = id, .uri = node_uri({.name = id, .id = id}), .valid_for = 1h},
+                      ca, system_clock().wall_now())
+                      .value()) {}
+  CertFiles(const CertifiedKey& ca, const CertifiedKey& made)
       : root(ca.certificate), certificate(made.certificate), key(made.key) {}
 
   NodeTls tls() const {
@@ -51,16 +51,16 @@ PeerIdentity server(const std::string& id) {
   return identity;
 }
 
-Task<void> dial_into(Loop* loop, DialWish wish, std::optional<Result<Dialled>>* out) {
-  *out = co_await dial(*loop, std::move(wish));
+Task<void> dial_into(Loop* loop, DialWish dial_options, std::optional<Result<Dialled>>* out) {
+  *out = co_await dial(*loop, std::move(dial_options));
 }
 
-TEST(CertifiedServer, speaks_for_itself_only) {
+TEST(CertifiedServer, acts_only_for_itself) {
   Metrics metrics;
-  Loop loop("links");  // With it die the connections, which are counted.
+  Loop loop("links");  // Destroying the loop closes the connections, which are counted.
   const auto ca = make_ca({.valid_for = 1h}, system_clock().wall_now()).value();
-  const Papers of_a(ca, "a");
-  const Papers of_b(ca, "b");
+  const CertFiles of_a(ca, "a");
+  const CertFiles of_b(ca, "b");
   PeerLinks links(loop, server("a"), {}, of_a.tls(), [](const Message&) {}, metrics);
   Listener listener(
       loop, {}, of_a.tls(),
@@ -73,7 +73,7 @@ TEST(CertifiedServer, speaks_for_itself_only) {
   socklen_t size = sizeof at;
   ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &size);
   listener.serve(descriptor);
-  // "" = it is let in.
+  // Returns "" if the peer is accepted.
   const auto refusal_of = [&](const std::string& id) -> std::string {
     const PeerHello hello{.sender = server(id), .receiver = {"a"}};
     std::optional<Result<Dialled>> met;
