@@ -44,7 +44,7 @@ conclave_cluster_test(cluster_traps_catalog traps_catalog_test.py 300)
 conclave_cluster_test(cluster_history history_test.py 180)
 conclave_cluster_test(cluster_replay replay_test.py 300)
 conclave_cluster_test(cluster_index_rules index_rules_test.py 300)
-conclave_cluster_test(cluster_kept_answers kept_answers_test.py 300)
+conclave_cluster_test(cluster_response_cache response_cache_test.py 300)
 conclave_cluster_test(cluster_large_lists large_lists_test.py 600)
 conclave_cluster_test(cluster_storage_limits storage_limits_test.py 180)
 conclave_cluster_test(cluster_tls tls_test.py 600)
@@ -60,10 +60,10 @@ conclave_cluster_test(cluster_quorum_requests quorum/quorum_requests_test.py 300
 conclave_cluster_test(cluster_quorum_rolling_restart quorum/quorum_rolling_restart_test.py 300)
 conclave_cluster_test(cluster_quorum_sessions quorum/quorum_sessions_test.py 300)
 conclave_cluster_test(cluster_queued_locks locks/queued_locks_test.py 300)
-conclave_cluster_test(cluster_carried_claims locks/carried_claims_test.py 900)
+conclave_cluster_test(cluster_connection_locks locks/connection_locks_test.py 900)
 conclave_cluster_test(cluster_script_locks locks/script_locks_test.py 300)
 conclave_cluster_test(cluster_once locks/once_test.py 300)
-conclave_cluster_test(cluster_forgetting forgetting_test.py 300)
+conclave_cluster_test(cluster_history_purge history_purge_test.py 300)
 conclave_cluster_test(cluster_quorum_shared_causes quorum/quorum_shared_causes_test.py 300)
 conclave_cluster_test(cluster_quorum_snapshot quorum/quorum_snapshot_test.py 300)
 conclave_cluster_test(cluster_quorum_failover quorum/quorum_failover_test.py 300)
@@ -77,15 +77,15 @@ conclave_cluster_test(cluster_event_command commands/event_command_test.py 300)
 conclave_cluster_test(cluster_doctor_command commands/doctor_command_test.py 300)
 conclave_cluster_test(cluster_prepared_query prepared_query_test.py 300)
 conclave_cluster_test(cluster_stream stream_test.py 300)
-conclave_cluster_test(cluster_closing closing_test.py 900
+conclave_cluster_test(cluster_securing securing_test.py 900
                       "${CMAKE_SOURCE_DIR}/tests/support/loopback_only")
-conclave_cluster_test(cluster_secured_life secured_life_test.py 900
+conclave_cluster_test(cluster_secured_recovery secured_recovery_test.py 900
                       "${CMAKE_SOURCE_DIR}/tests/support/loopback_only")
 conclave_cluster_test(cluster_field_inputs field_inputs_test.py 300)
-conclave_cluster_test(cluster_import_doubts import_doubts_test.py 300)
+conclave_cluster_test(cluster_import_safety import_safety_test.py 300)
 conclave_cluster_test(cluster_issuers issuers_test.py 300)
-set_tests_properties(cluster_closing cluster_secured_life PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(cluster_securing cluster_secured_recovery PROPERTIES SKIP_RETURN_CODE 77)
 # They take minutes, mostly waiting for leases and certificates to end.
 set_tests_properties(cluster_agent cluster_agent_hosts cluster_certificates cluster_large_lists
-                     cluster_primitives_agent cluster_quorum_membership cluster_secured_life
-                     cluster_carried_claims PROPERTIES COST 200)
+                     cluster_primitives_agent cluster_quorum_membership cluster_secured_recovery
+                     cluster_connection_locks PROPERTIES COST 200)

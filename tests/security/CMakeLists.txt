@@ -14,5 +14,5 @@ function(conclave_security_test name script timeout)
 endfunction()
 
 conclave_security_test(security_certificates certificates_test.py 300)
-conclave_security_test(security_rights rights_test.py 300)
+conclave_security_test(security_permissions permissions_test.py 300)
 conclave_security_test(security_vulnerabilities vulnerabilities_test.py 300)
