@@ -45,7 +45,7 @@ class Composer {
   void refuse(Rcode rcode) { answer_.reply = negative_reply(rcode, asked_, answerer_); }
   /// The answer for a name that exists but has no records of the requested type.
   void close() {
-    if (answer_.reply.answer.empty() && answer_.reply.ca.empty()) refuse(Rcode::no_error);
+    if (answer_.reply.answer.empty() && answer_.reply.authority.empty()) refuse(Rcode::no_error);
   }
 
   const Query& query_;
@@ -98,7 +98,7 @@ void Composer::zone(const Finding& finding) {
   std::vector<Record>* section = &reply.answer;
   if (query_.type == Type::soa) {
     reply.answer.push_back(soa_record(asked_.domain, answerer_.serial, answerer_.options.soa));
-    section = &reply.ca;
+    section = &reply.authority;
   }
   if (const auto* servers = std::get_if<ServiceFinding>(&finding.what)) {
     const std::uint32_t ttl = answerer_.options.node_ttl_s;
@@ -293,7 +293,7 @@ Answer compose_answer(const Query& query, const Asked& asked, const Finding* fin
 Reply negative_reply(Rcode rcode, const Asked& asked, const Answerer& answerer) {
   Reply reply;
   reply.rcode = rcode;
-  reply.ca.push_back(soa_record(asked.domain, answerer.serial, answerer.options.soa));
+  reply.authority.push_back(soa_record(asked.domain, answerer.serial, answerer.options.soa));
   return reply;
 }
 

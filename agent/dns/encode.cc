@@ -111,13 +111,13 @@ std::string encode_reply(const Query& query, const Reply& reply, bool compress) 
   append_u16_be(out, flags_of(query, reply));
   append_u16_be(out, 1);
   append_u16_be(out, static_cast<std::uint16_t>(reply.answer.size()));
-  append_u16_be(out, static_cast<std::uint16_t>(reply.ca.size()));
+  append_u16_be(out, static_cast<std::uint16_t>(reply.authority.size()));
   append_u16_be(out, static_cast<std::uint16_t>(reply.additional.size() + (reply.edns ? 1 : 0)));
   encoder.name(query.name);
   append_u16_be(out, static_cast<std::uint16_t>(query.type));
   append_u16_be(out, query.record_class);
   for (const Record& record : reply.answer) encoder.record(record);
-  for (const Record& record : reply.ca) encoder.record(record);
+  for (const Record& record : reply.authority) encoder.record(record);
   for (const Record& record : reply.additional) encoder.record(record);
   if (reply.edns) append_edns(out, *reply.edns, reply.rcode);
   return std::move(out);

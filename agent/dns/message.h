@@ -98,7 +98,7 @@ struct Reply {
   bool recursion_available = false;
   bool truncated = false;
   std::vector<Record> answer;
-  std::vector<Record> ca;
+  std::vector<Record> authority;
   std::vector<Record> additional;
   std::optional<Edns> edns;
 };

@@ -26,7 +26,7 @@ std::size_t plain_answers_max(const DnsOptions& options) {
 std::size_t uncompressed_size(const Query& query, const Reply& reply) {
   std::size_t size = header_bytes + query.name.size() + 4;
   if (reply.edns) size += edns_bytes;
-  for (const auto* section : {&reply.answer, &reply.ca, &reply.additional}) {
+  for (const auto* section : {&reply.answer, &reply.authority, &reply.additional}) {
     for (const Record& record : *section) size += record.size_max();
   }
   return size;

@@ -195,12 +195,12 @@ AgentClient AgentClient::at_host(std::string_view host) const {
   const bool is_socket = options_.base_url.starts_with("unix://");
   const std::string own = is_socket ? "http://127.0.0.1:8500" : address();
   const auto begin = own.find("://") + 3;
-  const std::string ca = own.substr(begin, own.find('/', begin) - begin);
-  const auto named = split_host_port(ca);
+  const std::string authority = own.substr(begin, own.find('/', begin) - begin);
+  const auto named = split_host_port(authority);
   const std::int64_t port = named ? named->port : own.starts_with("https") ? 443 : 80;
   AgentClient other = *this;
   other.options_.base_url =
-      own.substr(0, begin) + join_host_port(host, port) + own.substr(begin + ca.size());
+      own.substr(0, begin) + join_host_port(host, port) + own.substr(begin + authority.size());
   return other;
 }
 

@@ -57,7 +57,7 @@ TEST(ServiceAnswers, of_another_type_are_empty_and_not_negative) {
     const Judged judged = bench.ask("web.service.consul.", type, crowd(2));
     EXPECT_EQ(judged.rcode, 0);
     EXPECT_TRUE(judged.answer.empty());
-    EXPECT_EQ(judged.ca, Lines{soa});
+    EXPECT_EQ(judged.authority, Lines{soa});
   }
 }
 
@@ -66,7 +66,7 @@ TEST(ServiceAnswers, without_instances_are_negative) {
   for (const char* name : {"web.service.consul.", "nothing.consul.", "web.connect.consul."}) {
     const Judged judged = bench.ask(name, Type::a, {});
     EXPECT_EQ(judged.rcode, 3) << name;
-    EXPECT_EQ(judged.ca, Lines{soa});
+    EXPECT_EQ(judged.authority, Lines{soa});
   }
 }
 
@@ -201,7 +201,7 @@ TEST(NodeAnswers, have_address_and_meta) {
   EXPECT_EQ(judged.answer.size(), 3u);
   judged = bench.ask("n1.node.consul.", Type::srv, found);
   EXPECT_EQ(judged.rcode, 0);
-  EXPECT_EQ(judged.ca, Lines{soa});
+  EXPECT_EQ(judged.authority, Lines{soa});
   bench.options.node_meta_txt = false;
   EXPECT_TRUE(bench.ask("n1.node.consul.", Type::a, found).additional.empty());
   EXPECT_EQ(bench.ask("n1.node.consul.", Type::a, {}).rcode, 3);
@@ -229,7 +229,7 @@ TEST(AddressAnswers, say_what_the_name_says) {
             (Lines{"0a000001.addr.consul. 0 A 10.0.0.1"}));
   const Judged judged = bench.ask("0a000001.addr.consul.", Type::aaaa, {});
   EXPECT_EQ(judged.rcode, 0);
-  EXPECT_EQ(judged.ca, Lines{soa});
+  EXPECT_EQ(judged.authority, Lines{soa});
 }
 
 TEST(ReverseAnswers, name_the_node_or_the_service) {
@@ -250,7 +250,7 @@ TEST(ZoneAnswers, name_the_servers) {
   const Finding servers = crowd(5);
   Judged judged = bench.ask("Consul.", Type::soa, servers, 4096);
   EXPECT_EQ(judged.answer, (Lines{"Consul. 4 SOA ns.Consul. hostmaster.Consul. 1234 1 2 3 4"}));
-  EXPECT_EQ(judged.ca.size(), 3u);
+  EXPECT_EQ(judged.authority.size(), 3u);
   EXPECT_EQ(judged.additional.size(), 3u);
   judged = bench.ask("consul.", Type::ns, servers, 4096);
   EXPECT_EQ(judged.answer.size(), 3u);

@@ -22,7 +22,7 @@ struct Judged {
   bool recursion_available = false;
   std::string question;
   std::vector<std::string> answer;
-  std::vector<std::string> ca;
+  std::vector<std::string> authority;
   std::vector<std::string> additional;
   int edns_bytes = 0;  ///< 0: no EDNS.
 };
@@ -58,7 +58,7 @@ inline Judged judge(const std::string& bytes) {
   const auto question = judged_records(ldns_pkt_question(packet));
   if (!question.empty()) judged.question = question.front();
   judged.answer = judged_records(ldns_pkt_answer(packet));
-  judged.ca = judged_records(ldns_pkt_authority(packet));
+  judged.authority = judged_records(ldns_pkt_authority(packet));
   judged.additional = judged_records(ldns_pkt_additional(packet));
   if (ldns_pkt_edns(packet)) judged.edns_bytes = ldns_pkt_edns_udp_size(packet);
   return judged;

@@ -93,7 +93,7 @@ Reply sample_reply() {
   reply.answer.push_back(
       name_record(name("web.service.consul"), Type::cname, 7, name("x.example.com")));
   DnsOptions::Soa soa;
-  reply.ca.push_back(soa_record(name("consul"), 1234, soa));
+  reply.authority.push_back(soa_record(name("consul"), 1234, soa));
   reply.additional.push_back(
       address_record(name("n1.node.dc1.consul"), std::string("\x7f\0\0\1", 4), 3));
   reply.additional.push_back(address_record(
@@ -116,7 +116,7 @@ TEST(Replies, are_read_by_libldns) {
                                  "web.service.consul. 5 SRV 1 10 8080 n1.node.dc1.consul.",
                                  "web.service.consul. 5 SRV 1 10 8081 7f000002.addr.dc1.consul.",
                                  "web.service.consul. 7 CNAME x.example.com."}));
-    EXPECT_EQ(judged.ca,
+    EXPECT_EQ(judged.authority,
               (std::vector<std::string>{"consul. 0 SOA ns.consul. hostmaster.consul. 1234 3600 600 "
                                         "86400 0"}));
     EXPECT_EQ(judged.additional,
