@@ -78,7 +78,7 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
     request.body = std::move(*body);
   }
   // The request may live on as a shared query.
-  if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_passed_on = true;
+  if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_forwarded = true;
   allow_stale_discovery(request, context->discovery_max_stale);
   if (waits_in_line(request))
     co_return co_await take_for_client(&context->link, context->connection_locks.get(),

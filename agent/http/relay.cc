@@ -92,7 +92,7 @@ class RelayedStream final : public api::LiveStream {
         leave_shared();
         own_ = std::make_unique<StreamSource>(link_, request_, is_sse_, id_, nullptr);
       }
-      has_sent_error_ |= tells_of_error(*events);
+      has_sent_error_ |= ends_with_error(*events);
       if (!events->empty()) co_return events;
     }
     leave_shared();

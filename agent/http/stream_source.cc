@@ -73,7 +73,7 @@ bool has_caught_up(std::string_view events) {
   return last.ends_with(R"("Kind":"bookmark"})") || last.substr(id_of(last).size()) == " bookmark";
 }
 
-bool tells_of_error(std::string_view events) {
+bool ends_with_error(std::string_view events) {
   const std::string_view last = last_line_of(events);
   return last.starts_with(R"({"Kind":"error")") || last.starts_with("- error ");
 }
@@ -109,7 +109,7 @@ Task<Result<std::string>> StreamSource::next() {
     if (end == 0) continue;
     std::string events = rest_.substr(0, end);
     rest_.erase(0, end);
-    may_end_ |= tells_of_error(events);
+    may_end_ |= ends_with_error(events);
     co_return events;
   }
   co_return std::string();

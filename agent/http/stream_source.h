@@ -25,7 +25,7 @@ bool is_at_or_after(std::string_view id, std::string_view other);
 /// True if the last event is a bookmark, which means that the watcher has caught up.
 bool has_caught_up(std::string_view events);
 /// True if the last event is an error, after which the stream ends.
-bool tells_of_error(std::string_view events);
+bool ends_with_error(std::string_view events);
 /// Appends a query parameter, which overrides an earlier one of the same name.
 void add_query_parameter(api::Request& request, std::string_view name, std::string_view value);
 

@@ -229,7 +229,7 @@ Result<void> check_new_rules(std::string_view text) {
       fmt::format("{0} needs a name: write {0} \"\" for all names", reader.nameless()));
 }
 
-std::vector<std::string> doubts_about_rules(std::string_view text) {
+std::vector<std::string> rule_warnings(std::string_view text) {
   const auto document = parse_rule_text(text);
   const auto rules = parse_rules(text);
   std::vector<std::string> doubts;

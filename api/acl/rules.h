@@ -59,6 +59,6 @@ Result<std::vector<Rule>> parse_rules(std::string_view text);
 Result<void> check_new_rules(std::string_view text);
 /// Warnings about rules that are accepted, as in Consul, but are probably mistakes. One sentence
 /// each.
-std::vector<std::string> doubts_about_rules(std::string_view text);
+std::vector<std::string> rule_warnings(std::string_view text);
 
 }  // namespace conclave::api

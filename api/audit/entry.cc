@@ -42,7 +42,7 @@ bool is_refusal(const AuditEntry& entry, const AuditResult& result) {
 }  // namespace
 
 bool needs_audit_line(const AuditEntry& entry, const AuditResult& result) {
-  return !entry.is_passed_on && (entry.is_decision || is_refusal(entry, result));
+  return !entry.is_forwarded && (entry.is_decision || is_refusal(entry, result));
 }
 
 std::string audit_line(const AuditEntry& entry, const AuditResult& result, std::string_view id,

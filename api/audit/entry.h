@@ -42,7 +42,7 @@ struct AuditEntry {
   /// The request was denied, although the response status does not show it.
   bool is_refused = false;
   /// The request was forwarded; the node that authorizes it writes the audit line.
-  bool is_passed_on = false;
+  bool is_forwarded = false;
 };
 
 /// How a request ended.

@@ -78,12 +78,12 @@ Task<void> Channel::run(std::shared_ptr<Channel> self) {
 }
 
 Task<Result<void>> Channel::connect() {
-  DialWish wish{.address = address_,
-                .hello = {Purpose::rpc, encode_rpc_identity(setting_->self())},
-                .timeout = Milliseconds(setting_->options.dial_timeout_ms),
-                .tls = tls_,
-                .silence_max = setting_->silence_max(),
-                .meter = setting_->meter()};
+  DialOptions wish{.address = address_,
+                   .hello = {Purpose::rpc, encode_rpc_identity(setting_->self())},
+                   .timeout = Milliseconds(setting_->options.dial_timeout_ms),
+                   .tls = tls_,
+                   .silence_max = setting_->silence_max(),
+                   .meter = setting_->meter()};
   Result<Dialled> done = co_await dial(setting_->loop, std::move(wish));
   if (!done) co_return std::unexpected(done.error());
   const std::shared_ptr<FramedStream> stream = done->stream;

@@ -14,7 +14,7 @@ namespace conclave {
 namespace {
 
 /// TLS handshake and hello on a connected stream.
-Task<Result<HelloAnswer>> introduce(std::shared_ptr<FramedStream> stream, DialWish wish) {
+Task<Result<HelloAnswer>> introduce(std::shared_ptr<FramedStream> stream, DialOptions wish) {
   if (wish.tls.calls_with_tls()) {
     const Result<void> done = co_await stream->start_tls(wish.tls, false);
     if (!done) co_return std::unexpected(done.error());
@@ -43,7 +43,7 @@ Task<Result<HelloAnswer>> introduce(std::shared_ptr<FramedStream> stream, DialWi
 }
 
 /// ErrorCode::denied if the other side does not have the key.
-Task<Result<Dialled>> dial_once(Loop* loop, DialWish wish, Nanos deadline) {
+Task<Result<Dialled>> dial_once(Loop* loop, DialOptions wish, Nanos deadline) {
   const auto at = split_host_port(wish.address);
   if (!at) {
     co_return fail(ErrorCode::bad_request,
@@ -73,7 +73,7 @@ bool is_denied(const Result<Dialled>& dialled) {
 /// Tries the current key first, then the others: a node that was away when the current key was
 /// installed still has an older one, and learns the new one through this connection. Without
 /// verify_outgoing, nodes that have no certificates yet are reached as before.
-Task<Result<Dialled>> dial_on(Loop* loop, DialWish wish) {
+Task<Result<Dialled>> dial_on(Loop* loop, DialOptions wish) {
   const Nanos deadline = system_clock().boot_now() + wish.timeout;
   Result<Dialled> first = co_await dial_once(loop, wish, deadline);
   if (is_denied(first) && !wish.examine && wish.tls.calls_with_certificate() &&
@@ -99,6 +99,6 @@ Task<Result<Dialled>> dial_on(Loop* loop, DialWish wish) {
 
 }  // namespace
 
-Task<Result<Dialled>> dial(Loop& loop, DialWish wish) { return dial_on(&loop, std::move(wish)); }
+Task<Result<Dialled>> dial(Loop& loop, DialOptions wish) { return dial_on(&loop, std::move(wish)); }
 
 }  // namespace conclave

@@ -14,7 +14,7 @@
 
 namespace conclave {
 
-struct DialWish {
+struct DialOptions {
   std::string address;  ///< "host:port"; names are resolved each time.
   Hello hello;
   Nanos timeout{};  ///< For the whole procedure.
@@ -32,6 +32,6 @@ struct Dialled {
 };
 
 /// Fails if nobody there speaks this protocol; the error names the address.
-Task<Result<Dialled>> dial(Loop& loop, DialWish wish);
+Task<Result<Dialled>> dial(Loop& loop, DialOptions wish);
 
 }  // namespace conclave

@@ -60,7 +60,7 @@ Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace) {
   return Watchdog(pid, std::move(ours));
 }
 
-void Watchdog::put_off(Nanos deadline) const {
+void Watchdog::extend_deadline(Nanos deadline) const {
   // The write fails harmlessly if the group, and therefore the watchdog, has exited.
   [[maybe_unused]] const auto written = ::write(leash_.get(), &deadline, sizeof deadline);
 }

@@ -22,7 +22,7 @@ class Watchdog {
   static Result<Watchdog> start(Nanos deadline, Nanos grace);
   int leash() const { return leash_.get(); }
   /// Moves the deadline. Requires: the group's leader has been started.
-  void put_off(Nanos deadline) const;
+  void extend_deadline(Nanos deadline) const;
   /// Stops the watchdog without signalling the group.
   ~Watchdog();
   Watchdog(Watchdog&&) noexcept = default;

@@ -97,7 +97,7 @@ void cache_response(AccessContext& context, const CacheLookup& lookup, Interest 
                     std::shared_ptr<const Evaluation> result) {
   Guard::open(context.hub)
       .response_cache()
-      .keep(lookup.key, std::move(interest), std::move(result), lookup.revision);
+      .insert(lookup.key, std::move(interest), std::move(result), lookup.revision);
 }
 
 void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery subscription,

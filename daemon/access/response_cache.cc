@@ -43,8 +43,8 @@ std::shared_ptr<const Evaluation> ResponseCache::find(const ResponseKey& key,
   return entry->second.result;
 }
 
-void ResponseCache::keep(ResponseKey key, Interest interest,
-                         std::shared_ptr<const Evaluation> result, std::uint64_t revision) {
+void ResponseCache::insert(ResponseKey key, Interest interest,
+                           std::shared_ptr<const Evaluation> result, std::uint64_t revision) {
   const bool is_whole = !result->error && result->body.text != nullptr;
   if (key.text.empty() || revision > published_revision_ || !is_whole) return;
   // Errors about a future revision become outdated without any change that would invalidate them.

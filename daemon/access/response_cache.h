@@ -53,8 +53,8 @@ class ResponseCache {
   std::shared_ptr<const Evaluation> find(const ResponseKey& key, std::uint64_t revision);
   /// `revision`: that of the evaluated snapshot, or an earlier one. `interest` must cover
   /// everything that can change the response.
-  void keep(ResponseKey key, Interest interest, std::shared_ptr<const Evaluation> result,
-            std::uint64_t revision);
+  void insert(ResponseKey key, Interest interest, std::shared_ptr<const Evaluation> result,
+              std::uint64_t revision);
   void changed(const ChangeSet& changes);
 
  private:

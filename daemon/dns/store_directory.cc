@@ -112,7 +112,7 @@ Result<api::SharedGrant> StoreDirectory::grant(const ReadRows& rows, const Grant
   const std::string secret = token_ ? token_() : std::string();
   if (const CachedGrant* kept = grants_.find(secret, acl_changes_, now)) return kept->grant;
   CONCLAVE_TRY_ASSIGN(api::SharedGrant found, grant_of(rows, secret, settings, now));
-  return grants_.keep(secret, {.grant = std::move(found)}).grant;
+  return grants_.insert(secret, {.grant = std::move(found)}).grant;
 }
 
 Nanos StoreDirectory::last_contact() const {

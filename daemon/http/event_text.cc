@@ -20,10 +20,10 @@ class EventWriter {
     const ObjectChange& change = *event.change;
     if (is_lines()) {
       return write(id, {},
-                   change.line(event.sight, event.name, form_ == StreamForm::text_with_ids));
+                   change.line(event.change_type, event.name, form_ == StreamForm::text_with_ids));
     }
-    if (event.name == 0) return write(id, change.json(event.sight, event.detail), {});
-    write(id, change.json_as(event.sight, event.detail, event.name), {});
+    if (event.name == 0) return write(id, change.json(event.change_type, event.detail), {});
+    write(id, change.json_as(event.change_type, event.detail, event.name), {});
   }
   void bookmark(StreamPosition at) { write(at, R"("Kind":"bookmark")", "bookmark"); }
   void begin_snapshot() { write(std::nullopt, R"("Kind":"snapshot")", "snapshot"); }

@@ -101,7 +101,7 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
       auto response =
           co_await call(leader.leader_address, api::encode_forwarded(request, {}), call_timeout);
       if (response) {
-        if (request.audit != nullptr) request.audit->is_passed_on = true;
+        if (request.audit != nullptr) request.audit->is_forwarded = true;
         co_return std::move(*response);
       }
       const Error& error = response.error();

@@ -97,7 +97,7 @@ Result<void> Discovery::note(const Introduction& said) {
   if (known_.size() >= known_max && !known_.contains(card.node.id)) return {};
   known_[card.node.id] = {said, parts_.clock.boot_now()};
   parts_.names.meet(card.node.id, card.node.node);
-  tell_links(card);
+  notify_links(card);
   return {};
 }
 

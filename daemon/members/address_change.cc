@@ -89,11 +89,11 @@ void Discovery::take_part() {
   takes_part_ = true;
   leader_seen_ = parts_.clock.boot_now();
   if (parts_.callbacks.take_part) parts_.callbacks.take_part();
-  for (const auto& [id, known] : known_) tell_links(known.said.card);
+  for (const auto& [id, known] : known_) notify_links(known.said.card);
 }
 
 /// The recorded address may be stale, and can only be fixed once there is a leader.
-void Discovery::tell_links(const NodeInfo& info) const {
+void Discovery::notify_links(const NodeInfo& info) const {
   if (!takes_part_ || !info.is_initialised() || !parts_.callbacks.met) return;
   parts_.callbacks.met(info.node.id, info.rpc_address);
 }

@@ -92,7 +92,7 @@ class Discovery {
   Task<void> look_for_twin();
   void refuse_for_good(const std::string& why);
   void take_part();
-  void tell_links(const NodeInfo& card) const;
+  void notify_links(const NodeInfo& card) const;
 
   // founding.cc
   Task<void> find_cluster();

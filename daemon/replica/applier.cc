@@ -89,7 +89,7 @@ void Applier::apply(std::span<const raft::Entry> entries) {
       proposer_.finish(std::move(of_entry[i]), std::move(outcomes[i]));
     }
   }
-  proposer_.look_at_overwritten(queued);
+  proposer_.handle_overwritten(queued);
   proposer_.settle_doubts();
   reads_.applied();
   context_.answers.deliver();
@@ -206,7 +206,7 @@ void Applier::apply_restored(const raft::Entry& entry) {
       proposer_.finish(std::move(proposal), Outcome{.done = true, .revision = revision});
     }
   }
-  proposer_.look_at_overwritten(queued);
+  proposer_.handle_overwritten(queued);
   state_replaced();
   if (context_.leading) proposer_.resume_jobs();
 }

@@ -127,10 +127,10 @@ std::optional<Proposal> Forwarder::settle(Proposal proposal, Error error) {
   if (unknown || undone) context_.metrics.forward_failed.add();
   if (undone) return proposal;
   if (unknown && may_be_repeated(proposal)) {
-    if (!proposal.may_be_made) {
+    if (!proposal.may_be_applied) {
       proposal.deadline = context_.clock.boot_now() + context_.options.rpc_hold_timeout;
     }
-    proposal.may_be_made = true;
+    proposal.may_be_applied = true;
     return proposal;
   }
   if (unknown && proposal.sent_in != raft::Term{}) {

@@ -34,9 +34,9 @@ struct Proposal {
   /// Decided by this server as leader of that term, or sent to it as such, and carried out in that
   /// term or not at all; 0 = by a client.
   raft::Term office;
-  bool from_peer = false;    ///< Another server sent it here; it is not sent on.
-  bool admitted = false;     ///< By this server's growth guard.
-  bool may_be_made = false;  ///< A leader had it and did not say; it has a request id.
+  bool from_peer = false;       ///< Another server sent it here; it is not sent on.
+  bool admitted = false;        ///< By this server's growth guard.
+  bool may_be_applied = false;  ///< A leader had it and did not say; it has a request id.
   /// A leader elsewhere had it: the one of that term, which carried it out in that term or not at
   /// all; and what was applied here when it was sent. 0 = nobody, or one that promises no such
   /// thing.

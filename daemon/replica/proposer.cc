@@ -40,7 +40,7 @@ Error undone_error(const Proposal& proposal, const char* text) {
     return {ErrorCode::unknown_outcome,
             "leadership was lost during a multi-step delete: the next leader will complete it"};
   }
-  if (proposal.may_be_made) {
+  if (proposal.may_be_applied) {
     return {ErrorCode::unknown_outcome,
             "the leader was lost before it responded and no new leader was found in time; the "
             "write may or may not have been applied: retry with the same request id"};
@@ -323,7 +323,7 @@ void Proposer::restart_deadlines() {
   proposals_.restart_deadlines(context_.clock.boot_now() + context_.options.rpc_hold_timeout);
 }
 
-void Proposer::look_at_overwritten(std::size_t queued) {
+void Proposer::handle_overwritten(std::size_t queued) {
   if (proposals_.queued() <= queued) return;
   refuse_outdated();
   flush_at_end_of_iteration();

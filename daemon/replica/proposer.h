@@ -62,7 +62,7 @@ class Proposer {
   void finish(Proposal&& proposal, Outcome outcome);
   /// Handles proposals that were requeued because other entries overwrote theirs. `queued`: the
   /// queue length before the entries were applied.
-  void look_at_overwritten(std::size_t queued);
+  void handle_overwritten(std::size_t queued);
   void settle_doubts() { forwarder_.settle_doubts(); }
 
   void refuse(Proposal&& proposal, Error error);

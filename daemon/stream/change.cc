@@ -44,7 +44,9 @@ std::uint64_t modify_index_of(std::string_view kv_row) {
   return decode_row<KvView>(kv_row).modify_index;
 }
 
-std::string_view word_of(Seen sight) { return sight == Seen::set ? "set" : "delete"; }
+std::string_view word_of(ChangeType change_type) {
+  return change_type == ChangeType::set ? "set" : "delete";
+}
 
 }  // namespace
 
@@ -113,31 +115,32 @@ std::shared_ptr<const ObjectChange> ObjectChange::of_object(const ReadRows& rows
   return change;
 }
 
-std::string ObjectChange::name(Seen sight, std::size_t place) const {
-  return row(sight).empty() ? known_as_ : kind_->names(row(sight)).at(place);
+std::string ObjectChange::name(ChangeType change_type, std::size_t place) const {
+  return row(change_type).empty() ? known_as_ : kind_->names(row(change_type)).at(place);
 }
 
-std::vector<ObjectId> ObjectChange::ids(Seen sight) const {
+std::vector<ObjectId> ObjectChange::ids(ChangeType change_type) const {
   std::vector<ObjectId> all;
-  if (kind_->ids != nullptr && !row(sight).empty()) all = kind_->ids(row(sight));
+  if (kind_->ids != nullptr && !row(change_type).empty()) all = kind_->ids(row(change_type));
   if (!node_.empty()) all.insert(all.begin(), {"Node", node_});
   return all;
 }
 
-const std::string& ObjectChange::json(Seen sight, Detail detail) const {
-  const std::size_t form = static_cast<std::size_t>(sight) * 3 + static_cast<std::size_t>(detail);
+const std::string& ObjectChange::json(ChangeType change_type, Detail detail) const {
+  const std::size_t form =
+      static_cast<std::size_t>(change_type) * 3 + static_cast<std::size_t>(detail);
   std::string& text = json_.at(form);
-  if (text.empty()) text = json_as(sight, detail, 0);
+  if (text.empty()) text = json_as(change_type, detail, 0);
   return text;
 }
 
-std::string ObjectChange::json_as(Seen sight, Detail detail, std::size_t name) const {
+std::string ObjectChange::json_as(ChangeType change_type, Detail detail, std::size_t name) const {
   std::string text;
   api::JsonObject object(text);
   object.add("Kind", kind_->name)
-      .add("Change", word_of(sight))
-      .add("Name", this->name(sight, name));
-  for (const ObjectId& id : ids(sight)) {
+      .add("Change", word_of(change_type))
+      .add("Name", this->name(change_type, name));
+  for (const ObjectId& id : ids(change_type)) {
     if (id.is_text) {
       object.add(id.member, id.value);
     } else {
@@ -146,7 +149,7 @@ std::string ObjectChange::json_as(Seen sight, Detail detail, std::size_t name) c
   }
   if (time_ms_ != 0) object.add("Time", format_utc(std::chrono::milliseconds(time_ms_)));
   if (!by_.empty()) object.add("By", by_);
-  const bool has_new = detail != Detail::name && sight == Seen::set;
+  const bool has_new = detail != Detail::name && change_type == ChangeType::set;
   const bool has_old = detail == Detail::both && !before_.row.empty();
   if (has_new) kind_->write(object.begin_member("New"), now_.row);
   if (has_old) kind_->write(object.begin_member("Old"), before_.row);
@@ -155,14 +158,14 @@ std::string ObjectChange::json_as(Seen sight, Detail detail, std::size_t name) c
   return text;
 }
 
-std::string ObjectChange::line(Seen sight, std::size_t name, bool with_ids) const {
+std::string ObjectChange::line(ChangeType change_type, std::size_t name, bool with_ids) const {
   std::string line(kind_->name);
   line.append(1, ' ')
-      .append(word_of(sight))
+      .append(word_of(change_type))
       .append(1, ' ')
-      .append(in_one_line(this->name(sight, name), with_ids));
+      .append(in_one_line(this->name(change_type, name), with_ids));
   if (!with_ids) return line;
-  for (const ObjectId& id : ids(sight)) {
+  for (const ObjectId& id : ids(change_type)) {
     line.append(1, ' ').append(id.member).append(1, '=').append(in_one_line(id.value, true));
   }
   return line;

@@ -26,7 +26,7 @@ struct ObjectVersion {
 };
 
 /// A change from one watcher's perspective: the object was set, or it left the watcher's selection.
-enum class Seen : std::uint8_t { set, gone };
+enum class ChangeType : std::uint8_t { set, gone };
 /// How much of the object an event includes. `both`: the old version as well as the new one.
 enum class Detail : std::uint8_t { name, object, both };
 
@@ -50,21 +50,23 @@ class ObjectChange {
   std::size_t bytes() const { return key_.size() + now_.row.size() + before_.row.size(); }
 
   /// The fields of the event's JSON object, without the ID.
-  const std::string& json(Seen sight, Detail detail) const;
+  const std::string& json(ChangeType change_type, Detail detail) const;
   /// Like json(), but uses the name at index `name` of the subjects. A lock request can have
   /// several.
-  std::string json_as(Seen sight, Detail detail, std::size_t name) const;
+  std::string json_as(ChangeType change_type, Detail detail, std::size_t name) const;
   /// The event as a line of text: "kv set app/color". `with_ids`: appends ObjectKind::ids as words
   /// like "Node=db-1", and escapes spaces within words.
-  std::string line(Seen sight, std::size_t name, bool with_ids) const;
+  std::string line(ChangeType change_type, std::size_t name, bool with_ids) const;
 
  private:
   /// `node`: "" = look it up in `rows`.
   ObjectChange(const ReadRows& rows, const ObjectKind& kind, std::string_view key,
                std::string_view node);
-  const std::string& row(Seen sight) const { return sight == Seen::set ? now_.row : before_.row; }
-  std::string name(Seen sight, std::size_t place) const;
-  std::vector<ObjectId> ids(Seen sight) const;
+  const std::string& row(ChangeType change_type) const {
+    return change_type == ChangeType::set ? now_.row : before_.row;
+  }
+  std::string name(ChangeType change_type, std::size_t place) const;
+  std::vector<ObjectId> ids(ChangeType change_type) const;
 
   StreamPosition at_;
   const ObjectKind* kind_;

@@ -22,7 +22,8 @@ std::size_t estimated_bytes(const WatchEvent& event) {
 }  // namespace
 
 std::optional<api::KvEntry> WatchEvent::key_entry() const {
-  const std::string& row = sight == Seen::set ? change->now().row : change->before().row;
+  const std::string& row =
+      change_type == ChangeType::set ? change->now().row : change->before().row;
   if (change->kind().table != Table::kv || row.empty()) return std::nullopt;
   return to_entry(decode_row<KvView>(row));
 }

@@ -16,7 +16,7 @@ namespace conclave::daemon {
 
 struct WatchEvent {
   std::shared_ptr<const ObjectChange> change;
-  Seen sight = Seen::set;
+  ChangeType change_type = ChangeType::set;
   Detail detail = Detail::object;
   std::size_t name = 0;  ///< Which of the object's names was selected; see ObjectChange::json_as().
   /// Where to resume after this event. StreamPosition::place is set only if more events of the same

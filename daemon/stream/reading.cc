@@ -81,7 +81,7 @@ bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& ch
       filter.detail == Detail::both && !had_before ? Detail::object : filter.detail;
   return batch.add(
       {.change = change,
-       .sight = has_now ? Seen::set : Seen::gone,
+       .change_type = has_now ? ChangeType::set : ChangeType::gone,
        .detail = detail,
        .name = selected_name(filter.selection, has_now ? change->now() : change->before())});
 }

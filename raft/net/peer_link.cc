@@ -128,12 +128,12 @@ Task<bool> PeerLink::connect() {
   const PeerHello hello{.sender = setting_->self, .receiver = peer_};
   const std::string first = addresses_.front();
   dialled_ = addresses_[turn_];
-  DialWish wish{.address = dialled_,
-                .hello = {purpose_, encode_peer_hello(hello)},
-                .timeout = Milliseconds(setting_->options.dial_timeout_ms),
-                .tls = setting_->tls,
-                .silence_max = setting_->silence_max(),
-                .meter = setting_->metrics.meter()};
+  DialOptions wish{.address = dialled_,
+                   .hello = {purpose_, encode_peer_hello(hello)},
+                   .timeout = Milliseconds(setting_->options.dial_timeout_ms),
+                   .tls = setting_->tls,
+                   .silence_max = setting_->silence_max(),
+                   .meter = setting_->metrics.meter()};
   Result<Dialled> done = co_await dial(setting_->loop, std::move(wish));
   if (!done) {
     say_failure(done.error().message);

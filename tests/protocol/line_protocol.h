@@ -47,9 +47,9 @@ class LineConnection {
     std::string lines = batch.gap ? "error compacted\n" : "";
     for (const WatchEvent& event : batch.events) {
       const api::KvEntry entry = event.key_entry().value_or(api::KvEntry{});
-      lines +=
-          fmt::format("{} {} {}={}\n", event.position.revision,
-                      event.sight == Seen::set ? "put" : "delete", entry.key, entry.value.data);
+      lines += fmt::format("{} {} {}={}\n", event.position.revision,
+                           event.change_type == ChangeType::set ? "put" : "delete", entry.key,
+                           entry.value.data);
     }
     return batch.error ? lines + error_line(*batch.error) : lines;
   }

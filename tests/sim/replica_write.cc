@@ -73,7 +73,7 @@ void SimReplica::apply(std::span<const Entry> entries) {
   daemon::ChangeSet changes;
   const std::size_t queued = proposals_.queued();
   for (const Entry& entry : entries) apply_entry(entry, changes);
-  // RaftReplica::look_at_overwritten().
+  // RaftReplica::handle_overwritten().
   if (proposals_.queued() > queued) refuse_outdated();
   if (leading_) {
     for (const auto& session : changes.sessions_began) {

@@ -25,7 +25,7 @@ class NodeCertificates {
   /// configured.
   static Result<std::shared_ptr<NodeCertificates>> open(const NodeTlsOptions& options);
   /// For a node that has no CA yet: it connects with TLS but does not verify the peer, so the
-  /// caller must do that (DialWish::examine).
+  /// caller must do that (DialOptions::examine).
   static std::shared_ptr<NodeCertificates> of_unauthenticated();
   /// Reloads the files. On error, nothing changes.
   Result<void> reload(const NodeTlsOptions& options);

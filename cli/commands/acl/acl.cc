@@ -224,7 +224,7 @@ int write(const Call& call, const std::string& path, const JsonValue::Object& ob
           const std::string& failed) {
   for (const auto& [name, value] : object) {
     if (name != "Rules" || value.if_string() == nullptr) continue;
-    for (const std::string& doubt : api::doubts_about_rules(*value.if_string())) {
+    for (const std::string& doubt : api::rule_warnings(*value.if_string())) {
       call.terminal.err << "Warning: " << printable(doubt) << "\n";
     }
   }

@@ -72,7 +72,7 @@ void check_owners(LocalFiles& files) {
   for (int n = 0; !error && at != end(at) && n < files_max; ++n, at.increment(error)) {
     struct stat one{};
     if (::lstat(at->path().c_str(), &one) != 0 || one.st_uid == own.st_uid) continue;
-    files.stranger = at->path();
+    files.foreign_file = at->path();
     return;
   }
 }
@@ -109,16 +109,16 @@ class Examination {
                        ? Result<T>(std::unexpected(unexpected_response(*response)))
                        : decode_answer<T>(response->body);
     if (decoded) return std::move(*decoded);
-    facts_.unseen.push_back({.what = std::string(what),
-                             .why = decoded.error().message,
-                             .is_denied = response && response->status == 403});
+    facts_.failed_reads.push_back({.what = std::string(what),
+                                   .why = decoded.error().message,
+                                   .is_denied = response && response->status == 403});
     return std::nullopt;
   }
 
   void check_agent() {
     const auto leader = send_get(client_, "/v1/status/leader");
     if (!leader) {
-      facts_.silence = leader.error().message;
+      facts_.agent_error = leader.error().message;
       return;
     }
     if (leader->status != 200) {
@@ -128,7 +128,8 @@ class Examination {
     }
     const auto self = read<api::JsonValue>("/v1/agent/self", "The agent");
     if (self) read_self(*self);
-    if (auto failure = check_node(client_, name_)) facts_.unseen.push_back(std::move(*failure));
+    if (auto failure = check_node(client_, name_))
+      facts_.failed_reads.push_back(std::move(*failure));
     facts_.members = read<std::vector<api::AgentMember>>("/v1/agent/members", "The list of members")
                          .value_or(std::vector<api::AgentMember>{});
     if (!facts_.cut_off.empty()) return;
@@ -210,7 +211,7 @@ class Examination {
     const auto chosen = flags_.value("data-dir");
     if (chosen) {
       files.data_dir = *chosen;
-    } else if (!facts_.silence.empty()) {
+    } else if (!facts_.agent_error.empty()) {
       files.data_dir = usual_data_dir;
     } else if (!is_here(files.data_dir)) {
       return;

@@ -35,8 +35,8 @@ Cases together(const std::vector<std::string>& names) {
 }
 
 Cases silent_agent(const DoctorFacts& facts) {
-  if (facts.silence.empty()) return {};
-  return {{facts.agent, facts.silence}};
+  if (facts.agent_error.empty()) return {};
+  return {{facts.agent, facts.agent_error}};
 }
 
 Cases refused_configuration(const DoctorFacts& facts) {
@@ -45,8 +45,8 @@ Cases refused_configuration(const DoctorFacts& facts) {
 }
 
 Cases files_of_another_owner(const DoctorFacts& facts) {
-  if (facts.files.stranger.empty()) return {};
-  return {{facts.files.stranger, facts.files.owner, facts.files.data_dir}};
+  if (facts.files.foreign_file.empty()) return {};
+  return {{facts.files.foreign_file, facts.files.owner, facts.files.data_dir}};
 }
 
 Cases cut_off_agent(const DoctorFacts& facts) {
@@ -55,7 +55,7 @@ Cases cut_off_agent(const DoctorFacts& facts) {
 }
 
 Cases missing_leader(const DoctorFacts& facts) {
-  if (facts.has_leader || !facts.silence.empty() || !facts.cut_off.empty()) return {};
+  if (facts.has_leader || !facts.agent_error.empty() || !facts.cut_off.empty()) return {};
   return {{std::to_string(facts.peers.size() / 2 + 1), std::to_string(facts.peers.size()),
            in_words(facts.peers, facts.peers.size())}};
 }
@@ -140,7 +140,7 @@ Cases full_disks(const DoctorFacts& facts) {
     if (free < free_bytes_min) cases.push_back({node.name, bytes_in_words(free)});
   }
   const auto free = facts.files.free_bytes;
-  if (!facts.silence.empty() && free && static_cast<double>(*free) < free_bytes_min) {
+  if (!facts.agent_error.empty() && free && static_cast<double>(*free) < free_bytes_min) {
     cases.push_back({facts.files.data_dir, bytes_in_words(static_cast<double>(*free))});
   }
   return cases;
@@ -281,7 +281,7 @@ Cases different_settings(const DoctorFacts& facts) {
 
 Cases failed_read_cases(const DoctorFacts& facts, bool denied) {
   Cases cases;
-  for (const FailedRead& part : facts.unseen) {
+  for (const FailedRead& part : facts.failed_reads) {
     if (part.is_denied == denied) cases.push_back({part.what, part.why});
   }
   return cases;

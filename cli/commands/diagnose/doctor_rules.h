@@ -43,8 +43,8 @@ struct LocalFiles {
   std::string configuration;        ///< Path of the file or directory.
   std::string configuration_error;  ///< Why the configuration is invalid.
   std::string data_dir;
-  std::string owner;     ///< Owner of the data directory.
-  std::string stranger;  ///< A file in the data directory with a different owner.
+  std::string owner;         ///< Owner of the data directory.
+  std::string foreign_file;  ///< A file in the data directory with a different owner.
   std::optional<std::uint64_t> free_bytes;
 };
 
@@ -56,10 +56,10 @@ struct FailedRead {
 };
 
 struct DoctorFacts {
-  Nanos now{};          ///< Unix time.
-  std::string agent;    ///< Address of the queried agent.
-  std::string silence;  ///< Why the agent is not responding; "" if it is.
-  std::string cut_off;  ///< Why the agent cannot reach a server; "" if it can.
+  Nanos now{};              ///< Unix time.
+  std::string agent;        ///< Address of the queried agent.
+  std::string agent_error;  ///< Why the agent is not responding; "" if it is.
+  std::string cut_off;      ///< Why the agent cannot reach a server; "" if it can.
   bool has_leader = true;
   std::vector<std::string> peers;  ///< Addresses of all servers.
   std::vector<api::AgentMember> members;
@@ -71,7 +71,7 @@ struct DoctorFacts {
   std::vector<std::string> nodes_shown_alive;  ///< Nodes whose serfHealth is passing.
   std::vector<NodeState> nodes;                ///< The agent first, then the queried servers.
   LocalFiles files;
-  std::vector<FailedRead> unseen;
+  std::vector<FailedRead> failed_reads;
 };
 
 struct Finding {

@@ -81,7 +81,7 @@ class TopRun {
     const auto answer = co_await agent_.get("/metrics", {}, answer_max);
     if (!answer) co_return std::unexpected(answer.error());
     const Nanos now = system_clock().boot_now();
-    TwoLooks& metrics = facts_.metrics;
+    MetricsInterval& metrics = facts_.metrics;
     metrics.before = std::exchange(metrics.now, MetricReadings(answer->body));
     metrics.between = now - std::exchange(polled_at_, now);
     co_await poll_changes();

@@ -170,14 +170,14 @@ std::string_view cut(std::string_view text, std::size_t columns) {
 
 }  // namespace
 
-std::optional<double> TwoLooks::rate(std::string_view name) const {
+std::optional<double> MetricsInterval::rate(std::string_view name) const {
   const auto first = before.sum(name);
   const auto last = now.sum(name);
   if (!first || !last || *last < *first || between <= Nanos{}) return std::nullopt;
   return (*last - *first) / std::chrono::duration<double>(between).count();
 }
 
-std::optional<double> TwoLooks::quantile(const std::string& name, double share) const {
+std::optional<double> MetricsInterval::quantile(const std::string& name, double share) const {
   std::map<double, double> up_to;  // Cumulative count for each bucket bound.
   const auto add = [&](const MetricReadings& readings, double sign) {
     for (const auto& [_, reading] : readings.of(name + "_bucket")) {

@@ -17,7 +17,7 @@
 namespace conclave::cli {
 
 /// Two consecutive metric scrapes, from which rates are computed.
-struct TwoLooks {
+struct MetricsInterval {
   MetricReadings before;
   MetricReadings now;
   Nanos between{};
@@ -32,7 +32,7 @@ struct TwoLooks {
 struct TopFacts {
   std::string agent;  ///< Name of the queried node.
   Nanos now{};        ///< Unix time.
-  TwoLooks metrics;
+  MetricsInterval metrics;
   std::optional<api::AutopilotState> servers;
   std::vector<api::HealthCheck> critical;
   std::vector<HistoryEvent> changes;  ///< Cluster-wide changes between the two scrapes.

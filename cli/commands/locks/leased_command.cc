@@ -75,7 +75,7 @@ Result<void> LeasedCommand::start(ProcessOptions process, Nanos grace) {
 void LeasedCommand::note_granted(const Lease& lease, Nanos asked_at) {
   // Leave a margin for SIGKILL to take effect.
   valid_until_ = asked_at + lease.time - std::min(lease.time / 10, repeat_after * 2);
-  if (watchdog_) watchdog_->put_off(valid_until_);
+  if (watchdog_) watchdog_->extend_deadline(valid_until_);
 }
 
 /// Renews the lease before the command starts, if needed. After a long wait its start time is

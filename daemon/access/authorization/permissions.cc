@@ -35,8 +35,8 @@ Result<CachedGrant> grant_at(AccessContext& context, const Requester& requester,
                                                        context.settings->grant_settings(), now));
   return audit_grant(
       requester,
-      context.grants.keep(requester.token, {.grant = std::move(grant),
-                                            .acl_index = read_meta(snapshot.rows()).acl_index}));
+      context.grants.insert(requester.token, {.grant = std::move(grant),
+                                              .acl_index = read_meta(snapshot.rows()).acl_index}));
 }
 
 Result<void> check_permission(AccessContext& context, const Requester& requester,

@@ -15,7 +15,7 @@ const CachedGrant* TokenCache::find(const std::string& secret, std::uint64_t cha
   return &found->second;
 }
 
-const CachedGrant& TokenCache::keep(const std::string& secret, CachedGrant grant) {
+const CachedGrant& TokenCache::insert(const std::string& secret, CachedGrant grant) {
   if (by_secret_.size() >= capacity) by_secret_.clear();
   grant.view = view_of(grant.grant);
   return by_secret_[secret] = std::move(grant);

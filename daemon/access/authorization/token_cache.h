@@ -35,7 +35,7 @@ class TokenCache {
   /// Returns nullptr on a miss. `changes` counts ACL changes; a new value invalidates the whole
   /// cache. `now` is Unix time.
   const CachedGrant* find(const std::string& secret, std::uint64_t changes, Nanos now);
-  const CachedGrant& keep(const std::string& secret, CachedGrant grant);
+  const CachedGrant& insert(const std::string& secret, CachedGrant grant);
 
  private:
   RegistryView view_of(const api::SharedGrant& grant);

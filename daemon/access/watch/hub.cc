@@ -220,7 +220,7 @@ bool Watches::deliver_cached(SharedQuery& query, const ReadRows& rows) {
 
 void Watches::cache_result(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
                            std::uint64_t revision) {
-  cache.keep(query.query.cache_key, query.query.interest, found, revision);
+  cache.insert(query.query.cache_key, query.query.interest, found, revision);
 }
 
 bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {

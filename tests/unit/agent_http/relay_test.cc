@@ -56,11 +56,11 @@ TEST(StreamRelay, forwards_the_bookmarks_of_an_idle_cluster) {
 }
 
 TEST(StreamRelay, does_not_mistake_user_data_for_an_error) {
-  EXPECT_TRUE(tells_of_error("42 kv set a\n- error gone\n"));
-  EXPECT_TRUE(tells_of_error("{\"Kind\":\"error\",\"Error\":\"gone\"}\n"));
-  EXPECT_TRUE(tells_of_error("id: 42\ndata: {}\n\ndata: {\"Kind\":\"error\"}\n\n"));
-  EXPECT_FALSE(tells_of_error("{\"ID\":\"42\",\"New\":{\"Meta\":{\"Kind\":\"error\"}}}\n"));
-  EXPECT_FALSE(tells_of_error(""));
+  EXPECT_TRUE(ends_with_error("42 kv set a\n- error gone\n"));
+  EXPECT_TRUE(ends_with_error("{\"Kind\":\"error\",\"Error\":\"gone\"}\n"));
+  EXPECT_TRUE(ends_with_error("id: 42\ndata: {}\n\ndata: {\"Kind\":\"error\"}\n\n"));
+  EXPECT_FALSE(ends_with_error("{\"ID\":\"42\",\"New\":{\"Meta\":{\"Kind\":\"error\"}}}\n"));
+  EXPECT_FALSE(ends_with_error(""));
 }
 
 }  // namespace

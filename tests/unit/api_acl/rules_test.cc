@@ -91,10 +91,10 @@ TEST(Rules, JsonMayHaveTrailingCommas) {
 }
 
 TEST(Rules, WarnAboutRulesWithoutEffect) {
-  EXPECT_EQ(doubts_about_rules(R"(key_prefx "a" { policy = "deny" } key "b/*" { policy = "read" })")
-                .size(),
-            2u);
-  EXPECT_TRUE(doubts_about_rules(R"(key_prefix "a" { policy = "deny" } acl = "read")").empty());
+  EXPECT_EQ(
+      rule_warnings(R"(key_prefx "a" { policy = "deny" } key "b/*" { policy = "read" })").size(),
+      2u);
+  EXPECT_TRUE(rule_warnings(R"(key_prefix "a" { policy = "deny" } acl = "read")").empty());
 }
 
 }  // namespace

@@ -67,7 +67,7 @@ TEST(AuditEntry, entry_size_is_bounded_for_any_request) {
 
 TEST(AuditEntry, authorizing_node_writes_the_entry) {
   AuditEntry entry = begin_audit_entry(request(Method::put, "PUT", "/v1/kv/a"), Nanos{});
-  entry.is_passed_on = true;
+  entry.is_forwarded = true;
   EXPECT_FALSE(needs_audit_line(entry, response(200)));
   EXPECT_FALSE(needs_audit_line(entry, response(403)));
 }

@@ -64,15 +64,15 @@ class Port : public testing::Test {
     return true;
   }
 
-  static Task<void> dial_into(Loop* loop, DialWish wish, std::optional<Result<Dialled>>* out) {
+  static Task<void> dial_into(Loop* loop, DialOptions wish, std::optional<Result<Dialled>>* out) {
     *out = co_await dial(*loop, std::move(wish));
   }
   Result<Dialled> dialled(Keys keys = {}, Nanos timeout = 10s) {
     std::optional<Result<Dialled>> result;
-    DialWish wish{.address = "127.0.0.1:" + std::to_string(port),
-                  .hello = {Purpose::rpc, "details"},
-                  .timeout = timeout,
-                  .tls = keyring(std::move(keys))};
+    DialOptions wish{.address = "127.0.0.1:" + std::to_string(port),
+                     .hello = {Purpose::rpc, "details"},
+                     .timeout = timeout,
+                     .tls = keyring(std::move(keys))};
     loop.spawn("dial", dial_into(&loop, std::move(wish), &result));
     EXPECT_TRUE(until([&] { return result.has_value(); }));
     return *result;

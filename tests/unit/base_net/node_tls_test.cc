@@ -72,11 +72,11 @@ class NodePort : public testing::Test {
     ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&at), &size);
     listener.serve(descriptor);
     std::optional<Result<Dialled>> result;
-    DialWish dial_options{.address = "127.0.0.1:" + std::to_string(ntohs(at.sin_port)),
-                          .hello = {purpose, "details"},
-                          .timeout = 10s,
-                          .tls = caller,
-                          .examine = examine};
+    DialOptions dial_options{.address = "127.0.0.1:" + std::to_string(ntohs(at.sin_port)),
+                             .hello = {purpose, "details"},
+                             .timeout = 10s,
+                             .tls = caller,
+                             .examine = examine};
     loop.spawn("dial", dial_into(&loop, std::move(dial_options), &result));
     const Nanos deadline = system_clock().boot_now() + 60s;
     while (!result && system_clock().boot_now() < deadline) loop.context().run_one_for(10ms);
@@ -90,7 +90,7 @@ class NodePort : public testing::Test {
     const std::string bytes = encode_welcome("welcome");
     co_await stream->write(bytes);
   }
-  static Task<void> dial_into(Loop* loop, DialWish dial_options,
+  static Task<void> dial_into(Loop* loop, DialOptions dial_options,
                               std::optional<Result<Dialled>>* out) {
     *out = co_await dial(*loop, std::move(dial_options));
   }

@@ -61,7 +61,7 @@ void measure(DoctorFacts& facts, std::string_view metrics) {
 
 TEST(Doctor, reports_each_fault_and_its_fix) {
   const Fault faults[] = {
-      {[](auto& f) { f.silence = "connection refused"; }, "8500 does not answer: connection",
+      {[](auto& f) { f.agent_error = "connection refused"; }, "8500 does not answer: connection",
        "systemctl status conclave-server conclave-agent", true},
       {[](auto& f) {
          f.files.configuration = "/etc/my files";
@@ -69,7 +69,7 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
        },
        "main.hcl:3: unknown key", "conclave validate '/etc/my files'", true},
       {[](auto& f) {
-         f.files = {.data_dir = "/data", .owner = "conclave", .stranger = "/data/raft/wal/1"};
+         f.files = {.data_dir = "/data", .owner = "conclave", .foreign_file = "/data/raft/wal/1"};
        },
        "/data/raft/wal/1 does not belong to conclave", "chown -R conclave /data", true},
       {[](auto& f) { f.has_leader = false; }, "2 of its 3 servers have to run",
@@ -134,7 +134,7 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
          f.servers->servers.erase("1");
        },
        "Add a third", "conclave agent -server -retry-join ADDRESS", false},
-      {[](auto& f) { f.unseen = {{.what = "Metrics", .why = "403", .is_denied = true}}; },
+      {[](auto& f) { f.failed_reads = {{.what = "Metrics", .why = "403", .is_denied = true}}; },
        "Metrics could not be looked at, because this token", "export CONSUL_HTTP_TOKEN=SECRET",
        false},
   };

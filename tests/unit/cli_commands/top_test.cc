@@ -8,12 +8,12 @@ namespace {
 
 using std::chrono::seconds;
 
-TwoLooks looks(std::string_view before, std::string_view now) {
+MetricsInterval looks(std::string_view before, std::string_view now) {
   return {.before = MetricReadings(before), .now = MetricReadings(now), .between = seconds(2)};
 }
 
 TEST(Top, rates_are_computed_between_two_samples) {
-  const TwoLooks both = looks("a 10\nb 7\n", "a 30\nb 1\nc 5\n");
+  const MetricsInterval both = looks("a 10\nb 7\n", "a 30\nb 1\nc 5\n");
   EXPECT_EQ(both.rate("a"), 10);
   // The counter was reset by an agent restart.
   EXPECT_EQ(both.rate("b"), std::nullopt);
@@ -21,7 +21,7 @@ TEST(Top, rates_are_computed_between_two_samples) {
 }
 
 TEST(Top, latencies_cover_the_sample_interval) {
-  const TwoLooks both =
+  const MetricsInterval both =
       looks("t_bucket{le=\"1\"} 1000\nt_bucket{le=\"10\"} 1000\nt_bucket{le=\"+Inf\"} 1000\n",
             "t_bucket{le=\"1\"} 1060\nt_bucket{le=\"10\"} 1099\nt_bucket{le=\"+Inf\"} 1100\n");
   EXPECT_EQ(both.quantile("t", 0.5), 1);

@@ -51,7 +51,7 @@ PeerIdentity server(const std::string& id) {
   return identity;
 }
 
-Task<void> dial_into(Loop* loop, DialWish dial_options, std::optional<Result<Dialled>>* out) {
+Task<void> dial_into(Loop* loop, DialOptions dial_options, std::optional<Result<Dialled>>* out) {
   *out = co_await dial(*loop, std::move(dial_options));
 }
 
