@@ -39,9 +39,10 @@ enum class Reason : std::uint8_t {
   session_not_found,
   token_not_found,
   key_not_found,
-  index_mismatch,  ///< A compare-and-set found another index.
-  lock_not_held,   ///< The lock that the write depends on is not held with that fence.
-  no_space,        ///< A quota is used up, or the disk is nearly full.
+  index_mismatch,         ///< A compare-and-set found another index.
+  lock_not_held,          ///< The lock that the write depends on is not held with that fence.
+  no_space,               ///< A quota is used up, or the disk is nearly full.
+  feature_level_too_low,  ///< A server runs a version without this operation.
   value_too_large,
   too_many_operations,  ///< In one transaction.
   rate_limited,

@@ -14,6 +14,7 @@ constexpr RefusalText refusal_texts[] = {
     {"", "doesn't exist", Reason::key_not_found},
     {"lock ", "", Reason::lock_not_held},
     {"invalid session ", "", Reason::session_not_found},
+    {"write refused: not every server", "", Reason::feature_level_too_low},
     {"write refused: ", "", Reason::no_space},
 };
 

@@ -146,8 +146,9 @@ Result<void> Proposer::admit(Proposal& proposal) {
 Result<void> Proposer::admit_level(std::uint64_t needed) const {
   if (context_.feature_level >= needed) return {};
   if (feature_wanted_) feature_wanted_(needed);
-  return fail(ErrorCode::failed,
-              "write refused: some servers may run a version that does not support this operation");
+  return fail(
+      ErrorCode::failed,
+      "write refused: not every server is known to run a version that supports this operation");
 }
 
 void Proposer::enqueue(Proposal&& proposal) {
