@@ -72,7 +72,7 @@ TEST_F(Reading, ids_say_whether_more_of_a_transaction_follows) {
   const StreamPosition before = position;
   EXPECT_EQ(read({}), id() + "-0 kv set a\n" + id() + "-1 kv set b\n" + id() + " kv set c\n");
   // A watcher that disconnects in the middle of a transaction gets the rest.
-  position = *parse_position(id() + "-0");
+  position = *api::parse_position(id() + "-0");
   EXPECT_EQ(read({}), id() + "-1 kv set b\n" + id() + " kv set c\n");
   // Changes outside the selection do not count as following.
   position = before;
