@@ -53,7 +53,7 @@ class Admission(unittest.TestCase):
             self.assertEqual(server.put(f"/v1/kv/small/{n}", "x").status, 200)
         refused = server.put("/v1/kv/small/3", "x")
         self.assertEqual(refused.status, 500)
-        self.assertIn('the quota of keys below "small/" is used up (3 of 3 keys)', refused.text())
+        self.assertIn('quota exceeded for prefix "small/" (3 of 3 keys)', refused.text())
         self.assertEqual(server.put("/v1/kv/small/0", "y").status, 200)
         self.assertEqual(server.put("/v1/kv/large/0", "y").status, 200)
         self.assertEqual(server.delete("/v1/kv/small/0").status, 200)
@@ -81,7 +81,7 @@ class Admission(unittest.TestCase):
         # Writes by other tokens also count, within a second.
         numbers = itertools.count()
         wait_until(lambda: put(f"a/{next(numbers)}", writer).status == 500)
-        self.assertIn("the quota of this token is used up", put("a/new", writer).text())
+        self.assertIn("quota exceeded for this token", put("a/new", writer).text())
         self.assertEqual(put("a/x", writer).status, 200)
         self.assertEqual(put("a/new", manager).status, 200)
 

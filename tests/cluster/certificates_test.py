@@ -114,7 +114,7 @@ class Certificates(SecuredCluster):
         late.arguments = ["-join-token", made["Token"]]
         late.start(wait=False)
         self.assertNotEqual(late.wait(), 0)
-        self.assertIn("the join token is not good (any more)", late.log())
+        self.assertIn("the join token is invalid or expired", late.log())
         late.close()
         self.cluster.agents.remove(late)
 

@@ -167,13 +167,13 @@ class ConsulSnapshot(unittest.TestCase):
         record = state.rindex(b"\x02\x87", 0, last)
         repeated = state[record:decode(state, record + 1)[1]]
         cases = {
-            "cut": (state[:last], r"record \d+ \(KVS\) is damaged: the state ends within it"),
+            "cut": (state[:last], r"record \d+ \(KVS\) is damaged: it is truncated"),
             "no MessagePack": (state[:last - 5] + b"\xc1" + state[last - 4:],
                                r"record \d+ \(KVS\)"),
             "a number for a text": (
                 state.replace(b"\xa3Key\xa9many/0299", b"\xa3Key\xcb12345678\x00"),
                 r"record \d+ \(KVS\): Key is no text"),
-            "twice": (state + repeated, "two records of the same thing"),
+            "twice": (state + repeated, "duplicate records"),
         }
         for what, (damaged, expected) in cases.items():
             with self.subTest(what):

@@ -189,7 +189,7 @@ class Commands(WithFiles):
         made = run("acl", "policy", "create", "-name", "p",
                    "-rules", 'key_prefx "a" { policy = "deny" }')
         self.assertEqual(made.returncode, 0, made.stderr)
-        self.assertIn('"key_prefx" is no kind of rule', made.stderr)
+        self.assertIn('"key_prefx" is not a known rule type', made.stderr)
         token = ("acl", "token", "create", "-policy-name", "p")
         self.assertIn("Too many arguments", run(*token, "-description", "a", "b", "-local").stderr)
         self.assertEqual(run(*token, "-expires-ttl", "720h").returncode, 0)

@@ -68,10 +68,10 @@ class HclConfig(unittest.TestCase):
         path = self.write("bad.hcl", "service {\n  name = web\n}\n")
         done = server.run("services", "register", path)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("bad.hcl:2:10: web is no value: texts stand in quotes", done.stderr)
+        self.assertIn("bad.hcl:2:10: web is not a value: strings must be quoted", done.stderr)
         done = server.run("validate", path)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("bad.hcl:2:10: web is no value: texts stand in quotes", done.stderr)
+        self.assertIn("bad.hcl:2:10: web is not a value: strings must be quoted", done.stderr)
 
     def test_templates_stand_for_addresses_of_this_machine(self):
         good = self.write("good.hcl", r'bind_addr = "{{ GetInterfaceIPs \"^lo$\" | . }}"')

@@ -70,7 +70,7 @@ class HistoryPurge(ScriptedTest):
         self.server.put(f"/v1/kv/app/leader?acquire={new}", "new")
         self.server.put("/v1/kv/app/plain", "bad")
         said = self.shell(f"conclave kv undo -to {then} app/")[1]
-        self.assertIn("app/leader stays", said)
+        self.assertIn("app/leader skipped", said)
         self.assertEqual(self.shell("conclave kv get -recurse app/")[1].split(),
                          ["app/leader:new", "app/plain:good"])
 

@@ -37,7 +37,7 @@ class History(unittest.TestCase):
             self.assertEqual(first.run("kv", "undo", "-dry-run", *undo).stdout, "+ app/limit=2\n")
             self.assertEqual(first.get("/v1/kv/app/limit").status, 404)
             self.assertEqual(first.run("kv", "undo", *undo).stdout,
-                             "+ app/limit=2\nSuccess! Keys taken back: 1\n")
+                             "+ app/limit=2\nSuccess! Keys reverted: 1\n")
             self.assertEqual(first.get("/v1/kv/app/limit?raw").text(), "2")
             self.assertEqual(first.run("kv", "diff", f"-from={then}", "app/").stdout, "")
             shown = first.run("operator", "history", "-bytes=2097152").stdout

@@ -88,11 +88,12 @@ class ImportSafety(unittest.TestCase):
         proxy.refusal = lambda _: 429 if next(requests) % 3 == 0 else 0
         code, said = self.once(url)
         self.assertEqual(code, 0, said)
-        self.assertIn("Compared 50 keys, 1 node and 0 prepared queries.\nNothing differs.", said)
+        self.assertIn("Compared 50 keys, 1 node and 0 prepared queries.\nNo differences.", said)
 
     def test_token_with_partial_access_is_an_error(self):
         for rules, why in (("", "key_prefix"), ('key_prefix "" { policy = "read" }', "node_prefix"),
-                           (SEES_ALL + ' key "app/7" { policy = "deny" }', "only a part")):
+                           (SEES_ALL + ' key "app/7" { policy = "deny" }',
+                            "ACLs hide some of the results")):
             token = self.old.token(rules) if rules else ""
             code, said = self.once(f"-from-token={token}", self.old.address)
             self.assertEqual(code, 1, said)

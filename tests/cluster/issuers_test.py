@@ -64,9 +64,9 @@ class Issuers(Logins):
         self.assertEqual((seen[0]["Accept"], seen[0]["User-Agent"][:9]), (None, "Conclave/"))
         self.stand_in.pages["/keys"] = 503
         unknown = Key(self.certs.directory, "unknown").sign(sub="a")
-        self.assertIn("answers with status 503", self.log_in("ci", unknown).text())
+        self.assertIn("returned status 503", self.log_in("ci", unknown).text())
         self.assertEqual(self.log_in("ci", self.key.sign(sub="a")).status, 200)
-        self.assertIn("answers with status 503: {}", self.server.log())
+        self.assertIn("returned status 503: {}", self.server.log())
 
     def test_only_a_token_that_may_write_an_auth_method_makes_the_server_call_its_url(self):
         self.start()

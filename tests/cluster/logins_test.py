@@ -181,9 +181,9 @@ class Tokens(Logins):
         self.stand_in.pages["/broken"] = 500
         cases = {
             "moved": ({}, "redirects from https to http are not allowed"),
-            "large": ({}, "something else than JSON"),
-            "broken": ({}, "answers with status 500"),
-            "none": ({}, "answers with status 404"),
+            "large": ({}, "did not return valid JSON"),
+            "broken": ({}, "returned status 500"),
+            "none": ({}, "returned status 404"),
             "keys": ({"JWKSCACert": ""}, "certificate signed by unknown authority"),
             "file": ({"JWKSCACert": "/etc/ca.pem"}, "must be a certificate in PEM"),
         }
@@ -301,7 +301,7 @@ class Certificates(Logins):
             self.assertEqual(json.load(answer)["ServiceIdentities"], [{"ServiceName": "shop"}])
         refused = self.log_in("hosts", "")
         self.assertEqual(refused.status, 403)
-        self.assertIn("no client certificate was shown", refused.text())
+        self.assertIn("no client certificate was presented", refused.text())
 
 
 if __name__ == "__main__":

@@ -74,7 +74,7 @@ class Migration(unittest.TestCase):
         importer.send_signal(signal.SIGINT)
         out, err = importer.communicate(timeout=60)
         self.assertEqual((importer.returncode, err), (0, ""), out)
-        self.assertIn("Nothing differs.\n", out)
+        self.assertIn("No differences.\n", out)
 
 
 if __name__ == "__main__":

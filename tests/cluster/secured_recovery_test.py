@@ -94,9 +94,9 @@ class Restores(SecuredRecovery):
         self.assertEqual(self.ask(self.server, "PUT", "/v1/kv/later", b"1").status, 200)
         plan = self.run_command("snapshot", "restore", "-dry-run", self.backup)
         self.assertIn("Nothing was changed", plan)
-        self.assertIn("The token of this request goes on working.", plan)
+        self.assertIn("The token of this request remains valid.", plan)
         self.assertEqual(self.ask(self.server, "GET", "/v1/kv/later").status, 200)
-        self.assertIn("Management tokens of this cluster that stay",
+        self.assertIn("Management tokens kept from this cluster",
                       self.run_command("snapshot", "restore", self.backup))
         self.assertEqual(self.ask(self.server, "GET", "/v1/kv/later").status, 404)
         for token, status in ((former, 200), (self.token, 200), (node_secret, 403)):
@@ -238,7 +238,7 @@ class Identities(SecuredRecovery):
         self.server.stop()
         next(pathlib.Path(self.server.data_dir).rglob("seal.key")).unlink()
         self.server.start(wait=False)
-        self.soon(lambda: "seal.key does not open" in self.server.log(), "it is silent")
+        self.soon(lambda: "seal.key cannot decrypt" in self.server.log(), "it is silent")
 
     def test_state_of_a_later_version_is_not_reported_as_damaged(self):
         self.secure()
@@ -246,7 +246,7 @@ class Identities(SecuredRecovery):
         state = pathlib.Path(self.agent.data_dir, "security", "node.json")
         state.write_text(state.read_text().replace('"closed"', '"sealed"'))
         self.agent.start(wait=False)
-        self.soon(lambda: "a later version wrote it" in self.agent.log(), "it is not refused")
+        self.soon(lambda: "a newer version wrote it" in self.agent.log(), "it is not refused")
 
     def test_the_cluster_can_be_opened_after_its_server_restarted(self):
         self.secure()

@@ -138,7 +138,7 @@ class Debug(unittest.TestCase):
             self.assertEqual(server.get("/debug/pprof/heap").status, 404)
         with ServerProcess(config={"enable_debug": True}) as server:
             self.assertRegex(server.get("/debug/pprof/heap").text(),
-                             r"Allocated: \d+|this build has no statistics")
+                             r"Allocated: \d+|this build has no memory statistics")
             self.assertRegex(server.get("/debug/pprof/goroutine").text(), r"thread \d+ .*: state ")
             profile = server.get("/debug/pprof/profile?seconds=1").text().splitlines()
             self.assertEqual(profile[0].split()[:3], ["thread", "name", "state"])

@@ -200,7 +200,7 @@ def upgrade(run):
     run.site.wait_until_healthy()
     too_early = follower.run("operator", "feature-level", "-raise",
                              environment={"CONSUL_HTTP_TOKEN": run.site.manager})
-    assert "cannot rise" in too_early.stderr, too_early
+    assert "cannot raise the feature level" in too_early.stderr, too_early
     restart_one_by_one(run)
     with run.working():
         run.site.operate("operator", "feature-level", "-raise")

@@ -25,8 +25,8 @@ class Reply:
 
     def is_unknown(self):
         """True if the request may have been applied, or may still be."""
-        return self.sent and (self.status == 0 or (self.status >= 500
-                                                   and "not known" in self.text()))
+        return self.sent and (self.status == 0 or (
+            self.status >= 500 and "may or may not have been applied" in self.text()))
 
 
 def ask(address, method, path, body=None, timeout=4.0, headers=None):

@@ -204,7 +204,7 @@ TEST_F(LineProtocol, enforces_value_size_quota_and_datacenter) {
 
   server.refusal = "write refused: the disk is full";
   EXPECT_EQ(ask("put a 1"), "error full");
-  server.refusal = "write refused: not every server of this cluster is known to have a version";
+  server.refusal = "write refused: not every server is known to run a version";
   EXPECT_NE(ask("put a 1"), "error full");
   EXPECT_EQ(revision(), before);
 }

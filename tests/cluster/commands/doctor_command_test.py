@@ -25,7 +25,7 @@ class ThreeServers(unittest.TestCase):
     def findings(self, server):
         """Returns the findings, except disk space: the test machine's disk may really be full."""
         done = server.run("doctor", "-format=json", *HERE)
-        found = [one for one in json.loads(done.stdout) if "The disk of" not in one["Problem"]]
+        found = [one for one in json.loads(done.stdout) if "disk space" not in one["Problem"]]
         self.assertEqual(done.returncode, 2 if json.loads(done.stdout) else 0, done.stderr)
         return found
 
@@ -37,14 +37,14 @@ class ThreeServers(unittest.TestCase):
 
         def told():
             found = self.findings(leader)
-            return found and f"The server {lost.node} (127.0.0.1) does not answer" in found[0][
+            return found and f"Server {lost.node} (127.0.0.1) is not responding" in found[0][
                 "Problem"]
         eventually(told, "doctor does not notice", self.cluster)
         self.assertTrue(self.findings(leader)[0]["Urgent"])
         why = leader.run("why", lost.node)
         self.assertEqual(why.returncode, 0, why.stderr)
-        self.assertIn(f"{lost.node} (127.0.0.1) does not answer", why.stdout)
-        self.assertIn("Start the agent again", why.stdout)
+        self.assertIn(f"{lost.node} (127.0.0.1) is unreachable", why.stdout)
+        self.assertIn("Restart the agent", why.stdout)
 
     def test_a_majority_is_killed(self):
         left, *lost = self.cluster.members
@@ -53,13 +53,13 @@ class ThreeServers(unittest.TestCase):
         eventually(lambda: left.known_leader() == "", "there is a leader", self.cluster)
         shown = left.run("doctor", *HERE)
         self.assertEqual(shown.returncode, 2, shown.stderr)
-        self.assertIn("! The cluster has no leader, so nothing can be written. 2 of its 3 servers "
-                      "have to run", shown.stdout)
+        self.assertIn("! The cluster has no leader, so writes fail. 2 of its 3 servers "
+                      "must be running", shown.stdout)
         self.assertIn(left.rpc_address, shown.stdout)
         left.kill()
         shown = left.run("doctor", *HERE)
         self.assertEqual(shown.returncode, 2, shown.stderr)
-        self.assertIn("does not answer", shown.stdout)
+        self.assertIn("is not responding", shown.stdout)
 
 
 class OneServer(unittest.TestCase):
@@ -80,7 +80,8 @@ class OneServer(unittest.TestCase):
                     while server.put(f"/v1/kv/fill/{next(names)}", value).status == 200:
                         pass
                     shown = server.run("doctor", *HERE).stdout
-                    return "of its quota" in shown and re.search(r"ends in \d days", shown)
+                    return (re.search("(of|has reached) its quota", shown)
+                            and re.search(r"expires in \d days", shown))
                 eventually(told, "doctor does not notice", cluster)
 
     def test_top_shows_a_screen_and_leaves_the_terminal_as_it_is(self):

@@ -46,7 +46,8 @@ class Requests(ScriptedTest):
     def test_a_refusal_names_the_blocking_waiter(self):
         self.server.put("/v1/lock/nested/a?ttl=1m")
         self.waiter("nested/a?with=nested/b&wait=1m&label=Q")
-        self.assert_answer(self.server.put("/v1/lock/nested/b?ttl=1m"), 409, 'awaited first by "Q"')
+        self.assert_answer(self.server.put("/v1/lock/nested/b?ttl=1m"), 409,
+                           'has an earlier waiter: "Q"')
 
     def test_non_retryable_error_is_not_a_500(self):
         session = self.server.put("/v1/session/create").json()["ID"]
@@ -166,7 +167,7 @@ class Commands(ScriptedTest):
 
     def test_queue_commands_report_what_failed(self):
         self.server.put("/v1/queue/failing?attempts=1", "work")
-        self.assertIn("Attempts that failed: 1 of 1",
+        self.assertIn("Failed attempts: 1 of 1",
                       self.shell("conclave queue take -all failing -- false")[1])
         self.assertEqual(self.shell("conclave queue delete nosuch 3")[0], 1)
 

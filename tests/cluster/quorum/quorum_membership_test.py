@@ -121,7 +121,7 @@ class Membership(unittest.TestCase):
         victim.start(wait=False)
         self.cluster.wait_for_index(victim, "meanwhile", "written")
         self.cluster.wait_for_voters(*self.names)
-        self.assertIn("starts again without data", victim.log())
+        self.assertIn("is restarting with empty state", victim.log())
         kept = list(pathlib.Path(victim.data_dir).glob("damaged-*/raft/wal/*.wal"))
         self.assertEqual(len(kept), 1, kept)
         self.assertFalse(pathlib.Path(victim.data_dir, "rejoin").exists())

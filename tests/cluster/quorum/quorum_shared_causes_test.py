@@ -80,7 +80,7 @@ class SharedCauses(unittest.TestCase):
         self.start_all()
         for member in self.cluster.members:
             self.assertEqual(member.wait(), 1, member.log()[-2000:])
-            self.assertIn("it has format 2, which this version does not know", member.log())
+            self.assertIn("it has format 2, which this version does not support", member.log())
         for path in stamped:
             with open(path, "r+b") as file:
                 file.seek(VERSION_AT)

@@ -223,7 +223,7 @@ TEST_F(LinkTest, a_write_under_way_gets_an_honest_error) {
   fake.up[first] = false;
   ASSERT_TRUE(run_until([this] { return answer.has_value(); }));
   EXPECT_EQ(answer->status, 500);
-  EXPECT_TRUE(text().contains("whether the write was made is not known")) << text();
+  EXPECT_TRUE(text().contains("the write may or may not have been applied")) << text();
   EXPECT_EQ(fake.asked.size(), 1u);
 }
 

@@ -117,7 +117,7 @@ TEST_F(Jwt, a_claim_is_found_by_its_exact_name_and_an_absent_one_is_absent) {
   EXPECT_EQ(fill_bind_name("x${value.admin}", said->variables()), "x");
   EXPECT_TRUE(validation_error(made, R"({"exp":1600000000,"EXP":1700000100})").contains("expired"));
   EXPECT_TRUE(
-      validation_error(made, R"({"iat":1700000000,"exp":"1600000000"})").contains("no number"));
+      validation_error(made, R"({"iat":1700000000,"exp":"1600000000"})").contains("not a number"));
   EXPECT_TRUE(
       validation_error(made, R"({"exp":1700000100,"admin":["a"]})").contains("converting claim"));
 }
@@ -212,7 +212,7 @@ TEST_F(Jwt, a_configuration_without_usable_keys_is_refused) {
             "'OIDCDiscoveryURL' must begin with https:// or http://, not \"unix\"");
   EXPECT_EQ(config_error(R"({"JWKSURL":"HTTPS://issuer/keys"})"), "");
   EXPECT_EQ(config_error(R"({"JWKS":{"keys":[{"kty":"RSA","n":"","e":""}]}})"),
-            "error parsing JWKS: it has no RSA, EC or Ed25519 public key");
+            "error parsing JWKS: the key set has no RSA, EC or Ed25519 public key");
 }
 
 TEST_F(Jwt, a_set_may_have_keys_for_other_purposes) {
@@ -251,7 +251,7 @@ TEST_F(Jwt, a_code_gives_a_token_for_this_client_and_this_login) {
   EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"theirs","nonce":"n"})"),
             "error validating claims: the token is for another client (aud)");
   EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"ours","nonce":"m"})"),
-            "error validating claims: the token is of another login (nonce)");
+            "error validating claims: the token belongs to another login (nonce)");
 }
 
 TEST(PublicKey, signatures_of_every_algorithm_are_those_of_rfc_7518) {

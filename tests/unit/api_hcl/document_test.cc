@@ -23,7 +23,7 @@ TEST(Document, json_in_hcl_is_json) {
 TEST(Document, json_errors_have_line_and_column) {
   EXPECT_EQ(parse("{\n  \"a\": x}", Format::json), "2:8: not valid JSON: invalid character 'x'");
   EXPECT_EQ(parse("{\"a\": 1", Format::json), "1:8: not valid JSON: unexpected EOF");
-  EXPECT_EQ(parse("  ", Format::json), "1:3: not valid JSON: nothing is in it");
+  EXPECT_EQ(parse("  ", Format::json), "1:3: not valid JSON: the document is empty");
   EXPECT_EQ(parse("a = 1", Format::json), "1:1: not valid JSON: invalid character 'a'");
 }
 

@@ -92,11 +92,11 @@ TEST(Hcl, numbers) {
       {"a = 1e3", R"({"a":1000})"},
       {"a = 2.5e-1", R"({"a":0.25})"},
       {"a = 9223372036854775807", R"({"a":9223372036854775807})"},
-      {"a = 9223372036854775808", "1:5: 9223372036854775808 is no number of 64 bits"},
-      {"a = 08", "1:5: 08 is no number of 64 bits (a leading 0 means base 8)"},
-      {"a = 0x", "1:5: 0x is no number of 64 bits (a leading 0 means base 8)"},
+      {"a = 9223372036854775808", "1:5: 9223372036854775808 is not a valid 64-bit number"},
+      {"a = 08", "1:5: 08 is not a valid 64-bit number (a leading 0 means base 8)"},
+      {"a = 0x", "1:5: 0x is not a valid 64-bit number (a leading 0 means base 8)"},
       {"a = +1", "1:5: illegal character '+'"},
-      {"a = 1e400", "1:5: 1e400 is no number of 64 bits"},
+      {"a = 1e400", "1:5: 1e400 is not a valid 64-bit number"},
   });
 }
 
@@ -110,8 +110,8 @@ TEST(Hcl, texts) {
       {"a = \"${a\n{b}}\"", R"({"a":"${a\n{b}}"})"},
       {R"(a = "$ {")", R"({"a":"$ {"})"},
       {R"(a = "value.node == \"${node}\"")", R"({"a":"value.node == \"${node}\""})"},
-      {"a = \"open\nb = 1", "1:5: text is not terminated"},
-      {"a = \"open", "1:5: text is not terminated"},
+      {"a = \"open\nb = 1", "1:5: string is not terminated"},
+      {"a = \"open", "1:5: string is not terminated"},
       {R"(a = "a\qb")", R"(1:7: illegal escape sequence \q)"},
       {R"(a = "\x4")", R"(1:6: illegal escape sequence \x4")"},
       {R"(a = "\ud800")", R"(1:6: illegal escape sequence \ud800)"},
@@ -131,8 +131,8 @@ TEST(Hcl, heredocs) {
       {"a = <<EOF\n\\n \"quotes\" ${x}\nEOF\n", R"({"a":"\\n \"quotes\" ${x}\n"})"},
       {"a = [<<X\n1\nX\n, <<Y\n2\nY\n]", R"({"a":["1\n","2\n"]})"},
       {"a = <<EOF\none\n", "1:5: heredoc is not terminated"},
-      {"a = <<\nEOF", "1:7: a heredoc needs a word after <<"},
-      {"a = <<EOF x\nEOF", "1:10: a heredoc begins on the line after its word"},
+      {"a = <<\nEOF", "1:7: a heredoc needs a delimiter after <<"},
+      {"a = <<EOF x\nEOF", "1:10: a heredoc begins on the line after its delimiter"},
   });
 }
 
@@ -144,7 +144,7 @@ TEST(Hcl, every_error_has_line_and_column) {
       {"1 = 1", "1:1: expected a key, found '1'"},
       {"true = 1", "1:1: expected a key, found 'true'"},
       {"a \"b\" = 1", "1:7: expected '{' after b, found '='"},
-      {"a = b", "1:5: b is no value: texts stand in quotes"},
+      {"a = b", "1:5: b is not a value: strings must be quoted"},
       {"a = {\n  b = 1", "1:5: this block is not closed: '}' is missing"},
       {"a {\n\n", "1:3: this block is not closed: '}' is missing"},
       {"a = 1 }", "1:7: expected a key, found '}'"},

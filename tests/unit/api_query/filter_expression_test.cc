@@ -197,8 +197,7 @@ TEST(FilterExpression, length_and_nesting_are_bounded) {
   EXPECT_EQ(error_of(open + "a == b" + close), "");
   const auto deeper = parse_filter_expression(open + "(a == b)" + close);
   ASSERT_FALSE(deeper.has_value());
-  EXPECT_EQ(deeper.error(),
-            (Error{ErrorCode::bad_request, "more than 64 parentheses within each other"}));
+  EXPECT_EQ(deeper.error(), (Error{ErrorCode::bad_request, "more than 64 nested parentheses"}));
 
   std::string longest = "a == b";
   longest.append(filter_bytes_max - longest.size(), ' ');

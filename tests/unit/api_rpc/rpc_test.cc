@@ -130,7 +130,7 @@ TEST_F(Calls, fail_when_nothing_comes_any_more) {
   ASSERT_TRUE(until([&] { return answer->has_value(); }));
   EXPECT_EQ((*answer)->error(),
             (Error{ErrorCode::unknown_outcome, "rpc error calling " + address + ": " + address +
-                                                   ": it said nothing for 200 ms"}));
+                                                   ": it sent nothing for 200 ms"}));
 }
 
 TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {
@@ -144,7 +144,7 @@ TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {
   client->suspect(address, 50ms);
   ASSERT_TRUE(until([&] { return answer->has_value(); }));
   EXPECT_EQ((*answer)->error().code, ErrorCode::unknown_outcome);
-  EXPECT_TRUE((*answer)->error().message.ends_with("it said nothing for 50 ms"));
+  EXPECT_TRUE((*answer)->error().message.ends_with("it sent nothing for 50 ms"));
 }
 
 TEST_F(Calls, go_on_when_who_is_suspected_lives) {

@@ -136,10 +136,10 @@ TEST(Hello, of_another_protocol_version_or_purpose_is_refused_by_name) {
   };
   EXPECT_EQ(sentence("GET / HT"), "this port speaks Conclave's protocol between servers");
   EXPECT_EQ(sentence("CNCLVE\x02\x01"),
-            "version 2 of the protocol is not spoken here; version 1 is");
-  EXPECT_EQ(sentence("CNCLVE\x01\x09"), "purpose 9 is not known here; upgrade this server");
+            "protocol version 2 is not supported; this node uses version 1");
+  EXPECT_EQ(sentence("CNCLVE\x01\x09"), "unknown connection purpose 9; upgrade this server");
   EXPECT_EQ(sentence(std::string("CNCLVE\x01\x00", 8)),
-            "purpose 0 is not known here; upgrade this server");
+            "unknown connection purpose 0; upgrade this server");
   EXPECT_EQ(sentence("CNCLVE\x01\x03"), "");
 }
 

@@ -135,7 +135,7 @@ TEST_F(Port, with_a_key_lets_in_who_has_it) {
 TEST_F(Port, tells_apart_who_lacks_which_key) {
   start({one_key});
   EXPECT_EQ(failure({other_key}),
-            "the other side does not accept our `encrypt` key: it has another");
+            "the other side does not accept our `encrypt` key: it has a different key");
   EXPECT_EQ(failure({}), "this cluster has `encrypt` set, and the connection is in the clear");
   EXPECT_TRUE(hellos.empty());
 }
@@ -163,7 +163,7 @@ TEST_F(Port, tries_its_other_keys_where_the_one_in_use_is_not_known_yet) {
   EXPECT_EQ(failure({other_key, third_key, one_key}), "");
   EXPECT_EQ(hellos.size(), 1u);
   EXPECT_EQ(failure({other_key, third_key}),
-            "the other side does not accept our `encrypt` key: it has another");
+            "the other side does not accept our `encrypt` key: it has a different key");
 }
 
 TEST_F(Port, answers_strangers_and_closes) {
@@ -174,7 +174,7 @@ TEST_F(Port, answers_strangers_and_closes) {
   EXPECT_NE(heard_by(web).find("speaks Conclave's protocol"), std::string::npos);
   const int later = stranger();
   ASSERT_EQ(::send(later, "CNCLVE\x09\x03", 8, 0), 8);
-  EXPECT_NE(heard_by(later).find("version 9 of the protocol"), std::string::npos);
+  EXPECT_NE(heard_by(later).find("protocol version 9"), std::string::npos);
   const int damaged = stranger();
   std::string hello = encode_hello({Purpose::rpc, "details"});
   hello.back() = static_cast<char>(hello.back() ^ 1);

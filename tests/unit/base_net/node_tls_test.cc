@@ -154,7 +154,7 @@ TEST_F(NodePort, requires_the_cluster_key_in_addition_to_certificates) {
   EXPECT_TRUE(says(meet(with(server.strict(), key), with(server.strict(), other_key)),
                    "does not accept our `encrypt` key"));
   EXPECT_TRUE(says(meet(with(server.strict(), key), with(server.strict())),
-                   "the caller has not shown its key"));
+                   "the caller did not prove that it has the key"));
   EXPECT_TRUE(says(meet(with(server.strict()), with(server.strict(), key)),
                    "does not accept our `encrypt` key"));
   EXPECT_TRUE(says(meet(with(server.strict(), key), with_key(key)),

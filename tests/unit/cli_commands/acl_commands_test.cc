@@ -287,7 +287,7 @@ TEST_F(Shell, access_control_errors) {
        200,
        "",
        "Malformed -node-identity argument: \"n1\"\n"},
-      {{"token", "list", "-format=xml"}, 200, "", "Unknown format: xml; write pretty or json\n"},
+      {{"token", "list", "-format=xml"}, 200, "", "Unknown format: xml; use pretty or json\n"},
       {{"policy", "read"}, 200, "", "Must specify either the -id or -name parameters\n"},
       {{"policy", "create"}, 200, "", "Missing required '-name' flag\n"},
       {{"policy", "read", "-name=x"},

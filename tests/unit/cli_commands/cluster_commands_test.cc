@@ -89,8 +89,8 @@ class ClusterShell : public testing::Test {
 
 TEST_F(ClusterShell, secure_shows_its_plan_and_changes_nothing_until_confirmed) {
   EXPECT_EQ(run({"secure", "-dry-run"}), 0);
-  for (const char* said : {"1 server and 1 other node", "1. every node gets a certificate",
-                           "5. requests without a token are refused", "conclave cluster open"}) {
+  for (const char* said : {"1 server and 1 other node", "1. issue every node a certificate",
+                           "5. deny requests without a token", "conclave cluster open"}) {
     EXPECT_TRUE(out().contains(said)) << said << "\n" << out();
   }
   EXPECT_EQ(run({"secure"}, "y\n"), 1);
@@ -106,7 +106,7 @@ TEST_F(ClusterShell, secure_takes_each_step_and_shows_the_first_token) {
                 "certified", "encrypted", "enclosed", "known", "/v1/acl/bootstrap",
                 "/v1/acl/policy", "/v1/acl/token/00000000-0000-0000-0000-000000000002", "closed"}));
   EXPECT_TRUE(out().contains(std::string("CONSUL_HTTP_TOKEN=") + secret)) << out();
-  EXPECT_TRUE(out().contains("The cluster is closed."));
+  EXPECT_TRUE(out().contains("The cluster is secured."));
   EXPECT_EQ(run({"secure", "-yes"}), 0);
   EXPECT_TRUE(out().contains("nothing to do"));
 }
@@ -114,7 +114,7 @@ TEST_F(ClusterShell, secure_takes_each_step_and_shows_the_first_token) {
 TEST_F(ClusterShell, secure_stops_before_enforcement_and_resumes_later) {
   EXPECT_EQ(run({"secure"}, "yes\nno\n"), 0);
   EXPECT_EQ(step_, SecurityStep::known);
-  EXPECT_TRUE(out().contains("Everything is allowed still."));
+  EXPECT_TRUE(out().contains("All requests are still allowed."));
   // The token printed by the first run is required now.
   EXPECT_EQ(run({"secure", "-yes"}), 1);
   EXPECT_TRUE(err().contains("set CONSUL_HTTP_TOKEN")) << err();
@@ -145,12 +145,12 @@ TEST_F(ClusterShell, secure_writes_the_first_token_to_a_file) {
 TEST_F(ClusterShell, secure_lists_lagging_and_unreachable_nodes) {
   agent_status_ = "failed";
   EXPECT_EQ(run({"secure", "-dry-run"}), 0);
-  EXPECT_TRUE(out().contains("Not there: a1 (failed)")) << out();
+  EXPECT_TRUE(out().contains("Unreachable nodes: a1 (failed)")) << out();
   agent_status_ = "alive";
   is_done_ = false;
   problem_ = "acl.enabled = false keeps this node";
   EXPECT_EQ(run({"secure", "-yes", "-timeout=0s"}), 1);
-  EXPECT_TRUE(err().contains("Stopped at the step 'certified': a1: acl.enabled = false")) << err();
+  EXPECT_TRUE(err().contains("Stopped at step 'certified': a1: acl.enabled = false")) << err();
   EXPECT_EQ(run({"status"}), 2);
   EXPECT_TRUE(out().contains("acl.enabled = false")) << out();
 }
@@ -170,7 +170,7 @@ TEST_F(ClusterShell, open_reverses_the_steps) {
   EXPECT_TRUE(out().contains(secret));
   EXPECT_EQ(asked_, (std::vector<std::string>{"/v1/acl/bootstrap", "enclosed", "encrypted",
                                               "certified", "open"}));
-  EXPECT_TRUE(out().contains("The cluster is open."));
+  EXPECT_TRUE(out().contains("The cluster is open: security is disabled."));
   EXPECT_EQ(run({"open", "-until", "ajar"}), 1);
   EXPECT_TRUE(err().contains("there is no such step")) << err();
 }

@@ -61,7 +61,7 @@ void measure(DoctorFacts& facts, std::string_view metrics) {
 
 TEST(Doctor, reports_each_fault_and_its_fix) {
   const Fault faults[] = {
-      {[](auto& f) { f.agent_error = "connection refused"; }, "8500 does not answer: connection",
+      {[](auto& f) { f.agent_error = "connection refused"; }, "8500 is not responding: connection",
        "systemctl status conclave-server conclave-agent", true},
       {[](auto& f) {
          f.files.configuration = "/etc/my files";
@@ -71,46 +71,46 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
       {[](auto& f) {
          f.files = {.data_dir = "/data", .owner = "conclave", .foreign_file = "/data/raft/wal/1"};
        },
-       "/data/raft/wal/1 does not belong to conclave", "chown -R conclave /data", true},
-      {[](auto& f) { f.has_leader = false; }, "2 of its 3 servers have to run",
+       "/data/raft/wal/1 is not owned by conclave", "chown -R conclave /data", true},
+      {[](auto& f) { f.has_leader = false; }, "2 of its 3 servers must be running",
        "systemctl start conclave-server", true},
-      {[](auto& f) { f.cut_off = "No known Consul servers"; }, "reaches no server",
+      {[](auto& f) { f.cut_off = "No known Consul servers"; }, "cannot reach any server",
        "conclave join ADDRESS", true},
       {[](auto& f) { measure(f, "conclave_state_bytes 90\nconclave_state_quota_bytes 80"); },
-       "all of its quota", "conclave kv delete -recurse PREFIX", true},
+       "has reached its quota", "conclave kv delete -recurse PREFIX", true},
       {[](auto& f) { measure(f, "conclave_state_bytes 95\nconclave_state_quota_bytes 100"); },
-       "95 % of its quota",
+       "95% of its quota",
        "conclave snapshot save state.snap && conclave snapshot inspect state.snap", false},
       {[](auto& f) { measure(f, "conclave_disk_free_bytes 1.5e9"); },
-       "The disk of server-1 is nearly full: 1.5 GB are free", "df -h", true},
+       "server-1 is low on disk space: 1.5 GB free", "df -h", true},
       {[](auto& f) { f.members[1].status = static_cast<std::uint64_t>(api::MemberStatus::failed); },
-       "The server server-2 (10.0.0.1) does not answer", "systemctl start conclave-server", true},
+       "Server server-2 (10.0.0.1) is not responding", "systemctl start conclave-server", true},
       {[](auto& f) { f.members[3].status = static_cast<std::uint64_t>(api::MemberStatus::failed); },
-       "No answer comes from host-7.", "conclave why host-7", false},
-      {[](auto& f) { f.servers->failure_tolerance = 0; }, "next failure of a server stops",
+       "No response from host-7.", "conclave why host-7", false},
+      {[](auto& f) { f.servers->failure_tolerance = 0; }, "One more server failure will stop",
        "conclave operator autopilot state", true},
       {[](auto& f) {
          f.servers->servers["2"].healthy = false;
          f.servers->servers["2"].last_index = 20;
        },
-       "server-2 lags: it last heard from the leader 4s ago and lacks 70 log entries",
+       "server-2 is lagging: it last heard from the leader 4s ago and is 70 log entries behind",
        "journalctl -u conclave-server", false},
       {[](auto& f) { measure(f, "consul_agent_tls_cert_expiry{listener=\"https\"} 180000"); },
-       "server-1 ends in 2 days. Replace", "conclave tls cert create", false},
+       "server-1 expires in 2 days. Replace", "conclave tls cert create", false},
       {[](auto& f) { measure(f, "consul_agent_tls_cert_expiry{listener=\"https\"} -1"); },
-       "server-1 has ended", "conclave cluster status", true},
+       "server-1 has expired", "conclave cluster status", true},
       {[](auto& f) {
          f.security->step = "closed";
          f.security->nodes[2].certificate_ends = "1970-01-01T11:00:00Z";
        },
-       "server-3 ends in 11 hours, and has not been renewed", "conclave cluster status", false},
+       "server-3 expires in 11 hours and has not been renewed", "conclave cluster status", false},
       {[](auto& f) { f.security->nodes[0].problem = "verify_incoming is off"; },
        "verify_incoming is off", "conclave cluster status", false},
       {[](auto& f) {
          f.differences = {
              {.setting = "max_query_time", .values = {{"server-1", "10m0s"}, {"server-2", ""}}}};
        },
-       "not configured alike: max_query_time (10m0s on server-1 and nothing on server-2)",
+       "configurations differ: max_query_time (10m0s on server-1 and unset on server-2)",
        "systemctl reload conclave-server", false},
       {[](auto& f) { f.security->nodes[0].version = "1.1.0"; },
        "different versions: 1.0.0 (server-2 and server-3) and 1.1.0 (server-1)",
@@ -122,12 +122,12 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
       {[](auto& f) { measure(f, "conclave_audit_failing 1"); }, "cannot write its audit log",
        "conclave monitor", true},
       {[](auto& f) { measure(f, "consul_raft_commitTime{quantile=\"0.99\"} 700"); },
-       "Some writes take 700 ms", "conclave top", false},
+       "The p99 write latency on server-1 is 700 ms", "conclave top", false},
       {[](auto& f) { f.nodes[0].clock_ahead = -hours(2); }, "server-1 is 2 hours behind",
        "timedatectl status", false},
-      {[](auto& f) { f.services[0].critical = 3; }, "No instance of web works.", "conclave why web",
-       true},
-      {[](auto& f) { f.services[0].critical = 1; }, "Some instances of web do not work.",
+      {[](auto& f) { f.services[0].critical = 3; }, "No healthy instances of web.",
+       "conclave why web", true},
+      {[](auto& f) { f.services[0].critical = 1; }, "Some instances of web are failing.",
        "conclave why web", false},
       {[](auto& f) {
          f.members.erase(f.members.begin());
@@ -135,8 +135,8 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
        },
        "Add a third", "conclave agent -server -retry-join ADDRESS", false},
       {[](auto& f) { f.failed_reads = {{.what = "Metrics", .why = "403", .is_denied = true}}; },
-       "Metrics could not be looked at, because this token", "export CONSUL_HTTP_TOKEN=SECRET",
-       false},
+       "Metrics could not be checked: the token lacks permission",
+       "export CONSUL_HTTP_TOKEN=SECRET", false},
   };
   EXPECT_EQ(diagnose(good_facts()), std::vector<Finding>{});
   for (const Fault& fault : faults) {
@@ -234,7 +234,7 @@ class DoctorShell : public AgentShell {
 
 TEST_F(DoctorShell, one_line_says_that_nothing_is_wrong) {
   EXPECT_EQ(run(here_), 0);
-  EXPECT_EQ(out(), "Nothing is wrong: 1 server (0 may fail), 0 agents, 1 service.\n");
+  EXPECT_EQ(out(), "No problems found: 1 server (0 may fail), 0 agents, 1 service.\n");
   EXPECT_EQ(err(), "");
 }
 
@@ -242,7 +242,7 @@ TEST_F(DoctorShell, a_fault_is_a_sentence_and_a_command) {
   answers("/v1/internal/ui/services",
           R"([{"Name":"web","InstanceCount":2,"InstancesCritical":2}])");
   EXPECT_EQ(run(here_), 2);
-  EXPECT_EQ(out(), "! No instance of web works.\n    conclave why web\n");
+  EXPECT_EQ(out(), "! No healthy instances of web.\n    conclave why web\n");
   Arguments json = here_;
   json.push_back("-format=json");
   EXPECT_EQ(run(json), 2);
@@ -252,7 +252,7 @@ TEST_F(DoctorShell, a_fault_is_a_sentence_and_a_command) {
 TEST_F(DoctorShell, reports_what_the_token_may_not_read) {
   answers("/v1/operator/security", "Permission denied", 403);
   EXPECT_EQ(run(here_), 2);
-  EXPECT_TRUE(out().starts_with("- Certificates could not be looked at, because")) << out();
+  EXPECT_TRUE(out().starts_with("- Certificates could not be checked: the token lacks")) << out();
 }
 
 TEST_F(DoctorShell, does_not_block_without_a_leader) {
@@ -282,7 +282,7 @@ TEST_F(DoctorShell, checks_local_files_when_the_agent_is_unreachable) {
   silence_ = "connection refused";
   configuration_ = fail(ErrorCode::bad_request, "a.hcl:1:2: unexpected }");
   EXPECT_EQ(run({"doctor", "-config", testing::TempDir(), "-data-dir=/nowhere"}), 2);
-  EXPECT_TRUE(out().contains("does not answer: connection refused")) << out();
+  EXPECT_TRUE(out().contains("is not responding: connection refused")) << out();
   EXPECT_TRUE(out().contains("a.hcl:1:2: unexpected }\n    conclave validate ")) << out();
   // A file that this user may not read is not a fault.
   configuration_ = fail(ErrorCode::io, "permission denied");

@@ -40,7 +40,7 @@ TEST_F(Shell, bare_number_is_rejected_as_an_address) {
   }
   EXPECT_TRUE(all_asked_.empty());
   EXPECT_EQ(run({"kv", "get", "-http-addr=8501", "k"}), 1);
-  EXPECT_EQ(err(), "Error! \"8501\" is not an agent address: write host:port\n");
+  EXPECT_EQ(err(), "Error! \"8501\" is not an agent address: expected host:port\n");
 }
 
 TEST_F(Shell, plain_words_switch_tls_too) {
@@ -165,7 +165,7 @@ TEST_F(Shell, wait_healthy_reports_the_cause_on_timeout) {
   answer_once(200, R"({"Healthy":true,"Servers":[{"Name":"c","Healthy":true}]})");
   answer_once(200, "{}");
   EXPECT_EQ(run({"operator", "wait-healthy", "-timeout=0s"}), 2);
-  EXPECT_EQ(err(), "Not healthy after 0s: c does not vote yet\n");
+  EXPECT_EQ(err(), "Not healthy after 0s: c is not a voter yet\n");
   answer(403, "Permission denied");
   EXPECT_EQ(run({"operator", "wait-healthy"}), 1);
   answer(500, "No cluster leader");

@@ -58,7 +58,7 @@ TEST(Top, screen_shows_the_key_figures) {
   for (const std::string& line : lines) text += line + "\n";
   for (const char* part :
        {"leader server-1, 0 of 2 servers may fail", "10 writes",
-        "server-2\\x1b[2J  voter   no answer", "50 GB of disk space free", "1.0 often, 0.5 once\n",
+        "server-2\\x1b[2J  voter   unreachable", "50 GB free on disk", "1.0 often, 0.5 once\n",
         "1.5 10.0.0.7\n", "0.5 web\n", "host-7  host-7  port  refused\n"}) {
     EXPECT_TRUE(text.contains(part)) << part << "\n" << text;
   }

@@ -37,8 +37,8 @@ TEST_F(WhyShell, a_service_fails_because_of_its_checks) {
               "]");
   EXPECT_EQ(run({"why", "web"}), 0) << err();
   EXPECT_EQ(out(),
-            "1 of the 2 instances of the service web work. web-2 on host-7 (10.0.0.7:80) fails: "
-            "its check \"port\" is critical, and says \"dial tcp: refused\".\n");
+            "1 of the 2 instances of service web are healthy. web-2 on host-7 (10.0.0.7:80) is "
+            "failing: check \"port\" is critical, with output \"dial tcp: refused\".\n");
 }
 
 TEST_F(WhyShell, failed_node_is_reported_once) {
@@ -46,8 +46,7 @@ TEST_F(WhyShell, failed_node_is_reported_once) {
   answers("/v1/health/service/web", "[" + instance("a", gone) + "," + instance("b", gone) + "]");
   EXPECT_EQ(run({"why", "web"}), 0);
   EXPECT_EQ(out(),
-            "None of the 2 instances of the service web works. The agent of host-7 does not "
-            "answer.\n");
+            "All 2 instances of service web are failing. The agent on host-7 is unreachable.\n");
 }
 
 TEST_F(WhyShell, maintenance_comes_with_its_reason_and_its_end) {
@@ -58,8 +57,8 @@ TEST_F(WhyShell, maintenance_comes_with_its_reason_and_its_end) {
               "]");
   EXPECT_EQ(run({"why", "web"}), 0);
   EXPECT_TRUE(
-      out().contains("is in maintenance mode: \"new disk\". `conclave maint -disable "
-                     "-service=web` on host-7 ends it."))
+      out().contains("is in maintenance mode: \"new disk\". To end it, run `conclave maint "
+                     "-disable -service=web` on host-7."))
       << out();
 }
 
@@ -69,7 +68,8 @@ TEST_F(WhyShell, long_output_is_cut_between_characters) {
   answers("/v1/health/service/web", "[" + instance("web", check("c", "warning", output)) + "]");
   EXPECT_EQ(run({"why", "web"}), 0);
   EXPECT_TRUE(out().contains("éé…\"")) << out();
-  EXPECT_TRUE(out().contains("one instance, web on host-7 (10.0.0.7:80), which works.")) << out();
+  EXPECT_TRUE(out().contains("one instance, web on host-7 (10.0.0.7:80), which is healthy."))
+      << out();
 }
 
 TEST_F(WhyShell, node_shows_its_services_and_reachability) {
@@ -79,17 +79,17 @@ TEST_F(WhyShell, node_shows_its_services_and_reachability) {
   answers("/v1/health/node/host-7", "[" + check("serfHealth", "passing", "") + "]");
   EXPECT_EQ(run({"why", "host-7"}), 0) << err();
   EXPECT_EQ(out(),
-            "The node host-7 (10.0.0.7) is alive, and all its checks pass. It has db and web.\n");
+            "Node host-7 (10.0.0.7) is alive, and all its checks pass. Services: db and web.\n");
   answers("/v1/agent/members", R"([{"Name":"host-7","Status":4}])");
   EXPECT_EQ(run({"why", "host-7"}), 0);
-  EXPECT_TRUE(out().starts_with("The node host-7 (10.0.0.7) does not answer")) << out();
+  EXPECT_TRUE(out().starts_with("Node host-7 (10.0.0.7) is unreachable")) << out();
   EXPECT_TRUE(out().contains("`conclave force-leave host-7`")) << out();
 }
 
 TEST_F(WhyShell, key_shows_its_holder) {
   answers("/v1/kv/app/config", R"([{"Key":"app/config","ModifyIndex":7}])");
   EXPECT_EQ(run({"why", "app/config"}), 0) << err();
-  EXPECT_EQ(out(), "The key app/config is there, and nobody holds it as a lock.\n");
+  EXPECT_EQ(out(), "Key app/config exists and is not locked.\n");
   // The key that `conclave lock backup` acquires.
   answers("/v1/kv/backup/.lock", R"([{"Key":"backup/.lock","Session":"s-1"}])");
   answers("/v1/session/info/s-1",
@@ -97,10 +97,10 @@ TEST_F(WhyShell, key_shows_its_holder) {
               "LockDelay":15000000000,"NodeChecks":["serfHealth"]}])");
   EXPECT_EQ(run({"why", "backup"}), 0);
   EXPECT_EQ(out(),
-            "The key backup/.lock is locked by the session s-1 (\"Consul lock\") of the node "
-            "host-7. It ends when it is not renewed within 15s, or serfHealth turns critical on "
-            "host-7. After that, nobody gets the lock for another 15s. To take it away from its "
-            "holder: `curl -X PUT http://127.0.0.1:8500/v1/session/destroy/s-1`.\n");
+            "Key backup/.lock is locked by session s-1 (\"Consul lock\") on node "
+            "host-7. The session ends if it is not renewed within 15s, or serfHealth turns "
+            "critical on host-7. A lock delay of 15s then applies. To force a release: "
+            "`curl -X PUT http://127.0.0.1:8500/v1/session/destroy/s-1`.\n");
 }
 
 std::string event(const std::string& time, const std::string& rest) {
@@ -116,8 +116,8 @@ TEST_F(WhyShell, events_show_the_time_and_cause) {
   answers("/v1/stream", turned("10:00:00", "passing") + turned("10:05:00", "critical") +
                             turned("10:06:00", "critical") + "{\"Kind\":\"bookmark\"}\n");
   EXPECT_EQ(run({"why", "web"}), 0);
-  EXPECT_TRUE(out().contains("is critical, since 2026-03-01T10:05:00Z (")) << out();
-  EXPECT_TRUE(out().contains("What happened: \"port\" on host-7 turned passing ")) << out();
+  EXPECT_TRUE(out().contains("is critical since 2026-03-01T10:05:00Z (")) << out();
+  EXPECT_TRUE(out().contains("Recent changes: \"port\" on host-7 turned passing ")) << out();
   // A node check may be the cause.
   const std::string stream =
       "127.0.0.1:8500/v1/stream?after=1&once&on=check%3Ahost-7&on=check%3Aweb";
@@ -142,8 +142,8 @@ TEST_F(WhyShell, fair_lock_shows_its_waiters) {
              "Queue":[{"Fence":10,"Text":"ci"}]})");
   EXPECT_EQ(run({"why", "deploy"}), 0);
   EXPECT_EQ(out(),
-            "The lock deploy is held by web-1, until it is not renewed within 30s. 2 wait for it, "
-            "the first is \"ci\". To take it away from its holder: `curl -X DELETE "
+            "Lock deploy is held by web-1, with a TTL of 30s. It has 2 waiters; "
+            "the first is \"ci\". To force a release: `curl -X DELETE "
             "'http://127.0.0.1:8500/v1/lock/deploy?fence=9'`.\n");
 }
 
@@ -151,10 +151,10 @@ TEST_F(WhyShell, name_may_match_several_objects) {
   answers("/v1/health/service/web", "[" + instance("web", "") + "]");
   answers("/v1/kv/web", R"([{"Key":"web"}])");
   EXPECT_EQ(run({"why", "web"}), 0);
-  EXPECT_TRUE(out().starts_with("\"web\" is a service and a key.\n\nThe service web has")) << out();
-  EXPECT_TRUE(out().contains("\n\nThe key web is there")) << out();
+  EXPECT_TRUE(out().starts_with("\"web\" is a service and a key.\n\nService web has")) << out();
+  EXPECT_TRUE(out().contains("\n\nKey web exists")) << out();
   EXPECT_EQ(run({"why", "-type=key", "web"}), 0);
-  EXPECT_TRUE(out().starts_with("The key web is there")) << out();
+  EXPECT_TRUE(out().starts_with("Key web exists")) << out();
 }
 
 TEST_F(WhyShell, unknown_name_gets_spelling_suggestions) {
@@ -165,7 +165,7 @@ TEST_F(WhyShell, unknown_name_gets_spelling_suggestions) {
   EXPECT_TRUE(out().contains("has left the cluster")) << out();
   answers("/v1/kv/secret", "Permission denied", 403);
   EXPECT_EQ(run({"why", "secret"}), 2);
-  EXPECT_TRUE(out().contains("called \"secret\" that this token may see.")) << out();
+  EXPECT_TRUE(out().contains("called \"secret\" visible to this token.")) << out();
 }
 
 TEST_F(WhyShell, refuses_invalid_arguments) {

@@ -156,8 +156,9 @@ TEST_F(OrdinaryFiles, invalid_values_are_refused_with_file_and_position) {
       {R"({"service":{"name":"w","checks":[{"ttl":"9s"},{"ttl":"0s"}]}})",
        "service.checks checks nothing"},
       {R"({"check":{"name":"c","service_id":"w","ttl":"9s"}})", "there is no service \"w\""},
-      {R"({"retry_join":["8301"]})", "retry_join: \"8301\" is no address to join: an IPv4 address"},
-      {R"({"retry_join":["a b"]})", "retry_join: \"a b\" is no address to join: write host"},
+      {R"({"retry_join":["8301"]})",
+       "retry_join: \"8301\" is not a valid join address: an IPv4 address"},
+      {R"({"retry_join":["a b"]})", "retry_join: \"a b\" is not a valid join address: write host"},
       {R"({"http_config":{"allow_write_http_from":["10.0.0.0/99"]}})",
        "http_config.allow_write_http_from: "},
   };

@@ -39,7 +39,7 @@ TEST(QuotaConfig, needs_a_limit) {
   const auto config = load("storage { key_quotas \"a/\" {} }");
   ASSERT_FALSE(config.has_value());
   EXPECT_EQ(config.error().message,
-            "flag -hcl: storage.key_quotas[a/]: set keys or bytes to what is allowed");
+            "flag -hcl: storage.key_quotas[a/]: set a limit for keys or bytes");
 }
 
 }  // namespace

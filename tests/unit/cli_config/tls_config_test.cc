@@ -100,7 +100,7 @@ TEST(TlsConfig, auto_encrypt_needs_only_a_ca) {
   ASSERT_TRUE(server) << server.error().message;
   EXPECT_TRUE(server->auto_encrypt.allow_tls);
   ASSERT_EQ(server->warnings.size(), 1u);
-  EXPECT_TRUE(server->warnings.front().contains("no certificate that agents could know it by"));
+  EXPECT_TRUE(server->warnings.front().contains("no certificate for agents to verify"));
 }
 
 TEST(TlsConfig, invalid_settings_are_refused) {

@@ -35,7 +35,7 @@ TEST_F(KeyQuotasTest, refuse_one_key_too_many_and_say_so) {
   const auto refused = quotas.admit(rows, setting("a/3", "x"));
   EXPECT_EQ(refused.error().code, ErrorCode::failed);
   EXPECT_EQ(refused.error().message,
-            "the quota of keys below \"a/\" is used up (2 of 2 keys): delete some, or raise "
+            "quota exceeded for prefix \"a/\" (2 of 2 keys): delete keys, or raise "
             "storage.key_quotas");
 }
 
@@ -93,7 +93,7 @@ TEST_F(KeyQuotasTest, token_quota_covers_its_writable_keys_and_only_its_writes) 
   const auto refused = of_tokens.admit(rows, setting("a/2", "x"), id);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().message,
-            "the quota of this token is used up (2 of 2 keys that it may write): delete some, or "
+            "quota exceeded for this token (2 of 2 keys that it may write): delete keys, or "
             "raise storage.token_quotas");
   EXPECT_TRUE(of_tokens.admit(rows, setting("a/2", "x"), "another"));
   EXPECT_TRUE(of_tokens.admit(rows, setting("a/2", "x")));

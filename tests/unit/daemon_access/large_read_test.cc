@@ -232,7 +232,7 @@ TEST_F(LargeReading, too_many_queued_reads_are_refused) {
   finish();
   EXPECT_EQ(answers["first"], answer(2));
   EXPECT_EQ(answers["second"], answer(2));
-  EXPECT_EQ(answers["third"], "1 large lists wait to be read already: try again later");
+  EXPECT_EQ(answers["third"], "1 large reads are already queued: try again later");
 }
 
 TEST_F(LargeReading, a_body_over_a_mebibyte_is_in_a_file) {
@@ -268,8 +268,8 @@ TEST(ListOutput, spools_above_its_limit_and_respects_the_bounds) {
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::unavailable);
   EXPECT_EQ(refused.error().message,
-            "The large lists that are being sent fill the 4 MiB that there are for them: try again "
-            "later, or ask for less at a time");
+            "The 4 MiB of spool space for large responses is full: try again "
+            "later, or request less data");
   large->spooled.reset();
   EXPECT_EQ(spool.used_bytes(), 0u) << "the refused one's are given back too";
 }

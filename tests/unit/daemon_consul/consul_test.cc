@@ -245,7 +245,8 @@ TEST_F(ConsulState, errors_name_the_record) {
   EXPECT_FALSE(restore(state(twice)).has_value());
   const auto result = restore(state({records()[0], record(ConsulType::kv, api::KvEntry{})}));
   ASSERT_FALSE(result.has_value());
-  EXPECT_EQ(result.error().message, "the snapshot's record 2 (KVS): a key has 1 to 65536 bytes");
+  EXPECT_EQ(result.error().message,
+            "the snapshot's record 2 (KVS): a key must be 1 to 65536 bytes long");
 }
 
 TEST_F(ConsulState, input_that_would_exhaust_memory_is_refused) {
@@ -268,7 +269,7 @@ TEST_F(ConsulState, input_that_would_exhaust_memory_is_refused) {
   const std::string names = error_of([](const std::string& name) {
     return record(ConsulType::session, api::Session{.id = name, .node = "db1"});
   });
-  EXPECT_TRUE(names.contains("(Session): there are too many sessions")) << names;
+  EXPECT_TRUE(names.contains("(Session): the snapshot has too many sessions")) << names;
   EXPECT_EQ(error_of([](const std::string& name) {
               return record(ConsulType::registration, node(name));
             }),

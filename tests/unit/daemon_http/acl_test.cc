@@ -202,7 +202,7 @@ TEST_F(AclTest, a_rule_may_bind_a_policy_or_a_template) {
   EXPECT_EQ(bind("templated-policy", "x"),
             "Invalid Binding Rule: no such ACL templated policy with Name \"x\"");
   EXPECT_EQ(bind("role", "r", R"(,"BindVars":{"Name":"x"})"),
-            "Invalid Binding Rule: BindVars are for the BindType \"templated-policy\"");
+            "Invalid Binding Rule: BindVars require the BindType \"templated-policy\"");
   EXPECT_TRUE(bind("role", "${value.team}").contains("unknown variable accessed: value.team"));
   EXPECT_TRUE(
       bind("role", "r", R"(,"Selector":"value.team == a")").contains("Selector is invalid"));
@@ -212,7 +212,7 @@ TEST_F(AclTest, certificate_login_needs_a_certificate) {
   write("/v1/acl/auth-method", R"({"Name":"hosts","Type":"tls"})");
   const Answer refused = ask("", api::Method::post, "/v1/acl/login", R"({"AuthMethod":"hosts"})");
   EXPECT_EQ(refused.status, 403);
-  EXPECT_TRUE(refused.body.contains("no client certificate was shown"));
+  EXPECT_TRUE(refused.body.contains("no client certificate was presented"));
 }
 
 TEST_F(AclTest, listing_and_reading_templates_needs_acl_read) {

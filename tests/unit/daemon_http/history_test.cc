@@ -219,8 +219,8 @@ TEST_F(HistoryTest, undo_of_a_large_prefix_is_planned_on_a_worker) {
   const std::string good = set_many("app/", 5000, "1");
   const std::string undo = "/v1/history/undo/app/?to=" + good + "&seen=";
   const std::string seen = set("app/14000", "oops");
-  EXPECT_EQ(refusal(put(undo + good)),
-            "409 the key \"app/14000\" has changed since revision " + good + ": look again");
+  EXPECT_EQ(refusal(put(undo + good)), "409 the key \"app/14000\" has changed since revision " +
+                                           good + ": review the changes and retry");
   EXPECT_EQ(put(undo + seen).body, "1");
   EXPECT_TRUE(context().metrics.prometheus_text().contains("\nconsul_lists_rendered 2\n"));
   EXPECT_EQ(get("/v1/kv/app/14000?raw").body, "1");
@@ -250,7 +250,7 @@ TEST_F(HistoryTest, nothing_of_a_long_list_is_sent_if_a_value_turns_out_to_be_mi
   del("/v1/kv/app/?recurse");
   for (const std::string read : {"/v1/kv/app/?recurse&at=", "/v1/history/diff/app/?from="}) {
     const Answer answer = get_large(read + then);
-    EXPECT_EQ(refusal(answer).substr(0, 100), "410 the values of these keys are not kept\n");
+    EXPECT_EQ(refusal(answer).substr(0, 100), "410 the history has no values for these keys\n");
   }
 }
 

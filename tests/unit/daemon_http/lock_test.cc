@@ -49,7 +49,7 @@ TEST_F(LockTest, non_blocking_request_reports_the_holder) {
   take("a", "&owner=web1");
   const Answer answer = put("/v1/lock/a?ttl=1h");
   EXPECT_EQ(refusal(answer),
-            "409 lock \"a\" is held by \"web1\" since 1970-01-01T00:00:00Z, and 0 wait for it\n");
+            "409 lock \"a\" has been held by \"web1\" since 1970-01-01T00:00:00Z (0 waiting)\n");
 }
 
 TEST_F(LockTest, a_lock_lasts_as_long_as_its_connection) {
@@ -145,11 +145,11 @@ TEST_F(LockTest, invalid_requests_are_refused_with_a_message) {
       {"/v1/lock/a?ttl=5", "Invalid value for ?ttl: time: missing unit in duration \"5\""},
       {"/v1/lock/a?wait=25h", "Invalid value for ?wait: must be between 0s and 24h0m0s"},
       {"/v1/lock/a?limit=0", "Invalid value for ?limit: it must be a number, 1 or greater"},
-      {"/v1/lock/a?limit=2&shared", "?shared and ?limit exclude each other"},
-      {"/v1/lock/a?ttl=5s&session=x", "?ttl and ?session exclude each other"},
+      {"/v1/lock/a?limit=2&shared", "?shared and ?limit are mutually exclusive"},
+      {"/v1/lock/a?ttl=5s&session=x", "?ttl and ?session are mutually exclusive"},
       {"/v1/lock/a/renew?fence=",
-       "Invalid value for ?fence: it must be the number that was the answer when the lock was "
-       "taken"},
+       "Invalid value for ?fence: it must be the fencing token returned when the lock was "
+       "acquired"},
   };
   for (const Wrong& c : cases) EXPECT_EQ(refusal(put(c.target)), std::string("400 ") + c.text);
 }
@@ -171,8 +171,8 @@ TEST_F(LockTest, a_write_that_names_a_lock_needs_it) {
   EXPECT_EQ(put("/v1/kv/k?cas=1&" + with, "2").body, "false");
   EXPECT_EQ(put("/v1/kv/n?add=5&" + with).body, "5");
   EXPECT_EQ(refusal(put("/v1/kv/k?fence=" + fence)),
-            "400 ?lock and ?fence belong together: the name of a lock, and the number that was the "
-            "answer when it was taken");
+            "400 ?lock and ?fence must be used together: the name of a lock, and the fencing token "
+            "returned when it was acquired");
   del("/v1/lock/a?fence=" + fence);
   const std::string text = "409 lock \"a\" is not held with fence " + fence + "\n";
   EXPECT_EQ(refusal(put("/v1/kv/k?" + with, "3")), text);
@@ -194,7 +194,7 @@ TEST_F(LockTest, key_can_be_incremented) {
   EXPECT_EQ(put("/v1/kv/n?add=5").body, "5");
   EXPECT_EQ(put("/v1/kv/n?add=-7").body, "-2");
   EXPECT_EQ(refusal(put("/v1/kv/n?add=1.5")),
-            "400 Invalid value for ?add: it must be a whole number of 64 bits");
+            "400 Invalid value for ?add: it must be a 64-bit integer");
   put("/v1/kv/n", "x");
   EXPECT_EQ(refusal(put("/v1/kv/n?add=1")),
             "500 cannot add \"1\" to key \"n\": both must be whole numbers, and the sum must fit "

@@ -24,9 +24,9 @@ TEST(Oidc, discovery_returns_the_issuer_name_and_key_url) {
             "oidc: issuer did not match the issuer returned by provider, expected "
             "\"https://issuer\" got \"https://other\"");
   EXPECT_EQ(validation_error(R"({"issuer":"https://issuer"})"),
-            "oidc: the issuer does not say where its keys are (jwks_uri)");
+            "oidc: the issuer's discovery document has no jwks_uri");
   EXPECT_EQ(validation_error(R"({"issuer":"https://issuer","jwks_uri":"http://keys/"})"),
-            "oidc: the issuer names an address without https: http://keys/");
+            "oidc: the issuer's discovery document has a URL without https: http://keys/");
   EXPECT_EQ(
       validation_error(R"({"issuer":"http://issuer","jwks_uri":"http://keys/"})", "http://issuer"),
       "");
@@ -49,7 +49,7 @@ TEST(Oidc, login_state_round_trips_or_is_rejected) {
   EXPECT_EQ(opened->verifier, "v");
   EXPECT_EQ(opened->meta.at("a"), "b");
   EXPECT_EQ(open_login(state, *seal, now + std::chrono::hours(1)).error().message,
-            "Permission denied: the login took too long; begin again");
+            "Permission denied: the login took too long; log in again");
   EXPECT_FALSE(open_login(state, *Seal::open("").value(), now));
   state[state.size() / 2] = state[state.size() / 2] == 'A' ? 'B' : 'A';
   EXPECT_FALSE(open_login(state, *seal, now));

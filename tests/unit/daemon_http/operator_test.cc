@@ -89,7 +89,7 @@ class FakeRpc final : public api::LastingRpc {
                                          Nanos, std::shared_ptr<api::CallCancel>) override {
     ++calls;
     if (failures-- > 0) co_return fail(ErrorCode::io, "connection refused");
-    if (lost-- > 0) co_return fail(ErrorCode::unknown_outcome, "it said nothing");
+    if (lost-- > 0) co_return fail(ErrorCode::unknown_outcome, "it sent nothing");
     EXPECT_EQ(address, "10.0.0.9:8300");
     co_return co_await handler({}, std::move(body), std::make_shared<api::CallEnd>());
   }
@@ -338,7 +338,7 @@ TEST_F(OperatorTest, a_write_whose_answer_got_lost_may_have_been_made_and_a_read
   following_.info = {.leader_id = "x", .leader_address = "10.0.0.9:8300"};
   rpc_.lost = 1;
   const std::string told = refusal(ask(api::Method::post, "/v1/operator/raft/transfer-leader"));
-  EXPECT_TRUE(told.contains("whether the write was made is not known")) << told;
+  EXPECT_TRUE(told.contains("the write may or may not have been applied")) << told;
   rpc_.lost = 1;
   EXPECT_EQ(refusal(ask_get("/v1/operator/autopilot/health")), "500 No cluster leader");
 }

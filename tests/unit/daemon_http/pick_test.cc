@@ -154,7 +154,7 @@ class PickTest : public ServerTest {
 };
 
 TEST_F(PickTest, gives_a_working_instance) {
-  EXPECT_EQ(refusal(get("/v1/pick/web")), "404 No instance of this service works");
+  EXPECT_EQ(refusal(get("/v1/pick/web")), "404 This service has no healthy instance");
   register_service("n1", "a", "web", R"(,"Port":80)");
   register_service("n1", "b", "web", R"(,"Port":81,"Address":"fd00::1","Tags":["v2"])");
   set_check("a", "critical");

@@ -98,7 +98,8 @@ TEST_F(QueueTest, task_is_returned_until_dead_lettered_and_then_retried) {
   EXPECT_EQ(get("/v1/queues").body,
             R"([{"Queue":"q","Ready":0,"Taken":1,"Delayed":0,"Behind":0,"Dead":0}])");
   for (const std::string both : {"task=1&all", "task=1&dead", "dead&all"}) {
-    EXPECT_EQ(refusal(del("/v1/queue/q?" + both)), "400 ?task, ?dead and ?all exclude each other");
+    EXPECT_EQ(refusal(del("/v1/queue/q?" + both)),
+              "400 ?task, ?dead and ?all are mutually exclusive");
   }
   EXPECT_EQ(del("/v1/queue/q?all").body, "true");
   EXPECT_EQ(get("/v1/queues").body, "[]");
@@ -111,7 +112,7 @@ TEST_F(QueueTest, worker_that_lost_its_task_gets_an_error) {
   take("one");
   EXPECT_EQ(refusal(del("/v1/queue/q?task=" + lost)),
             "409 task \"" + lost +
-                "\" of queue \"q\" is not yours: its lease has ended, or it never was\n");
+                "\" of queue \"q\" is not leased to you: the lease has expired or never existed\n");
 }
 
 struct WrongCall {
@@ -126,9 +127,11 @@ TEST_F(QueueTest, invalid_requests_are_refused_with_a_message) {
       {"/v1/queue/q?attempts=x", "Invalid value for ?attempts: it must be a number"},
       {"/v1/queue/q/take?lease=1ms", "Invalid value for ?lease: must be between 1s and 8784h0m0s"},
       {"/v1/queue/q/renew?task=7",
-       "Invalid value for ?task: it must be what X-Conclave-Task was when the task was taken"},
+       "Invalid value for ?task: it must be the X-Conclave-Task header returned when the task was "
+       "taken"},
       {"/v1/queue/q/retry?task=7-",
-       "Invalid value for ?task: it must be a task's number, or what X-Conclave-Task was"},
+       "Invalid value for ?task: it must be a task number or the value of an X-Conclave-Task "
+       "header"},
   };
   for (const WrongCall& c : cases) EXPECT_EQ(refusal(put(c.target)), std::string("400 ") + c.text);
   const std::string name(1025, 'x');

@@ -162,11 +162,11 @@ TEST_F(StreamTest, client_chooses_the_format) {
 
 TEST_F(StreamTest, invalid_requests_are_refused_with_a_message) {
   constexpr std::pair<const char*, const char*> cases[] = {
-      {"format=xml", "Invalid value for ?format: \"xml\" is none of json, sse, text"},
+      {"format=xml", "Invalid value for ?format: \"xml\" is not one of json, sse, text"},
       {"after=x", "Invalid value for ?after: \"x\" is not the ID of an event"},
       {"every=1ms", "Invalid value for ?every: must be between 100ms and 1m0s"},
       {"every=1", "Invalid value for ?every: time: missing unit in duration \"1\""},
-      {"keys&old", "?keys and ?old exclude each other"},
+      {"keys&old", "?keys and ?old are mutually exclusive"},
   };
   for (const auto& [parameters, text] : cases) {
     EXPECT_EQ(refusal(get(std::string("/v1/stream?") + parameters)), std::string("400 ") + text);

@@ -117,7 +117,7 @@ TEST_F(KeyringTest, who_was_away_learns_of_the_key_and_holds_up_its_use_until_th
   const auto away = std::move(nodes[2]->handlers[api::exchange_keyring]);
   nodes[2]->handlers.erase(api::exchange_keyring);
   EXPECT_EQ(told(finish(changes[1]->install_key(new_key))),
-            "2/3 nodes reported success: the others get the key when they are back");
+            "2/3 nodes reported success: offline servers get the key when they return");
   EXPECT_TRUE(told(finish(changes[1]->use_key(new_key))).starts_with("2/3 nodes"));
   EXPECT_EQ(finish(changes[1]->list_keys()).messages.size(), 1u);
   EXPECT_EQ(keys(3), (std::vector{old_key}));

@@ -16,7 +16,7 @@ TEST(SearchReport, lists_found_and_missing_servers_and_attempts) {
 
 TEST(SearchReport, lists_servers_without_a_cluster) {
   EXPECT_EQ(describe({.self = "n1", .wanted = 3, .found = {"n2"}}),
-            "Waiting to found a cluster: 2 of 3 servers found (n1, n2)");
+            "Waiting to bootstrap a cluster: 2 of 3 servers found (n1, n2)");
   EXPECT_EQ(describe({.self = "n1"}), "Waiting to join a cluster: no other server found");
   EXPECT_EQ(describe({.self = "n1", .found = {"n2"}}), "Waiting to join a cluster: found n2");
 }

@@ -105,9 +105,10 @@ TEST_F(SecurityTest, unsecured_cluster_sends_no_security_state) {
 
 TEST_F(SecurityTest, each_step_waits_for_every_live_node) {
   start_servers(3);
-  EXPECT_TRUE(change(certified).contains("3 of 3 nodes have yet to become open"));
+  EXPECT_TRUE(change(certified).contains("3 of 3 nodes have not reached step open"));
   for (int n = 1; n <= 3; ++n) ASSERT_TRUE(report_step(n, open));
-  EXPECT_TRUE(change(enclosed).contains("cannot become enclosed in one step"));
+  EXPECT_TRUE(
+      change(enclosed).contains("cannot move from security step open directly to enclosed"));
   EXPECT_EQ(change(certified), "");
   EXPECT_EQ(change(certified), "") << "a repetition";
   const auto told = report_step(2, open);
@@ -188,7 +189,7 @@ TEST_F(SecurityTest, only_servers_and_operators_remove_other_nodes) {
   };
   const std::string unknown = "agent: No node found with name 'nobody'";
   EXPECT_EQ(ask(server, ""), unknown);
-  EXPECT_EQ(ask(agent, ""), "only a server can send nobody away, so ask one of them");
+  EXPECT_EQ(ask(agent, ""), "only a server can remove nobody: send the request to a server");
   operator_token = "operator's";
   node(1).membership->set_access_control(true);
   EXPECT_EQ(ask(agent, ""), "not an operator");
@@ -238,7 +239,7 @@ TEST_F(SecurityTest, join_token_admits_only_its_intended_node) {
   ASSERT_TRUE(reply) << reply.error().message;
   EXPECT_EQ(reply->step, certified);
   EXPECT_EQ(read_certificate(reply->certificate)->node->name, "new");
-  EXPECT_TRUE(enrol(3, newcomer(once)).error().message.contains("not good (any more)"));
+  EXPECT_TRUE(enrol(3, newcomer(once)).error().message.contains("invalid or expired"));
   EnrolCall wrong = newcomer(pass());
   wrong.secret.data.back() ^= 1;
   EXPECT_EQ(enrol(1, wrong).error().code, ErrorCode::denied);
@@ -314,7 +315,7 @@ TEST_F(SecurityTest, join_tokens_are_parsed_or_refused_without_being_echoed) {
     const auto read = decode_join_token(text);
     ASSERT_FALSE(read) << text;
     EXPECT_EQ(read.error().message,
-              "this is not a join token: make one with `conclave cluster join-token`");
+              "this is not a join token: create one with `conclave cluster join-token`");
   }
 }
 

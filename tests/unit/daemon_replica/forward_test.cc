@@ -254,7 +254,7 @@ TEST_F(Forward, an_answer_that_got_lost_is_an_unknown_outcome_and_says_so) {
   const Answer answer = propose("b", set_key("k"));
   wait(milliseconds(7100));
   EXPECT_EQ(code_of(answer), ErrorCode::unknown_outcome);
-  EXPECT_TRUE(message_of(answer).contains("whether the write was made is not known"));
+  EXPECT_TRUE(message_of(answer).contains("the write may or may not have been applied"));
   EXPECT_EQ(revision("a"), 2U);
   EXPECT_EQ(calls("b", RpcMethod::propose), 1);
 }
@@ -281,7 +281,7 @@ TEST_F(Forward, what_a_lost_leader_made_is_not_made_again) {
   elect("c");
   tick();
   EXPECT_EQ(code_of(answer), ErrorCode::unknown_outcome);
-  EXPECT_TRUE(message_of(answer).contains("whether the write was made is not known"));
+  EXPECT_TRUE(message_of(answer).contains("the write may or may not have been applied"));
   EXPECT_EQ(revision("c"), 2U);
 }
 

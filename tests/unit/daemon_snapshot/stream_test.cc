@@ -103,7 +103,7 @@ TEST(SnapshotStream, is_refused_when_rows_do_not_ascend) {
     append_trailer(out, 1, 2, 0);
     const auto error = error_in(out);
     ASSERT_TRUE(error);
-    EXPECT_NE(error->message.find("ascend"), std::string::npos) << error->message;
+    EXPECT_NE(error->message.find("out of order"), std::string::npos) << error->message;
   }
 }
 

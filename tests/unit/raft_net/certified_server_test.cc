@@ -90,7 +90,8 @@ TEST(CertifiedServer, acts_only_for_itself) {
     return refusal ? refusal->sentence : "";
   };
   EXPECT_EQ(refusal_of("b"), "");
-  EXPECT_EQ(refusal_of("c"), "who calls itself server c has the certificate of node b (b)");
+  EXPECT_EQ(refusal_of("c"),
+            "the peer that identifies as server c has the certificate of node b (b)");
 }
 
 }  // namespace
