@@ -185,7 +185,7 @@ class Nodes(unittest.TestCase):
             names = {name for _, name in certificate["subjectAltName"]}
             self.assertLessEqual({"agent.node.dc1.consul", "web.example.com", "192.0.2.7"}, names)
             self.assertNotIn("server.dc1.consul", names)
-            self.assertIn('not for "server.dc1.consul"', agent.log())
+            self.assertIn('"server.dc1.consul" is left out of the certificate', agent.log())
             with open(f"{agent.data_dir}/security/authorities.pem") as trusted:
                 self.assertIn(agent.get("/v1/connect/ca/roots").json()["Roots"][0]["RootCert"],
                               trusted.read())
