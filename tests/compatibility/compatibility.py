@@ -71,11 +71,11 @@ def endpoints(server):
         allowed = methods(server, path)
         remark = listed[path].remark
         if not allowed and not listed[path].missing:
-            raise AssertionError(f"{path} is not there, and consul.txt does not say why")
+            raise AssertionError(f"{path} is not supported, and consul.txt does not say why")
         if allowed and is_agents(path):
             yield " ".join(allowed), f"`{shown_path(path)}`", remark
         elif not allowed:
-            yield "", f"`{shown_path(path)}`", f"not there: {listed[path].missing}"
+            yield "", f"`{shown_path(path)}`", f"not supported: {listed[path].missing}"
 
 
 def documented_methods():
@@ -106,8 +106,8 @@ def commands(server):
         wanted = listed.get(name, Known(name, (), "not in Consul", ""))
         if name not in own:
             if not wanted.missing:
-                raise AssertionError(f"{name} is not there, and consul.txt does not say why")
-            yield f"`{name}`", "", f"not there: {wanted.missing}"
+                raise AssertionError(f"{name} is not supported, and consul.txt does not say why")
+            yield f"`{name}`", "", f"not supported: {wanted.missing}"
             continue
         text = help_of(server, name.split()).partition(CLIENT_FLAGS)[0]
         has = [] if name == "agent" else flags_of(text.partition("Flags:")[2] or text)
@@ -116,7 +116,7 @@ def commands(server):
         if lacks:
             remarks.append("without " + ", ".join(f"`{flag}`" for flag in lacks))
         yield (f"`{name}`", " ".join(f"`{flag}`" for flag in has),
-               "; ".join(["there", *remarks]))
+               "; ".join(["supported", *remarks]))
 
 
 def client_flags(server):
@@ -138,14 +138,14 @@ def render(server):
     """The text between the two marks."""
     reach = ", ".join(f"`{flag}`" for flag in client_flags(server))
     lines = [
-        "## Endpoints of agents, and those that are not there", "",
+        "## Agent endpoints and unsupported endpoints", "",
         *table(("methods", "path", "remarks"), endpoints(server)),
-        "## Commands", "", f"Commands that ask an agent also have {reach}.", "",
-        *table(("command", "flags", "state"), commands(server)),
+        "## Commands", "", f"Commands that connect to an agent also accept {reach}.", "",
+        *table(("command", "flags", "status"), commands(server)),
         "## Configuration keys and flags of `agent`", "",
-        "`agent` takes every flag that Consul's takes. [configuration.md](configuration.md) says "
-        "what", "becomes of each of them, and of each configuration key; a test compares it with "
-        "the program's tables.", "",
+        "`agent` accepts every flag of `consul agent`. [configuration.md](configuration.md) "
+        "describes how Conclave handles",
+        "each flag and configuration key; a test checks that page against the source code.", "",
     ]
     return "\n".join(lines)
 

@@ -71,12 +71,12 @@ def operation(fields, path, groups, schemas):
     if body:
         media, schema = schema_of(body, schemas)
         result["requestBody"] = {"content": {media: {"schema": schema}}}
-    good = {"description": "Done"}
+    good = {"description": "Success"}
     if answer != "nothing":
         media, schema = schema_of(answer, schemas)
         good["content"] = {media: {"schema": schema}}
     result["responses"] = {"200": good, "default": {
-        "description": "An error, in a sentence",
+        "description": "A plain-text error message",
         "content": {"text/plain": {"schema": {"type": "string"}}}}}
     return result
 
@@ -101,9 +101,9 @@ def render(program):
         "info": {
             "title": "Conclave",
             "version": "1",
-            "description": "The HTTP API of an agent or server. Rendered from "
-                           "tests/openapi/operations.txt and the field tables of api/model; a "
-                           "test compares: tests/openapi/openapi_test.py --rewrite.",
+            "description": "The HTTP API of an agent or server. Generated from "
+                           "tests/openapi/operations.txt and the field tables in api/model. To "
+                           "regenerate it, run tests/openapi/openapi_test.py --rewrite.",
         },
         "paths": paths,
         "components": {"parameters": known, "schemas": schemas},
