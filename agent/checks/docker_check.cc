@@ -92,7 +92,7 @@ Task<Result<std::int64_t>> wait_for_exit_code(Loop& loop, std::string engine, st
     if (!state) co_return std::unexpected(state.error());
     if (const auto code = exit_code(*state)) co_return *code;
     if (system_clock().boot_now() + poll_interval > deadline) {
-      co_return fail(ErrorCode::failed, "the engine returned no exit code");
+      co_return fail(ErrorCode::failed, "the Docker daemon returned no exit code");
     }
     co_await sleep_for(loop, poll_interval);
   }
@@ -180,7 +180,8 @@ Task<CheckResult> probe_docker(Loop& loop, api::CheckDefinition check, std::uint
     co_return docker_failed("Unable to create the exec instance", created.error().message);
   const std::string id = text_member(*created, "Id");
   if (id.empty())
-    co_return docker_failed("Unable to create the exec instance", "the engine returned no Id");
+    co_return docker_failed("Unable to create the exec instance",
+                            "the Docker daemon returned no exec ID");
   DockerOutput output(output_max);
   auto ran = co_await call_engine(loop, engine, "POST", "/exec/" + id + "/start",
                                   R"({"Detach":false,"Tty":false})", timeout, &output);

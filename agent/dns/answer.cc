@@ -76,7 +76,7 @@ Answer Composer::compose(const Finding* finding) {
     default:
       break;
   }
-  CONCLAVE_ASSERT_WHY(finding != nullptr, "its subject was looked for");
+  CONCLAVE_ASSERT_WHY(finding != nullptr, "the lookup must finish before the answer is built");
   if (asked_.kind == Asked::Kind::zone) {
     zone(*finding);
     return std::move(answer_);

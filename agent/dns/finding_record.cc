@@ -164,7 +164,7 @@ std::string encode_finding(const Finding& finding) {
 Result<Finding> decode_finding(std::string_view bytes) {
   CONCLAVE_TRY_ASSIGN(FindingRecord record, api::decode_record<FindingRecord>(bytes));
   if (record.service.has_value() + record.node.has_value() + record.owner.has_value() > 1) {
-    return fail(ErrorCode::corrupt, "the finding has more than one kind");
+    return fail(ErrorCode::corrupt, "a DNS lookup result must have exactly one kind");
   }
   Finding finding{.revision = record.revision, .what = {}};
   if (record.service) {

@@ -148,7 +148,7 @@ Result<std::string> recursor_address(std::string_view text) {
   if (pair) asio::ip::make_address(pair->host, error);
   if (!pair || pair->port == 0 || error) {
     return fail(ErrorCode::bad_request,
-                fmt::format("\"{}\" is not an IP address, or one with a port", text));
+                fmt::format("\"{}\" is not a valid IP address or IP:port", text));
   }
   return std::string(text);
 }
@@ -210,7 +210,7 @@ Task<Result<std::string>> Recursor::ask(std::string message, std::string name, T
     asking_.erase(under_way);
     if (last) {
       if (parsed && settles(*parsed)) co_return last;
-      last = broken(server->host, "it could not answer");
+      last = broken(server->host, "the recursor returned no usable answer");
     }
     failed_.add();
   }

@@ -51,7 +51,7 @@ Resolver::Resolver(const Clock& clock, DnsCache& views, Recursor& recursor, DnsO
 
 void Resolver::set_options(DnsOptions options) {
   auto zone = Zone::from(options);
-  CONCLAVE_ASSERT_WHY(zone.has_value(), "the configuration was checked");
+  CONCLAVE_ASSERT_WHY(zone.has_value(), "the configuration was already validated");
   views_.set_options(options);
   recursor_.set_options(options);
   setting_ = std::make_shared<const Setting>(Setting{std::move(options), std::move(*zone)});
@@ -139,7 +139,7 @@ Resolver::Now Resolver::now(std::string_view message, const Asker& asker) {
 Task<std::string> Resolver::later(std::string message, Asker asker) {
   const Nanos begin = clock_.boot_now();
   const auto query = parse_query(message);
-  CONCLAVE_ASSERT_WHY(query.has_value(), "now() has read it");
+  CONCLAVE_ASSERT_WHY(query.has_value(), "now() already parsed this query");
   const Asked asked = read_question(*query, setting_->zone);
   if (asked.kind == Asked::Kind::outside) {
     co_return co_await recurse(std::move(message), *query, asker);

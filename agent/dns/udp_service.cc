@@ -241,8 +241,8 @@ Result<int> bind_udp(const std::string& ip, std::uint16_t port) {
     std::string why = std::strerror(error);
     if (error == EADDRINUSE) {
       why =
-          "address already in use: another process listens there; choose another port with "
-          "-dns-port, or none with -dns-port=-1";
+          "address already in use: another process is listening on it; choose another port with "
+          "-dns-port, or disable DNS with -dns-port=-1";
     }
     return fail(ErrorCode::io, fmt::format("listen udp {} port {}: {}", ip, port, why));
   };

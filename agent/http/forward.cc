@@ -72,8 +72,8 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
     auto body = static_cast<HeldUpload&>(*request.sink).finish();
     if (!body) {
       co_return api::text_response(503,
-                                   "other snapshots are being uploaded through this agent: "
-                                   "try again, or send it to a server");
+                                   "too many snapshot uploads through this agent: try again, or "
+                                   "upload directly to a server");
     }
     request.body = std::move(*body);
   }

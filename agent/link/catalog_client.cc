@@ -119,8 +119,9 @@ Task<Result<void>> CatalogClient::write(std::string path, std::string body, std:
     if (!text) co_return std::unexpected(text.error());
     co_return Result<void>{};
   }
-  co_return fail(ErrorCode::failed, "another agent with the id " + node_id +
-                                        " writes too: was a data directory copied?");
+  co_return fail(ErrorCode::failed,
+                 "another agent with the id " + node_id +
+                     " is also updating the catalog: was a data directory copied?");
 }
 
 Task<Result<void>> CatalogClient::register_node(CatalogRegistration registration,

@@ -49,7 +49,7 @@ Link::Link(Loop& main, const Clock& clock, api::LastingRpc& rpc, ServerCalls& ca
       rng_(rng),
       moves_(metrics.counter("consul.client.moves", "Times the agent switched servers")),
       repeated_(metrics.counter("consul.client.repeated",
-                                "Requests sent again because their server was lost")),
+                                "Requests retried after losing the server connection")),
       under_way_(metrics.gauge("consul.client.requests", "Requests in flight to servers")),
       wake_(main),
       looked_(main) {}
@@ -174,7 +174,7 @@ Task<void> Link::find_better() {
   for (const std::string& address : servers_.shuffled(left, rng_)) {
     if (address == left || stopped_) co_return;
     if (!co_await try_server(address, true)) continue;
-    log_info("agent", "left a server that cannot reach the leader: address={}", left);
+    log_info("agent", "disconnected from a server that cannot reach the leader: address={}", left);
     give_up_calls(left);
     co_return;
   }

@@ -116,7 +116,7 @@ Result<void> LocalState::load(const FileDefinitions& files) {
 void LocalState::load_persisted() {
   const auto skipped = [](std::string_view what, const std::string& id, const Result<void>& done) {
     if (!done) {
-      log_error("agent", "Skipped {} {} of the data directory: {}", what, id, done.error().message);
+      log_error("agent", "Skipped {} {} in the data directory: {}", what, id, done.error().message);
     }
   };
   for (api::ServiceDefinition& service : files_.load_services()) {

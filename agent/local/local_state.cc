@@ -256,7 +256,7 @@ void LocalState::drop_check(const std::string& id) { image_.removed_checks[id] =
 std::string LocalState::forget_check(const std::string& id) {
   const auto record = checks_.find(id);
   if (auto removed = files_.remove_check(id); !removed) {
-    log_error("agent", "Check {} will come back at the next start: {}", id,
+    log_error("agent", "Check {} will be restored at the next start: {}", id,
               removed.error().message);
   }
   files_.remove_state(id);

@@ -87,7 +87,7 @@ void Syncer::end_turn(std::uint64_t covers) {
 
 std::string Syncer::problem() const {
   const LocalImage& image = local_.image();
-  if (image.name_is_taken) return "another live node has its name";
+  if (image.name_is_taken) return "another live node has the same name";
   std::vector<std::string_view> blocked;
   std::string_view reason;
   for (const auto& [what, why] : denied_) {

@@ -133,7 +133,7 @@ Result<void> check_audience(const JwtConfig& config, const JsonValue& claims) {
   const auto& bound = config.bound_audiences;
   if (!config.client_id.empty()) {
     if (std::ranges::find(audiences, config.client_id) == audiences.end()) {
-      return invalid("the token is for another client (aud)");
+      return invalid("the token was issued for another client (aud)");
     }
     if (bound.empty()) return {};
   }

@@ -168,9 +168,8 @@ Result<void> check_ca(const JwtConfig& config) {
   const std::string& pem = config.server_ca;
   if (pem.empty() || !config.fetches_keys() || pem.contains("-----BEGIN CERTIFICATE-----"))
     return {};
-  return bad_config(
-      fmt::format("error checking {}: it must be a certificate in PEM, not its file name",
-                  config.jwks_url.empty() ? "OIDCDiscoveryCACert" : "JWKSCACert"));
+  return bad_config(fmt::format("error checking {}: expected a PEM certificate, not a file name",
+                                config.jwks_url.empty() ? "OIDCDiscoveryCACert" : "JWKSCACert"));
 }
 
 }  // namespace

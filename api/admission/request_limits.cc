@@ -24,8 +24,8 @@ struct ScopeWords {
 };
 constexpr std::array<ScopeWords, 3> scope_words = {{
     {"global", "rate limit exceeded, try again later or against a different server"},
-    {"address", "rate limit of this address exceeded, try again later"},
-    {"token", "rate limit of this token exceeded, try again later"},
+    {"address", "rate limit exceeded for this address, try again later"},
+    {"token", "rate limit exceeded for this token, try again later"},
 }};
 constexpr std::array<const char*, 2> operations = {"read", "write"};
 
@@ -48,12 +48,12 @@ RequestLimits::RequestLimits(Metrics& metrics)
   for (std::size_t scope = 0; scope < scopes; ++scope) {
     for (std::size_t n = 0; n < operations.size(); ++n) {
       exceeded_[scope][n] = &metrics.counter(
-          "consul.rpc.rate_limit.exceeded", "Requests above a rate limit",
+          "consul.rpc.rate_limit.exceeded", "Requests that exceeded a rate limit",
           {{"limit_type", std::string(scope_words[scope].label) + "/" + operations[n]}});
     }
   }
   RequestLimits* const other = limits_of_process.exchange(this);
-  CONCLAVE_ASSERT_WHY(other == nullptr, "a process limits requests in one place");
+  CONCLAVE_ASSERT_WHY(other == nullptr, "only one request limiter may exist per process");
 }
 
 RequestLimits::~RequestLimits() { limits_of_process.store(nullptr); }

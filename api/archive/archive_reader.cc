@@ -51,9 +51,9 @@ Result<void> ArchiveReader::check_ratio() const {
   if (bytes_out_ <= limits_.ratio_free_bytes || bytes_out_ / limits_.ratio_max <= bytes_in_) {
     return {};
   }
-  return fail(
-      ErrorCode::too_large,
-      fmt::format("the snapshot archive grows to more than {} times its size", limits_.ratio_max));
+  return fail(ErrorCode::too_large,
+              fmt::format("the snapshot archive decompresses to more than {} times its size",
+                          limits_.ratio_max));
 }
 
 Result<void> ArchiveReader::take(std::string_view bytes) {
@@ -108,15 +108,14 @@ Result<void> ArchiveReader::begin_entry() {
     const bool expected =
         entry->is_file && entries_ < entries_max && entry->name == names[entries_];
     if (!expected) {
-      return refused(
-          "does not hold meta.json, state.bin and SHA256SUMS, in this order and no more");
+      return refused("must contain exactly meta.json, state.bin and SHA256SUMS, in that order");
     }
     const std::uint64_t limits[] = {meta_bytes_max, limits_.state_bytes_max, sums_bytes_max};
     const Part parts[] = {Part::meta, Part::state, Part::sums};
     if (entry->size > limits[entries_]) {
-      return fail(ErrorCode::too_large, fmt::format("{} in the snapshot archive has {} bytes, {} "
-                                                    "are allowed",
-                                                    entry->name, entry->size, limits[entries_]));
+      return fail(ErrorCode::too_large,
+                  fmt::format("{} in the snapshot archive is {} bytes; the limit is {}",
+                              entry->name, entry->size, limits[entries_]));
     }
     part_ = parts[entries_++];
     if (part_ == Part::state) expected_state_bytes_ = entry->size;

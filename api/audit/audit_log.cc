@@ -57,7 +57,7 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const AuditOptions& options, Me
 AuditLog::AuditLog(std::vector<std::unique_ptr<AuditWriter>> writers)
     : writers_(std::move(writers)) {
   AuditLog* const other = open_log.exchange(this);
-  CONCLAVE_ASSERT_WHY(other == nullptr, "a process has one audit log");
+  CONCLAVE_ASSERT_WHY(other == nullptr, "only one audit log may exist per process");
 }
 
 AuditLog::~AuditLog() { open_log.store(nullptr); }

@@ -103,7 +103,7 @@ void AuditWriter::note(const Result<void>& written, std::uint64_t lines) {
     counters_.written.add(lines);
     if (!is_failing_.exchange(false)) return;
     counters_.is_failing.set(0);
-    log_info("audit", "the audit log \"{}\" can be written again", name_);
+    log_info("audit", "the audit log \"{}\" is writable again", name_);
     return;
   }
   {

@@ -65,7 +65,7 @@ std::string_view without_byte_order_mark(std::string_view text) {
 
 std::optional<EncodingFault> encoding_fault(std::string_view text) {
   if (looks_like_utf16(text)) {
-    return EncodingFault{0, "this is UTF-16, which PowerShell writes: save it as UTF-8"};
+    return EncodingFault{0, "the text is UTF-16 (PowerShell's default): save it as UTF-8"};
   }
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t size = utf8_length(text.substr(at));
@@ -75,8 +75,7 @@ std::optional<EncodingFault> encoding_fault(std::string_view text) {
           byte < 0xa0 ? "" : fmt::format(", where this byte is '{}'", from_latin1(byte));
       return EncodingFault{
           at,
-          fmt::format("this is not UTF-8 but perhaps Latin-1 (Windows-1252){}: save it as UTF-8",
-                      meant)};
+          fmt::format("invalid UTF-8, possibly Latin-1 (Windows-1252){}: save it as UTF-8", meant)};
     }
     at += size;
   }

@@ -37,7 +37,7 @@ std::unexpected<Error> wrong_kind(const JsonValue& json, const JsonPath& path,
 
 std::unexpected<Error> too_many(std::size_t elements, const JsonPath& path) {
   const std::string where = text_of(path);
-  return fail(ErrorCode::too_large, fmt::format("json: {} elements are too many{}{}", elements,
+  return fail(ErrorCode::too_large, fmt::format("json: too many elements ({}){}{}", elements,
                                                 where.empty() ? "" : " for field ", where));
 }
 

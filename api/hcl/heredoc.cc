@@ -40,7 +40,7 @@ Heredoc read_heredoc(std::string_view text) {
   if (anchor.empty()) return broken("a heredoc needs a delimiter after <<", begin);
   const std::size_t line_end = std::min(text.find('\n', at), text.size());
   if (!trim_spaces(text.substr(at, line_end - at)).empty()) {
-    return broken("a heredoc begins on the line after its delimiter", at);
+    return broken("heredoc content must start on the line after the delimiter", at);
   }
   at = line_end;
 

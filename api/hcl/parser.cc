@@ -92,7 +92,7 @@ class Parser {
   }
   Result<void> check_depth(std::size_t depth) const {
     if (depth <= limits_.depth_max) return {};
-    return fail_at(token_.at, fmt::format("more than {} levels", limits_.depth_max));
+    return fail_at(token_.at, fmt::format("nested more than {} levels deep", limits_.depth_max));
   }
 
   /// Up to and including the closing token. Commas between members are optional.
@@ -212,7 +212,7 @@ class Parser {
 Result<JsonValue> parse_hcl(std::string_view text, const HclLimits& limits) {
   if (text.size() > limits.bytes_max) {
     return fail(ErrorCode::too_large,
-                fmt::format("1:1: {} bytes of HCL are too many: {} is the limit", text.size(),
+                fmt::format("1:1: HCL input is too large ({} bytes); the limit is {}", text.size(),
                             limits.bytes_max));
   }
   if (const auto fault = encoding_fault(text)) {

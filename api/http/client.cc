@@ -167,7 +167,7 @@ Task<Result<void>> dial_proxy(ConnectionPtr connection, const Url* proxy, const 
   const auto answer = co_await read_response(connection, &without_body);
   if (!answer) co_return fail("proxyconnect tcp", answer.error());
   if (answer->status / 100 == 2) co_return dialled;
-  co_return fail(ErrorCode::io, fmt::format("proxyconnect tcp: the proxy {} answers {} {}",
+  co_return fail(ErrorCode::io, fmt::format("proxyconnect tcp: the proxy {} returned {} {}",
                                             proxy->authority, answer->status, answer->reason));
 }
 

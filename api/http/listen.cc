@@ -51,13 +51,13 @@ void set_option(int descriptor, int level, int option, int value) {
 std::string cause_of(int error) {
   switch (error) {
     case EADDRINUSE:
-      return "address already in use: another process listens there; choose another port with "
+      return "address already in use: another process is listening on it; choose another port with "
              "-http-port";
     case EACCES:
       return "permission denied: ports below 1024 need CAP_NET_BIND_SERVICE; choose another port "
              "with -http-port";
     case EADDRNOTAVAIL:
-      return "cannot assign requested address: no interface of this host has it; choose another "
+      return "cannot assign requested address: no local interface has this address; choose another "
              "with -client";
     default:
       return std::strerror(error);
@@ -129,8 +129,9 @@ Result<int> listen_unix(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.empty() || path.size() >= sizeof address.sun_path) {
-    return fail(ErrorCode::bad_request, fmt::format("listen {}: the path must have 1 to {} bytes",
-                                                    where, sizeof address.sun_path - 1));
+    return fail(ErrorCode::bad_request,
+                fmt::format("listen {}: the path must be 1 to {} bytes long", where,
+                            sizeof address.sun_path - 1));
   }
   std::memcpy(address.sun_path, path.data(), path.size());
   struct stat existing{};
@@ -142,10 +143,9 @@ Result<int> listen_unix(const std::string& path) {
                               where));
     }
     if (!is_stale_socket(address)) {
-      return fail(ErrorCode::exists,
-                  fmt::format("listen {}: address already in use: another process listens there; "
-                              "choose another path",
-                              where));
+      return fail(ErrorCode::exists, fmt::format("listen {}: address already in use: another "
+                                                 "process is listening on it; choose another path",
+                                                 where));
     }
     ::unlink(path.c_str());
   }

@@ -51,7 +51,7 @@ bool accept_ready(const std::shared_ptr<ServerState>& server, Listener& listener
     if (descriptor >= 0) {
       admit(server, descriptor, from, listener.tls.get());
     } else if (is_shortage(errno)) {
-      log_warn("http", "cannot accept connections: {}; raise the limit of open files",
+      log_warn("http", "cannot accept connections: {}; raise the open file limit",
                std::strerror(errno));
       return false;
     } else if (errno != EINTR && errno != ECONNABORTED) {

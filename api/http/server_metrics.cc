@@ -50,9 +50,9 @@ ServerMetrics::ServerMetrics(Metrics& metrics)
       connections_accepted(
           metrics.counter("consul.http.connections.accepted", "HTTP connections accepted.")),
       connections_refused(metrics.counter("consul.http.connections.refused",
-                                          "HTTP connections over the limit per client address.")),
+                                          "HTTP connections over the per-client-address limit.")),
       handshakes_failed(metrics.counter("consul.http.handshakes.failed",
-                                        "HTTPS connections that ended before a request.")),
+                                        "HTTPS connections closed before the first request.")),
       accept_errors(
           metrics.counter("consul.http.accept.errors",
                           "Accept failures due to a lack of file descriptors or memory.")),

@@ -210,7 +210,7 @@ Task<void> ConnectionLock::keep_holding() {
     watching_ = std::make_shared<CallCancel>();
     const Result<HoldState> state = co_await calls_->watch(*hold_, HoldState::held, watching_);
     if (state == HoldState::gone || state == HoldState::orphaned) {
-      lost_ = "another client has released it, or a snapshot was restored";
+      lost_ = "another client released it, or a snapshot was restored";
     } else if (!state && state.error().code == ErrorCode::denied) {
       lost_ = state.error().message;
     } else if (!state && !is_over_) {

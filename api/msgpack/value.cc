@@ -160,7 +160,7 @@ Result<std::size_t> MsgpackScanner::take(std::string_view bytes) {
     rest.remove_prefix(count);
     if (head_.size() < head_size(first)) break;
     const auto head = decode_head(head_);
-    if (!head) return fail(ErrorCode::bad_request, "it is not MessagePack");
+    if (!head) return fail(ErrorCode::bad_request, "invalid MessagePack data");
     head_.clear();
     values_ += content_values(*head) - 1;
     skipped_ = content_bytes(*head);

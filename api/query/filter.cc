@@ -171,7 +171,7 @@ bool equals(const FilterType& type, const void* at, const Value& value) {
     case FilterKind::map:
       break;
   }
-  CONCLAVE_ASSERT_WHY(false, "binding lets only single values be compared");
+  CONCLAVE_ASSERT_WHY(false, "only scalar values can be compared after binding");
   return false;
 }
 

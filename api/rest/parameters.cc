@@ -193,8 +193,8 @@ std::string parameter_refusal(const Request& request) {
   for (const QueryParameter& parameter : request.query) {
     if (request.method != Method::get && is_ignored_guard(parameter.name)) {
       return "?" + printable(parameter.name) +
-             " would be ignored, so nothing was done: the guards are ?lock and ?fence, in lower "
-             "case, and no write has a dry run";
+             " would be ignored, so the request was rejected: write conditions are spelled ?lock "
+             "and ?fence, in lower case, and writes have no dry-run mode";
     }
     if (!is_unknown(request, parameter.name)) continue;
     if (const std::string_view meant = nearly(parameter.name); !meant.empty()) {

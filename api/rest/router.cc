@@ -90,8 +90,9 @@ bool has_header(const Response& response, std::string_view name) {
 Response moved_to(std::string_view path, const Request& request) {
   // `curl -f` takes a redirect for success.
   if (is_write(request.method) && is_own_route(path)) {
-    return text_response(
-        400, "Nothing was done: a name is missing, or the path has an empty segment, . or ..");
+    return text_response(400,
+                         "Invalid path: a name is missing, or a segment is empty, \".\" or \"..\"; "
+                         "nothing was changed");
   }
   Response moved = text_response(301, "");
   const std::size_t query = std::min(request.target.find('?'), request.target.size());
@@ -160,7 +161,7 @@ void Router::reconfigure(RouterOptions options) {
   writers_.clear();
   for (const std::string& text : options_.allow_write_http_from) {
     const auto range = parse_address_range(text);
-    CONCLAVE_ASSERT_WHY(range.has_value(), "the configuration checked allow_write_http_from");
+    CONCLAVE_ASSERT_WHY(range.has_value(), "allow_write_http_from was already validated");
     writers_.push_back(*range);
   }
 }
@@ -238,7 +239,8 @@ Task<Response> Router::run(Task<Response> work, Loop* loop, Form form) {
     response = co_await std::move(work);
   } else {
     response = co_await run_on(*loop, std::move(work));
-    CONCLAVE_ASSERT_WHY(!response.parked, "a query parks on the loop of its connection");
+    CONCLAVE_ASSERT_WHY(!response.parked,
+                        "a blocking query must wait on its connection's event loop");
   }
   if (response.parked) {
     response.parked = std::make_unique<FinishedParked>(*this, std::move(response.parked), form);
@@ -279,9 +281,9 @@ void Router::finish(Response& response, Form form) const {
 std::optional<Response> Router::answer_early(const Request& request, const Match& match) const {
   if (options_.filter_unprintable && !is_printable(request.path)) return text_response(400, "");
   if (!cross_origin_allowed_ && is_rebound(request, options_.host_names)) {
-    return text_response(403,
-                         "Browsers may not use this agent by that name; allow it in "
-                         "http_config.host_names");
+    return text_response(
+        403,
+        "Browser requests to this host name are not allowed; add it to http_config.host_names");
   }
   if (auto clean = cleaned_path(request.path)) {
     return moved_to(*clean, request);
@@ -312,7 +314,7 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
   }
   if (!cross_origin_allowed_ && is_cross_site_write(request, options_.own_sites)) {
     return text_response(403,
-                         "Cross-site writes are refused. Behind a proxy, name its domain in "
+                         "Cross-site writes are refused. Behind a proxy, add its domain to "
                          "http_config.host_names; to allow every site, set the response header "
                          "Access-Control-Allow-Origin in http_config.response_headers");
   }
@@ -320,7 +322,7 @@ std::optional<Response> Router::answer_early(const Request& request, const Match
     return text_response(400, std::move(refusal));
   }
   if (is_write(request.method) && !match.route->takes_fence && request.has_parameter("fence")) {
-    return text_response(400, "this endpoint does not support ?fence; nothing was done");
+    return text_response(400, "this endpoint does not support ?fence; nothing was changed");
   }
   return std::nullopt;
 }

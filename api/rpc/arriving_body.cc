@@ -56,7 +56,7 @@ Result<void> ArrivingBody::take(std::string_view bytes) {
 
 void ArrivingBody::finish(Result<void> how) {
   if (how && length_ != 0 && total_ != length_) {
-    how = fail(ErrorCode::corrupt, "the body is shorter than announced");
+    how = fail(ErrorCode::corrupt, "the body is shorter than its declared size");
   }
   end_ = std::move(how);
   changed_.notify_all();

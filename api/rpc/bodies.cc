@@ -72,17 +72,18 @@ void Outbox::clear() {
 Result<std::optional<Inbox::Whole>> Inbox::add(const RpcFrame& frame) {
   if (frame.kind == RpcFrameKind::more) return add_more(frame);
   if (frame.size > body_bytes_max_) {
-    return fail(ErrorCode::too_large, fmt::format("it announced a body of {} bytes; the limit is "
-                                                  "{}",
-                                                  frame.size, body_bytes_max_));
+    return fail(ErrorCode::too_large,
+                fmt::format("the peer declared a body of {} bytes; the limit is {}", frame.size,
+                            body_bytes_max_));
   }
   if (frame.bytes.size() == frame.size) {
     return Whole{.id = frame.id, .method = frame.method, .body = std::string(frame.bytes)};
   }
-  if (parts_.size() >= parts_max) return fail(ErrorCode::too_large, "too many unfinished bodies");
+  if (parts_.size() >= parts_max)
+    return fail(ErrorCode::too_large, "too many incomplete message bodies");
   Part part{.method = frame.method, .size = frame.size, .body = std::string(frame.bytes)};
   if (!parts_.try_emplace(frame.id, std::move(part)).second) {
-    return fail(ErrorCode::corrupt, "it sent two bodies for one call");
+    return fail(ErrorCode::corrupt, "the peer sent two bodies for one call");
   }
   bytes_ += frame.bytes.size();
   return std::nullopt;
@@ -93,14 +94,14 @@ Result<std::optional<Inbox::Whole>> Inbox::add_more(const RpcFrame& frame) {
   if (at == parts_.end()) return std::nullopt;
   Part& part = at->second;
   if (frame.bytes.size() > part.size - part.body.size()) {
-    return fail(ErrorCode::corrupt, "a body is longer than announced");
+    return fail(ErrorCode::corrupt, "a body is longer than its declared size");
   }
   part.body.append(frame.bytes);
   bytes_ += frame.bytes.size();
   if (part.body.size() < part.size) {
     if (bytes_ <= total_bytes_max_) return std::nullopt;
     return fail(ErrorCode::too_large,
-                fmt::format("over {} bytes of unfinished bodies", total_bytes_max_));
+                fmt::format("incomplete message bodies exceed {} bytes", total_bytes_max_));
   }
   Whole whole{.id = frame.id, .method = part.method, .body = std::move(part.body)};
   bytes_ -= whole.body.size();

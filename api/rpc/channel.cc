@@ -33,7 +33,7 @@ Task<Result<RpcReply>> Channel::call(std::shared_ptr<Channel> self, RpcMethod me
   if (self->calls_.size() + self->bodies_.size() >= options.calls_max ||
       self->outbox_.bytes() + body.size() > options.queued_bytes_max) {
     co_return fail(ErrorCode::too_many,
-                   fmt::format("too many calls to {} are under way", self->address_));
+                   fmt::format("too many calls to {} are in flight", self->address_));
   }
   if (self->stream_ != nullptr && self->is_beyond_peer(method)) {
     co_return fail(ErrorCode::io, self->address_ + ": " + no_server_certificate(self->tls_));
@@ -62,7 +62,7 @@ Task<Result<RpcReply>> Channel::call(std::shared_ptr<Channel> self, RpcMethod me
     self->outbox_.push_now({.kind = RpcFrameKind::cancel, .id = id});
     if (self->stream_ != nullptr) self->stream_->wake();
     call.answer = fail(is_unsent ? ErrorCode::io : ErrorCode::unknown_outcome,
-                       fmt::format("rpc error calling {}: no answer within {} ms", self->address_,
+                       fmt::format("rpc error calling {}: no response within {} ms", self->address_,
                                    std::chrono::ceil<Milliseconds>(timeout).count()));
   }
   if (!*call.answer) self->setting_->failed.add();
@@ -92,7 +92,7 @@ Task<Result<void>> Channel::connect() {
     co_return fail(ErrorCode::io, done->answer.refusal->sentence);
   }
   const auto other = decode_rpc_identity(done->answer.details);
-  if (!other) co_return fail(ErrorCode::io, "its hello cannot be read");
+  if (!other) co_return fail(ErrorCode::io, "cannot decode the peer's handshake");
   const bool wants_server = std::exchange(wants_server_, false) || other->is_server;
   if (wants_server && !stream->peer_may_serve()) {
     stream->close();
@@ -132,7 +132,7 @@ Task<Result<void>> Channel::read_answers(std::shared_ptr<FramedStream> stream) {
     }
     const Result<bool> more = co_await stream->receive();
     if (!more) co_return std::unexpected(more.error());
-    if (!*more) co_return fail(ErrorCode::io, "it closed the connection");
+    if (!*more) co_return fail(ErrorCode::io, "the peer closed the connection");
     ++heard_;
   }
 }
@@ -170,7 +170,7 @@ Result<void> Channel::take(std::string_view bytes) {
     case RpcFrameKind::window:
       break;
   }
-  return fail(ErrorCode::corrupt, "it sent a request on a connection that only carries responses");
+  return fail(ErrorCode::corrupt, "the peer sent a request on a response-only connection");
 }
 
 void Channel::answer(std::uint64_t id, Result<RpcReply> answer) {
@@ -226,11 +226,11 @@ void Channel::sweep(Nanos now) {
   if (is_unused() && now - last_call_ >= Milliseconds(setting_->options.idle_ms_max)) {
     return stream_->close("idle");
   }
-  if (stream_->is_revoked()) return stream_->close("its certificate was revoked");
+  if (stream_->is_revoked()) return stream_->close("the peer's certificate was revoked");
   const unsigned unheard = stream_->observe().unheard;
   if (unheard >= silence_rounds) {
     return stream_->close(
-        fmt::format("it sent nothing for {} ms", setting_->options.silence_ms_max));
+        fmt::format("the peer sent nothing for {} ms", setting_->options.silence_ms_max));
   }
   if (unheard >= silence_rounds / 2) {
     outbox_.push_now({.kind = RpcFrameKind::ping});
@@ -253,7 +253,7 @@ Task<void> Channel::suspect(std::shared_ptr<Channel> self, Nanos silence_max) {
   co_await sleep_for(self->setting_->loop, silence_max);
   self->suspected_ = false;
   if (self->stream_ != stream || self->heard_ != heard) co_return;
-  self->close(fmt::format("it sent nothing for {} ms",
+  self->close(fmt::format("the peer sent nothing for {} ms",
                           std::chrono::ceil<Milliseconds>(silence_max).count()));
 }
 

@@ -69,7 +69,7 @@ ClusterKeyring::ClusterKeyring(KeyringRecord record, std::string path)
 Result<bool> ClusterKeyring::adopt(const KeyringRecord& record) {
   if (!record.is_newer_than(record_)) return false;
   if (!is_sound(record))
-    return fail(ErrorCode::bad_request, "a keyring has 1 to 16 keys of 16, 24 or 32 bytes");
+    return fail(ErrorCode::bad_request, "a keyring must have 1 to 16 keys of 16, 24 or 32 bytes");
   if (!path_.empty()) CONCLAVE_TRY(write_file_atomically(path_, to_json(record) + "\n"));
   record_ = record;
   tls_->set_keys(raw_keys(record_));

@@ -77,8 +77,8 @@ bool is_read(const Request& request) {
 
 std::string unknown_write(std::string_view why) {
   return std::string(why) +
-         "; the write may or may not have been applied: read before you retry, or give writes an "
-         "X-Conclave-Request-Id";
+         "; the write may or may not have been applied: check before you retry, or send writes "
+         "with an X-Conclave-Request-Id header";
 }
 
 std::string encode_forwarded(const Request& request, std::string_view node) {
@@ -118,7 +118,8 @@ Result<Forwarded> decode_forwarded(std::string_view bytes) {
 }
 
 RpcReply encode_answer(Response response) {
-  CONCLAVE_ASSERT_WHY(!response.parked, "an answer is sent when it is due");
+  CONCLAVE_ASSERT_WHY(!response.parked,
+                      "a blocking query must finish before its response is encoded");
   Answer answer{.status = static_cast<std::uint64_t>(response.status),
                 .content_type = std::move(response.content_type)};
   for (Header& header : response.headers) {

@@ -26,8 +26,8 @@ std::string name_of(const RpcIdentity& node) {
 
 Refusal left_behind(const RpcIdentity& older, const RpcIdentity& newer, RefusalCode code) {
   return {code,
-          fmt::format("the cluster was recovered without {} (it has epoch {}, {} knows of "
-                      "epoch {}): move its data directory away and let it join as a new one",
+          fmt::format("the cluster was recovered without {} (it has epoch {}, {} has epoch {}): "
+                      "move its data directory away and rejoin it as a new node",
                       name_of(older), older.recovery_epoch, name_of(newer), newer.recovery_epoch)};
 }
 
@@ -49,7 +49,7 @@ Result<RpcIdentity> decode_rpc_identity(std::string_view bytes) {
   ByteReader in(bytes);
   const std::uint8_t version = in.u8();
   if (in.ok() && version != identity_version) {
-    return fail(ErrorCode::corrupt, fmt::format("the hello has the unknown version {}", version));
+    return fail(ErrorCode::corrupt, fmt::format("unknown handshake version {}", version));
   }
   RpcIdentity identity;
   identity.is_server = in.u8() == server_role;
@@ -59,7 +59,7 @@ Result<RpcIdentity> decode_rpc_identity(std::string_view bytes) {
   identity.name = take_text(in);
   identity.datacenter = take_text(in);
   if (!in.ok() || !in.at_end() || encode_rpc_identity(identity) != bytes) {
-    return fail(ErrorCode::corrupt, "the hello cannot be read");
+    return fail(ErrorCode::corrupt, "cannot decode the handshake");
   }
   return identity;
 }
@@ -67,8 +67,8 @@ Result<RpcIdentity> decode_rpc_identity(std::string_view bytes) {
 std::optional<Refusal> judge(const RpcIdentity& other, const RpcIdentity& self) {
   if (other.datacenter != self.datacenter) {
     return Refusal{RefusalCode::other_datacenter,
-                   fmt::format("{} belongs to datacenter {}, {} to datacenter {}; joining several "
-                               "datacenters is not possible",
+                   fmt::format("{} belongs to datacenter {}, {} to datacenter {}; multiple "
+                               "datacenters are not supported",
                                name_of(other), other.datacenter, name_of(self), self.datacenter)};
   }
   constexpr UuidBytes none{};

@@ -112,16 +112,17 @@ Task<Result<std::string>> RpcClient::call(std::string address, RpcMethod method,
 Task<Result<RpcReply>> RpcClient::call_until(std::string address, RpcMethod method,
                                              std::string body, Nanos timeout,
                                              std::shared_ptr<CallCancel> cancel) {
-  CONCLAVE_ASSERT_WHY(state_->setting->loop.is_here(), "calls are made on the client's own loop");
+  CONCLAVE_ASSERT_WHY(state_->setting->loop.is_here(),
+                      "calls must be made on the client's event loop");
   if (state_->setting->stopped) {
     return failed_call({ErrorCode::io, "rpc error calling " + address + ": this node is stopping"});
   }
   auto channel = state_->channel_to(address);
   if (channel == nullptr) {
-    return failed_call({ErrorCode::too_many,
-                        fmt::format("rpc error calling {}: connections to {} other addresses are "
-                                    "open",
-                                    address, state_->setting->options.addresses_max)});
+    return failed_call(
+        {ErrorCode::too_many,
+         fmt::format("rpc error calling {}: too many open connections ({} other addresses)",
+                     address, state_->setting->options.addresses_max)});
   }
   return Channel::call(std::move(channel), method, std::move(body), timeout, std::move(cancel));
 }

@@ -21,7 +21,7 @@ constexpr std::array wire_codes = {
 
 std::uint8_t wire_code(ErrorCode code) {
   const auto at = std::ranges::find(wire_codes, code);
-  CONCLAVE_ASSERT_WHY(at != wire_codes.end(), "every code has a number on the wire");
+  CONCLAVE_ASSERT_WHY(at != wire_codes.end(), "every error code must have a wire number");
   return static_cast<std::uint8_t>(at - wire_codes.begin() + 1);
 }
 
@@ -72,7 +72,7 @@ Result<RpcFrame> decode_rpc_frame(std::string_view body) {
   ByteReader in(body);
   const std::uint8_t kind = in.u8();
   if (kind < 1 || kind > static_cast<std::uint8_t>(RpcFrameKind::window)) {
-    return fail(ErrorCode::corrupt, "it sent a frame of an unknown kind");
+    return fail(ErrorCode::corrupt, "the peer sent a frame of unknown type");
   }
   RpcFrame frame{.kind = static_cast<RpcFrameKind>(kind)};
   if (has_id(frame.kind)) frame.id = in.varint();
@@ -81,7 +81,7 @@ Result<RpcFrame> decode_rpc_frame(std::string_view body) {
   if (frame.kind == RpcFrameKind::error) frame.code = error_code(in.u8());
   frame.bytes = in.rest();
   if (!in.ok() || !is_sound(frame)) {
-    return fail(ErrorCode::corrupt, "it sent a frame that cannot be read");
+    return fail(ErrorCode::corrupt, "the peer sent a malformed frame");
   }
   return frame;
 }

@@ -77,7 +77,7 @@ void RpcServer::add(RpcMethod method, RpcHandler handler) {
 
 void RpcServer::add_lasting(RpcMethod method, LastingHandler handler) {
   const bool is_first = state_->handlers->emplace(method, std::move(handler)).second;
-  CONCLAVE_ASSERT_WHY(is_first, "each method has one handler");
+  CONCLAVE_ASSERT_WHY(is_first, "a method must have only one handler");
 }
 
 void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello) {
@@ -96,7 +96,7 @@ void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello)
   auto refusal = judge(*caller, setting.self());
   if (!refusal) refusal = judge(*caller, stream->certified_node());
   if (caller->is_server && !stream->peer_may_serve()) {
-    refusal = {RefusalCode::certificate, "the caller's certificate is not that of a server"};
+    refusal = {RefusalCode::certificate, "the caller's certificate is not a server certificate"};
   }
   if (refusal) {
     const std::string who = fmt::format("refused {} at {}", caller->name, stream->peer());

@@ -67,8 +67,8 @@ Task<void> Served::run(std::shared_ptr<Served> self) {
     ended = co_await self->read_calls();
   }
   if (!ended && ended.error().code != ErrorCode::io) {
-    const std::string line = fmt::format("closing the connection of {} at {}: {}", self->peer_.name,
-                                         stream->peer(), ended.error().message);
+    const std::string line = fmt::format("closing the connection from {} at {}: {}",
+                                         self->peer_.name, stream->peer(), ended.error().message);
     if (self->setting_->said.is_new(line, system_clock().boot_now())) log_warn("rpc", "{}", line);
   }
   stream->close();
@@ -134,7 +134,7 @@ Result<void> Served::take(std::string_view bytes) {
     case RpcFrameKind::end:
       break;
   }
-  return fail(ErrorCode::corrupt, "it sent an unsolicited response");
+  return fail(ErrorCode::corrupt, "the peer sent an unsolicited response");
 }
 
 Result<void> Served::begin(const RpcFrame& frame) {
@@ -146,18 +146,19 @@ Result<void> Served::begin(const RpcFrame& frame) {
     return {};
   }
   if (is_for_servers(call->method) && !stream_->peer_may_serve()) {
-    refuse_call(call->id, ErrorCode::denied, "the caller's certificate is not that of a server");
+    refuse_call(call->id, ErrorCode::denied,
+                "the caller's certificate is not a server certificate");
     return {};
   }
   if (tasks_ >= setting_->options.calls_max) {
     refuse_call(call->id, ErrorCode::too_many,
-                fmt::format("the limit of {} calls on one connection is reached",
+                fmt::format("too many concurrent calls on one connection (limit: {})",
                             setting_->options.calls_max));
     return {};
   }
   auto end = std::make_shared<CallEnd>();
   if (!running_.emplace(call->id, end).second) {
-    return fail(ErrorCode::corrupt, "it used the same ID for two calls");
+    return fail(ErrorCode::corrupt, "the peer used the same ID for two calls");
   }
   ++tasks_;
   setting_->loop.spawn("rpc call", answer(shared_from_this(), std::move(*call), std::move(end)));
@@ -197,9 +198,9 @@ void Served::reply(std::uint64_t id, Result<std::string> result) {
                                    options.body_bytes_max));
   }
   if (outbox_.bytes() + result->size() > options.queued_bytes_max) {
-    return refuse_call(
-        id, ErrorCode::unavailable,
-        fmt::format("more than {} bytes of replies wait to be read", options.queued_bytes_max));
+    return refuse_call(id, ErrorCode::unavailable,
+                       fmt::format("more than {} bytes of replies are waiting to be read",
+                                   options.queued_bytes_max));
   }
   outbox_.push({.kind = RpcFrameKind::reply, .id = id}, std::move(*result));
   stream_->wake();
@@ -279,14 +280,14 @@ void Served::refuse_call(std::uint64_t id, ErrorCode code, std::string text) {
 
 void Served::sweep() {
   if (stream_->is_revoked()) {
-    stream_->close("its certificate was revoked");
+    stream_->close("the peer's certificate was revoked");
     drained_.notify_all();
     return;
   }
   constexpr unsigned patience = patience_factor * silence_rounds;
   const FramedStream::Standstill& still = stream_->observe();
   if (still.untaken >= patience || still.idle >= patience) {
-    stream_->close("it has been silent for too long");
+    stream_->close("the peer has been idle for too long");
     drained_.notify_all();
   }
 }

@@ -23,7 +23,7 @@ constexpr const char* policy =
 std::string inflate(const UiFile& file) {
   std::string_view input = file.gzip;
   auto bytes = GzipReader().read(input, file.size);
-  CONCLAVE_ASSERT_WHY(bytes && bytes->size() == file.size, "the build compressed it");
+  CONCLAVE_ASSERT_WHY(bytes && bytes->size() == file.size, "embedded UI assets must be valid gzip");
   return std::move(*bytes);
 }
 
@@ -55,7 +55,7 @@ Response answer_ui(std::string_view path, std::span<const UiFile> files, const R
       std::ranges::find(files, rest.empty() ? std::string_view("index.html") : rest, &UiFile::name);
   if (file != files.end()) return answer_file(*file, request);
   if (rest.starts_with("assets/")) {
-    return text_response(404, "This version has no such file: reload the page\n");
+    return text_response(404, "File not found in this version of the UI: reload the page\n");
   }
   Response moved = text_response(302, "");
   moved.set_header("Location", std::string(path) + "#/" + percent_encode_path(rest));

@@ -32,8 +32,8 @@ Result<std::uint32_t> take_format_head(ByteReader& reader, std::string_view magi
 
 std::unexpected<Error> fail_later_version(std::string_view what) {
   return fail(ErrorCode::failed, std::string(what) +
-                                     ", which this version does not support: a later version wrote "
-                                     "it. Use that version; nothing was changed");
+                                     ", which this version does not support: it was written by a "
+                                     "newer version. Use that version; nothing was changed");
 }
 
 }  // namespace conclave

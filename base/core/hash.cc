@@ -52,7 +52,7 @@ namespace {
 /// EVP_sha256() searches the providers at every use, which takes longer than hashing a short text.
 const EVP_MD* sha256_method() {
   static const EVP_MD* const method = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  CONCLAVE_ASSERT_WHY(method != nullptr, "SHA-256 is part of every OpenSSL");
+  CONCLAVE_ASSERT_WHY(method != nullptr, "OpenSSL must provide SHA-256");
   return method;
 }
 
@@ -64,7 +64,7 @@ std::string sha256(std::string_view bytes) {
   const int ok =
       EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()), &size,
                  sha256_method(), nullptr);
-  CONCLAVE_ASSERT_WHY(ok == 1 && size == 32, "SHA-256 is part of every OpenSSL");
+  CONCLAVE_ASSERT_WHY(ok == 1 && size == 32, "OpenSSL must provide SHA-256");
   return digest;
 }
 
@@ -78,7 +78,7 @@ struct Sha256::Context {
   Context& operator=(const Context&) = delete;
   void begin() const {
     const int ok = EVP_DigestInit_ex(digest, sha256_method(), nullptr);
-    CONCLAVE_ASSERT_WHY(ok == 1, "SHA-256 is part of every OpenSSL");
+    CONCLAVE_ASSERT_WHY(ok == 1, "OpenSSL must provide SHA-256");
   }
 
   EVP_MD_CTX* digest;

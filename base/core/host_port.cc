@@ -82,18 +82,16 @@ bool is_misspelt_address(std::string_view host) {
 Result<std::string> join_address(std::string_view text, std::int64_t default_port) {
   const std::string written = without_blanks_at_colon(text);
   if (written.contains("provider=")) {
-    return refuse(text,
-                  "finding servers through a cloud provider is not supported; write their "
-                  "addresses");
+    return refuse(text, "cloud auto-join is not supported; list the server addresses instead");
   }
   const bool valid = std::ranges::none_of(
       written, [](char c) { return c <= ' ' || c == '/' || c == '=' || c == '"' || c == 0x7f; });
-  if (written.empty() || !valid) return refuse(text, "write host, host:port or [v6]:port");
+  if (written.empty() || !valid) return refuse(text, "expected host, host:port or [v6]:port");
   std::string_view host = written;
   std::int64_t port = default_port;
   if (host.starts_with('[')) {
     const auto end = host.find(']');
-    if (end == host.npos || end == 1) return refuse(text, "the bracket is not closed");
+    if (end == host.npos || end == 1) return refuse(text, "missing closing bracket");
     const std::string_view rest = host.substr(end + 1);
     if (!rest.empty() && !rest.starts_with(':')) return refuse(text, "write [v6]:port");
     if (!rest.empty()) {

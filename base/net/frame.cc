@@ -77,18 +77,17 @@ Result<std::optional<std::string_view>> FrameBuffer::next() {
   const std::string_view bytes = std::string_view(bytes_).substr(begin_, end_ - begin_);
   if (bytes.size() < frame_head_bytes) return std::nullopt;
   if (load_u32_le(bytes.data() + head_crc_at) != crc32c(bytes.substr(0, head_crc_at), seed_)) {
-    return fail(ErrorCode::corrupt, "a frame's header has a wrong checksum");
+    return fail(ErrorCode::corrupt, "frame header checksum mismatch");
   }
   const std::size_t size = load_u32_le(bytes.data());
   if (size > frame_bytes_max_) {
-    return fail(ErrorCode::too_large, fmt::format("a frame of {} bytes is announced; {} is the "
-                                                  "limit",
-                                                  size, frame_bytes_max_));
+    return fail(ErrorCode::too_large,
+                fmt::format("frame too large ({} bytes); the limit is {}", size, frame_bytes_max_));
   }
   if (bytes.size() - frame_head_bytes < size) return std::nullopt;
   const std::string_view body = bytes.substr(frame_head_bytes, size);
   if (load_u32_le(bytes.data() + body_crc_at) != crc32c(body, seed_)) {
-    return fail(ErrorCode::corrupt, "a frame's body has a wrong checksum");
+    return fail(ErrorCode::corrupt, "frame body checksum mismatch");
   }
   begin_ += frame_head_bytes + size;
   return body;

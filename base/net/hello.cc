@@ -29,7 +29,7 @@ std::expected<Purpose, Refusal> decode_preamble(std::string_view bytes) {
   CONCLAVE_ASSERT(bytes.size() == preamble_bytes);
   if (!bytes.starts_with(magic)) {
     return std::unexpected(
-        Refusal{RefusalCode::version, "this port speaks Conclave's protocol between servers"});
+        Refusal{RefusalCode::version, "this port only accepts Conclave's internal RPC protocol"});
   }
   const auto version = static_cast<std::uint8_t>(bytes[version_at]);
   if (version != protocol_version) {
@@ -69,7 +69,7 @@ std::string encode_refusal(const Refusal& refusal) {
 Result<HelloAnswer> decode_answer(std::string_view body) {
   ByteReader in(body);
   const std::uint8_t code = in.u8();
-  if (!in.ok()) return fail(ErrorCode::corrupt, "the answer to a hello is empty");
+  if (!in.ok()) return fail(ErrorCode::corrupt, "empty handshake response");
   std::string rest(in.rest());
   if (code == 0) return HelloAnswer{std::nullopt, std::move(rest)};
   return HelloAnswer{Refusal{static_cast<RefusalCode>(code), std::move(rest)}, ""};

@@ -18,8 +18,7 @@ std::string cause_of(int error, std::string_view setting) {
   switch (error) {
     case EADDRINUSE:
       return fmt::format(
-          "address already in use: another process listens there; choose another "
-          "port with {}",
+          "address already in use: another process is listening on it; choose another port with {}",
           setting);
     case EACCES:
       return fmt::format(
@@ -27,7 +26,7 @@ std::string cause_of(int error, std::string_view setting) {
           "another port with {}",
           setting);
     case EADDRNOTAVAIL:
-      return "cannot assign requested address: no interface of this host has it; choose another "
+      return "cannot assign requested address: no local interface has this address; choose another "
              "with bind_addr";
     default:
       return std::strerror(error);

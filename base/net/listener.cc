@@ -91,14 +91,14 @@ struct Greeting {
 };
 
 Greeting broken_off(const FramedStream& stream, std::string failure) {
-  if (!stream.is_open()) failure = "timed out waiting for its hello";
+  if (!stream.is_open()) failure = "timed out waiting for the handshake";
   return Greeting{.failure = std::move(failure)};
 }
 
 Task<Result<void>> receive_raw(FramedStream* stream) {
   const Result<bool> more = co_await stream->receive();
   if (!more) co_return std::unexpected(more.error());
-  if (!*more) co_return fail(ErrorCode::io, "it closed the connection before sending a hello");
+  if (!*more) co_return fail(ErrorCode::io, "the peer closed the connection before the handshake");
   co_return Result<void>();
 }
 
@@ -131,10 +131,10 @@ Task<Greeting> protect(std::shared_ptr<FramedStream> stream, NodeTls tls) {
   Greeting greeting = co_await read_hello(stream);
   if (!greeting.hello || greeting.hello->purpose == Purpose::enrol) co_return greeting;
   if (tls.demands_certificate() && !stream->tls()->has_certificate()) {
-    co_return Greeting{.refusal = Refusal{RefusalCode::certificate,
-                                          "this cluster has verify_incoming set, and the caller "
-                                          "has shown no certificate (a new node of a secured "
-                                          "cluster needs a join token)"}};
+    co_return Greeting{
+        .refusal = Refusal{RefusalCode::certificate,
+                           "this cluster has verify_incoming set, and the caller presented no "
+                           "certificate (a new node of a secured cluster needs a join token)"}};
   }
   if (greeting.hello->purpose != Purpose::rpc && !stream->peer_may_serve()) {
     co_return Greeting{.refusal = Refusal{RefusalCode::certificate, no_server_certificate(tls)}};
@@ -149,27 +149,27 @@ Task<Greeting> greet(std::shared_ptr<FramedStream> stream, NodeTls tls) {
   const bool is_tls = *first == tls_handshake_byte;
   if (is_tls && !tls.accepts_tls()) {
     co_await FramedStream::close_with(stream, std::string(no_tls_here));
-    co_return Greeting{.failure =
-                           "it has `encrypt` set, and this server has not: both must have "
-                           "the same key"};
+    co_return Greeting{
+        .failure =
+            "the caller has `encrypt` set but this server does not: both must have the same key"};
   }
   if (is_tls) co_return co_await protect(stream, std::move(tls));
   if (tls.keyring != nullptr) {
-    co_return Greeting{.refusal = Refusal{RefusalCode::encrypt,
-                                          "this cluster has `encrypt` set, and the connection is "
-                                          "in the clear"}};
+    co_return Greeting{
+        .refusal = Refusal{RefusalCode::encrypt,
+                           "this cluster has `encrypt` set, and the connection is not encrypted"}};
   }
   if (tls.demands_certificate()) {
-    co_return Greeting{.refusal = Refusal{RefusalCode::encrypt,
-                                          "this cluster has verify_incoming set, and the "
-                                          "connection is in the clear (a new node of a secured "
-                                          "cluster needs a join token)"}};
+    co_return Greeting{
+        .refusal = Refusal{RefusalCode::encrypt,
+                           "this cluster has verify_incoming set, and the connection is not "
+                           "encrypted (a new node of a secured cluster needs a join token)"}};
   }
   Greeting greeting = co_await read_hello(stream);
   if (greeting.hello && greeting.hello->purpose == Purpose::enrol) {
     co_return Greeting{
         .refusal = Refusal{RefusalCode::encrypt,
-                           "certificate requests need TLS, and the connection is in the clear"}};
+                           "certificate requests need TLS, and the connection is not encrypted"}};
   }
   co_return greeting;
 }
@@ -213,11 +213,10 @@ void Listener::State::admit(int descriptor, const std::string& address) {
   const auto at = per_address.find(address);
   const bool crowded = at != per_address.end() && at->second >= limits.connections_per_address_max;
   if (crowded || total >= limits.connections_max) {
-    return warn(
-        address,
-        crowded ? fmt::format("the limit of {} connections from one address is reached",
-                              limits.connections_per_address_max)
-                : fmt::format("the limit of {} connections is reached", limits.connections_max));
+    return warn(address,
+                crowded ? fmt::format("too many connections from one address (limit: {})",
+                                      limits.connections_per_address_max)
+                        : fmt::format("too many connections (limit: {})", limits.connections_max));
   }
   const auto stream = FramedStream::create(loop, std::move(socket), count(address));
   stream->set_deadline(std::chrono::milliseconds(limits.hello_timeout_ms));
@@ -246,7 +245,7 @@ bool Listener::State::accept_ready(Acceptor& acceptor) {
     if (descriptor >= 0) {
       admit(descriptor, address_text(from));
     } else if (is_shortage(errno)) {
-      log_warn("rpc", "cannot accept connections: {}; raise the limit of open files",
+      log_warn("rpc", "cannot accept connections: {}; raise the open file limit",
                std::strerror(errno));
       return false;
     } else if (errno != EINTR && errno != ECONNABORTED) {

@@ -18,7 +18,7 @@ namespace {
 std::string_view advice(int error) {
   switch (error) {
     case ENOENT:
-      return "check that the path is right and its directory exists";
+      return "check that the path is correct and its directory exists";
     case EACCES:
     case EPERM:
       return "check its owner and permissions";
@@ -29,13 +29,13 @@ std::string_view advice(int error) {
       return "the file system is mounted read-only";
     case EMFILE:
     case ENFILE:
-      return "raise the limit of open files (ulimit -n)";
+      return "raise the open file limit (ulimit -n)";
     case ENOTDIR:
       return "a part of the path is a file, not a directory";
     case EISDIR:
-      return "it is a directory; name a file";
+      return "it is a directory; specify a file";
     case EIO:
-      return "the disk reports a failure; check the kernel log";
+      return "the disk reported an I/O error; check the kernel log";
     default:
       return {};
   }

@@ -64,7 +64,7 @@ Loop::Loop(std::string name) : name_(std::move(name)), inbox_(std::make_unique<I
 
 Loop::~Loop() {
   CONCLAVE_ASSERT_WHY(inbox_->running.load() == std::thread::id{},
-                      "a loop is destroyed after run() returned");
+                      "a loop must not be destroyed before run() returns");
   inbox_->stay.reset();
   // Work that never ran is destroyed now, while the context it may refer to still exists.
   inbox_->end_of_iteration.clear();
@@ -115,7 +115,7 @@ void Loop::post(Work work) {
 }
 
 void Loop::at_end_of_iteration(Work work) {
-  CONCLAVE_ASSERT_WHY(is_here(), "end-of-turn work belongs to the loop's own thread");
+  CONCLAVE_ASSERT_WHY(is_here(), "end-of-iteration work must be scheduled on the loop's thread");
   if (inbox_->end_of_iteration.empty()) inbox_->turn_began = std::chrono::steady_clock::now();
   inbox_->end_of_iteration.push_back(std::move(work));
 }
@@ -126,13 +126,14 @@ bool Loop::is_here() const {
 }
 
 void Loop::spawn(const char* name, Task<void> task) {
-  CONCLAVE_ASSERT_WHY(is_here(), "post() first: a task is started by its loop's own thread");
+  CONCLAVE_ASSERT_WHY(is_here(), "a task must be started on its loop's thread: use post()");
   boost::asio::co_spawn(context_, std::move(task), [name](const std::exception_ptr& thrown) {
     if (!thrown) return;
-    const std::string what = fmt::format("task '{}' ended in: {}", name, describe(thrown));
+    const std::string what =
+        fmt::format("task '{}' threw an exception: {}", name, describe(thrown));
     log_error("loop", "{}", what);
     stop_log();
-    assertion_failed("tasks answer errors as values", __FILE__, __LINE__, what.c_str());
+    assertion_failed("tasks must return errors, not throw", __FILE__, __LINE__, what.c_str());
   });
 }
 

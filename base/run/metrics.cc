@@ -241,7 +241,8 @@ struct Metrics::Impl final : prometheus::Collectable {
     Family& family =
         families.try_emplace(name, Family{std::move(help), kind, {}, all_names_of(name)})
             .first->second;
-    CONCLAVE_ASSERT_WHY(family.kind == kind, "a metric's name belongs to one kind");
+    CONCLAVE_ASSERT_WHY(family.kind == kind,
+                        "a metric name must not be reused for another metric type");
     Series* series = family.find(labels);
     if (series == nullptr) {
       series = &family.series.emplace_back();
@@ -270,7 +271,7 @@ struct Metrics::Impl final : prometheus::Collectable {
 
 Metrics::Metrics() : impl_(std::make_unique<Impl>()) {
   impl_->allocated = &gauge("consul.runtime.alloc_bytes", "Bytes allocated by the process.");
-  impl_->resident = &gauge("consul.runtime.sys_bytes", "Bytes of memory that the process holds.");
+  impl_->resident = &gauge("consul.runtime.sys_bytes", "Bytes of memory held by the process.");
 }
 Metrics::~Metrics() = default;
 

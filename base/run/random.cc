@@ -16,7 +16,7 @@ void fill(void* to, std::size_t size) {
   while (size > 0) {
     const ssize_t got = getrandom(at, size, 0);
     if (got < 0 && errno == EINTR) continue;
-    CONCLAVE_ASSERT_WHY(got > 0, "getrandom(2) without flags fails only on wrong arguments");
+    CONCLAVE_ASSERT_WHY(got > 0, "getrandom(2) without flags fails only on invalid arguments");
     at += got;
     size -= static_cast<std::size_t>(got);
   }

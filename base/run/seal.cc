@@ -51,7 +51,7 @@ std::string close_with(const std::string& key, std::string_view secret) {
                         static_cast<int>(secret.size())) == 1 &&
       EVP_EncryptFinal_ex(cipher.get(), bytes_of(closed) + written, &written) == 1 &&
       EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_GET_TAG, tag_bytes, tag.data()) == 1;
-  CONCLAVE_ASSERT_WHY(done, "AES-256-GCM is part of every OpenSSL");
+  CONCLAVE_ASSERT_WHY(done, "OpenSSL must provide AES-256-GCM");
   return nonce + closed + tag;
 }
 
@@ -168,7 +168,7 @@ Result<void> Seal::add(std::vector<std::string> keys) {
   std::ranges::sort(keys);
   keys.erase(std::ranges::unique(keys).begin(), keys.end());
   if (keys.size() > keys_max) {
-    return fail(ErrorCode::too_many, "too many keys for sealing token secrets");
+    return fail(ErrorCode::too_many, "too many keys for encrypting token secrets");
   }
   if (!path_.empty()) {
     std::string text;

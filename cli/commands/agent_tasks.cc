@@ -35,7 +35,7 @@ Task<Result<api::ClientResponse>> AgentTasks::call(std::string method, std::stri
 Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
   auto response = co_await terminal_.http_task(loop_, std::move(request));
   if (!response) co_return fail(ErrorCode::io, response.error().message);
-  if (response->truncated) co_return fail(ErrorCode::too_large, "the response is too long");
+  if (response->truncated) co_return fail(ErrorCode::too_large, "the response is too large");
   const int status = response->status;
   if (status == 200 || status == 404 || status == 409) co_return response;
   Error error = unexpected_response(*response);

@@ -25,9 +25,9 @@ void ChildTerminal::resume_if_stopped() {
     reclaim();
     const std::string_view why =
         needs_terminal_
-            ? "conclave: the command is stopped because it needs the terminal: bring it to the "
+            ? "conclave: the command is suspended because it needs the terminal: bring it to the "
               "foreground\n"
-            : "conclave: the command is stopped: continue it with SIGCONT, or end it with Ctrl-C\n";
+            : "the command is suspended: resume it with SIGCONT, or terminate it with Ctrl-C\n";
     [[maybe_unused]] const auto written = write_all(STDERR_FILENO, why, "standard error");
   }
 }

@@ -29,11 +29,11 @@ std::span<const FlagSpec> client_flags() {
       {"token", false, "token for the request, or CONSUL_HTTP_TOKEN"},
       {"token-file", false, "file with the token, or CONSUL_HTTP_TOKEN_FILE"},
       {"datacenter", false, "datacenter to query"},
-      {"stale", true, "let any server answer without asking the leader"},
+      {"stale", true, "allow stale reads from any server, not only the leader"},
       {"ca-file", false, "PEM file with the CA certificates to trust, or CONSUL_CACERT"},
-      {"ca-path", false, "directory with such files, or CONSUL_CAPATH"},
+      {"ca-path", false, "directory of CA certificates to trust, or CONSUL_CAPATH"},
       {"client-cert", false, "PEM file with the client certificate, or CONSUL_CLIENT_CERT"},
-      {"client-key", false, "PEM file with its private key, or CONSUL_CLIENT_KEY"},
+      {"client-key", false, "PEM file with the client's private key, or CONSUL_CLIENT_KEY"},
       {"tls-server-name", false,
        "server name to expect in the certificate, or "
        "CONSUL_TLS_SERVER_NAME"},
@@ -177,7 +177,7 @@ Result<api::ClientResponse> AgentClient::call(const std::string& method, const s
   auto response = terminal_.http(request(method, path, std::move(query), std::move(body)));
   if (response && response->truncated) {
     return fail(ErrorCode::too_large,
-                fmt::format("the response to {} {} is larger than {} MiB; request a part of it",
+                fmt::format("the response to {} {} is larger than {} MiB; request less data",
                             method, path, answer_bytes_max >> 20));
   }
   return response;

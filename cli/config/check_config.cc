@@ -106,7 +106,7 @@ Result<void> check_http_addresses(const std::vector<std::string>& addresses,
       continue;
     }
     if (address.size() - 7 >= sizeof(sockaddr_un::sun_path) || address.size() == 7) {
-      return refuse(fmt::format("{}: the path of a UNIX socket must have 1 to {} bytes", place,
+      return refuse(fmt::format("{}: a UNIX socket path must be 1 to {} bytes long", place,
                                 sizeof(sockaddr_un::sun_path) - 1));
     }
   }

@@ -9,17 +9,19 @@ using enum KeyClass;
 using enum KeyType;
 
 constexpr std::string_view no_gossip = "there is no gossip";
-constexpr std::string_view no_upgrade_help = "autopilot stores it without effect";
+constexpr std::string_view no_upgrade_help =
+    "it is stored in the autopilot configuration but not used";
 constexpr std::string_view no_join_limit = "joining cannot be restricted yet; remove it";
-constexpr std::string_view rejoins_by_log = "a server continues from its log, however old it is";
+constexpr std::string_view rejoins_by_log =
+    "a server can always rejoin, however long it was offline";
 
 constexpr KeyEntry cluster_entries[] = {
     {"advertise_reconnect_timeout", duration, later, "",
-     "how long other members remember this agent after it has failed", no_gossip},
+     "how long this agent stays in the member list after it fails", no_gossip},
     {"autopilot.cleanup_dead_servers", boolean, implemented, "true",
      "remove failed servers from the quorum if a majority of the others is healthy"},
     {"autopilot.disable_upgrade_migration", boolean, later, "false",
-     "do not replace servers automatically by newer ones", no_upgrade_help},
+     "do not automatically replace servers with newer-version servers", no_upgrade_help},
     {"autopilot.last_contact_threshold", duration, implemented, "\"200ms\"",
      "a server with no leader contact for longer than this is unhealthy"},
     {"autopilot.max_trailing_logs", integer, implemented, "250",
@@ -29,7 +31,7 @@ constexpr KeyEntry cluster_entries[] = {
     {"autopilot.redundancy_zone_tag", text, later, "",
      "node_meta key that contains the zone of a server", no_upgrade_help},
     {"autopilot.server_stabilization_time", duration, implemented, "\"10s\"",
-     "how long a new server must be healthy before it votes"},
+     "how long a new server must be healthy before it becomes a voter"},
     {"autopilot.upgrade_version_tag", text, later, "",
      "node_meta key that contains the version of a server", no_upgrade_help},
     {"disable_keyring_file", boolean, implemented, "false",
@@ -40,41 +42,46 @@ constexpr KeyEntry cluster_entries[] = {
      "encryption key for RPC between nodes: 16, 24 or 32 bytes in base64. Ignored if there is a "
      "keyring in the data directory"},
     {"encrypt_verify_incoming", boolean, moot, "true",
-     "with a key, unencrypted connections are always refused"},
-    {"encrypt_verify_outgoing", boolean, moot, "true", "with a key, all connections are encrypted"},
+     "unencrypted connections are always refused when `encrypt` is set"},
+    {"encrypt_verify_outgoing", boolean, moot, "true",
+     "all connections are encrypted when `encrypt` is set"},
     {"gossip_lan", any, later, "", "timing of gossip", no_gossip},
     {"gossip_wan", any, later, "", "timing of gossip between datacenters", no_gossip},
     {"join_token", text, implemented, "",
-     "lets a new node into a secured cluster, from `conclave cluster join-token`; used once"},
+     "token from `conclave cluster join-token` for joining a secured cluster; used once"},
     {"leave_on_terminate", boolean, implemented, "",
-     "leave the cluster on SIGTERM; the default is true, on servers false"},
+     "leave the cluster on SIGTERM; defaults to true on clients and false on servers"},
     {"primary_gateways", text_list, later, "", "mesh gateways of the primary datacenter",
      one_datacenter},
     {"primary_gateways_interval", duration, later, "\"30s\"",
      "time between attempts to reach the gateways", one_datacenter},
     {"protocol", integer, moot, "2", "version of the gossip protocol, which Conclave does not use"},
     {"reconnect_timeout", duration, implemented, "\"72h\"",
-     "when a failed member is removed; at least 8h"},
-    {"reconnect_timeout_wan", duration, later, "\"72h\"", "the same for other datacenters",
-     one_datacenter},
+     "how long until a failed member is removed; at least 8h"},
+    {"reconnect_timeout_wan", duration, later, "\"72h\"",
+     "like reconnect_timeout, but for members in other datacenters", one_datacenter},
     {"rejoin_after_leave", boolean, implemented, "false",
-     "after a leave, join the same cluster again at the next start"},
+     "rejoin the previous cluster at the next start, even after leaving it"},
     {"retry_interval", duration, implemented, "\"30s\"", "time between attempts to join"},
-    {"retry_interval_wan", duration, later, "\"30s\"", "the same for other datacenters",
-     one_datacenter},
-    {"retry_join", text_list, implemented, "", "addresses to join; retried until one answers"},
-    {"retry_join_wan", text_list, later, "", "the same for other datacenters", one_datacenter},
-    {"retry_max", integer, implemented, "0", "number of attempts to join; 0: unlimited"},
-    {"retry_max_wan", integer, later, "0", "the same for other datacenters", one_datacenter},
-    {"serf_lan_allowed_cidrs", text_list, refused, "", "networks that may join", no_join_limit},
+    {"retry_interval_wan", duration, later, "\"30s\"",
+     "like reconnect_timeout, but for members in other datacenters", one_datacenter},
+    {"retry_join", text_list, implemented, "", "addresses to join; retried until one succeeds"},
+    {"retry_join_wan", text_list, later, "",
+     "like reconnect_timeout, but for members in other datacenters", one_datacenter},
+    {"retry_max", integer, implemented, "0", "maximum number of join attempts; 0: unlimited"},
+    {"retry_max_wan", integer, later, "0",
+     "like reconnect_timeout, but for members in other datacenters", one_datacenter},
+    {"serf_lan_allowed_cidrs", text_list, refused, "", "networks (CIDR) from which nodes may join",
+     no_join_limit},
     {"serf_wan_allowed_cidrs", text_list, refused, "",
      "networks that may join from other datacenters", no_join_limit},
     {"server_rejoin_age_max", duration, later, "\"168h\"",
-     "a server that was away for longer refuses to start", rejoins_by_log},
+     "a server that was offline for longer than this refuses to start", rejoins_by_log},
     {"skip_leave_on_interrupt", boolean, implemented, "",
-     "do not leave the cluster on SIGINT; the default is false, on servers true"},
+     "do not leave the cluster on SIGINT; defaults to false on clients and true on servers"},
     {"start_join", text_list, implemented, "", "addresses to join; tried only once"},
-    {"start_join_wan", text_list, later, "", "the same for other datacenters", one_datacenter},
+    {"start_join_wan", text_list, later, "",
+     "like reconnect_timeout, but for members in other datacenters", one_datacenter},
 };
 
 }  // namespace

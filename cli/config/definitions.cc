@@ -64,7 +64,7 @@ Result<void> check_keys(const JsonValue& json, const std::string& source, const 
   for (const auto& [key, value] : *object) {
     if (!is_known<T>(key)) {
       return fail(ErrorCode::bad_request,
-                  fmt::format("{}: invalid config key {}.{} (the nearest known key is {}.{})",
+                  fmt::format("{}: invalid config key {}.{} (the closest known key is {}.{})",
                               source, path, key, path, nearest_name<T>(key)));
     }
   }
@@ -115,7 +115,7 @@ Result<void> look_at_check(const JsonValue& json, const std::string& source,
   if (!agent::is_empty(check)) return {};
   return fail(
       ErrorCode::bad_request,
-      fmt::format("{}: {} checks nothing: set http, tcp, args or a ttl above 0", source, path));
+      fmt::format("{}: {} has no check type: set http, tcp, args or a ttl above 0", source, path));
 }
 
 /// "web.json: service "web": ".

@@ -80,7 +80,7 @@ Result<void> read_domains(const Settings& settings, dns::DnsOptions& options) {
   const std::string lower = to_lower_ascii(options.alt_domain);
   const std::string_view first = std::string_view(lower).substr(0, lower.find('.'));
   if (std::ranges::find(keywords, first) != keywords.end() || first == options.datacenter) {
-    return refuse(fmt::format("{} cannot start with \"{}\", which has a meaning in DNS names",
+    return refuse(fmt::format("{} cannot start with \"{}\", which is reserved in DNS names",
                               settings.place_of("alt_domain"), first));
   }
   return {};

@@ -7,16 +7,16 @@ namespace conclave::cli {
 
 std::span<const KeySubject> key_subjects() {
   static const KeySubject subjects[] = {
-      {"Who this agent is and what it does", identity_keys()},
+      {"Identity and role", identity_keys()},
       {"Addresses and ports", network_keys()},
-      {"Joining, the quorum, encryption", cluster_keys()},
-      {"The state: Raft, storage, limits of requests", server_keys()},
+      {"Joining, quorum and encryption", cluster_keys()},
+      {"Raft, storage and request limits", server_keys()},
       {"Services, checks and watches", agent_keys()},
       {"DNS", dns_keys()},
       {"Access control and TLS", security_keys()},
       {"TLS by listener", tls_keys()},
       {"Metrics", telemetry_keys()},
-      {"The service mesh, other products", mesh_keys()},
+      {"Service mesh and other products", mesh_keys()},
   };
   return subjects;
 }

@@ -32,7 +32,7 @@ std::unexpected<Error> wrong_type(const std::string& source, std::string_view pa
 std::unexpected<Error> unknown_key(const std::string& source, const std::string& path) {
   const bool of_service = is_service_key(path);
   return fail(ErrorCode::bad_request,
-              fmt::format("{}: invalid config key {} (the nearest known key is {}{})", source, path,
+              fmt::format("{}: invalid config key {} (the closest known key is {}{})", source, path,
                           of_service ? "service." + to_lower_ascii(path) : nearest_key(path),
                           of_service ? "; put the keys of a service inside \"service\"" : ""));
 }

@@ -9,9 +9,9 @@ using enum KeyClass;
 using enum KeyType;
 
 constexpr std::string_view scrape_metrics = "read metrics from /v1/agent/metrics instead";
-constexpr std::string_view no_host_metrics = "use another exporter for metrics of the host";
+constexpr std::string_view no_host_metrics = "use another exporter for host metrics";
 constexpr std::string_view all_metrics = "all metrics are always shown";
-constexpr std::string_view consul_prefix = "the names of metrics always begin with consul";
+constexpr std::string_view consul_prefix = "metric names always begin with `consul`";
 
 constexpr KeyEntry telemetry_entries[] = {
     {"telemetry.certificate", any, later, "", "metrics about certificates", all_metrics},
@@ -36,28 +36,28 @@ constexpr KeyEntry telemetry_entries[] = {
     {"telemetry.circonus_submission_url", any, later, "", "sends metrics to Circonus",
      scrape_metrics},
     {"telemetry.disable_compat_1.9", boolean, moot, "true",
-     "metrics only have their current names"},
+     "deprecated metric names are never emitted"},
     {"telemetry.disable_hostname", boolean, implemented, "false",
-     "do not include the host name in the names of gauges"},
+     "do not include the host name in gauge names"},
     {"telemetry.disable_per_tenancy_usage_metrics", boolean, later, "false",
-     "fewer labels of usage metrics", enterprise},
+     "omit tenancy labels from usage metrics", enterprise},
     {"telemetry.dogstatsd_addr", text, later, "", "sends metrics to DogStatsD", scrape_metrics},
     {"telemetry.dogstatsd_tags", text_list, later, "", "tags for DogStatsD", scrape_metrics},
-    {"telemetry.enable_host_metrics", boolean, later, "false", "metrics about the host",
+    {"telemetry.enable_host_metrics", boolean, later, "false", "collect host metrics",
      no_host_metrics},
     {"telemetry.filter_default", boolean, later, "true", "show metrics that match no filter",
      all_metrics},
-    {"telemetry.metrics_prefix", text, later, "\"consul\"", "prefix of the names of metrics",
+    {"telemetry.metrics_prefix", text, later, "\"consul\"", "prefix for metric names",
      consul_prefix},
     {"telemetry.prefix_filter", text_list, later, "", "metrics to show (+) or hide (-)",
      all_metrics},
     {"telemetry.prometheus_retention_time", duration, implemented, "\"0s\"",
      "a value above 0 enables the Prometheus format"},
     {"telemetry.retry_failed_connection", boolean, later, "true",
-     "retry failed connections to a receiver of metrics", scrape_metrics},
+     "retry failed connections to a metrics sink", scrape_metrics},
     {"telemetry.statsd_address", text, later, "", "sends metrics to statsd", scrape_metrics},
     {"telemetry.statsite_address", text, later, "", "sends metrics to statsite", scrape_metrics},
-    {"telemetry.statsite_prefix", text, later, "", "prefix of the names in statsite",
+    {"telemetry.statsite_prefix", text, later, "", "prefix for metric names in statsite",
      scrape_metrics},
 };
 

@@ -44,8 +44,8 @@ Result<void> apply_entry(const raft::Entry& entry, daemon::Rows& rows) {
   if (entry.kind != raft::EntryKind::command) return {};
   const auto payload = api::decode_record<daemon::EntryPayload>(entry.payload);
   if (!payload) {
-    return fail_later_version(
-        fmt::format("log entry {} has contents ({})", entry.index.value, payload.error().message));
+    return fail_later_version(fmt::format("log entry {} has unsupported contents ({})",
+                                          entry.index.value, payload.error().message));
   }
   if (payload->feature_level > daemon::supported_feature_level) {
     return fail_later_version(fmt::format("log entry {} needs feature level {}", entry.index.value,
@@ -55,8 +55,8 @@ Result<void> apply_entry(const raft::Entry& entry, daemon::Rows& rows) {
   for (const daemon::Command& command : payload->commands) {
     if (is_restore(command)) {
       return fail(ErrorCode::failed,
-                  fmt::format("log entry {} restores a snapshot that this server has not put in "
-                              "place yet; recover from a server that has",
+                  fmt::format("log entry {} restores a snapshot that this server has not installed "
+                              "yet; recover from a server that has",
                               entry.index.value));
     }
     daemon::ChangeSet changes;
@@ -155,7 +155,7 @@ void Survivor::judge_log() {
     findings_.left_out = fmt::format("the log starts after entry {}, leaving a gap after the state",
                                      summary.base_index().value);
   } else if (summary.term_at(state) != findings_.last_term && state.value > 0) {
-    findings_.left_out = "the log and the state have different histories";
+    findings_.left_out = "the log and the state have diverged";
   } else {
     findings_.last_index = summary.last_index();
     findings_.last_term = summary.last_term();

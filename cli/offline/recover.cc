@@ -38,15 +38,15 @@ void print_findings(std::ostream& out, const std::string& data_dir,
               fmt::format("up to entry {} of term {}, known to be committed up to {}",
                           found.last_index.value, found.last_term.value, found.commit_index.value));
   print_members(out, found);
-  out << "\nWhat may be lost: everything that the other servers acknowledged and that this one "
-         "never received.\n";
+  out << "\nWrites that the other servers acknowledged but this server never received will be "
+         "lost.\n";
   if (found.last_index > found.commit_index) {
     out << fmt::format("Entries {} to {} may never have been committed; they are kept.\n",
                        found.commit_index.value + 1, found.last_index.value);
   }
   if (found.damage)
-    out << "The log is damaged, and the rest of it is not read: " << *found.damage << "\n";
-  if (found.left_out) out << "The log's entries are not used: " << *found.left_out << ".\n";
+    out << "The log is damaged; the remaining entries are ignored: " << *found.damage << "\n";
+  if (found.left_out) out << "The log entries are ignored: " << *found.left_out << ".\n";
   out << "The current data is kept as a backup. Do not copy this server's data to the others: let "
          "them\n"
          "join again with empty data directories.\n";
@@ -105,9 +105,8 @@ int run_operator_recover(Terminal& terminal, const Arguments& arguments) {
   if (!built) return failed(terminal, built.error());
   const auto aside = (*survivor)->put_in_place();
   if (!aside) return failed(terminal, aside.error());
-  terminal.out
-      << "\nRecovered. Start this server: it is a cluster of its own, which the others may "
-         "join.\n";
+  terminal.out << "\nRecovered. Start this server: it now forms a single-server cluster that the "
+                  "others can join.\n";
   if (!aside->empty()) terminal.out << "The previous data is in " << *aside << "\n";
   return exit_ok;
 }

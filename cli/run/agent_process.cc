@@ -116,12 +116,12 @@ Result<void> check_not_consuls(const AgentConfig& config) {
   if (config.server && holds_only_consul_state(config.data_dir)) {
     return refuse("the data directory " + config.data_dir +
                   " holds the state of a Consul server, which Conclave cannot open: use another "
-                  "data_dir, and move the state by a snapshot (docs/migration.md)");
+                  "data_dir, and migrate the state with a snapshot (docs/migration.md)");
   }
   if (!config.server && was_used_by_consul(config.data_dir)) {
     log_warn("agent",
-             "Consul has used {}: services that were registered with it over HTTP are not "
-             "taken over (docs/migration.md)",
+             "Found Consul data in {}: services that were registered with Consul over HTTP are not "
+             "imported (docs/migration.md)",
              config.data_dir);
   }
   return {};
@@ -339,7 +339,7 @@ Result<void> AgentProcess::open_late_https(const AgentConfig& config) {
 void AgentProcess::apply_reloaded(const AgentConfig& config) {
   if (auto level = parse_log_level(config.log_level)) set_log_level(*level);
   if (config.audit.sinks.size() != config_.audit.sinks.size()) {
-    log_warn("agent", "The settings of `audit` have changed, which takes effect at the next start");
+    log_warn("agent", "The `audit` settings have changed; restart the agent to apply them");
   }
   limits_.configure(config.request_limits);
   role_->reconfigure(config);
@@ -353,7 +353,7 @@ void AgentProcess::apply_reloaded(const AgentConfig& config) {
 void AgentProcess::serve_late_https() {
   if (!late_https_ || ending_ || std::exchange(is_late_https_served_, true)) return;
   auto sockets = late_https_->leave_to_loops(role_->fronts());
-  if (!sockets) return log_error("agent", "HTTPS is not served: {}", sockets.error().message);
+  if (!sockets) return log_error("agent", "HTTPS is unavailable: {}", sockets.error().message);
   role_->add(std::move(*sockets));
   tell_places(*late_https_);
 }

@@ -238,7 +238,7 @@ Task<Result<void>> ClientPart::join(std::string address) {
   const Nanos deadline = clock_.boot_now() + listing_max;
   while (!(link_.is_connected() && link_.is_listed())) {
     if (clock_.boot_now() >= deadline) {
-      co_return fail(ErrorCode::unavailable, "the servers have not listed this node yet");
+      co_return fail(ErrorCode::unavailable, "this node is not in the servers' member list yet");
     }
     co_await sleep_for(main_, poll_interval);
   }

@@ -116,7 +116,7 @@ Task<void> ClientRole::stop_fronts(Nanos grace) {
 
 void ClientRole::reconfigure(const AgentConfig& config) {
   const auto options = router_options(config);
-  CONCLAVE_ASSERT_WHY(options.has_value(), "they were checked before");
+  CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
   main_.post([this, options = *options, limits = http_limits(config)] {
     router_.reconfigure(options);

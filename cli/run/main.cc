@@ -20,7 +20,7 @@ namespace {
 std::vector<Command> all_commands() {
   std::vector<Command> commands(client_commands().begin(), client_commands().end());
   commands.push_back({"agent", "Run an agent", run_agent});
-  commands.push_back({"operator recover", "Rebuild the quorum from the only server that is left",
+  commands.push_back({"operator recover", "Rebuild the quorum from the last surviving server",
                       run_operator_recover});
   commands.push_back(
       {"snapshot inspect", "Show the contents of a saved snapshot", run_snapshot_inspect});

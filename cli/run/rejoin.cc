@@ -55,11 +55,10 @@ Result<std::optional<std::vector<std::string>>> rejoin_addresses(const std::stri
 Result<void> begin_anew(const std::string& data_dir, Introducer introducer, const Error& damage) {
   const auto [cluster, others] = ask_log(data_dir, introducer.self.node_id);
   if (others.empty()) return std::unexpected(damage);
-  log_error(
-      "server",
-      "{}. This server cannot continue with its data. It waits until its cluster has a leader "
-      "without it, and leaves the data in place until then",
-      damage.message);
+  log_error("server",
+            "{}. This server cannot continue with its data. It keeps the data and waits until the "
+            "other servers elect a leader",
+            damage.message);
   introducer.self.cluster_id = cluster.cluster_id;
   introducer.self.recovery_epoch = cluster.recovery_epoch;
   std::vector<std::string> addresses = std::move(introducer.join_lists);

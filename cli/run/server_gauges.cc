@@ -37,14 +37,14 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
       last_contact_(
           metrics.histogram("consul.raft.leader.lastContact",
                             "Time since the last contact between the leader and a follower")),
-      state_bytes_(metrics.gauge("conclave.state.bytes", "Size of the state")),
+      state_bytes_(metrics.gauge("conclave.state.bytes", "Size of the replicated state")),
       feature_level_(
           metrics.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
   metrics.gauge("conclave.state.quota_bytes", "Maximum size of the state; 0: unlimited")
       .set(static_cast<double>(config.quota_bytes));
   metrics
       .gauge("conclave.disk.reserved_bytes",
-             "Writes that add data are refused below this free space")
+             "Free disk space below which writes that add data are refused")
       .set(static_cast<double>(config.free_space_min_bytes));
   healthy_.set(unknown);
   failure_tolerance_.set(unknown);
@@ -57,7 +57,7 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
   };
   add("state", "nodes", "Nodes in the catalog");
   add("state", "services", "Services in the catalog, by name");
-  add("state", "service_instances", "Instances of services in the catalog");
+  add("state", "service_instances", "Service instances in the catalog");
   add("state", "kv_entries", "Keys in the key-value store");
   add("state", "sessions", "Sessions");
   add("members", "servers", "Members that are servers and have not left");
@@ -159,7 +159,7 @@ void ServerGauges::show_missed_periods() {
     Gauge*& gauge = missed_[job.name];
     if (gauge == nullptr) {
       gauge = &metrics_.gauge("conclave.once.missed_periods",
-                              "Periods in a row that ended without a successful run of the job",
+                              "Consecutive periods without a successful run of the job",
                               {{"name", printable(job.name)}});
     }
     gauge->set(static_cast<double>(job.missed(now_ms)));

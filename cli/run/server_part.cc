@@ -50,8 +50,8 @@ Result<std::optional<raft::Wal::Opened>> open_log(const Identity& identity,
   }
   if (applied.index > 0) {
     return fail(ErrorCode::corrupt,
-                fmt::format("{} has a state but no log ({} is missing): put the log back, or start "
-                            "with an empty data directory",
+                fmt::format("{} has state data but no Raft log ({} is missing): restore the log, "
+                            "or start with an empty data directory",
                             identity.data_dir, options.directory));
   }
   return std::nullopt;
@@ -304,7 +304,7 @@ void ServerPart::close() { store_->close(); }
 
 /// This server's first log: from now on it belongs to that cluster.
 Result<void> ServerPart::initialise(const daemon::NewLog& made) {
-  CONCLAVE_ASSERT_WHY(!consensus_, "a server belongs to one cluster");
+  CONCLAVE_ASSERT_WHY(!consensus_, "a server must belong to only one cluster");
   const raft::LogIdentity identity{made.cluster_id, made.incarnation,
                                    static_cast<std::uint32_t>(made.recovery_epoch)};
   std::vector<raft::Entry> first;
@@ -349,8 +349,9 @@ void ServerPart::accept(std::shared_ptr<FramedStream> stream, Hello hello) {
   }
   if (hello.purpose == Purpose::rpc) return rpc_server_.accept(std::move(stream), hello);
   if (consensus_) return consensus_->links().accept(std::move(stream), hello);
-  main_.spawn("refusal", refuse(std::move(stream),
-                                {RefusalCode::not_ready, "this server belongs to no cluster yet"}));
+  main_.spawn("refusal",
+              refuse(std::move(stream),
+                     {RefusalCode::not_ready, "this server does not belong to a cluster yet"}));
 }
 
 api::RpcIdentity ServerPart::rpc_identity() const {

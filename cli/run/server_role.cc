@@ -181,7 +181,7 @@ std::vector<Loop*> ServerRole::loops() {
 void ServerRole::reconfigure(const AgentConfig& config) {
   const auto settings = settings_of(config);
   const auto options = router_options(config);
-  CONCLAVE_ASSERT_WHY(options.has_value(), "they were looked at before");
+  CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
   dns_.reconfigure(config.dns);
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));

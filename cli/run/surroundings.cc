@@ -41,7 +41,7 @@ std::string banner(const AgentConfig& config, const Identity& identity,
                    config.ports.http, config.ports.https, config.ports.dns));
   line("Cluster Addr", fmt::format("{} (LAN: {}, WAN: {})", identity.address, config.ports.serf_lan,
                                    config.ports.serf_wan));
-  line("Data", identity.data_dir + (config.dev ? " (removed at the end)" : ""));
+  line("Data", identity.data_dir + (config.dev ? " (removed on exit)" : ""));
   for (const ListeningPlace& place : places) {
     line("Listening", (place.tls ? "HTTPS on " : "HTTP on ") + place.address);
   }

@@ -92,7 +92,7 @@ struct Function {
 
 Called limit(const Arguments& arguments, const Interfaces&) {
   CONCLAVE_TRY_ASSIGN(const std::int64_t most, number_of(arguments[0]));
-  if (most < 0) return refuse("its number must not be negative");
+  if (most < 0) return refuse("the number must not be negative");
   Interfaces list = list_in(arguments);
   if (static_cast<std::size_t>(most) < list.size()) list.resize(static_cast<std::size_t>(most));
   return Value(std::move(list));

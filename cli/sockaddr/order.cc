@@ -103,7 +103,7 @@ Result<Interfaces> unique(std::string_view attribute, const Interfaces& list) {
   const std::string name = to_lower_ascii(attribute);
   if (name != "address" && name != "name") {
     return fail(ErrorCode::bad_request,
-                fmt::format("cannot be unique by \"{}\" (known: address, name)", attribute));
+                fmt::format("cannot deduplicate by \"{}\" (known: address, name)", attribute));
   }
   auto key = [&](const InterfaceAddress& one) {
     return name == "name" ? one.name : one.network.text();

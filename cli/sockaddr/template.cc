@@ -30,7 +30,7 @@ Result<Value> evaluate(const Pipeline& pipeline, const Interfaces& all) {
     piped.clear();
     if (command.function.empty()) {
       if (arguments.size() > 1) {
-        return fail_at_character(command.at, "nothing can be piped into a value");
+        return fail_at_character(command.at, "cannot pipe into a value; expected a function");
       }
       piped = std::move(arguments);
       continue;

@@ -80,7 +80,7 @@ Evaluation LargeReads::evaluate(const Job& job, const ReadRows& rows) {
   if (metered.are_spent()) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(options_.time_max);
     return refuse(ErrorCode::unavailable,
-                  fmt::format("This list takes longer than {} s to read: request less data, for "
+                  fmt::format("Reading this list took longer than {} s: request less data, for "
                               "example with a longer prefix",
                               seconds.count()));
   }

@@ -172,7 +172,7 @@ Result<WriteAcl> delete_acl_token(const AclView& view, const std::string& id) {
   if (token) return WriteAcl{.removed = {{AclKind::token, id}}};
   // Fail, or a client that passed the SecretID by mistake would think the token was deleted.
   if (find_acl_token_by_secret(view.rows, id)) {
-    return refuse("That is the SecretID of a token: specify the token to delete by its AccessorID");
+    return refuse("The given ID is a SecretID: specify the token to delete by its AccessorID");
   }
   return WriteAcl{};
 }

@@ -152,7 +152,7 @@ Result<void> ConsulImport::take_registration(const ConsulRecord& record) {
   }
   node_bytes_ += record.value.size();
   if (node_bytes_ > limits_.node_bytes_max) {
-    return refuse(fmt::format("the services and checks of node {} have more than {} bytes", node_,
+    return refuse(fmt::format("the services and checks of node {} exceed {} bytes", node_,
                               limits_.node_bytes_max));
   }
   CONCLAVE_TRY(write(node_rows_, registration.create_index,

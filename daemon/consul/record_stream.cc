@@ -103,7 +103,7 @@ Result<std::size_t> ConsulRecordStream::take_some(std::string_view bytes) {
   const Result<std::size_t> size = scanner_.take(bytes);
   if (!size) return refused(size.error().message);
   if (value_.size() + *size > value_bytes_max) {
-    return refused(fmt::format("it has more than {} bytes", value_bytes_max));
+    return refused(fmt::format("it is larger than {} bytes", value_bytes_max));
   }
   if (!scanner_.is_whole() || !value_.empty()) value_.append(bytes.substr(0, *size));
   if (!scanner_.is_whole()) return *size;

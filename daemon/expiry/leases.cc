@@ -44,7 +44,8 @@ Leases::Leases(Loop& main, Replica& replica, const Clock& clock, Metrics& metric
       read_basis_(std::move(read_basis)),
       expired_(metrics.counter("consul.session_ttl.invalidate",
                                "Sessions that were not renewed in time")),
-      active_(metrics.gauge("consul.session_ttl.active", "Sessions with a TTL, on the leader")),
+      active_(metrics.gauge("consul.session_ttl.active",
+                            "Sessions with a TTL; reported only by the leader")),
       outcomes_(main),
       leader_(main, metrics) {
   replica_.on_changes(

@@ -105,7 +105,7 @@ Result<void> check_config(const api::HistoryConfig& config) {
   }
   for (const api::PrefixHistory& one : config.prefixes) {
     if (one.prefix.empty() || one.prefix.size() > api::HistoryConfig::prefix_bytes_max) {
-      return refuse("Each of the Prefixes needs a Prefix of 1 to 256 bytes");
+      return refuse("Each entry in Prefixes needs a Prefix of 1 to 256 bytes");
     }
     CONCLAVE_TRY(check_limits(one.bytes, one.age));
     for (const api::PrefixHistory& other : config.prefixes) {
@@ -154,7 +154,8 @@ Task<api::Response> history::differences(ServerContext* context, Requester reque
   if (!from) co_return api::error_response(from.error());
   auto to = point_of(*context, request, "to");
   if (!to) co_return api::error_response(to.error());
-  if (!*from && !*to) co_return api::text_response(400, "Missing ?from or ?to: a point in time");
+  if (!*from && !*to)
+    co_return api::text_response(400, "Missing ?from or ?to: expected a revision or a time");
   co_return co_await serve_read(
       context, std::move(requester), std::move(request),
       ListDifferences{.prefix = std::move(prefix),

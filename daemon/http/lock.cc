@@ -212,8 +212,8 @@ Task<api::Response> lock::take(ServerContext* context, Requester requester, api:
   }
   if (!command->request_id.empty()) {
     return refused(ErrorCode::bad_request,
-                   "a request id is for locks that do not depend on the connection: "
-                   "use it with ?ttl or ?session and without ?wait");
+                   "a request ID cannot be used for a lock that is tied to the connection: use it "
+                   "with ?ttl or ?session and without ?wait");
   }
   auto calls = lock_calls(*context, std::move(requester), std::move(*command), acquire->waits());
   const std::string_view lease = request.header(api::lease_header);

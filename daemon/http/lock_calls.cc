@@ -60,7 +60,7 @@ Task<api::Response> release_for_agent(ServerContext* context, Requester requeste
                                       api::Request request, std::string) {
   auto hold = api::decode_record<LockHold>(request.body);
   if (!hold || hold->number == 0)
-    co_return api::text_response(400, "the request does not identify a lock hold");
+    co_return api::text_response(400, "the request does not identify a held lock");
   co_return answer_text(co_await release_hold_for_agent(context, &requester, std::move(*hold)));
 }
 

@@ -117,7 +117,8 @@ std::size_t by_hash(const PickOptions& options, Candidates candidates, const Pic
     best = at;
     best_score = score;
   }
-  CONCLAVE_ASSERT_WHY(best < candidates.size(), "there is room for one more than all picks");
+  CONCLAVE_ASSERT_WHY(best < candidates.size(),
+                      "at least one candidate must be below the load bound");
   return best;
 }
 

@@ -166,7 +166,7 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
                                   std::string prefix) {
   const auto to = point_of(*context, request, "to");
   if (!to) co_return api::error_response(to.error());
-  if (!*to) co_return api::text_response(400, "Missing ?to: the point in time to go back to");
+  if (!*to) co_return api::text_response(400, "Missing ?to: the point in time to revert to");
   const auto seen = parse_uint(request.parameter("seen").value_or("0"));
   if (!seen) co_return api::text_response(400, seen.error().message);
   // The permission on each changed key is checked later, at commit.

@@ -263,7 +263,7 @@ Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken) {
 }
 
 std::unexpected<Error> no_task(const std::string& queue) {
-  return fail(ErrorCode::not_found, "queue " + in_quotes(queue) + " has no task that is ready");
+  return fail(ErrorCode::not_found, "queue " + in_quotes(queue) + " has no ready tasks");
 }
 
 }  // namespace conclave::daemon

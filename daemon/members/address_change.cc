@@ -28,7 +28,8 @@ Result<void> Discovery::check_copy() const {
   const std::string& path = parts_.options.copy_path;
   if (path.empty() || !path_exists(path)) return {};
   CONCLAVE_TRY_ASSIGN(const std::string why, read_file(path, copy_reason_bytes_max));
-  return fail(ErrorCode::exists, fmt::format("{} (found at an earlier start: {})", why, path));
+  return fail(ErrorCode::exists,
+              fmt::format("{} (detected during an earlier start: {})", why, path));
 }
 
 void Discovery::begin_with_log() {

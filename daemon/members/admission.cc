@@ -245,8 +245,9 @@ Task<Result<void>> LeaderDuties::transfer_leadership(std::string id) {
   const Nanos deadline = parts_.clock.boot_now() + transfer_max;
   while (parts_.raft.is_leader()) {
     if (!parts_.raft.is_transferring() || parts_.clock.boot_now() > deadline) {
-      co_return fail(ErrorCode::failed,
-                     "no other server took over leadership in time; this server still leads");
+      co_return fail(
+          ErrorCode::failed,
+          "no other server took over leadership in time; this server is still the leader");
     }
     co_await sleep_for(parts_.main, look_for_change_again);
   }

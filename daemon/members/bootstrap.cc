@@ -79,8 +79,7 @@ Result<void> judge_proposal(const NodeInfo& self, const std::optional<BootstrapP
                     self.node.node, id_text(accepted->cluster_id), member_names(*accepted)));
   }
   if (!is_well_formed(proposal)) {
-    return fail(ErrorCode::bad_request,
-                "the proposed members are not in ascending order of their ids");
+    return fail(ErrorCode::bad_request, "the proposed members are not sorted by ID");
   }
   if (proposal.datacenter != self.node.datacenter) {
     return fail(ErrorCode::bad_request,
@@ -89,15 +88,16 @@ Result<void> judge_proposal(const NodeInfo& self, const std::optional<BootstrapP
   }
   if (self.expect != proposal.members.size()) {
     return fail(ErrorCode::bad_request,
-                fmt::format("{} has bootstrap_expect = {}, but {} proposes a cluster of {}: give "
-                            "both the same number",
+                fmt::format("{} has bootstrap_expect = {}, but {} proposes a cluster of {}: set "
+                            "the same value on both",
                             self.node.node, self.expect, proposal.members.front().name,
                             proposal.members.size()));
   }
   if (!names(proposal, self)) {
-    return fail(ErrorCode::bad_request,
-                fmt::format("the proposal names {}, but {} ({}) has another data directory now",
-                            member_names(proposal), self.node.node, self.node.id));
+    return fail(
+        ErrorCode::bad_request,
+        fmt::format("the proposal includes {}, but {} ({}) now has a different data directory",
+                    member_names(proposal), self.node.node, self.node.id));
   }
   return {};
 }

@@ -39,7 +39,7 @@ Result<BootstrapPromise> decode_promise(std::string_view bytes) {
   if (crc32c(in.rest()) != crc) return fail(ErrorCode::corrupt, "it is damaged");
   CONCLAVE_TRY_ASSIGN(PromiseRecord record, api::decode_record<PromiseRecord>(in.rest()));
   if (record.incarnation.data.size() != raft::Incarnation{}.size()) {
-    return fail(ErrorCode::corrupt, "it names no incarnation");
+    return fail(ErrorCode::corrupt, "it contains no valid incarnation ID");
   }
   return BootstrapPromise{id_from(record.incarnation), std::move(record.accepted)};
 }
@@ -51,7 +51,7 @@ Result<std::optional<BootstrapPromise>> read_promise(const std::string& path) {
   if (!promise && promise.error().code != ErrorCode::corrupt) return fail(path, promise.error());
   if (!promise) {
     return fail(promise.error().code, path + " cannot be read, " + promise.error().message +
-                                          ": it may hold this server's promise to bootstrap a "
+                                          ": it may hold this server's agreement to bootstrap a "
                                           "cluster; start with an empty data directory instead");
   }
   return std::optional(std::move(*promise));

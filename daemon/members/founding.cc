@@ -29,10 +29,11 @@ Task<void> Discovery::find_cluster() {
   for (const NodeInfo& card : cards) {
     if (!card.is_initialised()) continue;
     if (cluster != nullptr && cluster->cluster_id != card.cluster_id) {
-      say("two clusters", fmt::format("{} belongs to cluster {} and {} to cluster {}: this server "
-                                      "joins neither; name servers of one cluster only",
-                                      cluster->node.node, id_text(cluster->cluster_id),
-                                      card.node.node, id_text(card.cluster_id)));
+      say("two clusters",
+          fmt::format("{} belongs to cluster {} and {} to cluster {}: this server joins neither; "
+                      "list only servers of one cluster as join addresses",
+                      cluster->node.node, id_text(cluster->cluster_id), card.node.node,
+                      id_text(card.cluster_id)));
       co_return;
     }
     cluster = &card;

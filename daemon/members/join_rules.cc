@@ -45,7 +45,7 @@ Result<void> take_name(const NodeInfo& card, const ClusterFacts& cluster, JoinDe
     if (!is_gone(member) && !is_replaced) {
       return fail(ErrorCode::exists,
                   fmt::format("Node name {} is reserved by node {} with name {} ({}), which is "
-                              "alive: node {} ({}) must have another name",
+                              "alive: node {} ({}) must use a different name",
                               card.node.node, member.id, member.name, member.address, card.node.id,
                               card.node.address));
     }
@@ -69,7 +69,7 @@ Result<void> take_address(const NodeInfo& card, const ClusterFacts& cluster,
       if (cluster.is_where_it_says) continue;
       return fail(ErrorCode::exists,
                   fmt::format("address {} belongs to server {} ({}), which is alive: {} ({}) must "
-                              "have another address",
+                              "use a different address",
                               server.address, member->name, id, card.node.node, card.node.id));
     }
     if (std::ranges::find(decision.remove, id) == decision.remove.end()) {
@@ -87,8 +87,8 @@ Result<void> take_place(const JoinRequest& request, const ClusterFacts& cluster,
   if (known == nullptr) {
     if (!request.wants_in) {
       return fail(ErrorCode::denied,
-                  fmt::format("{} is not, or no longer, a server of this cluster: to let it in, "
-                              "run `conclave join` on it, or start it with -retry-join",
+                  fmt::format("{} is not a server of this cluster, or was removed: to add it, run "
+                              "`conclave join` on it, or start it with -retry-join",
                               described(card)));
     }
     decision.add = true;
@@ -137,8 +137,8 @@ std::optional<std::string> name_conflict(const NodeInfo& self, const NodeInfo& o
   const bool same_name = equal_ignoring_case(self.node.node, other.node.node);
   if (!same_name || self.node.id == other.node.id) return std::nullopt;
   return fmt::format(
-      "another host is also called {}: {} at {}; it stays out of the catalog while this one ({}) "
-      "is alive: give it another node_name",
+      "another host is also called {}: {} at {}; it is not registered in the catalog while this "
+      "one ({}) is alive: give it another node_name",
       self.node.node, other.node.id, other.node.address, self.node.id);
 }
 
@@ -170,7 +170,7 @@ std::string former_address(const NodeInfo& card, const ClusterFacts& cluster) {
 Result<JoinDecision> judge_join(const JoinRequest& request, const ClusterFacts& cluster) {
   const NodeInfo& card = request.card;
   if (card.node.node.empty() || card.node.id.empty()) {
-    return fail(ErrorCode::bad_request, "a node that joins needs a name and an id");
+    return fail(ErrorCode::bad_request, "a joining node must have a name and an ID");
   }
   if (!cluster.twin.empty()) {
     return fail(ErrorCode::exists,
@@ -215,7 +215,7 @@ Result<bool> judge_departure(const raft::Configuration& configuration, const std
   if (alive < voters / 2 + 1) {
     return fail(ErrorCode::failed,
                 fmt::format("without server {} only {} of {} servers would be alive, which is not "
-                            "a majority: bring another one back first",
+                            "a majority: restore another server first",
                             id, alive, voters));
   }
   return true;

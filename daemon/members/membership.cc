@@ -232,7 +232,7 @@ Task<Result<void>> Membership::leave_cluster(LeaveRequest request) {
   while (parts_.clock.boot_now() < deadline && !parts_.stopped) {
     if (parts_.raft.is_leader() && is_only_voter()) co_return co_await duties_.let_go(request);
     if (parts_.raft.is_leader()) {
-      log_info("server", "handing leadership over before leaving");
+      log_info("server", "transferring leadership before leaving");
       done = co_await duties_.transfer_leadership({});
       if (!done) co_return done;
     }

@@ -52,13 +52,14 @@ void LeaderDuties::guard_leases() {
   const NodeLeases::Guard guard = leases_.look(alive, parts_.clock.boot_now());
   if (!guard.changed) return;
   if (guard.holds) {
-    log_error(
-        "server",
-        "{} of {} agents have been silent for half a lease: this looks like a network failure, so "
-        "no node is marked critical until they return; `force-leave` removes single ones",
-        guard.late, guard.of);
+    log_error("server",
+              "{} of {} agents have not renewed for half a lease period: this looks like a network "
+              "failure, so no node is marked critical until they return; `force-leave` removes "
+              "individual nodes",
+              guard.late, guard.of);
   } else {
-    log_warn("server", "agent lease expiry has resumed: {} of {} are late", guard.late, guard.of);
+    log_warn("server", "agent lease expiry has resumed: {} of {} agents are overdue", guard.late,
+             guard.of);
   }
 }
 

@@ -20,7 +20,7 @@ EntryPayload decode_or_die(const raft::Entry& entry) {
   Result<EntryPayload> payload = api::decode_record<EntryPayload>(entry.payload);
   if (!payload) {
     die("raft",
-        fmt::format("log entry {} (term {}) cannot be decoded: {}. It was written by a later "
+        fmt::format("log entry {} (term {}) cannot be decoded: {}. It was written by a newer "
                     "version or is damaged; install the version that the other servers run",
                     entry.index.value, entry.term.value, payload.error().message));
   }
@@ -62,7 +62,7 @@ void Applier::apply(std::span<const raft::Entry> entries) {
   CONCLAVE_ASSERT(!entries.empty());
   if (is_restored(entries)) return apply_restored(entries.front());
   CONCLAVE_ASSERT_WHY(entries.front().index.value == context_.applied().value + 1,
-                      "apply advances one index at a time");
+                      "entries must be applied one index at a time");
   const std::size_t queued = proposer_.queued();
   proposer_.settle_skipped(entries.front().index);
   const Nanos began = context_.clock.boot_now();
@@ -99,7 +99,7 @@ void Applier::apply_entry(const raft::Entry& entry, Rows& rows, ChangeSet& chang
                           std::vector<Decided>& decided) {
   std::optional<ProposedEntry> own = proposer_.applied(entry.index, entry.term);
   if (entry.kind != raft::EntryKind::command) {
-    CONCLAVE_ASSERT_WHY(!own, "a command's place and term hold that command");
+    CONCLAVE_ASSERT_WHY(!own, "the entry at a proposal's index and term must be a command");
     return;
   }
   if (own) {
@@ -169,7 +169,7 @@ std::size_t Applier::may_apply(std::span<const raft::Entry> entries) {
 bool Applier::begin_restore(const raft::Entry& entry, const EntryPayload& payload) {
   if (restored_ == entry.index) return true;
   if (restoring_ == entry.index) return false;
-  CONCLAVE_ASSERT_WHY(restoring_ == raft::Index{}, "one restore at a time");
+  CONCLAVE_ASSERT_WHY(restoring_ == raft::Index{}, "only one restore may run at a time");
   if (restorer_ == nullptr) {
     die("raft",
         fmt::format("log entry {} restores a snapshot, but this server has no snapshot storage",

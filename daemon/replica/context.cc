@@ -37,11 +37,11 @@ ReplicaMetrics::ReplicaMetrics(Metrics& metrics)
                                 "Commands forwarded to the leader, including retries")),
       forward_calls(metrics.counter("conclave.replica.forward_calls",
                                     "RPCs that forwarded commands to the leader")),
-      forward_failed(
-          metrics.counter("conclave.replica.forward_failed",
-                          "Commands that got no outcome from the leader or from their log entry")),
+      forward_failed(metrics.counter(
+          "conclave.replica.forward_failed",
+          "Commands whose outcome is unknown: neither the leader nor the log reported one")),
       read_index_calls(metrics.counter("conclave.replica.read_index_calls",
-                                       "Calls that asked the leader for a read index")),
+                                       "Read index requests sent to the leader")),
       read_index_reads(metrics.counter("conclave.replica.read_index_reads",
                                        "Reads that waited for a read index from the leader")),
       commit_time(metrics.histogram("consul.raft.commitTime",
@@ -53,7 +53,7 @@ ReplicaMetrics::ReplicaMetrics(Metrics& metrics)
       applied_index(metrics.gauge("consul.raft.appliedIndex", "Index of the last applied entry")),
       commit_index(
           metrics.gauge("conclave.raft.commit_index", "Index of the last committed entry")),
-      proposals(metrics.gauge("conclave.replica.proposals", "Commands without an outcome yet")) {}
+      proposals(metrics.gauge("conclave.replica.proposals", "Commands waiting for a result")) {}
 
 ReplicaContext::ReplicaContext(Loop& in_loop, const Clock& by_clock, Metrics& in_metrics,
                                Store& in_store, const ReplicaOptions& with_options)

@@ -33,15 +33,15 @@ std::optional<std::string> GrowthGuard::judge() const {
   const std::uint64_t free = usage_->disk_free_bytes - used_up;
   if (quota_bytes_ != 0 && taken > quota_bytes_) {
     return fmt::format(
-        "the state takes {} bytes and its quota is {} (quota_bytes): delete keys, sessions or "
-        "services, which still works, keep less history (`conclave operator history`), or raise "
-        "the quota",
+        "the state uses {} bytes and its quota is {} (quota_bytes): delete keys, sessions or "
+        "services (deletes are still allowed), retain less history (`conclave operator history`), "
+        "or raise the quota",
         taken, quota_bytes_);
   }
   if (free < free_space_min_bytes_) {
     return fmt::format(
-        "{} bytes are free on the disk of the data directory and {} must stay free "
-        "(free_space_min_bytes): free some space, or delete keys, which still works",
+        "only {} bytes are free on the data directory's disk, and {} are reserved "
+        "(free_space_min_bytes): free some space, or delete keys (deletes are still allowed)",
         free, free_space_min_bytes_);
   }
   return std::nullopt;

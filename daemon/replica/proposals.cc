@@ -62,7 +62,7 @@ void Proposals::put_back(std::vector<Proposal> proposals) {
 
 void Proposals::in_log(raft::Index index, ProposedEntry entry) {
   const bool inserted = in_log_.emplace(index, std::move(entry)).second;
-  CONCLAVE_ASSERT_WHY(inserted, "one entry for each index that was not decided yet");
+  CONCLAVE_ASSERT_WHY(inserted, "a log index must have at most one pending proposal");
 }
 
 void Proposals::withdraw(raft::Index index) {

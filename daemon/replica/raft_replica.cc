@@ -179,17 +179,17 @@ std::uint64_t RaftReplica::cluster_time_ms() const {
 }
 
 void RaftReplica::on_changes(Applier::Listener listener) {
-  CONCLAVE_ASSERT_WHY(context_.host == nullptr, "listeners are added before start()");
+  CONCLAVE_ASSERT_WHY(context_.host == nullptr, "listeners must be added before start()");
   applier_.on_changes(std::move(listener));
 }
 
 void RaftReplica::on_leadership(std::function<void(bool leading)> listener) {
-  CONCLAVE_ASSERT_WHY(context_.host == nullptr, "listeners are added before start()");
+  CONCLAVE_ASSERT_WHY(context_.host == nullptr, "listeners must be added before start()");
   leadership_listeners_.push_back(std::move(listener));
 }
 
 void RaftReplica::on_configuration(std::function<void(const raft::Configuration&)> listener) {
-  CONCLAVE_ASSERT_WHY(context_.host == nullptr, "listeners are added before start()");
+  CONCLAVE_ASSERT_WHY(context_.host == nullptr, "listeners must be added before start()");
   configuration_listeners_.push_back(std::move(listener));
 }
 

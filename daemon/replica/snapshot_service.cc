@@ -69,7 +69,7 @@ Task<Result<SnapshotService::Saved>> SnapshotService::save_for_consul() {
 Result<SnapshotService::Saved> SnapshotService::begin_save() {
   if (saves_ >= saves_max) {
     return fail(ErrorCode::too_many,
-                fmt::format("{} snapshots are being saved already; try again", saves_));
+                fmt::format("{} snapshots are already being saved; try again", saves_));
   }
   saves_ += 1;
   Saved saved{.index = store_.applied().index, .term = store_.applied().term, .path = new_path()};

@@ -198,7 +198,7 @@ Task<Result<void>> SnapshotTransfer::fetch_into(std::string path, std::string id
         co_await rpc_->call(address, api::RpcMethod::snapshot_file, std::move(call), piece_timeout);
     if (!piece) co_return std::unexpected(piece.error());
     if (piece->empty() || piece->size() > size - offset) {
-      co_return fail(ErrorCode::corrupt, "the snapshot does not have the announced size");
+      co_return fail(ErrorCode::corrupt, "the snapshot size does not match its declared size");
     }
     const std::uint64_t at = offset;
     offset += piece->size();
@@ -229,7 +229,8 @@ Task<Result<std::string>> SnapshotTransfer::answer(std::string body) {
 }
 
 Task<Result<std::string>> SnapshotTransfer::answer_read(std::string id, std::uint64_t offset) {
-  if (!snapshots_.has(id)) co_return fail(ErrorCode::not_found, "there is no such snapshot here");
+  if (!snapshots_.has(id))
+    co_return fail(ErrorCode::not_found, "snapshot not found on this server");
   auto initiate = [this](auto resume, std::string of, std::uint64_t from) {
     auto shared = std::make_shared<decltype(resume)>(std::move(resume));
     snapshots_.read(of, from, piece_bytes,

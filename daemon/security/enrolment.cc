@@ -115,7 +115,7 @@ Task<Result<std::string>> Enrolment::on_unauthenticated(std::string details, std
   auto call = api::decode_record<EnrolCall>(details);
   if (!call || !is_sound(*call)) co_return refuse("invalid enrolment request");
   if (in_progress_ >= enrolments_max) {
-    co_return fail(ErrorCode::too_many, "too many nodes are enrolling: try again");
+    co_return fail(ErrorCode::too_many, "too many nodes are enrolling at once: try again");
   }
   call->is_proven = is_signed(call->public_key, binding, call->proof.data);
   if (!call->is_proven)
@@ -216,7 +216,7 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
   std::string reply = api::encode_record(EnrolReply{.certificate = std::move(*certificate),
                                                     .number = security.modify_index,
                                                     .step = security.step});
-  if (reply.size() + 1 >= hello_bytes_max) co_return refuse("the name of the node is too long");
+  if (reply.size() + 1 >= hello_bytes_max) co_return refuse("the node name is too long");
   log_info("server", "enrolled a node: name={} id={} server={} {}", call.name, call.id, call.server,
            call.pass.empty() ? "without a join token" : "token=" + call.pass);
   co_return reply;

@@ -54,7 +54,7 @@ Result<std::optional<api::KeyringRecord>> next_keyring(const api::KeyringRecord&
       }
       if (holders.agents_may_lag) {
         return fail(ErrorCode::failed,
-                    "not all agents have the key in use yet; try again in half a minute");
+                    "not all agents have the key in use yet; try again in 30 seconds");
       }
       next.keys.erase(at);
       break;

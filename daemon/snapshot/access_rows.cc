@@ -42,7 +42,7 @@ Result<SnapshotSurvey> survey_snapshot(const std::string& path) {
     ++survey.row_counts[table];
     if (is_access_table(table)) survey.access_rows.put(file.key(), file.row());
   }
-  if (!check.saw_meta()) return fail(ErrorCode::corrupt, "the snapshot holds no state");
+  if (!check.saw_meta()) return fail(ErrorCode::corrupt, "the snapshot contains no state");
   return survey;
 }
 

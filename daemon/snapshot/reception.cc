@@ -21,8 +21,8 @@ Result<void> check_space(const std::string& directory, std::uint64_t size) {
   CONCLAVE_TRY_ASSIGN(const std::uint64_t free, free_disk_bytes(directory));
   if (size < free / space_factor) return {};
   return fail(ErrorCode::io,
-              fmt::format("receive a snapshot of {} bytes: {} has {} bytes free, and it needs {} "
-                          "times the size; free some disk space",
+              fmt::format("cannot receive a snapshot of {} bytes: {} has {} bytes free, but {} "
+                          "times the snapshot size is needed; free some disk space",
                           size, directory, free, space_factor));
 }
 
@@ -45,7 +45,7 @@ Result<void> Reception::store(const raft::SnapshotChunk& chunk) {
 
 Result<void> Reception::begin(const raft::SnapshotMeta& snapshot) {
   if (!is_snapshot_id(snapshot.id)) {
-    return fail(ErrorCode::corrupt, "the id of the offered snapshot is not a SHA-256");
+    return fail(ErrorCode::corrupt, "the ID of the offered snapshot is not a SHA-256 hash");
   }
   partial_.reset();
   file_.close();
@@ -62,7 +62,8 @@ Result<void> Reception::begin(const raft::SnapshotMeta& snapshot) {
 Result<void> Reception::append(const raft::SnapshotChunk& chunk) {
   if (!partial_ || partial_->snapshot.id != chunk.snapshot.id ||
       partial_->next_offset != chunk.offset) {
-    return fail(ErrorCode::corrupt, "the chunk does not continue the stored part of its snapshot");
+    return fail(ErrorCode::corrupt,
+                "snapshot chunk out of order: it does not follow the data received so far");
   }
   const std::string path = receiving_path(directory_);
   if (!file_) {
@@ -93,7 +94,8 @@ Result<void> Reception::complete(const raft::SnapshotMeta& snapshot) {
                     header.applied.term == snapshot.term.value &&
                     header.configuration == raft::encode_configuration(snapshot.configuration);
   if (!same) {
-    return fail(ErrorCode::corrupt, "the received snapshot is not of the announced position");
+    return fail(ErrorCode::corrupt,
+                "the received snapshot does not match the offered log position");
   }
   CONCLAVE_TRY(keep_snapshot(directory_, path, snapshot.id));
   CONCLAVE_TRY(remove_file(sidecar_path(directory_)));

@@ -45,7 +45,7 @@ Result<void> RestampedRows::advance() {
     if (!more) {
       ended_ = true;
       if (stamping_.saw_meta()) return {};
-      return fail(ErrorCode::corrupt, "the snapshot holds no state");
+      return fail(ErrorCode::corrupt, "the snapshot contains no state");
     }
     CONCLAVE_TRY_ASSIGN(const auto stamped, stamping_.row(snapshot_->key(), snapshot_->row()));
     if (!stamped) continue;
@@ -66,7 +66,7 @@ Result<SnapshotHeader> check_restorable(const std::string& path, std::string_vie
   }
   if (file.id() == id) return file.header();
   return fail(ErrorCode::corrupt,
-              "the snapshot " + path + " is not the one with SHA-256 " + std::string(id));
+              "the snapshot " + path + " does not match the expected SHA-256 " + std::string(id));
 }
 
 Result<void> take_up_restorable(const std::string& directory, const std::string& path,

@@ -43,7 +43,7 @@ class RunReader {
         return true;
       }
       if (run_.from == run_.until) {
-        CONCLAVE_ASSERT_WHY(rest_.empty(), "runs end with a whole row");
+        CONCLAVE_ASSERT_WHY(rest_.empty(), "a sorted run must end on a row boundary");
         return false;
       }
       CONCLAVE_TRY(read_more());

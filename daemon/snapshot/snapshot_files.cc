@@ -48,7 +48,7 @@ Result<raft::SnapshotMeta> decode_sidecar(std::string_view bytes) {
   snapshot.id = reader.sized();
   const std::string_view configuration = reader.sized();
   if (!intact || !reader.ok() || !reader.at_end() || !is_snapshot_id(snapshot.id)) {
-    return fail(ErrorCode::corrupt, "the description of the partly received snapshot is damaged");
+    return fail(ErrorCode::corrupt, "the metadata of the partially received snapshot is damaged");
   }
   CONCLAVE_TRY_ASSIGN(snapshot.configuration, raft::decode_configuration(configuration));
   return snapshot;
@@ -94,7 +94,7 @@ Result<std::vector<KeptSnapshot>> list_snapshots(const std::string& directory) {
       } else if (reader.error().code != ErrorCode::corrupt) {
         return fail(path, reader.error());
       } else {
-        log_warn("snapshot", "{}; it is removed", reader.error().message);
+        log_warn("snapshot", "{}; removing it", reader.error().message);
         CONCLAVE_TRY(remove_file(path));
       }
     }

@@ -63,7 +63,7 @@ Result<void> SnapshotReader::read_block() {
   CONCLAVE_TRY_ASSIGN(const BlockHead head, decode_block_head(buffer_));
   CONCLAVE_TRY(read_bytes(buffer_, head.size));
   if (!block_is_intact(head, next_block_, buffer_)) {
-    return damaged(fmt::format("the checksum of block {} is wrong", next_block_));
+    return damaged(fmt::format("checksum mismatch in block {}", next_block_));
   }
   next_block_ += 1;
   if (head.is_trailer) return check_end(buffer_);
@@ -77,19 +77,19 @@ Result<void> SnapshotReader::check_end(std::string_view trailer) {
   const std::uint64_t state_hash = reader.u64_le();
   if (rows != rows_ || rows != header_.rows || state_hash != state_hash_ ||
       state_hash != header_.state_hash) {
-    return damaged("its row count or hash is wrong");
+    return damaged("row count or hash mismatch");
   }
-  if (at_ != size_) return damaged("there is data after its end");
+  if (at_ != size_) return damaged("unexpected trailing data");
   ended_ = true;
   id_ = encode_hex(digest_.finish());
   return {};
 }
 
 Result<void> SnapshotReader::read_bytes(std::string& into, std::size_t count) {
-  if (count > size_ - at_) return damaged("it ends too early");
+  if (count > size_ - at_) return damaged("unexpected end of file");
   into.resize(count);
   CONCLAVE_TRY_ASSIGN(const std::size_t got, read_at(file_.get(), into, at_, name_));
-  if (got < count) return damaged("it ends too early");
+  if (got < count) return damaged("unexpected end of file");
   at_ += count;
   digest_.add(into);
   return {};
@@ -108,7 +108,7 @@ Result<SnapshotHeader> verify_snapshot(const std::string& path, std::string_view
   }
   if (reader.id() != id) {
     return fail(ErrorCode::corrupt,
-                fmt::format("the snapshot {} is not the one with SHA-256 {}", path, id));
+                fmt::format("the snapshot {} does not match the expected SHA-256 {}", path, id));
   }
   return reader.header();
 }

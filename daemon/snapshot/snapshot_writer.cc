@@ -32,7 +32,7 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::begin_backup(std::string
 }
 
 Result<bool> SnapshotWriter::step() {
-  CONCLAVE_ASSERT_WHY(id().empty(), "it is whole already");
+  CONCLAVE_ASSERT_WHY(id().empty(), "step() called on a finished snapshot");
   bool more = false;
   std::string changed;
   state_->snapshot.rows().scan(last_key_, [&](std::string_view key, std::string_view row) {

@@ -26,8 +26,8 @@ Result<std::string> read_piece(const std::string& path, std::uint64_t offset, st
 }
 
 [[noreturn]] void die_of(const Error& error) {
-  die("snapshot", fmt::format("install a snapshot: {}; this server stops with its old state, and "
-                              "tries again when it is restarted",
+  die("snapshot", fmt::format("cannot install a snapshot: {}; this server is stopping with its old "
+                              "state and will retry after a restart",
                               error.message));
 }
 
@@ -170,7 +170,7 @@ void Snapshots::store(const raft::SnapshotChunk& chunk, std::function<void(Resul
     const Result<void> result = reception_.store(chunk);
     to_main([this, result, id = chunk.snapshot.id, index = chunk.snapshot.index.value,
              whole = chunk.is_last(), stored] {
-      if (!result) log_warn("snapshot", "receive a snapshot: {}", result.error().message);
+      if (!result) log_warn("snapshot", "cannot receive a snapshot: {}", result.error().message);
       if (result && whole) {
         set_received(id);
         added(id, index);

@@ -68,8 +68,8 @@ Result<void> make_lock_file(const std::string& directory, const StoreOptions& op
       return error == 0 ? Result<void>() : fail_errno("make room in", path, error);
     }
     log_warn("store",
-             "process {} has had the state open since before this start, and what it reads from "
-             "now on may be wrong: it must open the state again",
+             "process {} opened the state before this server started and may now read invalid "
+             "data: it must reopen the state",
              others.l_pid);
   }
   return write_file_atomically(path, std::string(size, '\0'));
@@ -211,7 +211,7 @@ Result<void> Environment::open_databases(bool create) {
   }
   if (code != 0) {
     mdb_txn_abort(txn);
-    return fail_lmdb("open the databases rows, chunks and meta", directory_, code);
+    return fail_lmdb("open the databases \"rows\", \"chunks\" and \"meta\"", directory_, code);
   }
   if (code = mdb_txn_commit(txn); code != 0) return fail_lmdb("commit", directory_, code);
   return {};
@@ -244,7 +244,7 @@ void Environment::clear_stale_readers() const {
   int cleared = 0;
   mdb_reader_check(env_, &cleared);
   if (cleared > 0)
-    log_info("store", "cleared the slots of {} other readers that were killed", cleared);
+    log_info("store", "cleared {} stale reader slots left by killed processes", cleared);
 }
 
 std::string Environment::copy_meta_pages() const {

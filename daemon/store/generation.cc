@@ -96,7 +96,7 @@ Result<void> check_data_file(const std::string& path, int file, const MetaPages&
   const auto size = static_cast<std::uint64_t>(::lseek(file, 0, SEEK_END));
   if (size < (expected.last_page + 1) * lmdb_page_bytes) {
     return fail(ErrorCode::corrupt,
-                fmt::format("{} has {} bytes, its checkpoint needs {}; {}", path, size,
+                fmt::format("{} is {} bytes, but its checkpoint needs {}; {}", path, size,
                             (expected.last_page + 1) * lmdb_page_bytes, rebuild_advice));
   }
   if (Result<MetaPages> found = read_meta_pages(pages); !found) return fail(path, found.error());
@@ -111,8 +111,7 @@ Result<void> put_meta_pages_back(const std::string& directory, const Checkpoint&
   CONCLAVE_TRY(check_data_file(path, file.get(), meta));
   const ssize_t written = ::pwrite(file.get(), checkpoint.meta_pages.data(), meta_pages_bytes, 0);
   if (written != static_cast<ssize_t>(meta_pages_bytes)) {
-    return fail_errno("put the checkpoint's meta pages back into", path,
-                      written < 0 ? errno : ENOSPC);
+    return fail_errno("restore the checkpoint's meta pages to", path, written < 0 ? errno : ENOSPC);
   }
   if (::fsync(file.get()) != 0) return fail_errno("sync", path, errno);
   return {};
@@ -169,14 +168,13 @@ Result<void> open_at_checkpoint(const StoreOptions& options, OpenGeneration& ope
     // Not damage: the pages are those that were put back a moment ago.
     return fail(
         ErrorCode::failed,
-        fmt::format("another process uses {0}/data.mdb: it shows transaction {1} instead of "
-                    "{2}. End that process (`fuser {0}/*` names it) and start again; nothing "
-                    "was changed",
-                    open.directory, transaction_id, checkpoint.transaction_id));
+        fmt::format(
+            "another process uses {0}/data.mdb: it shows transaction {1} instead of {2}. Stop that "
+            "process (find it with `fuser {0}/*`) and start again; nothing was changed",
+            open.directory, transaction_id, checkpoint.transaction_id));
   }
-  return fail(ErrorCode::corrupt,
-              fmt::format("{}/data.mdb is not what its checkpoint describes; {}", open.directory,
-                          rebuild_advice));
+  return fail(ErrorCode::corrupt, fmt::format("{}/data.mdb does not match its checkpoint; {}",
+                                              open.directory, rebuild_advice));
 }
 
 Result<void> open_as_it_is(const StoreOptions& options, OpenGeneration& open) {

@@ -25,10 +25,9 @@ std::string_view as_view(const MDB_val& value) {
 }
 
 [[noreturn]] void die_damaged(std::string_view key, const Environment& environment) {
-  die("store",
-      fmt::format("the row with key 0x{} in {}/data.mdb is damaged: its checksum is wrong; check "
-                  "the disk, then rebuild this server's state (docs/operations.md)",
-                  encode_hex(key), environment.directory()));
+  die("store", fmt::format("the row with key 0x{} in {}/data.mdb is damaged: checksum mismatch; "
+                           "check the disk, then rebuild this server's state (docs/operations.md)",
+                           encode_hex(key), environment.directory()));
 }
 
 }  // namespace
@@ -91,7 +90,7 @@ void RowReading::assemble(std::string_view key, const ChunkedRow& row, std::stri
     MDB_val value{};
     const int code = mdb_get(txn_, environment_.chunks(), &chunk, &value);
     if (code == MDB_NOTFOUND) die_damaged(key, environment_);
-    if (code != 0) die_lmdb("read a piece of a row", environment_, code);
+    if (code != 0) die_lmdb("read a row chunk", environment_, code);
     out.append(as_view(value));
   }
   if (out.size() != row.size || crc32c(out) != row.crc) die_damaged(key, environment_);
@@ -189,7 +188,7 @@ void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::str
     MDB_val chunk = as_value(name);
     const int code = mdb_del(txn_, environment_.chunks(), &chunk, nullptr);
     if (code == MDB_NOTFOUND) die_damaged(key, environment_);
-    if (code != 0) die_lmdb("erase a piece of a row", environment_, code);
+    if (code != 0) die_lmdb("erase a row chunk", environment_, code);
   }
 }
 
@@ -202,7 +201,7 @@ void LmdbRows::frame_in_chunks(std::string_view key, std::string_view row, std::
     MDB_val piece = as_value(row.substr(number * chunk_bytes, chunk_bytes));
     // Ids ascend, so pieces always go to the end: full pages, no search.
     const int code = mdb_put(txn_, environment_.chunks(), &chunk, &piece, MDB_APPEND);
-    if (code != 0) die_lmdb("write a piece of a row", environment_, code);
+    if (code != 0) die_lmdb("write a row chunk", environment_, code);
   }
   frame_chunked(framed_, key, chunked);
 }

@@ -79,7 +79,7 @@ struct Walk {
     for (std::size_t at = page_head_bytes; at + 2 <= pointers_end; at += 2) {
       const unsigned node_at = load_u16_le(page.data() + at);
       if (node_at < pointers_end || node_at + node_head_bytes > page.size()) {
-        return wrong(root, "has an entry outside of it");
+        return wrong(root, "has an out-of-bounds entry");
       }
       const std::string_view node = page.substr(node_at);
       CONCLAVE_TRY(flags == branch_page ? tree(child_of(node), visit, depth + 1)
@@ -102,7 +102,7 @@ struct Walk {
     ByteReader reader(node.substr(node_head_bytes));
     const std::string_view key = reader.take(key_size);
     std::string_view data = reader.take(apart ? 8 : size);
-    if (!reader.ok()) return wrong(page, "has an entry that is longer than it");
+    if (!reader.ok()) return wrong(page, "has an entry that extends past the end of the page");
     if (apart) {
       CONCLAVE_TRY_ASSIGN(data, overflow(load_u64_le(data.data()), size));
     }
@@ -141,7 +141,7 @@ Result<void> read_free_list(Walk& walk, std::uint64_t root) {
       const std::uint64_t page = reader.u64_le();
       if (reader.ok()) CONCLAVE_TRY(walk.claim(page));
     }
-    if (!reader.ok()) return fail(ErrorCode::corrupt, "the free list is cut off");
+    if (!reader.ok()) return fail(ErrorCode::corrupt, "the free list is truncated");
     return {};
   });
 }
@@ -150,7 +150,7 @@ Result<void> read_roots(Walk& walk, std::uint64_t root, Contents& contents) {
   return walk.tree(
       root, [&](std::string_view key, std::string_view data, unsigned flags) -> Result<void> {
         if ((flags & node_is_tree) == 0 || data.size() != tree_bytes) {
-          return fail(ErrorCode::corrupt, "the list of databases holds something else");
+          return fail(ErrorCode::corrupt, "the database list contains an invalid entry");
         }
         contents.roots[std::string(key)] = load_u64_le(data.data() + tree_root_at);
         return {};
@@ -163,7 +163,7 @@ Result<void> read_chunks(Walk& walk, Contents& contents) {
                      ByteReader reader(key);
                      Pieces& pieces = contents.chunks[reader.u64_be()];
                      if (reader.u32_be() != pieces.count || !reader.ok()) {
-                       return fail(ErrorCode::corrupt, "a piece of a long row is missing");
+                       return fail(ErrorCode::corrupt, "a chunk of a large row is missing");
                      }
                      pieces.size += data.size();
                      pieces.crc = crc32c(data, pieces.crc);
@@ -176,7 +176,7 @@ Result<void> read_rows(Walk& walk, Contents& contents) {
   return walk.tree(contents.roots["rows"],
                    [&](std::string_view key, std::string_view data, unsigned) -> Result<void> {
                      const std::optional<RowFrame> frame = read_frame(key, data);
-                     if (!frame) return fail(ErrorCode::corrupt, "a row's checksum is wrong");
+                     if (!frame) return fail(ErrorCode::corrupt, "row checksum mismatch");
                      contents.rows += 1;
                      if (frame->kind == RowKind::in_place) {
                        contents.state_hash += row_hash(key, frame->row);
@@ -185,7 +185,7 @@ Result<void> read_rows(Walk& walk, Contents& contents) {
                      contents.state_hash += frame->chunked.hash;
                      const Pieces& pieces = contents.chunks[frame->chunked.chunk_id];
                      if (pieces.size != frame->chunked.size || pieces.crc != frame->chunked.crc) {
-                       return fail(ErrorCode::corrupt, "the checksum of a long row is wrong");
+                       return fail(ErrorCode::corrupt, "checksum mismatch in a large row");
                      }
                      return {};
                    });
@@ -202,7 +202,7 @@ Result<void> read_position(Walk& walk, Contents& contents) {
 Result<void> walk_file(std::string_view file, const Checkpoint& checkpoint) {
   CONCLAVE_TRY_ASSIGN(const MetaPages meta, read_meta_pages(checkpoint.meta_pages));
   if (file.size() / lmdb_page_bytes <= meta.last_page) {
-    return fail(ErrorCode::corrupt, "the file is cut off");
+    return fail(ErrorCode::corrupt, "the file is truncated");
   }
   const char* page = checkpoint.meta_pages.data();
   if (load_u64_le(page + meta_transaction_id_at) != meta.transaction_id) page += lmdb_page_bytes;
@@ -222,7 +222,7 @@ Result<void> walk_file(std::string_view file, const Checkpoint& checkpoint) {
   const bool same = contents.rows == checkpoint.rows &&
                     contents.state_hash == checkpoint.state_hash &&
                     contents.position.applied == checkpoint.applied;
-  if (!same) return fail(ErrorCode::corrupt, "the rows are not those of the checkpoint");
+  if (!same) return fail(ErrorCode::corrupt, "the rows do not match the checkpoint");
   return {};
 }
 

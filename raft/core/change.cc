@@ -8,11 +8,11 @@ namespace conclave::raft {
 /// is committed. Otherwise two leaders could use majorities that do not overlap.
 Result<Index> Node::State::change_membership(std::span<const MembershipChange> changes) {
   if (role != Role::leader) {
-    return fail(ErrorCode::no_leader, "only the leader changes the configuration");
+    return fail(ErrorCode::no_leader, "only the leader can change the configuration");
   }
   if (transfer) {
     return fail(ErrorCode::unavailable,
-                "leadership is being handed to " + transfer->target.value + "; try again");
+                "leadership is being transferred to " + transfer->target.value + "; try again");
   }
   if (!own_term_committed() && !core_mutation.changes_before_own_term) {
     return fail(ErrorCode::unavailable, "this leader has not committed an entry yet; try again");
@@ -26,8 +26,9 @@ Result<Index> Node::State::change_membership(std::span<const MembershipChange> c
 
 Index Node::State::append_configuration(const Configuration& next_configuration) {
   CONCLAVE_ASSERT_WHY(own_term_committed() || core_mutation.changes_before_own_term,
-                      "no change before an entry of the own term");
-  CONCLAVE_ASSERT_WHY(configurations.back().first <= commit_index, "one change at a time");
+                      "the leader must commit an entry in its term before a configuration change");
+  CONCLAVE_ASSERT_WHY(configurations.back().first <= commit_index,
+                      "only one configuration change may be in progress");
   const Index index =
       append_as_leader(EntryKind::configuration, encode_configuration(next_configuration));
   // New servers hear from the leader, and a leader that is no longer alone needs a lease.

@@ -44,7 +44,8 @@ void Node::State::share_commit_index(Index index) {
 
 void Node::State::set_commit_index(Index index) {
   if (index <= commit_index || is_installing()) return;
-  CONCLAVE_ASSERT_WHY(index <= log.last_index(), "only entries that are here can be committed");
+  CONCLAVE_ASSERT_WHY(index <= log.last_index(),
+                      "the commit index must not exceed the last log index");
   if (role == Role::leader) {
     for (Index i = next(commit_index); i <= index; i = next(i)) {
       const std::uint64_t bytes = log.at(i).payload.size();
@@ -63,8 +64,8 @@ bool Node::State::own_term_committed() const {
 void Node::State::note_configuration(const Entry& entry) {
   Result<Configuration> decoded = decode_configuration(entry.payload);
   CONCLAVE_ASSERT_WHY(decoded.has_value(),
-                      "a configuration entry that this version cannot read: install the version "
-                      "that wrote it; an entry is never skipped");
+                      "this version cannot decode a configuration entry, and entries cannot be "
+                      "skipped: install the version that wrote it");
   configurations.emplace_back(entry.index, std::move(*decoded));
 }
 

@@ -5,7 +5,7 @@
 namespace conclave::raft {
 
 void Node::State::set_term(Term term) {
-  CONCLAVE_ASSERT_WHY(term > hard_state.current_term, "a term never goes back");
+  CONCLAVE_ASSERT_WHY(term > hard_state.current_term, "the term must never decrease");
   hard_state = {term, {}};
   hard_state_changed = true;
 }

@@ -12,7 +12,8 @@ void Node::State::check_invariants() const {
   CONCLAVE_ASSERT(applied_index >= seen_applied_index);
   if (hard_state.current_term == seen_hard_state.current_term &&
       !seen_hard_state.voted_for.value.empty()) {
-    CONCLAVE_ASSERT_WHY(hard_state.voted_for == seen_hard_state.voted_for, "one vote per term");
+    CONCLAVE_ASSERT_WHY(hard_state.voted_for == seen_hard_state.voted_for,
+                        "a server must vote at most once per term");
   }
   seen_hard_state = hard_state;
   seen_commit_index = commit_index;
@@ -40,18 +41,19 @@ void Node::State::check_invariants() const {
     return;
   }
   CONCLAVE_ASSERT(leader == self);
-  CONCLAVE_ASSERT_WHY(!is_installing(), "nobody leads while a snapshot replaces his state");
+  CONCLAVE_ASSERT_WHY(!is_installing(), "a leader must not be installing a snapshot");
   CONCLAVE_ASSERT(hard_state.voted_for == self);
-  CONCLAVE_ASSERT_WHY(log.last_term() == hard_state.current_term, "its no-op is in its log");
+  CONCLAVE_ASSERT_WHY(log.last_term() == hard_state.current_term,
+                      "a leader's last log entry must be from its current term");
   CONCLAVE_ASSERT(commit_index < log.last_index() || uncommitted_bytes == 0);
   CONCLAVE_ASSERT_WHY(!transfer || !transfer->timeout_now_sent || !lease_start,
-                      "the lease is dropped before a successor may campaign");
+                      "the leader lease must be dropped before a successor may campaign");
   for (const auto& [id, progress] : peers) {
     CONCLAVE_ASSERT(progress.match_index <= log.last_index());
     CONCLAVE_ASSERT(progress.match_index < progress.next_index);
     CONCLAVE_ASSERT(progress.inflight.size() <= options.inflight_messages_max);
     CONCLAVE_ASSERT_WHY(!progress.inflight.empty() || progress.inflight_bytes == 0,
-                        "without messages in flight no bytes are in flight");
+                        "in-flight bytes must be zero when no messages are in flight");
   }
 }
 

@@ -14,8 +14,8 @@ Log::Log(Index base_index, Term base_term, std::vector<Entry> entries)
   Term term = base_term_;
   for (std::size_t i = 0; i < entries_.size(); ++i) {
     CONCLAVE_ASSERT_WHY(entries_[i].index.value == base_index_.value + i + 1,
-                        "recovered entries follow the base without a gap");
-    CONCLAVE_ASSERT_WHY(entries_[i].term >= term, "terms in a log do not go down");
+                        "recovered entries must follow the log base without a gap");
+    CONCLAVE_ASSERT_WHY(entries_[i].term >= term, "terms in the log must never decrease");
     term = entries_[i].term;
   }
   handed_index_ = durable_index_ = last_index();
@@ -42,8 +42,8 @@ const Entry& Log::at(Index index) const {
 }
 
 void Log::append(Entry entry) {
-  CONCLAVE_ASSERT_WHY(entry.index == next(last_index()), "the log is contiguous");
-  CONCLAVE_ASSERT_WHY(entry.term >= last_term(), "terms in a log do not go down");
+  CONCLAVE_ASSERT_WHY(entry.index == next(last_index()), "the log must be contiguous");
+  CONCLAVE_ASSERT_WHY(entry.term >= last_term(), "terms in the log must never decrease");
   entries_.push_back(std::move(entry));
 }
 
@@ -57,7 +57,7 @@ void Log::truncate_from(Index from) {
 
 void Log::compact(Index through) {
   if (through <= base_index_) return;
-  CONCLAVE_ASSERT_WHY(through <= durable_index_, "only what is on disk may be forgotten");
+  CONCLAVE_ASSERT_WHY(through <= durable_index_, "only persisted entries may be compacted");
   base_term_ = *term_at(through);
   unload(through);
   while (!unloaded_.empty() && unloaded_.front().last <= through) unloaded_.pop_front();
@@ -66,7 +66,8 @@ void Log::compact(Index through) {
 
 void Log::unload(Index through) {
   if (through <= unloaded_index_) return;
-  CONCLAVE_ASSERT_WHY(through <= durable_index_, "only what is on disk may go from memory");
+  CONCLAVE_ASSERT_WHY(through <= durable_index_,
+                      "only persisted entries may be evicted from memory");
   const auto end =
       entries_.begin() + static_cast<std::ptrdiff_t>(through.value - unloaded_index_.value);
   for (auto entry = entries_.begin(); entry != end; ++entry) {

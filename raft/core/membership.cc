@@ -31,7 +31,7 @@ bool same_voters(const std::vector<Server>& a, const std::vector<Server>& b) {
 }
 
 Result<void> add_learner(std::vector<Server>& servers, Server server) {
-  if (server.id.value.empty()) return fail(ErrorCode::bad_request, "a server needs an id");
+  if (server.id.value.empty()) return fail(ErrorCode::bad_request, "a server must have an ID");
   server.suffrage = Suffrage::learner;
   servers.push_back(std::move(server));
   return {};
@@ -41,7 +41,7 @@ Result<void> apply_change(std::vector<Server>& servers, const MembershipChange& 
   const auto at = std::ranges::find(servers, change.server.id, &Server::id);
   if (change.kind == Kind::add_learner) {
     if (at == servers.end()) return add_learner(servers, change.server);
-    return fail(ErrorCode::exists, "server " + change.server.id.value + " is a member already");
+    return fail(ErrorCode::exists, "server " + change.server.id.value + " is already a member");
   }
   if (at == servers.end()) {
     return fail(ErrorCode::not_found, "server " + change.server.id.value + " is not a member");
@@ -69,7 +69,7 @@ Result<void> apply_change(std::vector<Server>& servers, const MembershipChange& 
 
 Result<Configuration> changed_configuration(const Configuration& current,
                                             std::span<const MembershipChange> changes) {
-  CONCLAVE_ASSERT_WHY(current.outgoing.empty(), "one change at a time");
+  CONCLAVE_ASSERT_WHY(current.outgoing.empty(), "only one configuration change may be in progress");
   Configuration changed = current;
   for (const MembershipChange& change : changes) {
     CONCLAVE_TRY(apply_change(changed.servers, change));

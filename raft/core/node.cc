@@ -40,8 +40,9 @@ Node::State::State(NodeId self_id, const Options& chosen, InitialState initial, 
   CONCLAVE_ASSERT(options.heartbeat_ticks < options.election_timeout_ticks_min);
   CONCLAVE_ASSERT(options.election_timeout_ticks_min <= options.election_timeout_ticks_max);
   CONCLAVE_ASSERT_WHY(options.lease_ticks < options.election_timeout_ticks_min,
-                      "a lease ends before anybody else can be elected");
-  CONCLAVE_ASSERT_WHY(commit_index <= log.last_index(), "the log reaches as far as the state");
+                      "the leader lease must expire before another server can be elected");
+  CONCLAVE_ASSERT_WHY(commit_index <= log.last_index(),
+                      "the log must extend at least to the applied index");
   configurations.emplace_back(log.base_index(), std::move(initial.configuration));
   for (Index i = log.first_index(); i <= log.last_index(); i = raft::next(i)) {
     if (log.at(i).kind == EntryKind::configuration) note_configuration(log.at(i));
@@ -164,8 +165,9 @@ void Node::persisted(std::uint64_t batch) {
 }
 
 void Node::applied(Index through) {
-  CONCLAVE_ASSERT_WHY(through >= state_->applied_index, "applying never goes back");
-  CONCLAVE_ASSERT_WHY(through <= state_->applying_index, "applied what was not handed out");
+  CONCLAVE_ASSERT_WHY(through >= state_->applied_index, "the applied index must never decrease");
+  CONCLAVE_ASSERT_WHY(through <= state_->applying_index,
+                      "an entry was applied before it was delivered to the host");
   state_->applied_index = through;
   check_invariants();
 }
@@ -183,7 +185,7 @@ void Node::share_commit() {
 }
 
 void Node::compact(Index through) {
-  CONCLAVE_ASSERT_WHY(through <= state_->applied_index, "only what is applied may be forgotten");
+  CONCLAVE_ASSERT_WHY(through <= state_->applied_index, "only applied entries may be compacted");
   if (through <= state_->log.base_index()) return;
   const Index base = state_->compaction_point(through);
   const Index unloaded = state_->unloading_point(through);
@@ -282,7 +284,8 @@ const Configuration& Node::configuration_at(Index index) const {
   const auto& all = state_->configurations;
   const auto after =
       std::ranges::upper_bound(all, index, {}, [](const auto& one) { return one.first; });
-  CONCLAVE_ASSERT_WHY(after != all.begin(), "configurations below the base are forgotten");
+  CONCLAVE_ASSERT_WHY(after != all.begin(),
+                      "no configuration is retained for an index below the log base");
   return std::prev(after)->second;
 }
 std::uint64_t Node::ticks() const { return state_->ticks; }

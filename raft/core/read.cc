@@ -9,7 +9,7 @@ Result<ReadId> Node::State::request_read() {
                 "a read index was requested from a server that is not the leader");
   }
   if (reads_asked.size() + reads_in_round.size() >= options.reads_max) {
-    return fail(ErrorCode::too_many, "too many reads wait for a quorum; try again");
+    return fail(ErrorCode::too_many, "too many reads are waiting for a quorum; try again");
   }
   reads_asked.push_back({++last_read});
   return reads_asked.back();

@@ -72,8 +72,8 @@ Ready Node::State::take_ready() {
 }
 
 void Node::State::persisted(std::uint64_t batch) {
-  CONCLAVE_ASSERT_WHY(write_in_flight, "a completion without a write");
-  CONCLAVE_ASSERT_WHY(batch == last_batch, "completions come in the order of the batches");
+  CONCLAVE_ASSERT_WHY(write_in_flight, "write completion reported with no write in progress");
+  CONCLAVE_ASSERT_WHY(batch == last_batch, "write completions must arrive in batch order");
   write_in_flight = false;
   // Nothing was handed out since, and truncating lowers handed_index(), so exactly the entries up
   // to there are on disk and still valid.

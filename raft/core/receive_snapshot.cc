@@ -72,7 +72,8 @@ void Node::State::snapshot_installed() {
   CONCLAVE_ASSERT(is_installing());
   const SnapshotMeta snapshot = std::move(receiving->snapshot);
   receiving.reset();
-  CONCLAVE_ASSERT_WHY(snapshot.index > commit_index, "commit stands still during an install");
+  CONCLAVE_ASSERT_WHY(snapshot.index > commit_index,
+                      "the commit index must not change during a snapshot install");
   std::vector<std::pair<Index, Configuration>> kept;
   if (log.term_at(snapshot.index) == snapshot.term && log.durable_index() >= snapshot.index) {
     log.compact(snapshot.index);

@@ -22,14 +22,14 @@ bool is_well_formed(const AppendEntries& request, Term sender_term) {
 
 Result<Index> Node::State::propose(std::string payload) {
   if (role != Role::leader) {
-    return fail(ErrorCode::no_leader, "proposed to a server that is not the leader");
+    return fail(ErrorCode::no_leader, "cannot propose: this server is not the leader");
   }
   if (transfer) {
     return fail(ErrorCode::unavailable,
-                "leadership is being handed to " + transfer->target.value + "; try again");
+                "leadership is being transferred to " + transfer->target.value + "; try again");
   }
   if (uncommitted_bytes > 0 && uncommitted_bytes + payload.size() > options.uncommitted_bytes_max) {
-    return fail(ErrorCode::too_many, "too many bytes wait to be committed: " +
+    return fail(ErrorCode::too_many, "too many bytes are waiting to be committed: " +
                                          std::to_string(uncommitted_bytes) + "; try again");
   }
   return append_as_leader(EntryKind::command, std::move(payload));
@@ -54,8 +54,9 @@ void Node::State::append_to_log(Entry entry) {
 }
 
 void Node::State::truncate_log_from(Index from) {
-  CONCLAVE_ASSERT_WHY(role != Role::leader, "a leader never removes entries (§5.3)");
-  CONCLAVE_ASSERT_WHY(from > commit_index, "what is committed is never removed");
+  CONCLAVE_ASSERT_WHY(role != Role::leader,
+                      "a leader must never remove entries from its log (§5.3)");
+  CONCLAVE_ASSERT_WHY(from > commit_index, "committed entries must never be removed");
   log.truncate_from(from);
   while (configurations.back().first >= from) configurations.pop_back();
 }

@@ -57,7 +57,8 @@ void Node::State::send_chunk(const NodeId& to, const std::string& id, std::uint6
       progress.snapshot_offset != offset) {
     return;
   }
-  CONCLAVE_ASSERT_WHY(offset + data.size() <= offered->size, "no more bytes than were offered");
+  CONCLAVE_ASSERT_WHY(offset + data.size() <= offered->size,
+                      "the byte count must not exceed the offered snapshot size");
   const std::uint32_t crc = crc32c(data);
   send(to, InstallSnapshot{*offered, offset, std::move(data), crc});
 }

@@ -6,11 +6,11 @@ namespace conclave::raft {
 
 Result<void> Node::State::transfer_leadership(NodeId target) {
   if (role != Role::leader) {
-    return fail(ErrorCode::no_leader, "only the leader can hand leadership over");
+    return fail(ErrorCode::no_leader, "only the leader can transfer leadership");
   }
   if (transfer) {
     return fail(ErrorCode::unavailable,
-                "leadership is being handed to " + transfer->target.value + " already");
+                "leadership is being transferred to " + transfer->target.value + " already");
   }
   if (target.value.empty()) {
     target = best_successor();
@@ -21,7 +21,7 @@ Result<void> Node::State::transfer_leadership(NodeId target) {
   if (target == self || !is_voter(configuration(), target)) {
     return fail(
         ErrorCode::bad_request,
-        "leadership goes to another voter of the configuration, which " + target.value + " is not");
+        "leadership can only be transferred to another voter, which " + target.value + " is not");
   }
   transfer = Transfer{std::move(target), ticks, false};
   send_append(transfer->target, peers.at(transfer->target));

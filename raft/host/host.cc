@@ -151,7 +151,7 @@ void Host::apply_rest() {
 }
 
 void Host::write(const Ready& ready) {
-  CONCLAVE_ASSERT_WHY(!write_in_flight_, "one write at a time");
+  CONCLAVE_ASSERT_WHY(!write_in_flight_, "only one log write may be in progress");
   write_in_flight_ = true;
   const HardState* hard_state = ready.hard_state ? &*ready.hard_state : nullptr;
   const bool replaces = ready.log_base.has_value();

@@ -67,7 +67,7 @@ Task<void> Incoming::serve(std::shared_ptr<Incoming> self, std::shared_ptr<Frame
   const NodeId& sender = hello.sender.node_id;
   if (!ended && ended.error().code != ErrorCode::io && self->is_current(stream)) {
     const std::string line =
-        fmt::format("closing the connection of {} at {}: {}", self->setting_->name(sender),
+        fmt::format("closing the connection from {} at {}: {}", self->setting_->name(sender),
                     stream->peer(), ended.error().message);
     if (self->setting_->said.is_new(line, system_clock().boot_now())) log_warn("raft", "{}", line);
   }
@@ -123,7 +123,8 @@ std::optional<SeenPeer> Incoming::seen(const PeerIdentity& sender) const {
 void Incoming::sweep() {
   for (const auto& [key, connected] : connected_) {
     connected.stream->observe();
-    if (connected.stream->is_revoked()) connected.stream->close("its certificate was revoked");
+    if (connected.stream->is_revoked())
+      connected.stream->close("the peer's certificate was revoked");
   }
 }
 

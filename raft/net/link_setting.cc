@@ -16,9 +16,10 @@ LinkMetrics::LinkMetrics(Metrics& metrics)
       messages_received(metrics.counter("consul.raft.links.received", "Raft messages received")),
       messages_dropped(metrics.counter("consul.raft.links.dropped",
                                        "Raft messages dropped because the send queue was full")),
-      connects(metrics.counter("consul.raft.links.connects", "Connections made to other servers")),
+      connects(
+          metrics.counter("consul.raft.links.connects", "Connections opened to other servers")),
       refused(metrics.counter("consul.raft.links.refused",
-                              "Links between servers refused, by either side")) {}
+                              "Server-to-server connections refused by either side")) {}
 
 LinkSetting::LinkSetting(Loop& on_loop, PeerIdentity identity, PeerLinkOptions with_options,
                          NodeTls with_tls, Metrics& registry)

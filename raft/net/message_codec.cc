@@ -42,7 +42,7 @@ void append_body(std::string& out, const AppendEntries& body) {
   Index index = body.prev_log_index;
   for (const Entry& entry : body.entries) {
     index = next(index);
-    CONCLAVE_ASSERT_WHY(entry.index == index, "entries follow each other without a gap");
+    CONCLAVE_ASSERT_WHY(entry.index == index, "entries must have consecutive indexes");
     append_u8(out, static_cast<std::uint8_t>(entry.kind));
     append_varint(out, entry.term.value);
     append_sized(out, entry.payload);
@@ -208,7 +208,7 @@ Result<Message> decode_message(std::string_view bytes, const Envelope& envelope)
   Fields in(bytes);
   const std::uint8_t kind = in.byte(kinds);
   if (!in.ok() || kind == alive_kind) {
-    return fail(ErrorCode::corrupt, "a message of an unknown kind");
+    return fail(ErrorCode::corrupt, "unknown message type");
   }
   Message message{.from = envelope.from,
                   .to = envelope.to,
@@ -218,7 +218,7 @@ Result<Message> decode_message(std::string_view bytes, const Envelope& envelope)
   choose(message.body, kind - std::size_t{1}, std::make_index_sequence<kinds>());
   std::visit([&in](auto& body) { read_body(in, body); }, message.body);
   if (!in.is_done()) {
-    return fail(ErrorCode::corrupt, fmt::format("a message of kind {} that cannot be read", kind));
+    return fail(ErrorCode::corrupt, fmt::format("cannot decode a message of type {}", kind));
   }
   return message;
 }

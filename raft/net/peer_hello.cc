@@ -36,20 +36,21 @@ Refusal refuse_epoch(const PeerIdentity& sender, const PeerIdentity& self) {
   if (sender.recovery_epoch < self.recovery_epoch) {
     return {RefusalCode::lower_epoch,
             fmt::format("this cluster was recovered without server {} (epoch {}, the server has "
-                        "epoch {}): move its data directory away and let it join as a new one",
+                        "epoch {}): move its data directory away and rejoin it as a new server",
                         sender.node_id.value, self.recovery_epoch, sender.recovery_epoch)};
   }
   return {RefusalCode::higher_epoch,
-          fmt::format("server {} belongs to the cluster before its recovery (epoch {}, the caller "
-                      "has epoch {}): its data directory must be moved away",
+          fmt::format("server {} predates the cluster's recovery (epoch {}, the caller has epoch "
+                      "{}): its data directory must be moved away",
                       self.node_id.value, self.recovery_epoch, sender.recovery_epoch)};
 }
 
 Refusal two_processes(const PeerIdentity& sender) {
-  return {RefusalCode::copied_directory,
-          fmt::format("two processes run as server {}: one data directory is a copy of the other. "
-                      "The one that was here first stays; move the other's directory away",
-                      sender.node_id.value)};
+  return {
+      RefusalCode::copied_directory,
+      fmt::format("two processes run as server {}: one data directory is a copy of the other. The "
+                  "process that connected first is kept; move the other's data directory away",
+                  sender.node_id.value)};
 }
 
 }  // namespace
@@ -73,7 +74,7 @@ Result<PeerHello> decode_peer_hello(std::string_view bytes) {
   ByteReader in(bytes);
   const std::uint8_t version = in.u8();
   if (in.ok() && version != hello_version) {
-    return fail(ErrorCode::corrupt, fmt::format("a hello of version {}", version));
+    return fail(ErrorCode::corrupt, fmt::format("unsupported handshake version {}", version));
   }
   PeerHello hello;
   PeerIdentity& sender = hello.sender;
@@ -86,7 +87,7 @@ Result<PeerHello> decode_peer_hello(std::string_view bytes) {
   hello.receiver.value = take_short(in, 1, id_bytes_max);
   sender.address = take_short(in, 0, address_bytes_max);
   if (!in.ok() || !in.at_end() || encode_peer_hello(hello) != bytes) {
-    return fail(ErrorCode::corrupt, "a hello that cannot be read");
+    return fail(ErrorCode::corrupt, "cannot decode the handshake");
   }
   return hello;
 }
@@ -97,7 +98,7 @@ std::optional<Refusal> judge(const PeerHello& hello, const PeerIdentity& self,
   const PeerIdentity& sender = hello.sender;
   if (self.cluster_id == none) {
     return Refusal{RefusalCode::not_ready,
-                   fmt::format("server {} is in no cluster yet", self.node_id.value)};
+                   fmt::format("server {} does not belong to a cluster yet", self.node_id.value)};
   }
   if (sender.cluster_id != self.cluster_id) {
     return Refusal{RefusalCode::other_cluster,
@@ -110,8 +111,8 @@ std::optional<Refusal> judge(const PeerHello& hello, const PeerIdentity& self,
   if (is_self && sender.run_id != self.run_id) return two_processes(sender);
   if (is_self || hello.receiver != self.node_id) {
     return Refusal{RefusalCode::wrong_receiver,
-                   fmt::format("server {} answers at this address, not server {}",
-                               self.node_id.value, hello.receiver.value)};
+                   fmt::format("the server at this address is {}, not {}", self.node_id.value,
+                               hello.receiver.value)};
   }
   if (!seen || (sender.boot_counter == seen->boot_counter && sender.run_id == seen->run_id)) {
     return std::nullopt;
@@ -121,12 +122,12 @@ std::optional<Refusal> judge(const PeerHello& hello, const PeerIdentity& self,
   if (takes_its_place_back) return std::nullopt;
   if (sender.boot_counter == seen->boot_counter || seen->is_alive) return two_processes(sender);
   if (sender.boot_counter < seen->boot_counter) {
-    return Refusal{RefusalCode::older_boot,
-                   fmt::format("server {} has been started again since (start {}, the caller is "
-                               "start {}): two processes run on copies of one data directory, or "
-                               "an old copy was put back; move it away and let it join as a new "
-                               "one",
-                               sender.node_id.value, seen->boot_counter, sender.boot_counter)};
+    return Refusal{
+        RefusalCode::older_boot,
+        fmt::format("server {} has a more recent start (start count {}, the caller has {}): two "
+                    "processes run on copies of one data directory, or an old copy was restored; "
+                    "move that directory away and rejoin as a new server",
+                    sender.node_id.value, seen->boot_counter, sender.boot_counter)};
   }
   return std::nullopt;
 }

@@ -36,7 +36,7 @@ void PeerLink::set_addresses(std::vector<std::string> addresses) {
   addresses_ = std::move(addresses);
   turn_ = 0;
   if (is_connected() && is_good(dialled_, same_first)) return;
-  if (stream_ != nullptr) stream_->close("the peer has another address now");
+  if (stream_ != nullptr) stream_->close("the peer's address has changed");
   reach_now();
 }
 

@@ -36,7 +36,7 @@ AsyncWrites::~AsyncWrites() {
 
 bool AsyncWrites::begin(int file, std::uint64_t offset, std::string_view bytes,
                         std::function<void(std::int64_t)> ended) {
-  CONCLAVE_ASSERT_WHY(ended_ == nullptr, "one write at a time");
+  CONCLAVE_ASSERT_WHY(ended_ == nullptr, "only one log write may be in progress");
   iocb write{};
   write.aio_lio_opcode = IOCB_CMD_PWRITE;
   write.aio_fildes = static_cast<std::uint32_t>(file);

@@ -100,7 +100,7 @@ Result<DecodedHeader> decode_header(std::string_view segment) {
   if (!reader.ok() || size < header_fixed_bytes || size > header_bytes_max ||
       size > segment.size() ||
       crc32c(segment.substr(header_covered_from, size - header_covered_from)) != crc) {
-    return fail(ErrorCode::corrupt, "its header's checksum does not match");
+    return fail(ErrorCode::corrupt, "header checksum mismatch");
   }
   DecodedHeader decoded{.header = {}, .size = size};
   SegmentHeader& header = decoded.header;
@@ -121,9 +121,9 @@ Result<DecodedHeader> decode_header(std::string_view segment) {
   header.configuration = reader.take(configuration_bytes);
   const std::uint8_t flags = reader.u8();
   header.begins_anew = flags == begins_anew_flag;
-  if (!reader.ok()) return fail(ErrorCode::corrupt, "its header is cut off");
+  if (!reader.ok()) return fail(ErrorCode::corrupt, "its header is truncated");
   if (flags > begins_anew_flag) {
-    return fail_later_version("its header has the flags " + std::to_string(flags));
+    return fail_later_version("its header has unsupported flags " + std::to_string(flags));
   }
   return decoded;
 }
@@ -175,7 +175,7 @@ std::optional<Record> read_record(std::string_view segment, std::size_t offset,
 
 Record read_unsealed(std::string_view records, std::size_t offset) {
   const std::optional<Record> record = read_fields(records, offset);
-  CONCLAVE_ASSERT_WHY(record.has_value(), "we have just written it");
+  CONCLAVE_ASSERT_WHY(record.has_value(), "a record that was just written must be readable");
   return *record;
 }
 

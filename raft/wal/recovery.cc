@@ -88,7 +88,7 @@ class LogReader {
 
   Result<void> begin_segment(const std::string& path, std::uint64_t id,
                              const SegmentHeader& header) {
-    if (header.segment_id != id) return damaged(path, 0, "its header carries another id");
+    if (header.segment_id != id) return damaged(path, 0, "its header has a different ID");
     if (log_.segments.empty()) {
       log_.identity = header.identity;
       log_.summary = LogSummary(header);
@@ -96,11 +96,11 @@ class LogReader {
     } else if (header.identity != log_.identity) {
       return damaged(path, 0, "it belongs to another cluster or data directory");
     } else if (id != log_.segments.back().id + 1) {
-      return damaged(path, 0, "the segment before it is missing");
+      return damaged(path, 0, "the previous segment is missing");
     } else if (header.first_batch != log_.last_batch + 1 || !log_.summary.agrees_with(header)) {
       // The previous segment was completely durable before this one was started.
       return damaged(end_of_previous_.first, end_of_previous_.second,
-                     "it ends here, but the next segment continues further on");
+                     "there is a gap between this segment and the next");
     }
     log_.segments.push_back({id, header.previous_index});
     return {};
@@ -157,10 +157,11 @@ class LogReader {
       const std::optional<Record> record = read_later_record(bytes, at, seed);
       if (!record) continue;
       if (record->batch > log_.last_batch + 1) {
-        return damaged(path, first,
-                       fmt::format("batch {} cannot be read, but a record of batch {} at byte {} "
-                                   "can",
-                                   log_.last_batch + 1, record->batch, at));
+        return damaged(
+            path, first,
+            fmt::format(
+                "batch {} is unreadable, but is followed by a valid record of batch {} at byte {}",
+                log_.last_batch + 1, record->batch, at));
       }
       log_.torn = true;
     }
@@ -193,9 +194,8 @@ class LogReader {
     if (checkpoint_index_ < log_.summary.base_index()) {
       return fail(
           ErrorCode::corrupt,
-          fmt::format("the log in {} begins after entry {}, but the state ends with entry "
-                      "{}: entries are missing between them; restore the state or the log "
-                      "that belong together",
+          fmt::format("the log in {} begins after entry {}, but the state ends with entry {}: "
+                      "entries are missing between them; restore a matching state and log",
                       directory_, log_.summary.base_index().value, checkpoint_index_.value));
     }
     return {};

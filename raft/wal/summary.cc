@@ -35,7 +35,7 @@ Result<void> LogSummary::add(const Record& record) {
       boot_counter_ = record.index.value;
       return {};
   }
-  return fail(ErrorCode::corrupt, "a record is of unknown kind");
+  return fail(ErrorCode::corrupt, "unknown record type");
 }
 
 Result<void> LogSummary::add_entry(const Record& record) {
@@ -60,9 +60,10 @@ Result<void> LogSummary::truncate(const Record& record) {
   ByteReader reader(record.payload);
   const Index configuration_index{reader.u64_le()};
   if (record.index > last_index_ || !reader.ok()) {
-    return fail(ErrorCode::corrupt,
-                fmt::format("the log is cut after entry {}, but ends with entry {}",
-                            record.index.value, last_index_.value));
+    return fail(
+        ErrorCode::corrupt,
+        fmt::format("a record truncates the log after entry {}, but the log ends at entry {}",
+                    record.index.value, last_index_.value));
   }
   last_index_ = record.index;
   while (!terms_.empty() && terms_.back().first > record.index) terms_.pop_back();

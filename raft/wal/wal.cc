@@ -95,7 +95,7 @@ Result<Wal::Opened> Wal::open(const WalOptions& options, Index checkpoint, Loop&
   if (!log) return fail("open the log", log.error());
   Result<LogWriter> writer = LogWriter::resume(writer_options(options), *log);
   if (!writer) return fail("open the log", writer.error());
-  if (log->torn) log_info("raft", "cut an unfinished batch off the end of the log");
+  if (log->torn) log_info("raft", "truncated an incomplete batch at the end of the log");
 
   if (log->behind_state) CONCLAVE_TRY(begin_after(*installed, *writer));
 
@@ -163,7 +163,7 @@ void Wal::read(const EntryRange& range, std::uint64_t bytes_max,
   run_beside([this, range, bytes_max, done = std::move(done)] {
     auto entries = std::make_shared<Result<std::vector<Entry>>>(reader_.read(range, bytes_max));
     if (!*entries) {
-      log_warn("raft", "log: entries from {} on cannot be read for a follower: {}",
+      log_warn("raft", "log: cannot read entries from index {} for a follower: {}",
                range.first.value, entries->error().message);
     }
     main_.post([alive = alive_, done, entries] {
@@ -183,7 +183,7 @@ void Wal::run_beside(std::function<void()> job) {
 
 void Wal::lay_out(const HardState* hard_state, std::span<const Entry> entries, Index commit,
                   std::function<void()> durable) {
-  CONCLAVE_ASSERT_WHY(!durable_, "one batch at a time");
+  CONCLAVE_ASSERT_WHY(!durable_, "only one batch may be written at a time");
   durable_ = std::move(durable);
   CONCLAVE_ASSERT(durable_ != nullptr);
   if (batch_.capacity() > kept_buffer_bytes_max) batch_ = {};
@@ -256,9 +256,10 @@ void Wal::run_on_thread(std::function<Result<void>()> job, std::function<void()>
 }
 
 void Wal::die_of(const Error& error) const {
-  die("raft", fmt::format("log: {}; this server stops, because entries that it considered written "
-                          "may be lost; restart it once the disk is healthy and has free space",
-                          error.message));
+  die("raft",
+      fmt::format("log: {}; this server is stopping because entries that it considered written may "
+                  "be lost; restart it once the disk is healthy and has free space",
+                  error.message));
 }
 
 }  // namespace conclave::raft

@@ -147,7 +147,7 @@ void LogWriter::replace_from_first_entry(std::string& records) const {
   const Record record = read_unsealed(records, entry_at);
   if (record.kind != RecordKind::entry || record.index > summary_.last_index()) return;
   const Index keep = previous(record.index);
-  CONCLAVE_ASSERT_WHY(keep >= summary_.commit_index(), "committed entries are never replaced");
+  CONCLAVE_ASSERT_WHY(keep >= summary_.commit_index(), "committed entries must never be replaced");
   std::string cut;
   append_record(cut, RecordKind::truncate, EntryKind::noop, keep, summary_.term_at(keep),
                 summary_.truncate_payload(keep));
@@ -182,7 +182,7 @@ void LogWriter::take_up(std::string_view records) {
   for (std::size_t at = 0; at < records.size();) {
     const Record record = read_unsealed(records, at);
     const Result<void> added = summary_.add(record);
-    CONCLAVE_ASSERT_WHY(added.has_value(), "the host's entries are contiguous");
+    CONCLAVE_ASSERT_WHY(added.has_value(), "entries from the host must be contiguous");
     if (record.kind == RecordKind::entry) {
       SegmentExtent& segment = segments_.back();
       segment.largest_index = std::max(segment.largest_index, record.index);

@@ -103,7 +103,7 @@ class Certificates(SecuredCluster):
         untrusted = self.cluster.add_agent("stranger")
         self.give_https(untrusted)
         untrusted.start(wait=False)
-        eventually(lambda: "has shown no certificate" in untrusted.log() or
+        eventually(lambda: "presented no certificate" in untrusted.log() or
                    "verify_incoming" in untrusted.log(), "it is let in", self.cluster)
         untrusted.kill()
         self.cluster.agents.remove(untrusted)

@@ -76,7 +76,7 @@ class HclConfig(unittest.TestCase):
     def test_templates_stand_for_addresses_of_this_machine(self):
         good = self.write("good.hcl", r'bind_addr = "{{ GetInterfaceIPs \"^lo$\" | . }}"')
         server = self.serve()
-        self.assertIn("nothing can be piped into a value", server.run("validate", good).stderr)
+        self.assertIn("cannot pipe into a value", server.run("validate", good).stderr)
         good = self.write(
             "good.hcl",
             r'client_addr = "{{ GetAllInterfaces | include \"name\" \"^lo$\" | '

@@ -185,7 +185,7 @@ class Tokens(Logins):
             "broken": ({}, "returned status 500"),
             "none": ({}, "returned status 404"),
             "keys": ({"JWKSCACert": ""}, "certificate signed by unknown authority"),
-            "file": ({"JWKSCACert": "/etc/ca.pem"}, "must be a certificate in PEM"),
+            "file": ({"JWKSCACert": "/etc/ca.pem"}, "expected a PEM certificate"),
         }
         for path, (more, why) in cases.items():
             with self.subTest(path):

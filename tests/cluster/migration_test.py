@@ -53,7 +53,7 @@ class Migration(unittest.TestCase):
         wait_until(lambda: self.new.get("/v1/kv/app/config?raw").body == b"2")
         once = self.new.run("import", "-once", f"http://{self.old.address}")
         self.assertEqual(once.returncode, 2, once.stderr)
-        self.assertIn("node host-1: its agent has not moved yet\n", once.stdout)
+        self.assertIn("node host-1: its agent has not joined the new cluster yet\n", once.stdout)
 
         # 4. Agents, with their ids.
         agent.stop()

@@ -246,7 +246,7 @@ class Identities(SecuredRecovery):
         state = pathlib.Path(self.agent.data_dir, "security", "node.json")
         state.write_text(state.read_text().replace('"closed"', '"sealed"'))
         self.agent.start(wait=False)
-        self.soon(lambda: "a newer version wrote it" in self.agent.log(), "it is not refused")
+        self.soon(lambda: "written by a newer version" in self.agent.log(), "it is not refused")
 
     def test_the_cluster_can_be_opened_after_its_server_restarted(self):
         self.secure()

@@ -153,7 +153,7 @@ class Recover(unittest.TestCase):
         self.server.kill()
         asked = self.recover(input_text="no\n")
         self.assertEqual(asked.returncode, 1)
-        self.assertIn("What may be lost", asked.stdout)
+        self.assertIn("never received will be lost", asked.stdout)
         done = self.recover("-yes")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("Recovered", done.stdout)

@@ -164,12 +164,11 @@ Result<Signer> read_signer(const CertifiedKey& pem) {
                 .key = KeyPtr(PEM_read_bio_PrivateKey(reading(pem.key).get(), nullptr,
                                                       refuse_pass_phrase, nullptr))};
   ERR_clear_error();
-  if (signer.certificate == nullptr) return refuse("the CA's file has no certificate");
-  if (signer.key == nullptr)
-    return refuse("the CA's key cannot be read: it must be unencrypted PEM");
+  if (signer.certificate == nullptr) return refuse("the CA file contains no certificate");
+  if (signer.key == nullptr) return refuse("the CA key cannot be read: it must be unencrypted PEM");
   if (X509_check_private_key(signer.certificate.get(), signer.key.get()) != 1) {
     ERR_clear_error();
-    return refuse("the CA's key does not belong to its certificate");
+    return refuse("the CA key does not match the CA certificate");
   }
   return signer;
 }

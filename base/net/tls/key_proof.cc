@@ -56,8 +56,8 @@ Task<Result<void>> show_key(std::shared_ptr<FramedStream> stream,
   const std::string answer = co_await read_raw(stream.get(), proof_bytes);
   if (is_proof(answer, proof(*stream, key, called_label))) co_return Result<void>();
   co_return fail(ErrorCode::denied,
-                 "the other side does not accept our `encrypt` key: it has a different key or "
-                 "none, or it rejected this node's certificate");
+                 "the peer does not accept our `encrypt` key: it has a different key or none, or "
+                 "it rejected this node's certificate");
 }
 
 Task<Result<void>> ask_for_key(std::shared_ptr<FramedStream> stream,

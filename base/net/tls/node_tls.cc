@@ -21,7 +21,7 @@ Result<std::shared_ptr<NodeCertificates>> NodeCertificates::open(const NodeTlsOp
 
 std::shared_ptr<NodeCertificates> NodeCertificates::of_unauthenticated() {
   auto made = open({});
-  CONCLAVE_ASSERT_WHY(made.has_value(), "there are no files to read");
+  CONCLAVE_ASSERT_WHY(made.has_value(), "opening an empty TLS configuration cannot fail");
   (*made)->is_unauthenticated_ = true;
   return std::move(*made);
 }
@@ -55,7 +55,7 @@ bool NodeCertificates::calls_with_tls() const {
 }
 
 std::string no_server_certificate(const NodeTls& tls) {
-  return fmt::format("its certificate is not for {}, so it may not act as a server",
+  return fmt::format("the peer's certificate is not valid for {}, so it cannot act as a server",
                      tls.certificates ? tls.certificates->options().server_name : "a server");
 }
 

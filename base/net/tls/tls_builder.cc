@@ -96,11 +96,10 @@ Result<void> trust_file(SSL_CTX* context, const std::string& path, TlsSide side)
     return fail(ErrorCode::bad_request,
                 fmt::format("Error loading CA File: {}: {}", path, fault.reason));
   }
-  return fail(
-      ErrorCode::bad_request,
-      fault.unreadable
-          ? fmt::format("Error loading from {}: {}", path, go_words(path, fault))
-          : fmt::format("failed to parse PEM {}: it has no certificate that can be read", path));
+  return fail(ErrorCode::bad_request,
+              fault.unreadable
+                  ? fmt::format("Error loading from {}: {}", path, go_words(path, fault))
+                  : fmt::format("failed to parse PEM {}: no valid certificate found", path));
 }
 
 Result<void> trust_text(SSL_CTX* context, const std::string& pem) {
@@ -116,7 +115,7 @@ Result<void> trust_text(SSL_CTX* context, const std::string& pem) {
   }
   ERR_clear_error();
   if (added > 0) return {};
-  return refuse("failed to parse PEM: it has no certificate that can be read");
+  return refuse("failed to parse PEM: no valid certificate found");
 }
 
 /// OpenSSL reads directories only if files are named by hashes, which users' files are not.

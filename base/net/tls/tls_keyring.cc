@@ -114,7 +114,7 @@ TlsKeyring::~TlsKeyring() {
 }
 
 void TlsKeyring::set_keys(std::vector<std::string> keys) {
-  CONCLAVE_ASSERT_WHY(!keys.empty(), "a keyring has a key to use");
+  CONCLAVE_ASSERT_WHY(!keys.empty(), "a keyring must have a primary key");
   keys_ = std::move(keys);
   shared_.clear();
   for (const std::string& key : keys_) shared_.push_back(shared_of(key));
@@ -146,7 +146,7 @@ Result<TlsContext::Session> TlsKeyring::new_session(ContextPtr& context, bool se
 Error certified_handshake_error(const Error& error, bool server) {
   if (!server && error.message == "remote error: tls: insufficient security level") {
     return {ErrorCode::denied,
-            "the other side does not speak TLS: it has no certificate in tls.internal_rpc"};
+            "the peer does not support TLS: it has no certificate in tls.internal_rpc"};
   }
   const bool refused = error.message.starts_with("remote error: tls: ");
   return refused ? Error{ErrorCode::denied, error.message} : error;
@@ -159,19 +159,19 @@ Error keyed_handshake_error(const Error& error, bool server) {
   const std::string_view word = alert ? text.substr(theirs.size()) : std::string_view();
   if (!server && word == "insufficient security level") {
     return {ErrorCode::denied,
-            "the other side does not have `encrypt` set, and this one has: both must have the same "
-            "key"};
+            "this node has `encrypt` set but the peer does not: both must have the same key"};
   }
   if (!server && (word == "handshake failure" || word == "illegal parameter" ||
                   word == "protocol version not supported")) {
-    return {ErrorCode::denied, "the other side does not accept our `encrypt` key: it has another"};
+    return {ErrorCode::denied,
+            "the peer does not accept our `encrypt` key: it uses a different key"};
   }
   if (!server && text == "tls: certificate verify failed") {
     return {ErrorCode::denied,
-            "the other side demands certificates, and this one has none in tls.internal_rpc"};
+            "the peer requires a certificate, but this node has none in tls.internal_rpc"};
   }
   if (server && !alert && text.starts_with("tls: ")) {
-    return {ErrorCode::denied, "the caller's `encrypt` key is not one of ours"};
+    return {ErrorCode::denied, "the caller's `encrypt` key is not in this node's keyring"};
   }
   return error;
 }

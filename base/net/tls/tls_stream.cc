@@ -211,7 +211,7 @@ std::string TlsStream::shared_secret(std::string_view label) const {
   const int done = SSL_export_keying_material(
       state_->session.get(), reinterpret_cast<unsigned char*>(secret.data()), secret.size(),
       label.data(), label.size(), nullptr, 0, 0);
-  CONCLAVE_ASSERT_WHY(done == 1, "the handshake is complete");
+  CONCLAVE_ASSERT_WHY(done == 1, "the handshake must be complete");
   return secret;
 }
 

@@ -44,7 +44,7 @@ void add_settings(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) 
   if (action != update) return;
   if (kind != token) {
     specs.push_back(
-        {"no-merge", true, "replace the object instead of keeping the fields that no flag sets"});
+        {"no-merge", true, "replace the whole object instead of merging with its current fields"});
     return;
   }
   for (const AclSetting& one : acl_settings(kind)) {
@@ -71,7 +71,7 @@ std::vector<FlagSpec> flags_of(AclKind kind, AclAction action) {
   }
   if (action == erase) return specs;
   specs.push_back({"format", false, "pretty or json [pretty]"});
-  specs.push_back({"meta", true, "show hash and indexes too"});
+  specs.push_back({"meta", true, "also show the hash and Raft indexes"});
   return specs;
 }
 

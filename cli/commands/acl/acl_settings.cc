@@ -35,7 +35,7 @@ constexpr AclSetting token_settings[] = {
     {"node-identity", "NodeIdentities", node_identity,
      "node identity to grant, NODE:DATACENTER; repeatable"},
     {"templated-policy", "TemplatedPolicies", policy_template,
-     "a built-in template, such as builtin/service, with the variables of -var"},
+     "built-in template, such as builtin/service; set its variables with -var"},
     {"templated-policy-file", "TemplatedPolicies", template_file,
      "file that lists templated policies"},
 };
@@ -56,7 +56,7 @@ constexpr AclSetting role_settings[] = {
     {"node-identity", "NodeIdentities", node_identity,
      "node identity to grant, NODE:DATACENTER; repeatable"},
     {"templated-policy", "TemplatedPolicies", policy_template,
-     "a built-in template, such as builtin/service, with the variables of -var"},
+     "built-in template, such as builtin/service; set its variables with -var"},
     {"templated-policy-file", "TemplatedPolicies", template_file,
      "file that lists templated policies"},
 };
@@ -66,12 +66,12 @@ constexpr AclSetting auth_method_settings[] = {
     {"display-name", "DisplayName", text, "name to display instead of -name"},
     {"description", "Description", text, "free-form description"},
     {"max-token-ttl", "MaxTokenTTL", text, "tokens expire after this duration, such as 8h [never]"},
-    {"token-locality", "TokenLocality", text, "kind of tokens: local or global [local]"},
+    {"token-locality", "TokenLocality", text, "locality of issued tokens: local or global [local]"},
     {"config", "Config", json, "auth method configuration: JSON, @file, or - for standard input"},
     {"kubernetes-host", "Host", config, "address of the Kubernetes API server"},
     {"kubernetes-ca-cert", "CACert", config, "CA certificate of the API server in PEM, or @file"},
     {"kubernetes-service-account-jwt", "ServiceAccountJWT", config,
-     "token of a service account that may review tokens"},
+     "token of a service account with access to the TokenReview API"},
 };
 constexpr AclSetting binding_rule_settings[] = {
     {"method", "AuthMethod", text, "name of the auth method", true, true},

@@ -137,7 +137,7 @@ int run_acl_template_read(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(terminal, read_usage,
                                       {{"name", false, "name of the template"},
                                        {"format", false, "pretty or json [pretty]"},
-                                       {"meta", true, "show schema and rules too"}},
+                                       {"meta", true, "also show the schema and rules"}},
                                       arguments);
   if (command.exit_code) return *command.exit_code;
   const auto format = read_acl_format(*command.flags);
@@ -163,7 +163,7 @@ int run_acl_template_preview(Terminal& terminal, const Arguments& arguments) {
       begin_client_command(terminal, preview_usage,
                            {{"name", false, "name of the template"},
                             {"var", false, "a variable, as name:value; repeatable"},
-                            {"file", false, "a file that names the template and its variables"},
+                            {"file", false, "file with the template name and its variables"},
                             {"format", false, "pretty or json [pretty]"}},
                            arguments);
   if (command.exit_code) return *command.exit_code;

@@ -42,8 +42,10 @@ int run_event(Terminal& terminal, const Arguments& arguments) {
       terminal, event_usage,
       {{"name", false, "name of the event"},
        {"node", false, "only for nodes whose name matches this regular expression [all]"},
-       {"service", false, "only for agents with a service whose name matches this expression"},
-       {"tag", false, "only for services with a tag that matches this expression; with -service"}},
+       {"service", false,
+        "only for agents with a service whose name matches this regular expression"},
+       {"tag", false,
+        "only for services with a tag matching this regular expression; needs -service"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;

@@ -83,7 +83,7 @@ int run_maint(Terminal& terminal, const Arguments& arguments) {
       begin_client_command(terminal, maint_usage,
                            {{"enable", true, "enable maintenance mode"},
                             {"disable", true, "disable maintenance mode"},
-                            {"reason", false, "reason to show to others; with -enable"},
+                            {"reason", false, "reason for the maintenance; requires -enable"},
                             {"service", false, "ID of one service, instead of the whole node"}},
                            arguments);
   if (command.exit_code) return *command.exit_code;

@@ -87,7 +87,7 @@ Result<std::int64_t> parse_port(const std::string& text) {
   const auto port = parse_u64(text);
   if (!port || *port > 65535) {
     return fail(ErrorCode::bad_request,
-                "invalid port " + text + ": write a number from 0 to 65535");
+                "invalid port " + text + ": expected a number from 0 to 65535");
   }
   return static_cast<std::int64_t>(*port);
 }
@@ -147,14 +147,14 @@ int run_services_register(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, register_usage,
       {{"name", false, "name of the service; cannot be used with files"},
-       {"id", false, "its ID, unique on the agent [the name]"},
-       {"address", false, "its address [the node's address]"},
+       {"id", false, "service ID, unique on the agent [the service name]"},
+       {"address", false, "service address [the node's address]"},
        {"port", false, "its port [0]"},
-       {"socket", false, "path of its UNIX socket, instead of address and port"},
+       {"socket", false, "UNIX socket path of the service, instead of address and port"},
        {"tag", false, "a tag; repeatable"},
        {"meta", false, "metadata as key=value; repeatable"},
-       {"tagged-address", false, "an address for one network, as name=address:port; repeatable"},
-       {"kind", false, "kind of service [ordinary]"}},
+       {"tagged-address", false, "tagged address, as name=address:port; repeatable"},
+       {"kind", false, "service kind [a typical service]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& files = command.flags->positionals();

@@ -140,14 +140,15 @@ int run_watch(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, watch_usage,
       {{"type", false, "what to watch: key, keyprefix, services, nodes, service, checks or event"},
-       {"key", false, "the key, for key"},
-       {"prefix", false, "the prefix, for keyprefix"},
-       {"service", false, "the service, for service and checks"},
-       {"tag", false, "only instances with this tag, for service; repeatable"},
-       {"passingonly", false, "true for only instances that pass all checks, for service [false]"},
-       {"state", false, "passing, warning, critical or any, for checks"},
+       {"key", false, "key to watch, with -type=key"},
+       {"prefix", false, "key prefix to watch, with -type=keyprefix"},
+       {"service", false, "service to watch, with -type=service or -type=checks"},
+       {"tag", false, "only instances with this tag, with -type=service; repeatable"},
+       {"passingonly", false,
+        "if true, only instances that pass all checks, with -type=service [false]"},
+       {"state", false, "with -type=checks: passing, warning, critical or any"},
        {"filter", false, "filter expression"},
-       {"name", false, "only events of this name, for event"},
+       {"name", false, "only events with this name, with -type=event"},
        {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;

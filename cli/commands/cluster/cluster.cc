@@ -135,13 +135,13 @@ int run_cluster_status(Terminal& terminal, const Arguments& arguments) {
 }
 
 int run_cluster_join_token(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, join_token_usage,
-                           {{"server", true, "also allow new servers to join"},
-                            {"uses", false, "how many nodes may join with it [0: any number]"},
-                            {"ttl", false, "how long the token is valid, e.g. 1h [24h]"},
-                            {"description", false, "description shown by `/v1/operator/security`"}},
-                           arguments);
+  auto command = begin_client_command(
+      terminal, join_token_usage,
+      {{"server", true, "also allow new servers to join"},
+       {"uses", false, "maximum number of nodes that may join with the token [0: unlimited]"},
+       {"ttl", false, "how long the token is valid, e.g. 1h [24h]"},
+       {"description", false, "description shown by `/v1/operator/security`"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
   if (!flags.positionals().empty()) return complain(terminal, "Too many arguments (expected 0)");

@@ -86,7 +86,7 @@ int run_keyring(Terminal& terminal, const Arguments& arguments) {
        {"use", false, "make an installed key the primary one"},
        {"remove", false, "remove an installed key"},
        {"local-only", true, "accepted without effect: there is only one datacenter"},
-       {"relay-factor", false, "accepted without effect: servers are asked directly"}},
+       {"relay-factor", false, "accepted without effect: servers are queried directly"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   int actions = 0;

@@ -93,14 +93,13 @@ void show_joining_servers(Terminal& terminal, const AgentClient& client) {
 }  // namespace
 
 int run_members(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, members_usage,
-                                      {{"detailed", true, "show all tags"},
-                                       {"status", false,
-                                        "only states that match this regular "
-                                        "expression [.*]"},
-                                       {"wan", true, "list the servers of all datacenters"},
-                                       {"segment", false, "accepted without effect"}},
-                                      arguments);
+  auto command = begin_client_command(
+      terminal, members_usage,
+      {{"detailed", true, "show all tags"},
+       {"status", false, "only members whose status matches this regular expression [.*]"},
+       {"wan", true, "list the servers of all datacenters"},
+       {"segment", false, "accepted without effect"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   const std::string pattern = command.flags->value("status").value_or(".*");
   const RE2 status(pattern, RE2::Quiet);

@@ -130,10 +130,10 @@ class Examination {
     if (self) read_self(*self);
     if (auto failure = check_node(client_, name_))
       facts_.failed_reads.push_back(std::move(*failure));
-    facts_.members = read<std::vector<api::AgentMember>>("/v1/agent/members", "The list of members")
+    facts_.members = read<std::vector<api::AgentMember>>("/v1/agent/members", "The member list")
                          .value_or(std::vector<api::AgentMember>{});
     if (!facts_.cut_off.empty()) return;
-    facts_.peers = read<std::vector<std::string>>("/v1/status/peers", "The list of servers")
+    facts_.peers = read<std::vector<std::string>>("/v1/status/peers", "The server list")
                        .value_or(std::vector<std::string>{});
     if (flags_.is_on("servers")) check_servers();
     // Without a leader, the remaining queries would block and then fail.
@@ -242,7 +242,7 @@ int run_doctor(Terminal& terminal, const Arguments& arguments) {
       terminal, doctor_usage,
       {{"servers", true, "also query the other servers over HTTP, on the port of -http-addr"},
        {"config", false, "configuration file or directory of this host [/etc/conclave]"},
-       {"data-dir", false, "data directory of this host [that of the agent]"},
+       {"data-dir", false, "data directory of this host [the agent's]"},
        {"format", false, "pretty or json [pretty]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;

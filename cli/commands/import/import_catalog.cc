@@ -223,7 +223,8 @@ Result<std::vector<std::string>> CatalogImport::compare_agents(const Catalog& fr
     CONCLAVE_TRY_ASSIGN(const bool stays, is_only_server(name));
     if (stays) continue;
     awaited.insert(name);
-    differences.push_back(fmt::format("node {}: its agent has not moved yet", name));
+    differences.push_back(
+        fmt::format("node {}: its agent has not joined the new cluster yet", name));
   }
   for (const std::string& name : to.agents) {
     if (members.contains(name) || awaited.contains(name)) continue;

@@ -113,7 +113,7 @@ Result<bool> ImportEnds::may_read(std::string_view resource, const std::string& 
   if (response.status != 200) {
     Error error = unexpected_response(response);
     if (response.status == 403) error.code = ErrorCode::denied;
-    return fail("ask the old cluster what the token may read", error);
+    return fail("check the token's permissions in the old cluster", error);
   }
   CONCLAVE_TRY_ASSIGN(const auto answers, decode_answer<std::vector<Authorization>>(response.body));
   return answers.size() == 1 && answers.front().allow;

@@ -35,7 +35,7 @@ int run_kv_delete(Terminal& terminal, const Arguments& arguments) {
       terminal, kv_delete_usage,
       {{"cas", true, "delete only if the key's ModifyIndex equals -modify-index"},
        {"modify-index", false, "the expected ModifyIndex; for -cas"},
-       {"recurse", true, "delete everything below the prefix"}},
+       {"recurse", true, "delete all keys under the prefix"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;

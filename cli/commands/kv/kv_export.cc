@@ -28,7 +28,8 @@ void print_pair(std::ostream& out, const api::KvEntry& entry, bool last) {
 int run_kv_export(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, kv_export_usage,
-      {{"at", false, "export as of an earlier point: a revision, a time, or -10m"}}, arguments);
+      {{"at", false, "export as of an earlier revision, time, or relative time such as -10m"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& words = command.flags->positionals();
   if (words.size() > 1) {

@@ -115,12 +115,12 @@ int print_one(Terminal& terminal, const AgentClient& client, const ParsedFlags& 
 int run_kv_get(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, kv_get_usage,
-      {{"at", false, "read as of an earlier point: a revision, a time, or -10m"},
+      {{"at", false, "read as of an earlier revision, time, or relative time such as -10m"},
        {"base64", true, "print values in base64"},
-       {"detailed", true, "print everything about the key"},
-       {"keys", true, "list only the names of keys below a prefix"},
-       {"recurse", true, "list all pairs below a prefix"},
-       {"separator", false, "where -keys cuts the names [/]"}},
+       {"detailed", true, "also print the key's metadata"},
+       {"keys", true, "list only the key names under a prefix"},
+       {"recurse", true, "list all keys and values under a prefix"},
+       {"separator", false, "with -keys, list key names only up to this separator [/]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& words = command.flags->positionals();

@@ -130,10 +130,10 @@ int run_kv_history(Terminal& terminal, const Arguments& arguments) {
 }
 
 int run_kv_diff(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, diff_usage,
-      {{"from", false, "start of the comparison"}, {"to", false, "end of the comparison [now]"}},
-      arguments);
+  auto command = begin_client_command(terminal, diff_usage,
+                                      {{"from", false, "revision or time to compare from"},
+                                       {"to", false, "revision or time to compare to [now]"}},
+                                      arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
   if (flags.positionals().size() > 1) return complain_of_error(terminal, "Too many arguments");
@@ -177,7 +177,8 @@ int run_kv_undo(Terminal& terminal, const Arguments& arguments) {
 
 int run_kv_purge(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
-      terminal, purge_usage, {{"recurse", true, "purge all keys below the prefix KEY"}}, arguments);
+      terminal, purge_usage,
+      {{"recurse", true, "treat KEY as a prefix and purge all keys under it"}}, arguments);
   if (command.exit_code) return *command.exit_code;
   const std::string key = key_argument(*command.flags);
   if (key.empty()) return complain_of_error(terminal, "This command takes one KEY");

@@ -55,7 +55,7 @@ std::string place(std::string prefix, std::string_view key) {
 int run_kv_import(Terminal& terminal, const Arguments& arguments) {
   auto command =
       begin_client_command(terminal, kv_import_usage,
-                           {{"prefix", false, "write the pairs below this prefix"}}, arguments);
+                           {{"prefix", false, "import the keys under this prefix"}}, arguments);
   if (command.exit_code) return *command.exit_code;
   const auto data = read_pairs(command.flags->positionals(), terminal);
   if (!data) return complain(terminal, "Error! " + data.error().message);

@@ -101,8 +101,8 @@ int run_elect(Terminal& terminal, const Arguments& arguments) {
       {{"value", false, "value to publish while leader, such as an address"},
        {"timeout", false, "give up if not elected within this time, e.g. 10s [0s: never]"},
        {"follow", true, "watch the election and print each leader's value"},
-       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
-       {"pass-stdin", true, "without --: pass standard input to the command"},
+       {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
+       {"pass-stdin", true, "pass standard input to a command that is given without --"},
        {"verbose", true, "print each step"}},
       arguments);
   if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;

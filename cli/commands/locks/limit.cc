@@ -68,7 +68,7 @@ int run_limit(Terminal& terminal, const Arguments& arguments) {
        {"timeout", false, "give up if the command cannot start within this time [24h]"},
        {"no-wait", true, "give up at once if the command cannot start, like -timeout=0"},
        conflict_exit_flag,
-       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"}},
+       {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"}},
       arguments);
   if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
   const ParsedFlags& flags = *command.flags;

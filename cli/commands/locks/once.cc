@@ -175,7 +175,7 @@ class OnceRun {
     const auto reported =
         co_await command_.finish("PUT", "/v1/once/" + name_ + "/end", std::move(report));
     if (!reported)
-      terminal_.err << "The run counts as lost: " << reported.error().message << std::endl;
+      terminal_.err << "The run is considered lost: " << reported.error().message << std::endl;
     co_return code;
   }
 
@@ -278,7 +278,7 @@ int run_once(Terminal& terminal, const Arguments& arguments) {
         "shift the start of periods from UTC by this much; weeks start on Thursday [0s]"},
        {"retry", true, "take over if this period's run fails or its host dies"},
        {"timeout", false, "give up waiting after this time [0s: when the period ends]"},
-       {"ttl", false, "if this host fails, its run counts as lost after this time [20s]"},
+       {"ttl", false, "if this host fails, its run is considered lost after this time [20s]"},
        {"label", false, "this host's name in the list of runs [the agent's node]"},
        conflict_exit_flag,
        {"verbose", true, "print why the command was not run"},

@@ -142,7 +142,8 @@ int run_queue_put(Terminal& terminal, const Arguments& arguments) {
 int run_queue_list(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, queue_list_usage,
-      {{"state", false, "only tasks that are ready, taken, delayed, behind or dead"}}, arguments);
+      {{"state", false, "only tasks in this state: ready, taken, delayed, behind or dead"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   if (command.flags->positionals().empty()) return list_all_queues(terminal, *command.client);
   const auto words = queue_words(terminal, *command.flags, 1);
@@ -175,7 +176,7 @@ int run_queue_delete(Terminal& terminal, const Arguments& arguments) {
     if (command.flags->is_on(name)) query.push_back({.name = name, .value = "", .bare = true});
   }
   if (words->size() == 2) query.push_back({"task", words->back()});
-  if (query.size() != 1) return complain(terminal, "Either TASK, -dead or -all is needed");
+  if (query.size() != 1) return complain(terminal, "Specify TASK, -dead or -all");
   if (words->size() == 2) {
     // DELETE succeeds for a missing task, so that workers can retry it. Check first to report that
     // case.

@@ -155,7 +155,7 @@ int run_queue_take(Terminal& terminal, const Arguments& arguments) {
       terminal, queue_take_usage,
       {{"all", true, "keep taking tasks until the queue is empty"},
        {"lease", false, "if this host fails, the task is redelivered after this time [30s]"},
-       {"shell", true, "without --: run the command with $SHELL or /bin/sh [true]"},
+       {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
        {"wait", false, "how long to wait for a task, up to 24h [0s]"},
        {"worker", false, "worker name shown in task lists"}},
       arguments);

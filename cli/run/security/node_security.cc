@@ -61,10 +61,10 @@ Result<NodeSecurity> load_node_security(const std::string& data_dir) {
   const bool is_read = json.has_value() && api::read_json(*json, stored).has_value();
   const auto step = api::parse_step(stored.step);
   if (!is_read || !step) {
-    const char* problem =
-        is_read && !stored.step.empty()
-            ? " has an unknown step, so a newer version wrote it: run that version"
-            : " cannot be read: restore it from a backup";
+    const char* problem = is_read && !stored.step.empty()
+                              ? " contains an unknown security step: it was written by a newer "
+                                "version; run that version"
+                              : " cannot be read: restore it from a backup";
     return fail(ErrorCode::corrupt, files.state + problem + ", or remove " + files.directory +
                                         " and let this node join again with a join token");
   }

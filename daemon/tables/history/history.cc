@@ -97,13 +97,13 @@ History::History(const ReadRows& rows, std::string_view keys)
 Result<void> History::check(std::uint64_t revision) const {
   if (revision > meta_.revision) {
     return fail(ErrorCode::bad_request, Reason::future_revision,
-                "revision " + std::to_string(revision) + " is yet to come: the latest is " +
-                    std::to_string(meta_.revision));
+                "revision " + std::to_string(revision) +
+                    " is in the future: the latest revision is " + std::to_string(meta_.revision));
   }
   if (revision >= floor_) return {};
   return fail(ErrorCode::bad_request, Reason::compacted,
               "revision " + std::to_string(revision) +
-                  " is not kept any more: the oldest that can be read is " +
+                  " has been compacted: the oldest available revision is " +
                   std::to_string(floor_));
 }
 
@@ -113,7 +113,7 @@ Result<std::uint64_t> History::revision_at(std::uint64_t unix_ms) const {
   const bool knows_floor = trimmed && trimmed->revision == floor_;
   if (unix_ms < std::min(knows_floor ? trimmed->time_ms : floor_ms_, oldest.value_or(UINT64_MAX))) {
     return fail(ErrorCode::bad_request, Reason::compacted,
-                "the state of that time is not kept: the oldest revision that can be read is " +
+                "the history at that time has been compacted: the oldest available revision is " +
                     std::to_string(floor_));
   }
   // The first revision after `unix_ms` lies in [low, high].

@@ -149,7 +149,7 @@ class Membership(unittest.TestCase):
         original.kill()
         copy.start(wait=False)
         self.assertEqual(copy.wait(), 1)
-        self.assertIn("found at an earlier start", copy.log())
+        self.assertIn("detected during an earlier start", copy.log())
         original.start(wait=False)
         self.cluster.write("afterwards", "too")
 
@@ -164,7 +164,7 @@ class Membership(unittest.TestCase):
         self.cluster.write("after-the-removal", "x", leader)
         removed.formation = list
         removed.start(wait=False)
-        eventually(lambda: "is not, or no longer, a server of this cluster" in removed.log(),
+        eventually(lambda: "is not a server of this cluster, or was removed" in removed.log(),
                    "the removed server is not refused", self.cluster)
         self.assertNotIn(removed.node, self.cluster.voters(leader))
         joined = removed.run("join", leader.join_address)

@@ -89,7 +89,7 @@ class Recovery(unittest.TestCase):
             self.addCleanup(member.close)
             member.start(wait=False)
         for member in old:
-            eventually(lambda member=member: "before its recovery" in member.log()
+            eventually(lambda member=member: "predates the cluster's recovery" in member.log()
                        or "without server" in member.log(),
                        f"{member.node} is not refused", self.cluster)
         def refused_by_both_kinds_of_connection():

@@ -103,7 +103,7 @@ class SharedCauses(unittest.TestCase):
             segment.write_bytes(damaged)
         self.start_all()
         for member in self.cluster.members:
-            eventually(lambda member=member: "leaves the data in place" in member.log(),
+            eventually(lambda member=member: "keeps the data and waits" in member.log(),
                        f"{member.node} takes its log for whole", self.cluster)
             member.stop()
         for segment, data in before.items():

@@ -90,7 +90,7 @@ TEST_F(DockerCheck, is_judged_by_an_exit_code_that_comes_after_the_output) {
   EXPECT_EQ(run().status, CheckStatus::warning);
   engine.answer(Target::http("200 OK", R"({"Id":"e1","Running":true,"ExitCode":null})"));
   EXPECT_EQ(run(8, 1s).output,
-            "Unable to inspect the exec instance: the engine returned no exit code");
+            "Unable to inspect the exec instance: the Docker daemon returned no exit code");
 }
 
 TEST_F(DockerCheck, with_more_output_than_anybody_reads_is_judged_by_its_exit_code) {

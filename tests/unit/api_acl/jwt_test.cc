@@ -249,7 +249,7 @@ TEST_F(Jwt, a_code_gives_a_token_for_this_client_and_this_login) {
   made->nonce = "n";
   EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"ours","nonce":"n"})"), "");
   EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"theirs","nonce":"n"})"),
-            "error validating claims: the token is for another client (aud)");
+            "error validating claims: the token was issued for another client (aud)");
   EXPECT_EQ(validation_error(*made, R"({"exp":1700000100,"aud":"ours","nonce":"m"})"),
             "error validating claims: the token belongs to another login (nonce)");
 }

@@ -69,9 +69,9 @@ TEST(ParseJson, reports_errors_in_words) {
 TEST(ParseJson, a_body_in_another_encoding_is_told_so) {
   using namespace std::string_view_literals;
   for (const std::string_view text : {"\xff\xfe{\0\"\0"sv, "{\0\"\0"sv, "\0{\0\""sv}) {
-    EXPECT_TRUE(error_of(text).starts_with("this is UTF-16, which PowerShell writes")) << text;
+    EXPECT_TRUE(error_of(text).starts_with("the text is UTF-16 (PowerShell's default)")) << text;
   }
-  EXPECT_TRUE(error_of("{\x93z\x94:1}").starts_with("this is not UTF-8 but perhaps Latin-1"));
+  EXPECT_TRUE(error_of("{\x93z\x94:1}").starts_with("invalid UTF-8, possibly Latin-1"));
   EXPECT_EQ(error_of("{\"a\":\"\xfc\" x}"), "invalid character 'x' at offset 9");
 }
 

@@ -104,7 +104,7 @@ TEST(DecodeBody, refuses_arrays_that_would_take_too_much_memory) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::too_large);
   EXPECT_EQ(refused.error().message,
-            "Request decode failed: json: 4 elements are too many for field List");
+            "Request decode failed: json: too many elements (4) for field List");
 }
 
 TEST(DecodeBody, accepts_durations_as_text_or_nanoseconds) {

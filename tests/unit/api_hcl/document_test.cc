@@ -41,11 +41,11 @@ TEST(Document, another_encoding_is_named) {
   const std::string_view utf16("\xff\xfe{\0\"\0a\0", 8);
   for (const Format format : {Format::json, Format::hcl}) {
     EXPECT_EQ(parse(utf16, format),
-              "1:1: this is UTF-16, which PowerShell writes: save it as UTF-8");
+              "1:1: the text is UTF-16 (PowerShell's default): save it as UTF-8");
     EXPECT_EQ(parse(utf16.substr(2), format),
-              "1:1: this is UTF-16, which PowerShell writes: save it as UTF-8");
+              "1:1: the text is UTF-16 (PowerShell's default): save it as UTF-8");
     EXPECT_EQ(parse("{\n\"m\xfcr\": 1}", format),
-              "2:3: this is not UTF-8 but perhaps Latin-1 (Windows-1252), where this byte is 'ü': "
+              "2:3: invalid UTF-8, possibly Latin-1 (Windows-1252), where this byte is 'ü': "
               "save it as UTF-8");
   }
 }

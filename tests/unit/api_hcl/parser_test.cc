@@ -132,7 +132,7 @@ TEST(Hcl, heredocs) {
       {"a = [<<X\n1\nX\n, <<Y\n2\nY\n]", R"({"a":["1\n","2\n"]})"},
       {"a = <<EOF\none\n", "1:5: heredoc is not terminated"},
       {"a = <<\nEOF", "1:7: a heredoc needs a delimiter after <<"},
-      {"a = <<EOF x\nEOF", "1:10: a heredoc begins on the line after its delimiter"},
+      {"a = <<EOF x\nEOF", "1:10: heredoc content must start on the line after the delimiter"},
   });
 }
 
@@ -155,7 +155,7 @@ TEST(Hcl, every_error_has_line_and_column) {
       {"ä = \"ü\" ö = ;", "1:13: illegal character ';'"},
       {"a\xC2\xA0= 1", "1:2: illegal character U+00A0 (a no-break space: type a plain one)"},
       {"a = \"\xFF\"",
-       "1:6: this is not UTF-8 but perhaps Latin-1 (Windows-1252), where this byte is 'ÿ': save "
+       "1:6: invalid UTF-8, possibly Latin-1 (Windows-1252), where this byte is 'ÿ': save "
        "it as UTF-8"},
       {std::string_view("a = 1\n\0", 7), "2:1: a null character"},
   });
@@ -174,7 +174,7 @@ TEST(Hcl, depth_and_size_are_bounded) {
   const auto large = parse_hcl("a = 1", {.bytes_max = 4});
   ASSERT_FALSE(large.has_value());
   EXPECT_EQ(large.error().code, ErrorCode::too_large);
-  EXPECT_EQ(large.error().message, "1:1: 5 bytes of HCL are too many: 4 is the limit");
+  EXPECT_EQ(large.error().message, "1:1: HCL input is too large (5 bytes); the limit is 4");
 }
 
 }  // namespace

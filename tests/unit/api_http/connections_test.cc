@@ -398,16 +398,17 @@ TEST(Listening, on_a_port_in_use_says_what_to_do) {
   TestServer server;
   const Result<int> second = listen_tcp("127.0.0.1", server.port());
   ASSERT_FALSE(second.has_value());
-  EXPECT_EQ(second.error().message,
-            "listen tcp 127.0.0.1:" + std::to_string(server.port()) +
-                ": bind: address already in use: another process listens there; choose another "
-                "port with -http-port");
+  EXPECT_EQ(
+      second.error().message,
+      "listen tcp 127.0.0.1:" + std::to_string(server.port()) +
+          ": bind: address already in use: another process is listening on it; choose another "
+          "port with -http-port");
 }
 
 TEST(Listening, needs_an_address_of_this_host) {
   EXPECT_EQ(listen_tcp("not-an-address", 0).error().message,
             "listen tcp not-an-address:0: \"not-an-address\" is not an IP address");
-  EXPECT_NE(listen_tcp("192.0.2.1", 0).error().message.find("no interface of this host"),
+  EXPECT_NE(listen_tcp("192.0.2.1", 0).error().message.find("no local interface has this address"),
             std::string::npos);
 }
 
@@ -419,7 +420,7 @@ TEST(Listening, on_a_socket_file_replaces_one_that_nobody_serves) {
             std::string::npos);
   const Result<int> second = listen_unix(path);
   ASSERT_FALSE(second.has_value());
-  EXPECT_NE(second.error().message.find("another process listens there"), std::string::npos);
+  EXPECT_NE(second.error().message.find("another process is listening on it"), std::string::npos);
   ::close(*first);
   const Result<int> third = listen_unix(path);
   ASSERT_TRUE(third.has_value());

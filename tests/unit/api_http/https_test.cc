@@ -263,7 +263,7 @@ TEST(ListenerTls, names_the_file_at_fault) {
       {{.ca_file = "/none.pem", .verify = false},
        "Error loading from /none.pem: open /none.pem: no such file or directory"},
       {{.ca_file = key.path(), .verify = false},
-       "failed to parse PEM " + key.path() + ": it has no certificate that can be read"},
+       "failed to parse PEM " + key.path() + ": no valid certificate found"},
       {{.certificate_file = "/none.pem", .key_file = key.path(), .verify = false},
        "Failed to load cert/key pair: open /none.pem: no such file or directory"},
       {{.certificate_file = certificate.path(), .key_file = "/none.pem", .verify = false},

@@ -72,7 +72,7 @@ TEST_F(Limits, set_retry_after) {
   EXPECT_EQ(refusal->headers.at(0).name, "Retry-After");
   EXPECT_EQ(refusal->headers.at(0).value, "1");
   EXPECT_EQ(std::get<std::string>(refusal->body),
-            "rate limit of this address exceeded, try again later");
+            "rate limit exceeded for this address, try again later");
 }
 
 TEST_F(Limits, apply_per_address_and_per_token) {

@@ -69,7 +69,7 @@ TEST_F(Calls, end_when_their_time_is_up) {
   EXPECT_EQ(call("x"), "x");
   const auto late = call("x", RpcMethod::introduce, 50ms);
   EXPECT_EQ(late.error(), (Error{ErrorCode::unknown_outcome,
-                                 "rpc error calling " + address + ": no answer within 50 ms"}));
+                                 "rpc error calling " + address + ": no response within 50 ms"}));
   gate.open();
   ASSERT_TRUE(until([&] { return gate.passed == 1; }));
   EXPECT_EQ(call("the connection is still good"), "the connection is still good");
@@ -130,7 +130,7 @@ TEST_F(Calls, fail_when_nothing_comes_any_more) {
   ASSERT_TRUE(until([&] { return answer->has_value(); }));
   EXPECT_EQ((*answer)->error(),
             (Error{ErrorCode::unknown_outcome, "rpc error calling " + address + ": " + address +
-                                                   ": it sent nothing for 200 ms"}));
+                                                   ": the peer sent nothing for 200 ms"}));
 }
 
 TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {
@@ -144,7 +144,7 @@ TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {
   client->suspect(address, 50ms);
   ASSERT_TRUE(until([&] { return answer->has_value(); }));
   EXPECT_EQ((*answer)->error().code, ErrorCode::unknown_outcome);
-  EXPECT_TRUE((*answer)->error().message.ends_with("it sent nothing for 50 ms"));
+  EXPECT_TRUE((*answer)->error().message.ends_with("the peer sent nothing for 50 ms"));
 }
 
 TEST_F(Calls, go_on_when_who_is_suspected_lives) {
@@ -190,7 +190,7 @@ TEST_F(Calls, are_refused_between_clusters_and_datacenters_in_plain_words) {
             std::string::npos);
   client_self = node("client");
   client_self.datacenter = "dc2";
-  EXPECT_NE(call("x").error().message.find("joining several datacenters is not possible"),
+  EXPECT_NE(call("x").error().message.find("multiple datacenters are not supported"),
             std::string::npos);
   client_self = node("client");
   EXPECT_EQ(call("x"), "x");

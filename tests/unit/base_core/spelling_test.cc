@@ -107,7 +107,7 @@ TEST(JoinAddress, hosts_ports_and_brackets) {
   for (const Case& one : cases) {
     EXPECT_EQ(join_address(one.text, 8301).value_or(""), one.address) << one.text;
   }
-  EXPECT_TRUE(join_address("provider=aws", 1).error().message.contains("provider"));
+  EXPECT_TRUE(join_address("provider=aws", 1).error().message.contains("cloud auto-join"));
 }
 
 }  // namespace

@@ -56,9 +56,9 @@ TEST(Certificates, are_refused_with_a_reason) {
   spec.valid_for = Nanos{};
   EXPECT_NE(error_of(spec, signer).find("x509: certificate has expired"), std::string::npos);
   EXPECT_EQ(error_of(server_spec(), {.certificate = signer.certificate, .key = ca().key}),
-            "the CA's key does not belong to its certificate");
+            "the CA key does not match the CA certificate");
   EXPECT_EQ(error_of(server_spec(), {.certificate = "", .key = signer.key}),
-            "the CA's file has no certificate");
+            "the CA file contains no certificate");
 }
 
 TEST(Certificates, obey_the_name_constraints_of_their_ca) {

@@ -224,7 +224,7 @@ TEST_F(Tls, trusts_authorities_that_are_no_files) {
   wish.context = std::make_shared<TlsContext>(TlsOptions{.ca_text = Authority().certificate()});
   EXPECT_EQ(outcome_of(wish).received, "");
   wish.context = std::make_shared<TlsContext>(TlsOptions{.ca_text = "rubbish"});
-  EXPECT_EQ(outcome_of(wish).error, "failed to parse PEM: it has no certificate that can be read");
+  EXPECT_EQ(outcome_of(wish).error, "failed to parse PEM: no valid certificate found");
 }
 
 TEST_F(Tls, names_files_that_cannot_be_used) {

@@ -134,7 +134,7 @@ TEST(Hello, of_another_protocol_version_or_purpose_is_refused_by_name) {
     const auto purpose = decode_preamble(preamble);
     return purpose ? "" : purpose.error().sentence;
   };
-  EXPECT_EQ(sentence("GET / HT"), "this port speaks Conclave's protocol between servers");
+  EXPECT_EQ(sentence("GET / HT"), "this port only accepts Conclave's internal RPC protocol");
   EXPECT_EQ(sentence("CNCLVE\x02\x01"),
             "protocol version 2 is not supported; this node uses version 1");
   EXPECT_EQ(sentence("CNCLVE\x01\x09"), "unknown connection purpose 9; upgrade this server");

@@ -135,15 +135,15 @@ TEST_F(Port, with_a_key_lets_in_who_has_it) {
 TEST_F(Port, tells_apart_who_lacks_which_key) {
   start({one_key});
   EXPECT_EQ(failure({other_key}),
-            "the other side does not accept our `encrypt` key: it has a different key");
-  EXPECT_EQ(failure({}), "this cluster has `encrypt` set, and the connection is in the clear");
+            "the peer does not accept our `encrypt` key: it has a different key");
+  EXPECT_EQ(failure({}), "this cluster has `encrypt` set, and the connection is not encrypted");
   EXPECT_TRUE(hellos.empty());
 }
 
 TEST_F(Port, without_a_key_says_so_to_who_has_one) {
   start();
   EXPECT_EQ(failure({one_key}),
-            "the other side does not have `encrypt` set, and this one has: both must have the same "
+            "this node has `encrypt` set but the peer does not: both must have the same "
             "key");
   EXPECT_TRUE(hellos.empty());
 }
@@ -163,7 +163,7 @@ TEST_F(Port, tries_its_other_keys_where_the_one_in_use_is_not_known_yet) {
   EXPECT_EQ(failure({other_key, third_key, one_key}), "");
   EXPECT_EQ(hellos.size(), 1u);
   EXPECT_EQ(failure({other_key, third_key}),
-            "the other side does not accept our `encrypt` key: it has a different key");
+            "the peer does not accept our `encrypt` key: it has a different key");
 }
 
 TEST_F(Port, answers_strangers_and_closes) {
@@ -171,7 +171,7 @@ TEST_F(Port, answers_strangers_and_closes) {
   const int web = stranger();
   const std::string_view request = "GET / HTTP/1.1\r\n\r\n";
   ASSERT_EQ(::send(web, request.data(), request.size(), 0), 18);
-  EXPECT_NE(heard_by(web).find("speaks Conclave's protocol"), std::string::npos);
+  EXPECT_NE(heard_by(web).find("only accepts Conclave's internal RPC protocol"), std::string::npos);
   const int later = stranger();
   ASSERT_EQ(::send(later, "CNCLVE\x09\x03", 8, 0), 8);
   EXPECT_NE(heard_by(later).find("protocol version 9"), std::string::npos);
@@ -179,7 +179,7 @@ TEST_F(Port, answers_strangers_and_closes) {
   std::string hello = encode_hello({Purpose::rpc, "details"});
   hello.back() = static_cast<char>(hello.back() ^ 1);
   ASSERT_GT(::send(damaged, hello.data(), hello.size(), 0), 0);
-  EXPECT_NE(heard_by(damaged).find("wrong checksum"), std::string::npos);
+  EXPECT_NE(heard_by(damaged).find("checksum mismatch"), std::string::npos);
   EXPECT_TRUE(hellos.empty());
   EXPECT_TRUE(until([&] { return listener->open_connections() == 0; }));
 }
@@ -230,10 +230,11 @@ TEST_F(Port, that_is_taken_is_named_with_what_to_do) {
   start();
   const auto again = listen_on("127.0.0.1", port, "ports.server");
   ASSERT_FALSE(again);
-  EXPECT_EQ(again.error().message,
-            "listen tcp 127.0.0.1:" + std::to_string(port) +
-                ": bind: address already in use: another process listens there; choose another "
-                "port with ports.server");
+  EXPECT_EQ(
+      again.error().message,
+      "listen tcp 127.0.0.1:" + std::to_string(port) +
+          ": bind: address already in use: another process is listening on it; choose another "
+          "port with ports.server");
   EXPECT_EQ(listen_on("localhost", 1, "x").error().code, ErrorCode::bad_request);
 }
 

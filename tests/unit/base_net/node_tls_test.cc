@@ -127,14 +127,14 @@ TEST_F(NodePort, lets_only_servers_act_as_servers) {
   EXPECT_EQ(meet(with(server.strict()), with(agent.strict())), "welcome");
   EXPECT_FALSE(caller_may_serve);
   EXPECT_TRUE(says(meet(with(server.strict()), with(agent.strict()), Purpose::raft),
-                   "its certificate is not for server.dc1.consul"));
+                   "the peer's certificate is not valid for server.dc1.consul"));
   EXPECT_EQ(meet(with(server.strict()), with(server.strict()), Purpose::raft), "welcome");
 }
 
 // CVE-2019-9764
 TEST_F(NodePort, host_cannot_impersonate_a_server_with_another_name) {
   EXPECT_TRUE(says(meet(with(agent.options()), with(server.strict()), Purpose::raft),
-                   "its certificate is not for server.dc1.consul"));
+                   "the peer's certificate is not valid for server.dc1.consul"));
   // Agents also accept calls; api/rpc makes this check before it sends a server-only call.
   EXPECT_EQ(meet(with(agent.options()), with(server.strict())), "welcome");
   EXPECT_FALSE(called_may_serve);
@@ -146,7 +146,7 @@ TEST_F(NodePort, host_cannot_impersonate_a_server_with_another_name) {
 TEST_F(NodePort, verify_outgoing_never_uses_plaintext) {
   NodeTlsOptions verifies = agent.options();
   verifies.verify_outgoing = true;
-  EXPECT_TRUE(says(meet({}, with(verifies)), "does not speak TLS"));
+  EXPECT_TRUE(says(meet({}, with(verifies)), "does not support TLS"));
 }
 
 TEST_F(NodePort, requires_the_cluster_key_in_addition_to_certificates) {
@@ -158,7 +158,7 @@ TEST_F(NodePort, requires_the_cluster_key_in_addition_to_certificates) {
   EXPECT_TRUE(says(meet(with(server.strict()), with(server.strict(), key)),
                    "does not accept our `encrypt` key"));
   EXPECT_TRUE(says(meet(with(server.strict(), key), with_key(key)),
-                   "the other side demands certificates, and this one has none"));
+                   "the peer requires a certificate, but this node has none"));
 }
 
 TEST_F(NodePort, without_verification_accepts_nodes_that_have_no_certificates_yet) {
@@ -170,7 +170,7 @@ TEST_F(NodePort, without_verification_accepts_nodes_that_have_no_certificates_ye
   EXPECT_EQ(meet(both, with_key(key)), "welcome");
   EXPECT_EQ(meet(with_key(key), both), "welcome");
   EXPECT_TRUE(says(meet(both, {}), "this cluster has `encrypt` set"));
-  EXPECT_TRUE(says(meet({}, with(server.strict())), "does not speak TLS"));
+  EXPECT_TRUE(says(meet({}, with(server.strict())), "does not support TLS"));
 }
 
 /// A node certificate issued by the cluster's built-in CA.
@@ -228,9 +228,10 @@ TEST_F(CertifiedPort, refuses_revoked_certificates_on_both_sides) {
 
 TEST_F(CertifiedPort, unauthenticated_peers_may_only_request_a_certificate) {
   const NodeTls untrusted(nullptr, NodeCertificates::of_unauthenticated());
-  EXPECT_TRUE(says(meet(with(one.strict()), untrusted), "has shown no certificate"));
+  EXPECT_TRUE(says(meet(with(one.strict()), untrusted), "presented no certificate"));
   EXPECT_EQ(meet(with(one.strict()), untrusted, Purpose::enrol), "welcome");
-  EXPECT_TRUE(says(meet(with(one.options_without_demands()), {}, Purpose::enrol), "in the clear"));
+  EXPECT_TRUE(
+      says(meet(with(one.options_without_demands()), {}, Purpose::enrol), "is not encrypted"));
 }
 
 TEST_F(CertifiedPort, unauthenticated_peers_verify_it_by_its_ca) {

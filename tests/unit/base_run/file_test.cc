@@ -52,7 +52,7 @@ TEST_F(Files, that_cannot_be_written_name_the_path_and_what_to_do) {
   ASSERT_FALSE(written.has_value());
   expect_error(
       written.error(), ErrorCode::not_found,
-      "open " + path("no/f.tmp") + ": No such file or directory; check that the path is right");
+      "open " + path("no/f.tmp") + ": No such file or directory; check that the path is correct");
 }
 
 TEST_F(Files, that_cannot_be_renamed_into_place_leave_nothing) {

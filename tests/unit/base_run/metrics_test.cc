@@ -166,7 +166,7 @@ TEST(MetricsDeathTest, one_name_is_of_one_kind) {
         metrics.counter("x", "");
         metrics.gauge("x", "");
       },
-      "one kind");
+      "another metric type");
 }
 
 }  // namespace

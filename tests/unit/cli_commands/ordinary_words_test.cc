@@ -103,7 +103,7 @@ TEST_F(Shell, an_import_that_is_not_utf8_is_refused_whole) {
       run({"kv", "import", "-"},
           "[{\"key\":\"m\xfcr\",\"value\":\"MQ==\"},{\"key\":\"m\xf6r\",\"value\":\"Mg==\"}]"),
       1);
-  EXPECT_TRUE(err().contains("1:11: this is not UTF-8 but perhaps Latin-1")) << err();
+  EXPECT_TRUE(err().contains("1:11: invalid UTF-8, possibly Latin-1")) << err();
   EXPECT_TRUE(all_asked_.empty());
   answer(200, "true");
   EXPECT_EQ(run({"kv", "import", "-"}, "\xef\xbb\xbf[{\"key\":\"k\",\"value\":\"MQ==\"}]\r\n"), 0)
@@ -125,10 +125,10 @@ TEST_F(Shell, a_file_without_a_service_registers_nothing_and_says_so) {
   const std::pair<const char*, const char*> cases[] = {
       {R"({"name":"web","port":80})", "invalid config key name"},
       {R"({"Name":"web","Port":80})", "put the keys of a service inside \"service\""},
-      {R"({"servce":{"name":"web","port":80}})", "the nearest known key is service"},
+      {R"({"servce":{"name":"web","port":80}})", "the closest known key is service"},
       {R"({"datacenter":"dc1"})", "no service found"},
       {"", "no service found"},
-      {R"({"service":{"name":"x","prot":1}})", "the nearest known key is service.port"},
+      {R"({"service":{"name":"x","prot":1}})", "the closest known key is service.port"},
   };
   for (const auto& [text, sentence] : cases) {
     EXPECT_EQ(run({"services", "register", "-"}, text), 1) << text;

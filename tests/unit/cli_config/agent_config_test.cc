@@ -164,11 +164,11 @@ struct Bad {
 
 TEST_F(Config, every_mistake_is_named_in_one_sentence) {
   const Bad cases[] = {
-      {R"({"data_dri":"x"})", "invalid config key data_dri (the nearest known key is data_dir)"},
+      {R"({"data_dri":"x"})", "invalid config key data_dri (the closest known key is data_dir)"},
       {R"({"ports":{"htpp":1}})",
-       "invalid config key ports.htpp (the nearest known key is ports.http)"},
+       "invalid config key ports.htpp (the closest known key is ports.http)"},
       {R"({"service":{"name":"a","prot":1}})",
-       "invalid config key service.prot (the nearest known key is service.port)"},
+       "invalid config key service.prot (the closest known key is service.port)"},
       {R"({"service":{"name":"a","check":{"intervall":"1s"}}})",
        "invalid config key service.check.intervall"},
       {R"({"service":{"port":1}})", "service.name is missing"},
@@ -192,7 +192,7 @@ TEST_F(Config, every_mistake_is_named_in_one_sentence) {
       {R"({"server":true,"bootstrap":true,"bootstrap_expect":3})", "mutually exclusive"},
       {R"({"server":true,"bootstrap_expect":-1})", "bootstrap_expect cannot be negative"},
       {R"({"server":true,"bootstrap_expect":99})", "bootstrap_expect must be at most 64"},
-      {R"({"retry_join":["provider=aws tag_key=x"]})", "finding servers through a cloud"},
+      {R"({"retry_join":["provider=aws tag_key=x"]})", "cloud auto-join is not supported"},
       {R"({"start_join":["provider=aws tag_key=x"]})", "start_join"},
       {R"({"retry_max":-1})", "retry_max must be 0 to"},
       {R"({"reconnect_timeout":"1h"})", "reconnect_timeout must be at least 8h0m0s"},

@@ -80,7 +80,7 @@ TEST(DnsConfig, that_cannot_be_is_refused_with_its_place) {
   };
   const Row rows[] = {
       {R"(recursors = ["dns.example.com"])",
-       "flag -hcl: recursors: \"dns.example.com\" is not an IP address, or one with a port"},
+       "flag -hcl: recursors: \"dns.example.com\" is not a valid IP address or IP:port"},
       {R"(dns_config { recursor_strategy = "any" })",
        "flag -hcl: dns_config.recursor_strategy: invalid strategy: \"any\" (it must be "
        "\"sequential\" or \"random\")"},
@@ -88,7 +88,7 @@ TEST(DnsConfig, that_cannot_be_is_refused_with_its_place) {
        "flag -hcl: dns_config.udp_answer_limit cannot be -1: it must be 0 to 2147483647"},
       {R"(domain = "a..b")", "flag -hcl: domain: \"a..b\" is not a domain name"},
       {R"(alt_domain = "Node.test")",
-       "flag -hcl: alt_domain cannot start with \"node\", which has a meaning in DNS names"},
+       "flag -hcl: alt_domain cannot start with \"node\", which is reserved in DNS names"},
       {R"(dns_config { service_ttl { web = "5" } })",
        "flag -hcl: dns_config.service_ttl[web]: time: missing unit in duration \"5\""},
       {R"(dns_config { node_ttl = "-5s" })",

@@ -212,7 +212,7 @@ TEST_F(HclConfig, errors_name_file_line_and_column_or_the_key) {
   };
   for (const Example& example : std::initializer_list<Example>{
            {"server = true\nports {\n  http = \n}", "main.hcl:4:1: expected a value, found '}'"},
-           {"data_dri = 1", "main.hcl: invalid config key data_dri (the nearest known key is"},
+           {"data_dri = 1", "main.hcl: invalid config key data_dri (the closest known key is"},
            {"ports { htpp = 1 }", "invalid config key ports.htpp"},
            {"ports { http = 1 }\nports { dns = 2 }", "ports must be an object, not ["},
            {"service { name = \"a\" prot = 1 }", "invalid config key service.prot"},

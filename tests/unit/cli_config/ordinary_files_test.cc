@@ -145,7 +145,7 @@ TEST_F(OrdinaryFiles, invalid_values_are_refused_with_file_and_position) {
       {R"({"service":{"name":"w","weights":{"passing":0}}})",
        "service \"w\": Invalid Weights: Passing must be greater than 0"},
       {R"({"service":{"name":"w","weights":{"pasing":5}}})",
-       "invalid config key service.weights.pasing (the nearest known key is "
+       "invalid config key service.weights.pasing (the closest known key is "
        "service.weights.passing)"},
       {R"({"service":{"name":"w","meta":{"a.b":"1"}}})", "Key contains invalid characters"},
       {R"({"service":{"name":"w","check":{"args":["/x"],"interval":"10s"}}})",
@@ -178,11 +178,11 @@ TEST_F(OrdinaryFiles, invalid_values_are_refused_with_file_and_position) {
 
 TEST_F(OrdinaryFiles, top_level_service_keys_get_a_hint) {
   EXPECT_TRUE(error_of(R"({"name":"web","port":80})")
-                  .contains("invalid config key name (the nearest known key is service.name; "));
+                  .contains("invalid config key name (the closest known key is service.name; "));
   EXPECT_TRUE(error_of(R"({"Name":"web","Port":80})")
                   .contains("; put the keys of a service inside \"service\")"));
   EXPECT_TRUE(
-      error_of(R"({"serivce":{"name":"web"}})").contains("the nearest known key is service)"));
+      error_of(R"({"serivce":{"name":"web"}})").contains("the closest known key is service)"));
 }
 
 TEST_F(OrdinaryFiles, byte_order_mark_is_skipped_and_other_encodings_are_named) {
@@ -190,9 +190,9 @@ TEST_F(OrdinaryFiles, byte_order_mark_is_skipped_and_other_encodings_are_named) 
   ASSERT_TRUE(config.has_value()) << config.error().message;
   EXPECT_EQ(config->services.size(), 1u);
   EXPECT_TRUE(load_text("\xef\xbb\xbf\r\n").has_value());
-  EXPECT_TRUE(
-      error_of(std::string_view("\xff\xfe{\0\"\0", 6)).contains("main.json:1:1: this is UTF-16"));
-  EXPECT_TRUE(error_of("{\"node_name\":\"m\xfcr\"}").contains("main.json:1:16: this is not UTF-8"));
+  EXPECT_TRUE(error_of(std::string_view("\xff\xfe{\0\"\0", 6))
+                  .contains("main.json:1:1: the text is UTF-16"));
+  EXPECT_TRUE(error_of("{\"node_name\":\"m\xfcr\"}").contains("main.json:1:16: invalid UTF-8"));
 }
 
 TEST_F(OrdinaryFiles, other_files_in_a_directory_cause_a_warning) {

@@ -196,7 +196,7 @@ TEST(Template, errors_have_the_place) {
            {"{{ GetInterfaceIP eth0 }}", "error: character 19: function \"eth0\" not defined"},
            {"{{ GetAllInterfaces | limit \"x\" }}",
             "error: character 23: limit: its first argument"},
-           {"{{ GetAllInterfaces | limit -1 }}", "error: character 23: limit: its number must not"},
+           {"{{ GetAllInterfaces | limit -1 }}", "error: character 23: limit: the number must not"},
            {"{{ GetAllInterfaces | offset 9 }}", "error: character 23: offset: offset 9 is past"},
            {"{{ GetAllInterfaces | sort \"x\" }}", "error: character 23: sort: unknown sort type"},
            {"{{ GetAllInterfaces | attr \"x\" }}", "error: character 23: attr: unknown attribute"},
@@ -229,7 +229,7 @@ TEST(Template, errors_have_the_place) {
            {"{{ .Name }}", "error: character 5: fields are not supported"},
            {"{{ /* x }}", "error: character 4: the comment is not closed"},
            {"{{ \"a\" \"b\" }}", "error: character 8: a value takes no arguments"},
-           {"{{ GetPrivateIP | \"b\" }}", "error: character 19: nothing can be piped"},
+           {"{{ GetPrivateIP | \"b\" }}", "error: character 19: cannot pipe into a value"},
        }) {
     const std::string found = evaluate(example.text);
     EXPECT_TRUE(found.starts_with(example.result)) << example.text << "\n -> " << found;

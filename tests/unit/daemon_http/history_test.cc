@@ -80,10 +80,11 @@ TEST_F(HistoryTest, response_is_cached_by_revision_but_not_by_time) {
 }
 
 TEST_F(HistoryTest, compacted_history_is_reported) {
-  const std::string gone = "revision 1 is not kept any more: the oldest that can be read is 3\n";
+  const std::string gone = "revision 1 has been compacted: the oldest available revision is 3\n";
   EXPECT_EQ(refusal(get("/v1/kv/a?at=1")), "410 " + gone);
   EXPECT_EQ(refusal(get("/v1/catalog/nodes?at=1")), "410 " + gone);
-  EXPECT_EQ(refusal(get("/v1/kv/a?at=99")), "410 revision 99 is yet to come: the latest is 3\n");
+  EXPECT_EQ(refusal(get("/v1/kv/a?at=99")),
+            "410 revision 99 is in the future: the latest revision is 3\n");
   EXPECT_EQ(get("/v1/kv/a?at=yesterday").status, 400);
   EXPECT_EQ(get("/v1/kv/a?at=3&index=3").status, 400);
 }

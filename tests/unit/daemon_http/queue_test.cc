@@ -44,7 +44,7 @@ TEST_F(QueueTest, a_task_is_taken_and_finished) {
   put("/v1/queue/q?order=x", "two");
   const std::string task = take("one");
   EXPECT_EQ(task.substr(0, task.find('-')) + "\n", first.body);
-  EXPECT_EQ(refusal(put("/v1/queue/q/take")), "404 queue \"q\" has no task that is ready\n");
+  EXPECT_EQ(refusal(put("/v1/queue/q/take")), "404 queue \"q\" has no ready tasks\n");
   EXPECT_EQ(del("/v1/queue/q?task=" + task).body, "true");
   EXPECT_EQ(del("/v1/queue/q?task=" + task).body, "true") << "the first answer may be lost";
   take("two");

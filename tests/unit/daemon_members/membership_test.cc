@@ -214,7 +214,7 @@ TEST_F(MembershipTest, nobody_leaves_when_another_server_has_just_died) {
   run(seconds(3));
   const auto left = finish(node(2).membership->leave());
   ASSERT_FALSE(left);
-  EXPECT_TRUE(left.error().message.contains("bring another one back first"));
+  EXPECT_TRUE(left.error().message.contains("restore another server first"));
   EXPECT_TRUE(in_configuration(node(2)));
 }
 

@@ -257,7 +257,7 @@ TEST_F(ReplicaTest, growth_is_refused_when_the_disk_runs_full) {
   const Answer growing = propose(set_key("a"));
   run();
   ASSERT_TRUE(*growing);
-  EXPECT_NE((*growing)->error().message.find("must stay free"), std::string::npos);
+  EXPECT_NE((*growing)->error().message.find("are reserved"), std::string::npos);
 }
 
 TEST_F(ReplicaTest, a_large_removal_is_answered_after_its_last_part) {

@@ -83,14 +83,14 @@ TEST(Log, a_slice_is_contiguous_and_bounded_by_bytes) {
 TEST(LogDeath, gaps_and_falling_terms_are_faults) {
   Log log = three_entries();
   EXPECT_DEATH(log.append(entry(3, 10)), "contiguous");
-  EXPECT_DEATH(log.append(entry(2, 9)), "do not go down");
+  EXPECT_DEATH(log.append(entry(2, 9)), "must never decrease");
   EXPECT_DEATH(Log(Index{0}, Term{0}, {entry(1, 2)}), "without a gap");
 }
 
 TEST(LogDeath, what_is_not_on_disk_is_not_forgotten) {
   Log log = three_entries();
   log.append(entry(3, 9));
-  EXPECT_DEATH(log.compact(Index{9}), "on disk");
+  EXPECT_DEATH(log.compact(Index{9}), "persisted");
 }
 
 TEST(Log, of_entries_on_disk_only_it_knows_the_terms) {
@@ -143,7 +143,7 @@ TEST(Log, finds_the_point_from_which_entries_stay_within_some_bytes) {
 TEST(LogDeath, what_is_not_on_disk_stays_in_memory) {
   Log log = three_entries();
   log.append(entry(3, 9));
-  EXPECT_DEATH(log.unload(Index{9}), "only what is on disk");
+  EXPECT_DEATH(log.unload(Index{9}), "only persisted entries");
 }
 
 }  // namespace

@@ -126,7 +126,7 @@ TEST(Start, committed_entries_come_in_pieces_of_bounded_size) {
 TEST(StartDeath, a_log_that_ends_before_the_state_is_a_fault) {
   InitialState initial = log_of_terms({1}, 1);
   initial.applied_index = Index{2};
-  EXPECT_DEATH(Subject(std::move(initial)), "as far as the state");
+  EXPECT_DEATH(Subject(std::move(initial)), "at least to the applied index");
 }
 
 TEST(Proposals, are_refused_by_who_does_not_lead) {
@@ -331,15 +331,15 @@ TEST(Configurations, an_entry_that_cannot_be_read_stops_the_server) {
   Subject a(log_of_terms({1}, 1));
   const Entry unreadable{Term{2}, Index{2}, EntryKind::configuration, std::string("later version")};
   EXPECT_DEATH(a.receive("b", 2, AppendEntries{Index{1}, Term{1}, {unreadable}, Index{0}}),
-               "never skipped");
+               "cannot be skipped");
 }
 
 TEST(HostContract, completions_out_of_order_are_faults) {
   Subject a = lone();
-  EXPECT_DEATH(a.node.persisted(1), "without a write");
+  EXPECT_DEATH(a.node.persisted(1), "no write in progress");
   a.node.campaign();
   (void)a.take();
-  EXPECT_DEATH(a.node.persisted(7), "order of the batches");
+  EXPECT_DEATH(a.node.persisted(7), "in batch order");
 }
 
 // "Same inputs and seed, same outputs, byte for byte."

@@ -108,7 +108,7 @@ class WalDamageInSegments : public WalDamage {
 
 TEST_F(WalDamageInSegments, missing_segment_is_named) {
   std::filesystem::remove(segment_path(options.directory, 2));
-  expect_corrupt({segment_path(options.directory, 3), "segment before it is missing"});
+  expect_corrupt({segment_path(options.directory, 3), "previous segment is missing"});
 }
 
 TEST_F(WalDamageInSegments, damaged_header_is_named) {
@@ -125,7 +125,7 @@ TEST_F(WalDamageInSegments, end_of_an_earlier_segment_is_never_torn) {
 TEST_F(WalDamageInSegments, earlier_segment_cut_short_is_named) {
   const std::string bytes = read(first_segment());
   overwrite(first_segment(), bytes.substr(0, bytes.size() / 2));
-  expect_corrupt({first_segment(), "ends here"});
+  expect_corrupt({first_segment(), "gap between this segment and the next"});
 }
 
 TEST_F(WalDamageInSegments, segment_of_another_data_directory_is_named) {
@@ -142,7 +142,7 @@ TEST_F(WalDamageInSegments, segment_of_another_data_directory_is_named) {
 TEST_F(WalDamageInSegments, segment_under_another_name_is_named) {
   std::filesystem::copy_file(segment_path(options.directory, 1), segment_path(options.directory, 2),
                              std::filesystem::copy_options::overwrite_existing);
-  expect_corrupt({segment_path(options.directory, 2), "another id"});
+  expect_corrupt({segment_path(options.directory, 2), "a different ID"});
 }
 
 TEST_F(WalDamageInSegments, records_of_an_earlier_use_of_the_file_are_ignored) {
