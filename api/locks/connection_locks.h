@@ -38,8 +38,9 @@ class ConnectionLocks {
   ConnectionLocks(Loop& loop, const Clock& clock, std::unique_ptr<LeaseCalls> calls)
       : loop_(loop), clock_(clock), calls_(std::move(calls)), changed_(loop) {}
 
-  /// Handles a lock request. The response is the fencing token, a response parked for up to `wait`,
-  /// or a body that lasts as long as the lock. Errors are those of the first call (calls.h).
+  /// Responds with the fencing token, after waiting up to `wait` for the lock. For a lock that is
+  /// tied to the connection, the body stays open while it is held. Returns an error only if the
+  /// initial LockCalls::take() fails.
   Task<Result<Response>> take(std::shared_ptr<LockCalls> calls, Nanos wait);
 
   /// Call before the node closes its connections. Holders may still be working, so their locks are

@@ -42,8 +42,7 @@ struct ServerContext : AccessContext {
   std::shared_ptr<KnownServices> known_services = std::make_shared<KnownServices>();
   /// Made when it is first needed (lock_calls.h).
   std::shared_ptr<api::ConnectionLocks> connection_locks = nullptr;
-  Histogram& txn_reads =
-      metrics.histogram("consul.txn.read", "Time of transactions that only read");
+  Histogram& txn_reads = metrics.histogram("consul.txn.read", "Duration of read-only transactions");
 };
 
 }  // namespace conclave::daemon

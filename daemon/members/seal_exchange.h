@@ -10,8 +10,7 @@
 
 namespace conclave::daemon {
 
-/// The RpcMethod number of this exchange. A server that does not know it does not support access
-/// control.
+/// Servers without this method do not support access control.
 inline constexpr api::RpcMethod exchange_seal{14};
 
 /// Request and reply of exchange_seal. Fields are only ever added.

@@ -172,7 +172,7 @@ class ConsulSnapshot(unittest.TestCase):
                                r"record \d+ \(KVS\)"),
             "a number for a text": (
                 state.replace(b"\xa3Key\xa9many/0299", b"\xa3Key\xcb12345678\x00"),
-                r"record \d+ \(KVS\): Key is no text"),
+                r"record \d+ \(KVS\): Key is not a valid text"),
             "twice": (state + repeated, "duplicate records"),
         }
         for what, (damaged, expected) in cases.items():

@@ -133,7 +133,7 @@ class Completions(unittest.TestCase):
     def test_the_document_names_every_command(self):
         text = (ROOT / "docs" / "commands.md").read_text()
         rows = [line.split("|")[1] for line in text.splitlines() if re.match(r"\| `[a-z]", line)]
-        self.assertEqual(sorted(re.findall(r"`([^`]+)`", " ".join(rows))), overview())
+        self.assertEqual(sorted(re.findall(r"`([^`]+)`", " ".join(rows))), sorted(overview()))
 
 
 if __name__ == "__main__":

@@ -165,7 +165,7 @@ TEST_F(LineProtocol, reports_a_compacted_revision) {
   SetHistory small;
   small.config.bytes = 1 << 20;
   server.run({.body = small});
-  for (int n = 0; n < 40; ++n) ask("put a " + std::string(100'000, 'x'));
+  for (int n = 0; n < 40; ++n) ask(fmt::format("put a {:x>100000}", n));
   EXPECT_EQ(ask("range a b " + old), "error compacted");
   ask("watch a b " + old);
   EXPECT_EQ(next_events(), "error compacted\n");

@@ -50,7 +50,7 @@ void add_settings(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) 
   for (const AclSetting& one : acl_settings(kind)) {
     if (!one.is_list()) continue;
     specs.push_back({"append-" + std::string(one.flag), false,
-                     "like the flag without append-, but adds to the existing list"});
+                     "like -" + std::string(one.flag) + ", but adds to the existing list"});
   }
   for (const AclMerge& merge : acl_merges) {
     specs.push_back(

@@ -34,8 +34,8 @@ struct WatchedQuery {
   Evaluate evaluate;
   /// If set, results are cached under this key (response_cache.h). Only `interest` may change them.
   ResponseKey cache_key = {};
-  /// Set if `cache_key` depends on a token: the key is valid until this boot time or the next ACL
-  /// change.
+  /// Set if `cache_key` depends on a token: the key is valid until this deadline (boot clock) or
+  /// the next ACL change.
   std::optional<Nanos> token_end = std::nullopt;
 };
 
