@@ -65,6 +65,7 @@ raft::Options raft_options(const AgentConfig& config) {
   options.automatic_promotion = false;
   options.trailing_entries = 8192;
   options.retained_bytes_max = 16 << 20;
+  options.applied_bytes_max = 8 << 20;
   return options;
 }
 

@@ -17,6 +17,19 @@ std::optional<Index> Node::State::tail_for(const Progress& progress) const {
   return offered ? std::optional(offered->index) : std::nullopt;
 }
 
+/// Unloading moves all remaining entries, so it waits until a quarter of the limit has accumulated.
+void Node::State::unload_applied(Index applied_before) {
+  if (options.applied_bytes_max == 0) return;
+  for (Index index = applied_index; index > std::max(applied_before, log.unloaded_index());
+       index = previous(index)) {
+    applied_bytes_since_unload += log.at(index).payload.size();
+  }
+  if (applied_bytes_since_unload < options.applied_bytes_max / 4) return;
+  applied_bytes_since_unload = 0;
+  log.unload(log.point_within(options.applied_bytes_max, log.unloaded_index(),
+                              std::min(applied_index, log.durable_index())));
+}
+
 /// Up to where entries can leave memory when a checkpoint contains the state up to `through`.
 Index Node::State::unloading_point(Index through) const {
   const Index trailing{through.value - std::min(through.value, options.trailing_entries)};

@@ -1,6 +1,7 @@
 #include "raft/core/node.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/core/assert.h"
 #include "raft/core/node_state.h"
@@ -168,7 +169,7 @@ void Node::applied(Index through) {
   CONCLAVE_ASSERT_WHY(through >= state_->applied_index, "the applied index must never decrease");
   CONCLAVE_ASSERT_WHY(through <= state_->applying_index,
                       "an entry was applied before it was delivered to the host");
-  state_->applied_index = through;
+  state_->unload_applied(std::exchange(state_->applied_index, through));
   check_invariants();
 }
 

@@ -44,6 +44,7 @@ struct Node::State {
   // --- Figure 2, volatile
   Index commit_index;
   Index applied_index;
+  std::uint64_t applied_bytes_since_unload = 0;
   Index applying_index;  ///< Passed out in Ready::committed.
   Role role = Role::follower;
   NodeId leader;
@@ -213,6 +214,7 @@ struct Node::State {
 
   // log_tail.cc
   std::optional<Index> tail_for(const Progress& progress) const;
+  void unload_applied(Index applied_before);
   Index unloading_point(Index through) const;
   Index compaction_point(Index through) const;
   void read_entries(const NodeId& to, Progress& progress);

@@ -44,6 +44,9 @@ struct Options {
   /// and how many payload bytes these may have.
   std::uint64_t trailing_entries = 0;
   std::uint64_t retained_bytes_max = 64 << 20;
+  /// Applied entries stay in memory up to about this many payload bytes, however far behind the
+  /// last checkpoint is. Older ones are read from disk when a follower needs them. 0 = no limit.
+  std::uint64_t applied_bytes_max = 0;
   /// While a follower gets a snapshot, and until it has caught up, the entries after that snapshot
   /// are kept, up to this many payload bytes. If there are more, it needs another snapshot. Entries
   /// beyond the limits above are kept on disk only.

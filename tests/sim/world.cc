@@ -28,6 +28,7 @@ raft::Options sim_options(Rng& rng) {
   options.snapshot_chunk_bytes = 8 << 10;
   options.trailing_entries = rng.below(10);
   options.retained_bytes_max = 8 << 10;
+  options.applied_bytes_max = options.trailing_entries % 2 == 0 ? 0 : 1 << 10;
   options.transfer_bytes_max = 16 << 10;
   options.promote_lag_entries_max = 10;
   return options;
