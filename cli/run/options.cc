@@ -6,6 +6,7 @@
 #include "base/core/hash.h"
 #include "base/core/text.h"
 #include "base/core/version.h"
+#include "daemon/tables/registry.h"
 
 namespace conclave::cli {
 namespace {
@@ -114,6 +115,8 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   // pause at the same moments.
   if (config.front_threads == 0 && !config.storage_sync_full) {
     options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
+    options.buffer_rewrites_of(static_cast<char>(daemon::Table::kv));
+    options.write_buffer_bytes -= hash64(identity.node_id) % (4 << 20);
   }
   return options;
 }

@@ -50,8 +50,6 @@ void Checkpointer::start() {
     main_.post([alive = alive_, this, applied] {
       if (*alive && done) done(applied);
     });
-  } else if (in_flight_) {
-    wanted_ = true;
   } else {
     begin();
     run_on_worker([this] { write_out(); });
@@ -118,7 +116,6 @@ void Checkpointer::finish() {
   duration_.observe(system_clock().boot_now() - began_);
   report_oldest_reader();
   if (done) done(applied);
-  if (std::exchange(wanted_, false)) start();
 }
 
 void Checkpointer::start_write_out() {
@@ -139,7 +136,6 @@ void Checkpointer::write_out_pages() const {
 }
 
 void Checkpointer::close() {
-  wanted_ = false;
   if (sync_full_) return start();
   worker_ = [](const std::function<void()>& step) { step(); };
   if (in_flight_) {  // Whatever part was done, doing all of it again is right.
@@ -153,10 +149,7 @@ void Checkpointer::close() {
 
 void Checkpointer::run_on_worker(std::function<void()> step) { worker_(std::move(step)); }
 
-void Checkpointer::retire() {
-  wanted_ = false;
-  done = nullptr;
-}
+void Checkpointer::retire() { done = nullptr; }
 
 void Checkpointer::die_of(const Error& error) const {
   die("store", fmt::format("checkpoint: {}; this server stops, because data that it wrote may be "

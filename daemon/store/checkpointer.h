@@ -19,7 +19,8 @@ namespace conclave::daemon {
 /// Deliberate mistakes, for the crash explorer, which has to notice each of them. Never set
 /// otherwise.
 struct CheckpointMutant {
-  bool drop_pin_first = false;  ///< Ends the previous pin in step 1 rather than in step 3.
+  bool drop_pin_first = false;      ///< Ends the previous pin in step 1 rather than in step 3.
+  bool skips_write_buffer = false;  ///< Begins before the write buffer is flushed.
 };
 
 class Checkpointer {
@@ -33,8 +34,9 @@ class Checkpointer {
   Checkpointer(const Checkpointer&) = delete;
   Checkpointer& operator=(const Checkpointer&) = delete;
 
-  /// Step 1, unless a checkpoint is under way: then another one follows it.
+  /// Step 1. Requires: none is under way.
   void start();
+  bool is_under_way() const { return in_flight_.has_value(); }
   /// Called on main after step 3.
   std::function<void(AppliedPosition)> done;
 
@@ -76,7 +78,6 @@ class Checkpointer {
   std::uint64_t sequence_;
   /// Main writes it in begin() and finish(); the checkpoint thread reads it in between.
   std::optional<Checkpoint> in_flight_;
-  bool wanted_ = false;                    ///< Another checkpoint was asked for meanwhile.
   std::atomic<bool> writing_out_ = false;  ///< Set on main, cleared on the checkpoint thread.
   Nanos began_{};
 

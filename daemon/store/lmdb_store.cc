@@ -12,6 +12,7 @@
 #include "base/run/clock.h"
 #include "base/run/file.h"
 #include "base/run/log.h"
+#include "daemon/store/checkpoint_pace.h"
 #include "daemon/store/checkpointer.h"
 #include "daemon/store/current_environment.h"
 #include "daemon/store/generation.h"
@@ -20,16 +21,17 @@
 #include "daemon/store/lmdb_rows.h"
 #include "daemon/store/step_thread.h"
 #include "daemon/store/store.h"
+#include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {
 namespace {
 
-/// Counted for each commit, so that entries without effect reach a checkpoint too.
-constexpr std::uint64_t position_bytes = 64;
-
 /// How often dirty pages are handed to the disk between checkpoints: the sync of a checkpoint then
 /// finds little left to do, and delays commits by 5 ms at worst instead of 380 ms.
 constexpr Nanos write_out_every = std::chrono::milliseconds(50);
+
+/// Bounds a flush slice of large rows.
+constexpr std::size_t flush_slice_bytes = 1 << 20;
 
 class LmdbStore final : public GenerationStore {
  public:
@@ -48,7 +50,10 @@ class LmdbStore final : public GenerationStore {
         worker_("checkpoint", options.worker),
         checkpointer_(make_checkpointer(open)),
         commit_duration_(
-            metrics.histogram("consul.store.commit", "Time of an LMDB commit without sync")) {}
+            metrics.histogram("consul.store.commit", "Time of an LMDB commit without sync")) {
+    CONCLAVE_ASSERT(!options.buffered_table ||
+                    (options.shared_commit_bytes != 0 && !options.sync_full));
+  }
   ~LmdbStore() override {
     *alive_ = false;
     worker_.stop();
@@ -59,14 +64,12 @@ class LmdbStore final : public GenerationStore {
   std::unique_ptr<Reader> make_reader() override;
 
   void on_checkpoint(std::function<void(AppliedPosition)> done) override {
-    checkpointer_->done = std::move(done);
+    on_checkpoint_ = std::move(done);
   }
   void start_checkpoint() override {
-    finish_transaction();
-    bytes_since_checkpoint_ = 0;
-    checkpointer_->start();
+    is_checkpoint_wanted_ = true;
+    advance_checkpoint();
   }
-
   Frozen freeze() override;
   std::optional<Origin> origin() const override {
     return origin_ && origin_->applied == position_.applied ? origin_ : std::nullopt;
@@ -86,8 +89,10 @@ class LmdbStore final : public GenerationStore {
 
   /// The write transaction that batches fill.
   struct Transaction {
-    Transaction(const Environment& environment, MDB_txn* begun, const Position& before)
-        : txn(begun), rows(environment, begun, before) {}
+    Transaction(LmdbStore& store, MDB_txn* begun)
+        : txn(begun),
+          rows(*store.environment_, begun, store.position_),
+          buffered(rows, store.buffer_, store.options_.buffered_table) {}
     ~Transaction() {
       rows.close_cursors();
       if (txn != nullptr) mdb_txn_abort(txn);
@@ -97,19 +102,28 @@ class LmdbStore final : public GenerationStore {
 
     MDB_txn* txn;
     LmdbRows rows;
-    HeldRows held{rows};
+    BufferedRows buffered;
+    HeldRows held{buffered};
     bool has_batches = false;   ///< Batches that are committed as far as their writers know.
     std::size_t snapshots = 0;  ///< That look into it.
   };
 
+  Transaction& open_transaction();
   void batch_committed();
   void finish_transaction();
-  void checkpoint_when_due();
+  ReadSnapshot with_buffered_rows(ReadSnapshot stored);
+  void advance_checkpoint();
+  void flush_slice();
   void arm_timer();
   std::unique_ptr<Checkpointer> make_checkpointer(OpenGeneration& open) {
-    return std::make_unique<Checkpointer>(
+    auto checkpointer = std::make_unique<Checkpointer>(
         options_.sync_full, [this](std::function<void()> step) { worker_.post(std::move(step)); },
         main_, metrics_, open);
+    checkpointer->done = [this](AppliedPosition held) {
+      if (on_checkpoint_) on_checkpoint_(held);
+      advance_checkpoint();
+    };
+    return checkpointer;
   }
   void bury_retired();
 
@@ -122,11 +136,17 @@ class LmdbStore final : public GenerationStore {
   std::atomic<std::uint64_t> generation_;
   std::optional<Origin> origin_;
   Position position_;
+  /// LMDB's commits lack these rows, so a checkpoint may begin only while it is empty.
+  WriteBuffer buffer_;
+  std::size_t buffered_after_slice_ = 0;  ///< Rows; 0 = no flush is under way.
   std::unique_ptr<Transaction> transaction_;
   bool batch_open_ = false;
   bool closed_ = false;
 
-  std::uint64_t bytes_since_checkpoint_ = 0;
+  CheckpointPace pace_{options_};
+  bool is_checkpoint_wanted_ = false;
+  bool is_slice_posted_ = false;
+  std::function<void(AppliedPosition)> on_checkpoint_;
   Nanos last_write_out_{};
   bool timer_armed_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
@@ -146,7 +166,7 @@ class LmdbStore::Batch final : public WriteBatch {
   ~Batch() override {
     store_.batch_open_ = false;
     if (committed_) return;
-    CONCLAVE_ASSERT_WHY(!store_.transaction_->has_batches,
+    CONCLAVE_ASSERT_WHY(!store_.transaction_->has_batches && !store_.options_.buffered_table,
                         "a batch that shares its transaction with others is committed");
     store_.transaction_.reset();
   }
@@ -161,11 +181,13 @@ class LmdbStore::Batch final : public WriteBatch {
                         "the applied index never goes back");
     committed_ = true;
     store_.position_.applied = applied;
+    store_.pace_.batch_took(system_clock().boot_now() - began_);
     store_.batch_committed();
   }
 
  private:
   LmdbStore& store_;
+  const Nanos began_ = system_clock().boot_now();
   bool committed_ = false;
 };
 
@@ -200,13 +222,13 @@ class LmdbStore::MainReader final : public Reader {
 
   ReadSnapshot open() override {
     check();
-    if (!store_.transaction_) return committed_->open();
+    if (!store_.transaction_) return store_.with_buffered_rows(committed_->open());
     return ReadSnapshot(std::make_unique<Uncommitted>(store_));
   }
   ReadSnapshot open_lasting() override {
     check();
     store_.finish_transaction();
-    return committed_->open();
+    return store_.with_buffered_rows(committed_->open());
   }
 
  private:
@@ -223,17 +245,27 @@ class LmdbStore::MainReader final : public Reader {
 std::unique_ptr<WriteBatch> LmdbStore::begin() {
   CONCLAVE_ASSERT_WHY(!batch_open_, "LMDB has one write transaction at a time");
   CONCLAVE_ASSERT_WHY(!transaction_ || transaction_->snapshots == 0,
-                      "a snapshot ends in the turn in which it was opened");
+                      "a read snapshot must end in the loop iteration that opened it");
   CONCLAVE_ASSERT(!closed_);
+  open_transaction();
+  return std::make_unique<Batch>(*this);
+}
+
+LmdbStore::Transaction& LmdbStore::open_transaction() {
   if (!transaction_) {
     MDB_txn* txn = nullptr;
     if (const int code = mdb_txn_begin(environment_->handle(), nullptr, 0, &txn); code != 0) {
       die("store",
           fail_lmdb("begin a write transaction", environment_->directory(), code).error().message);
     }
-    transaction_ = std::make_unique<Transaction>(*environment_, txn, position_);
+    transaction_ = std::make_unique<Transaction>(*this, txn);
   }
-  return std::make_unique<Batch>(*this);
+  return *transaction_;
+}
+
+ReadSnapshot LmdbStore::with_buffered_rows(ReadSnapshot stored) {
+  if (buffer_.empty()) return stored;
+  return with_buffer(std::move(stored), buffer_.freeze());
 }
 
 std::unique_ptr<Reader> LmdbStore::make_reader() {
@@ -243,10 +275,11 @@ std::unique_ptr<Reader> LmdbStore::make_reader() {
 
 void LmdbStore::batch_committed() {
   transaction_->has_batches = true;
-  if (transaction_->rows.bytes_written() < options_.shared_commit_bytes) return arm_timer();
   batch_open_ = false;
-  finish_transaction();
-  checkpoint_when_due();
+  arm_timer();
+  if (transaction_->rows.bytes_written() >= options_.shared_commit_bytes) finish_transaction();
+  if (pace_.is_due(buffer_)) is_checkpoint_wanted_ = true;
+  advance_checkpoint();
 }
 
 /// Makes what batches wrote visible to lasting snapshots and to the next checkpoint.
@@ -254,7 +287,7 @@ void LmdbStore::finish_transaction() {
   if (!transaction_) return;
   CONCLAVE_ASSERT_WHY(!batch_open_, "nobody takes a checkpoint inside a batch");
   CONCLAVE_ASSERT_WHY(transaction_->snapshots == 0,
-                      "a snapshot ends in the turn in which it was opened");
+                      "a read snapshot must end in the loop iteration that opened it");
   const std::unique_ptr<Transaction> ending = std::move(transaction_);
   const Nanos began = system_clock().boot_now();
   ending->held.flush();
@@ -265,17 +298,46 @@ void LmdbStore::finish_transaction() {
                      "; this server stops; restart it when the disk has space and works again");
   }
   commit_duration_.observe(system_clock().boot_now() - began);
-  bytes_since_checkpoint_ += ending->rows.bytes_written() + position_bytes;
-  arm_timer();
-}
-
-void LmdbStore::checkpoint_when_due() {
-  if (bytes_since_checkpoint_ >= options_.checkpoint_bytes) start_checkpoint();
-  const Nanos now = system_clock().boot_now();
-  if (now - last_write_out_ >= write_out_every) {
-    last_write_out_ = now;
+  pace_.committed(ending->rows.bytes_written());
+  if (options_.buffered_table)
+    pace_.set_free_disk_bytes(free_disk_bytes(options_.directory).value_or(0));
+  if (began - last_write_out_ >= write_out_every && !is_checkpoint_wanted_ && !closed_) {
+    last_write_out_ = began;
     checkpointer_->start_write_out();
   }
+}
+
+/// One step towards a checkpoint that is wanted. Batches and reads run between the steps.
+void LmdbStore::advance_checkpoint() {
+  if (!is_checkpoint_wanted_ || closed_) return;
+  const bool must_wait = checkpointer_->is_under_way();
+  if (must_wait && !pace_.is_full(buffer_)) return;
+  if (!Checkpointer::mutant.skips_write_buffer) flush_slice();
+  finish_transaction();
+  if (must_wait) return;
+  if (buffer_.empty() || Checkpointer::mutant.skips_write_buffer) {
+    is_checkpoint_wanted_ = false;
+    pace_.checkpoint_began();
+    checkpointer_->start();
+  } else if (!std::exchange(is_slice_posted_, true)) {
+    main_.post([this, alive = alive_] {
+      if (!*alive) return;
+      is_slice_posted_ = false;
+      advance_checkpoint();
+    });
+  }
+}
+
+/// Flushes at least twice what was buffered since the last slice, so that the flush ends under any
+/// load.
+void LmdbStore::flush_slice() {
+  if (buffer_.empty()) return;
+  const std::size_t before = buffered_after_slice_ == 0 ? buffer_.size() : buffered_after_slice_;
+  const std::size_t added = buffer_.size() - std::min(before, buffer_.size());
+  LmdbRows& stored = open_transaction().rows;
+  buffer_.flush(stored, 2 * added, SIZE_MAX);
+  buffer_.flush(stored, options_.flush_slice_rows, flush_slice_bytes);
+  buffered_after_slice_ = buffer_.size();
 }
 
 /// Armed by a commit and not again before it has fired: an idle server takes no checkpoints.
@@ -287,15 +349,15 @@ void LmdbStore::arm_timer() {
     if (!*alive) return;
     timer_armed_ = false;
     if (error || closed_) return;
-    finish_transaction();
-    if (bytes_since_checkpoint_ > 0) start_checkpoint();
+    if (transaction_ || pace_.has_commits()) start_checkpoint();
   });
 }
 
 void LmdbStore::close() {
   if (closed_) return;
-  finish_transaction();
   closed_ = true;
+  if (!buffer_.empty()) buffer_.flush(open_transaction().rows, SIZE_MAX, SIZE_MAX);
+  finish_transaction();
   timer_.cancel();
   worker_.stop();
   checkpointer_->close();
@@ -303,10 +365,10 @@ void LmdbStore::close() {
 
 GenerationStore::Frozen LmdbStore::freeze() {
   finish_transaction();
-  return {.snapshot = open_detached(environment_),
+  return {.snapshot = with_buffered_rows(open_detached(environment_)),
           .applied = position_.applied,
           .rows = position_.rows,
-          .state_hash = position_.state_hash};
+          .state_hash = position_.state_hash + buffer_.hash_change()};
 }
 
 void LmdbStore::adopt(OpenGeneration generation) {
@@ -316,7 +378,6 @@ void LmdbStore::adopt(OpenGeneration generation) {
   CONCLAVE_ASSERT(!closed_);
   finish_transaction();
   environment_->remove_at_end();
-  auto done = std::move(checkpointer_->done);
   checkpointer_->retire();
   retired_.push_back(std::move(checkpointer_));
 
@@ -324,9 +385,11 @@ void LmdbStore::adopt(OpenGeneration generation) {
   generation_ = generation.number;
   origin_ = generation.origin;
   position_ = generation.position;
-  bytes_since_checkpoint_ = 0;
+  buffer_ = {};
+  buffered_after_slice_ = 0;
+  pace_.checkpoint_began();
+  is_checkpoint_wanted_ = false;
   checkpointer_ = make_checkpointer(generation);
-  checkpointer_->done = std::move(done);
   current_->replace(environment_);
   log_info("store", "switching to state generation {} ({} rows) at index {}", generation.number,
            position_.rows, position_.applied.index);
@@ -347,8 +410,8 @@ void LmdbStore::bury_retired() {
 Store::Usage LmdbStore::usage() const {
   Usage usage;
   usage.rows = position_.rows;
-  usage.state_hash = position_.state_hash;
-  MDB_txn* txn = environment_->begin_read();
+  usage.state_hash = position_.state_hash + buffer_.hash_change();
+  MDB_txn* txn = transaction_ ? transaction_->txn : environment_->begin_read();
   for (const unsigned database :
        {environment_->rows(), environment_->chunks(), environment_->meta()}) {
     MDB_stat stat{};
@@ -357,7 +420,8 @@ Store::Usage LmdbStore::usage() const {
                           std::uint64_t{stat.ms_psize};
     }
   }
-  mdb_txn_abort(txn);
+  if (!transaction_) mdb_txn_abort(txn);
+  usage.data_bytes += static_cast<std::uint64_t>(buffer_.bytes_change());  // May be negative.
   MDB_envinfo info{};
   mdb_env_info(environment_->handle(), &info);
   usage.file_bytes = (info.me_last_pgno + 1) * lmdb_page_bytes;

@@ -1,8 +1,7 @@
 #pragma once
 
-/// The state on disk: one LMDB environment per generation, committed without syncing after each
-/// batch of entries, made durable by a checkpoint every second or 16 MiB. After a start the log
-/// replays what the checkpoint does not hold.
+/// The state on disk: one LMDB environment per generation, committed without syncing, and made
+/// durable by checkpoints. After a start the log replays what the last checkpoint does not hold.
 ///
 /// Threads: begin() and the write transaction belong to main; every other loop reads through its
 /// own Reader; write-out and syncs run on the checkpoint thread that the store owns.
@@ -13,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
@@ -25,16 +25,31 @@ struct StoreOptions {
   bool sync_full = false;  ///< storage.sync = full: every commit is synchronous.
   std::uint64_t map_bytes = 64ull << 30;
   std::uint32_t readers_max = 1024;
-  std::uint64_t checkpoint_bytes = 16 << 20;
-  std::uint32_t checkpoint_ms = 1000;  ///< 0 = only by bytes or start_checkpoint().
+  // A checkpoint begins at the first of these limits, or when the write buffer is full.
+  std::uint64_t checkpoint_bytes = 16 << 20;  ///< Of rows written to LMDB directly.
+  std::uint32_t checkpoint_ms = 1000;         ///< Age of the oldest change; 0 = no limit.
+  Nanos replay_max = Nanos::max();  ///< Time spent in batches, which a start would spend again.
   /// Not 0: batches share one LMDB transaction, which is committed when a checkpoint begins,
   /// somebody opens a lasting snapshot, or this many bytes of rows were written. A page that
   /// several batches change is then written once. All readers must be main's, because their
   /// snapshots look into that transaction.
   std::uint64_t shared_commit_bytes = 0;
+  /// The first key byte of the table whose rewrites wait in the write buffer (write_buffer.h) until
+  /// the next checkpoint. Requires shared commits.
+  std::optional<char> buffered_table;
+  std::uint64_t write_buffer_bytes = 32 << 20;
+  std::size_t flush_slice_rows = 1024;  ///< Buffered rows written to LMDB between two batches.
   /// Where write-out and syncs run; empty = a thread that the store owns. The crash explorer steps
   /// them by hand.
   std::function<void(std::function<void()>)> worker;
+
+  /// Buffers that table, and makes checkpoints as rare as a quick restart allows.
+  void buffer_rewrites_of(char table) {
+    buffered_table = table;
+    checkpoint_bytes = 64 << 20;
+    checkpoint_ms = 60'000;
+    replay_max = std::chrono::seconds(1);
+  }
 };
 
 /// What the state has applied: written in the same LMDB transaction as its effects.
@@ -132,15 +147,15 @@ class Store {
   /// Called on main after each durable checkpoint with the applied index it holds; the log may be
   /// cut up to there.
   virtual void on_checkpoint(std::function<void(AppliedPosition)> done) = 0;
-  /// Begins a checkpoint of what is committed now, unless one is under way. The store does this by
-  /// itself as options say.
+  /// Requests a checkpoint that has at least what is committed now. It begins when the write buffer
+  /// is flushed and the previous checkpoint is complete. The store also does this by itself.
   virtual void start_checkpoint() = 0;
   /// Takes a last checkpoint and waits for it; before shutdown, on main. Nothing may be begun
   /// afterwards.
   virtual void close() = 0;
 
   struct Usage {
-    std::uint64_t data_bytes = 0;  ///< Pages in use × page size.
+    std::uint64_t data_bytes = 0;  ///< Pages in use × page size, and buffered growth.
     std::uint64_t file_bytes = 0;
     std::uint64_t disk_free_bytes = 0;  ///< Of the file system.
     std::uint64_t rows = 0;

@@ -129,6 +129,11 @@ TEST_F(CrashExplorer, notices_a_pin_that_is_dropped_before_the_checkpoint_is_dur
   expect_caught();
 }
 
+TEST_F(CrashExplorer, notices_a_checkpoint_without_the_write_buffer) {
+  daemon::Checkpointer::mutant.skips_write_buffer = true;
+  expect_caught();
+}
+
 TEST_F(CrashExplorer, notices_a_generation_that_is_named_before_it_is_on_the_disk) {
   daemon::GenerationBuilder::mutant.publish_before_sync = true;
   expect_caught();

@@ -89,7 +89,7 @@ TEST_F(SharedCommits, do_not_let_a_batch_change_what_somebody_looks_at) {
   const auto reader = store->make_reader();
   put(1, "a", "1");
   const ReadSnapshot snapshot = reader->open();
-  EXPECT_DEATH(put(2, "a", "2"), "ends in the turn in which it was opened");
+  EXPECT_DEATH(put(2, "a", "2"), "must end in the loop iteration that opened it");
 }
 
 TEST_F(SharedCommits, are_made_when_enough_was_written) {
