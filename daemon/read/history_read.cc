@@ -92,6 +92,7 @@ void visit_versions(const History& history, std::uint64_t before,
   if (before != 0) row = historical.emplace(history, before - 1).get(row_key);
   const std::uint64_t end = before == 0 ? UINT64_MAX : before;
   std::uint64_t revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(end);
+  bool row_lacks_value = historical && historical->lacks_values();
   std::uint32_t place = 0;
   while (revision != 0) {
     const auto change =
@@ -104,12 +105,14 @@ void visit_versions(const History& history, std::uint64_t before,
     }
     version.time = format_utc(std::chrono::milliseconds(change->time_ms));
     version.by = change->by;
-    version.without_value = change->without_values && row;
-    describe(version, change->row);
+    const bool has_value_in_row = change->value_is_elsewhere && row;
+    version.without_value = has_value_in_row ? row_lacks_value : change->without_values && row;
+    describe(version, has_value_in_row ? *row : change->row);
     if (!visit(version)) return;
     const auto first = first_change(rows, row_key, revision, place);
     if (!first) return;  // The read was cut short.
     row = std::nullopt;
+    row_lacks_value = first->without_values;
     if (!first->old_row.empty()) row = first->old_row;
     revision = row ? decode_row<KvView>(*row).modify_index : deletion_before(revision);
   }

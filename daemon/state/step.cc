@@ -114,6 +114,13 @@ bool Step::keeps_values_of(std::string_view key) {
                               [key](const std::string& prefix) { return key.starts_with(prefix); });
 }
 
+std::string Step::encode_change(const ChangeRow& change) {
+  if (!keeps_history() || !is_of_key(change)) return api::encode_record(change);
+  if (!keeps_values_of(change.name)) return without_values(change);
+  return meta_.feature_level >= release_0_3_level ? without_new_value(change)
+                                                  : api::encode_record(change);
+}
+
 /// Called before the object's row is changed.
 void Step::record_change(ChangeRow change) {
   if (keeps_history()) {
@@ -128,8 +135,7 @@ void Step::record_change(ChangeRow change) {
     change.node = node = node_name_of(rows_, change.key);
   }
   const std::string key = change_key(revision(), sub_index_);
-  const bool keeps_values = !keeps_history() || !is_of_key(change) || keeps_values_of(change.name);
-  const std::string row = keeps_values ? api::encode_record(change) : without_values(change);
+  const std::string row = encode_change(change);
   if (keeps_catalog_versions() && is_catalog_object(change.key) && !change.old_row.empty()) {
     keep_version(change.op, change.key, change.old_row);
   }

@@ -104,6 +104,7 @@ class Step {
   bool keeps_history() const { return meta_.feature_level >= history_level; }
   const api::HistoryConfig& history();
   bool keeps_values_of(std::string_view key);
+  std::string encode_change(const ChangeRow& change);
   void record_change(ChangeRow change);
   void end_index(std::string_view key);
   void keep_version(ChangeOp end, std::string_view key, std::string_view row);

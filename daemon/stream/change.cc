@@ -11,6 +11,7 @@
 #include "base/core/bytes.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"
@@ -90,7 +91,12 @@ std::shared_ptr<const ObjectChange> ObjectChange::read(const ReadRows& rows,
   change->by_ = row.by;
   change->time_ms_ = row.time_ms;
   std::string_view now = row.row;
-  if (row.without_values && !now.empty()) {
+  std::optional<std::string> written;
+  if (row.value_is_elsewhere) {
+    written = row_written_by(rows, row, {change->at_.revision, change->at_.place});
+    if (written) now = *written;
+    change->lacks_value_ = !written;
+  } else if (row.without_values && !now.empty()) {
     const auto present = rows.get(row.key);
     const bool is_same = present && modify_index_of(*present) == modify_index_of(now);
     if (is_same) now = *present;

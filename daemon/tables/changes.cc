@@ -17,20 +17,29 @@ namespace {
 // Tag, operation, row key, hash128, end, revision.
 static_assert(2 + key_version_bytes_max + 16 + 2 + 8 <= row_key_bytes_max);
 
+std::string row_without_value(std::string_view kv_row) {
+  if (kv_row.empty()) return {};
+  auto entry = decode_row<KvView>(kv_row);
+  entry.value = {};
+  return api::encode_record(entry);
+}
+
 }  // namespace
 
 std::string without_values(ChangeRow change) {
-  const auto stripped = [](std::string_view kv_row) {
-    if (kv_row.empty()) return std::string();
-    auto entry = decode_row<KvView>(kv_row);
-    entry.value = {};
-    return api::encode_record(entry);
-  };
-  const std::string old_row = stripped(change.old_row);
-  const std::string new_row = stripped(change.row);
+  const std::string old_row = row_without_value(change.old_row);
+  const std::string new_row = row_without_value(change.row);
   change.old_row = old_row;
   change.row = new_row;
   change.without_values = true;
+  change.value_is_elsewhere = false;
+  return api::encode_record(change);
+}
+
+std::string without_new_value(ChangeRow change) {
+  const std::string new_row = row_without_value(change.row);
+  change.value_is_elsewhere = new_row.size() != change.row.size();
+  change.row = new_row;
   return api::encode_record(change);
 }
 

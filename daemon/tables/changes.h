@@ -52,6 +52,10 @@ struct ChangeRow {
   std::uint64_t catalog_before = 0;
   /// Since named_nodes_level, of a service instance: its node. `key` has it in small letters only.
   std::string_view node = {};
+  /// Since release_0_3_level, for a put of a key: `row` lacks the value, which is in the key's row,
+  /// or in `old_row` of the change that replaced it. row_written_by() in history/history.h finds
+  /// it.
+  bool value_is_elsewhere = false;
 
   static constexpr auto fields() {
     using api::field;
@@ -65,7 +69,8 @@ struct ChangeRow {
                            field(8, "Time", &ChangeRow::time_ms),
                            field(9, "WithoutValues", &ChangeRow::without_values),
                            field(10, "CatalogBefore", &ChangeRow::catalog_before),
-                           field(11, "Node", &ChangeRow::node)};
+                           field(11, "Node", &ChangeRow::node),
+                           field(12, "ValueIsElsewhere", &ChangeRow::value_is_elsewhere)};
   }
 };
 
@@ -82,6 +87,8 @@ struct HistoryFloor {
 
 /// The record of a key's change with both of its rows stripped of their values.
 std::string without_values(ChangeRow change);
+/// Encodes a put of a key with ChangeRow::value_is_elsewhere.
+std::string without_new_value(ChangeRow change);
 /// Whether the object is a KV entry.
 bool is_of_key(const ChangeRow& change);
 /// As in ChangeRow::time_ms.

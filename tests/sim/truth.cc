@@ -9,7 +9,9 @@
 #include "base/core/duration.h"
 #include "daemon/state/change_set.h"
 #include "daemon/tables/changes.h"
+#include "daemon/tables/history/history.h"
 #include "daemon/tables/key.h"
+#include "daemon/tables/kv.h"
 #include "daemon/tables/row.h"
 #include "tests/sim/observer.h"
 
@@ -33,6 +35,12 @@ std::vector<Change> changes_after(const daemon::ReadRows& rows, std::uint64_t re
   rows.scan(daemon::change_key(revision + 1, 0), [&](std::string_view key, std::string_view row) {
     if (!key.starts_with(table)) return false;
     const auto change = daemon::decode_row<daemon::ChangeRow>(row);
+    if (change.value_is_elsewhere) {
+      const auto written = daemon::row_written_by(
+          rows, change, {daemon::change_revision(key), load_u32_be(key.data() + key.size() - 4)});
+      CONCLAVE_ASSERT_WHY(written && !daemon::decode_row<daemon::KvView>(*written).value.empty(),
+                          "the value of a change is found");
+    }
     changes.push_back({daemon::change_revision(key), std::string(key), std::string(change.name),
                        change.topic == static_cast<std::uint64_t>(daemon::TopicKind::key)});
     return true;

@@ -152,6 +152,27 @@ std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_k
   return search_change(rows, kv_key, revision, Which::last, place);
 }
 
+std::optional<std::string> row_written_by(const ReadRows& rows, const ChangeRow& change,
+                                          ChangePlace at) {
+  // A version chain ends with the place of the change that wrote it.
+  const std::string_view chain = decode_row<KvView>(change.row).version_chain;
+  const auto is_it = [&](std::optional<std::string_view> row) {
+    return row && decode_row<KvView>(*row).version_chain == chain;
+  };
+  if (const auto current = rows.get(change.key); is_it(current)) return std::string(*current);
+  const History history(rows);
+  const RowsAtRevision then(history, at.revision);
+  if (const auto row = then.get(change.key); is_it(row)) {
+    return then.lacks_values() ? std::nullopt : std::optional(std::string(*row));
+  }
+  // The same transaction has changed the key again.
+  while (const auto later = read_row<ChangeRow>(rows, change_key(at.revision, ++at.sub_index))) {
+    if (later->key != change.key) continue;
+    return later->without_values ? std::nullopt : std::optional(std::string(later->old_row));
+  }
+  return std::nullopt;
+}
+
 std::optional<std::string_view> RowsAtRevision::get(std::string_view key) const {
   if (is_of_catalog(key)) return catalog().get(key);
   const auto now = rows_.get(key);

@@ -60,6 +60,10 @@ std::optional<ChangeRow> first_change(const ReadRows& rows, std::string_view kv_
 /// Like first_change(), but returns the last change at that revision.
 std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_key,
                                      std::uint64_t revision);
+/// The row that a change with ChangeRow::value_is_elsewhere wrote, with its value. `at`: its place
+/// in the changes table. nullopt: the value is being purged.
+std::optional<std::string> row_written_by(const ReadRows& rows, const ChangeRow& change,
+                                          ChangePlace at);
 
 /// Shows keys, nodes, services, checks and their indexes as of a revision, and all other tables in
 /// their current state. A scan stays within one table. Views returned by get() live as long as this

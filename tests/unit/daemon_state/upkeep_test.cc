@@ -1,6 +1,7 @@
 // What keeps the state in bounds: reaping, kept requests, the changes table; and members and the
 // feature level.
 
+#include "base/core/rng.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/history/history.h"
 #include "daemon/tables/members.h"
@@ -277,6 +278,42 @@ TEST_F(KeyHistory, changes_say_what_was_there_and_who_made_them) {
   EXPECT_EQ(newest().old_row, before);
   EXPECT_EQ(newest().by, "10.0.0.7");
   EXPECT_EQ(newest().time_ms, 5u);
+}
+
+TEST_F(KeyHistory, stores_each_value_once_and_finds_it_for_every_change) {
+  run(SetFeatureLevel{supported_feature_level});
+  Rng rng(3);
+  std::vector<std::string> written;
+  for (int n = 0; n < 300; ++n) {
+    Txn txn;
+    for (std::uint64_t ops = rng.between(1, 4); ops > 0; --ops) {
+      KvOp op{.key = std::to_string(rng.below(3))};
+      if (rng.chance(1, 5)) {
+        op.verb = KvVerb::remove;
+      } else {
+        op.value.data = written.emplace_back("value <" + std::to_string(written.size()) + ">");
+      }
+      txn.ops.push_back(op);
+    }
+    run(txn);
+  }
+  std::vector<std::string> found;
+  for (const auto& [key, row] : all()) {
+    const auto change = decode_row<ChangeRow>(row);
+    if (change.op == ChangeOp::erase) continue;
+    const auto whole =
+        row_written_by(rows, change, {change_revision(key), load_u32_be(key.data() + 9)});
+    ASSERT_TRUE(whole);
+    found.emplace_back(decode_row<KvView>(*whole).value);
+  }
+  EXPECT_EQ(found, written);
+
+  std::size_t copies = 0;
+  rows.scan("", [&](std::string_view, std::string_view row) {
+    for (std::size_t at = 0; (at = row.find("value <", at)) != std::string::npos; ++at) ++copies;
+    return true;
+  });
+  EXPECT_EQ(copies, written.size());
 }
 
 TEST_F(KeyHistory, is_trimmed_by_bytes_with_its_index) {
