@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <functional>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "base/core/rng.h"
@@ -34,6 +35,7 @@ struct Options {
   std::uint64_t first_key = 0;
   std::size_t value_bytes = 256;
   std::uint64_t seed = 1;
+  double rate = 0;
   std::string folder = ".";
   bool tls = false;
   std::string token;
@@ -94,7 +96,12 @@ void run_loop(const Options& options, Driver& driver, Operation::Kind kind) {
   driver.connect(options.connections);
   Rng rng(options.seed);
   std::string value(options.value_bytes, 'v');
+  Clock::time_point due = Clock::now();
   const auto next = [&] {
+    if (options.rate > 0) {
+      due += std::chrono::nanoseconds(static_cast<std::int64_t>(1e9 / options.rate));
+      std::this_thread::sleep_until(due);
+    }
     Operation operation{kind, key_of(options.first_key + rng.below(options.keys)), {}};
     if (kind == Operation::Kind::put) {
       const std::string stamp = fmt::format("{:016x}", rng.next());
@@ -272,6 +279,7 @@ int main(int argc, char** argv) {
   app.add_option("--first-key", options.first_key, "Number of the first of them");
   app.add_option("--value-bytes", options.value_bytes, "Size of the values");
   app.add_option("--seed", options.seed, "Of the random keys");
+  app.add_option("--rate", options.rate, "Reads or writes a second; latencies include the pauses");
   app.add_option("--folder", options.folder, "Where the canary writes");
   app.add_flag("--tls", options.tls, "HTTPS");
   app.add_option("--token", options.token, "Sent as X-Consul-Token");
