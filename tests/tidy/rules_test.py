@@ -179,10 +179,10 @@ class StrayRules(Rules):
         self.expect(stray.unbuilt_sources(tree), "daemon/x/c.cc: no CMakeLists.txt",
                     "tests/core/b.cc: tests/core/CMakeLists.txt")
 
-    def test_a_library_takes_the_sources_of_its_folder_only(self):
+    def test_a_library_takes_the_sources_of_its_subfolders_too(self):
         tree = self.tree(files={"base/core/CMakeLists.txt": "conclave_library(DEPS fmt)",
                                 "base/core/a.cc": "", "base/core/deeper/b.cc": ""})
-        self.expect(stray.unbuilt_sources(tree), "base/core/deeper/b.cc: base/core/CMakeLists.txt")
+        self.expect(stray.unbuilt_sources(tree))
 
     def test_a_list_file_above_may_name_a_source_by_its_path(self):
         tree = self.tree(files={"tests/crash/CMakeLists.txt": "conclave_test(SOURCES disk/a.cc)",

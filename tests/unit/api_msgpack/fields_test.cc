@@ -69,7 +69,7 @@ TEST(MsgpackFields, errors_name_the_field) {
   Outer out;
   const Result<void> result = read("\x81\xa4Text\x05", out);
   ASSERT_FALSE(result.has_value());
-  EXPECT_EQ(result.error().message, "Text is no text");
+  EXPECT_EQ(result.error().message, "Text is not a valid text");
   EXPECT_FALSE(read("\x81\xa4Text", out).has_value());
   EXPECT_FALSE(read("\xdd\xff\xff\xff\xff", out).has_value());
 }

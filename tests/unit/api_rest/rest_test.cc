@@ -387,8 +387,8 @@ TEST(PathRules, know_which_key_is_meant) {
 TEST(ErrorResponses, have_the_status_of_their_cause) {
   EXPECT_EQ(error_response({ErrorCode::no_leader, "No cluster leader"}).status, 500);
   EXPECT_EQ(error_response({ErrorCode::bad_request, "Invalid index"}).status, 400);
-  EXPECT_EQ(error_response({ErrorCode::failed, "rpc: Permission denied: x"}).status, 403);
-  EXPECT_EQ(error_response({ErrorCode::failed, "ACL not found"}).status, 403);
+  EXPECT_EQ(error_response({ErrorCode::denied, "rpc: Permission denied: x"}).status, 403);
+  EXPECT_EQ(error_response({ErrorCode::failed, "no key \"ACL not found\""}).status, 500);
   const Response response = error_response({ErrorCode::failed, "No path to datacenter"});
   EXPECT_EQ(response.content_type, "text/plain; charset=utf-8");
   EXPECT_EQ(body_of(response), "No path to datacenter");

@@ -105,7 +105,7 @@ TEST_F(GrantsTest, unknown_secret_is_refused_regardless_of_the_default_policy) {
   for (const char* secret : {"nobody's", "t"}) {
     const auto found = grant(secret);
     ASSERT_FALSE(found);
-    EXPECT_EQ(found.error(), (Error{ErrorCode::denied, "ACL not found"}));
+    EXPECT_EQ(found.error(), (Error{ErrorCode::denied, "ACL not found", Reason::token_not_found}));
   }
   EXPECT_EQ(grant("manage").error().message, "Cannot resolve root ACL");
 }

@@ -116,7 +116,7 @@ TEST_F(SecurityTest, each_step_waits_for_every_live_node) {
   EXPECT_EQ(told->security.step, certified);
   EXPECT_NE(told->certificate, "");
   ASSERT_TRUE(report_step(1, certified) && report_step(2, certified, told->certificate));
-  EXPECT_TRUE(change(encrypted).contains("n3 (is open)")) << change(encrypted);
+  EXPECT_TRUE(change(encrypted).contains("n3 (at step open)")) << change(encrypted);
   const api::SecurityReport now = report();
   EXPECT_FALSE(now.is_done);
   EXPECT_EQ(now.nodes[1].step, "certified");
