@@ -135,7 +135,7 @@ TEST_F(Port, with_a_key_lets_in_who_has_it) {
 TEST_F(Port, tells_apart_who_lacks_which_key) {
   start({one_key});
   EXPECT_EQ(failure({other_key}),
-            "the peer does not accept our `encrypt` key: it has a different key");
+            "the peer does not accept our `encrypt` key: it uses a different key");
   EXPECT_EQ(failure({}), "this cluster has `encrypt` set, and the connection is not encrypted");
   EXPECT_TRUE(hellos.empty());
 }
@@ -163,7 +163,7 @@ TEST_F(Port, tries_its_other_keys_where_the_one_in_use_is_not_known_yet) {
   EXPECT_EQ(failure({other_key, third_key, one_key}), "");
   EXPECT_EQ(hellos.size(), 1u);
   EXPECT_EQ(failure({other_key, third_key}),
-            "the peer does not accept our `encrypt` key: it has a different key");
+            "the peer does not accept our `encrypt` key: it uses a different key");
 }
 
 TEST_F(Port, answers_strangers_and_closes) {
