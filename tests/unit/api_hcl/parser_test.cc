@@ -164,13 +164,13 @@ TEST(Hcl, every_error_has_line_and_column) {
 TEST(Hcl, depth_and_size_are_bounded) {
   std::string deep = "a = ";
   for (int level = 0; level < 40; ++level) deep += '[';
-  EXPECT_EQ(parse(deep), "1:37: more than 32 levels");
+  EXPECT_EQ(parse(deep), "1:37: nested more than 32 levels deep");
   std::string labels;
   for (int level = 0; level < 40; ++level) labels += "a ";
-  EXPECT_EQ(parse(labels), "1:67: more than 32 levels");
+  EXPECT_EQ(parse(labels), "1:67: nested more than 32 levels deep");
   std::string blocks;
   for (int level = 0; level < 40; ++level) blocks += "a{";
-  EXPECT_EQ(parse(blocks), "1:66: more than 32 levels");
+  EXPECT_EQ(parse(blocks), "1:66: nested more than 32 levels deep");
   const auto large = parse_hcl("a = 1", {.bytes_max = 4});
   ASSERT_FALSE(large.has_value());
   EXPECT_EQ(large.error().code, ErrorCode::too_large);

@@ -93,7 +93,7 @@ TEST(Frame, over_the_limit_is_refused_by_its_head) {
   const auto frame = buffer.next();
   ASSERT_FALSE(frame);
   EXPECT_EQ(frame.error().code, ErrorCode::too_large);
-  EXPECT_EQ(frame.error().message, "a frame of 6 bytes is announced; 5 is the limit");
+  EXPECT_EQ(frame.error().message, "frame too large (6 bytes); the limit is 5");
 }
 
 // etcd-pr-22161

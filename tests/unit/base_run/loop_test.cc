@@ -212,7 +212,7 @@ TEST(LoopDeathTest, a_task_that_ends_in_an_exception_ends_the_process_by_name) {
         loop.spawn("cheese shop", throw_out());
         loop.run_ready();
       },
-      "task 'cheese shop' ended in: out of cheese");
+      "task 'cheese shop' threw an exception: out of cheese");
 }
 
 Task<std::thread::id> this_thread_id() { co_return std::this_thread::get_id(); }

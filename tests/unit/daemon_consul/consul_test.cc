@@ -265,7 +265,7 @@ TEST_F(ConsulState, input_that_would_exhaust_memory_is_refused) {
     registration.service = api::NodeService{.id = name, .service = "many"};
     return record(ConsulType::registration, registration);
   });
-  EXPECT_TRUE(one_node.contains("the services and checks of node db1 have more than")) << one_node;
+  EXPECT_TRUE(one_node.contains("the services and checks of node db1 exceed")) << one_node;
   const std::string names = error_of([](const std::string& name) {
     return record(ConsulType::session, api::Session{.id = name, .node = "db1"});
   });

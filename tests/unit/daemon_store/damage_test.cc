@@ -124,7 +124,7 @@ TEST_F(StoreDamage, data_file_that_is_cut_short_is_named) {
   fill();
   abandon();
   std::filesystem::resize_file(data(), 3 * lmdb_page_bytes);
-  expect_corrupt({"data.mdb has 12288 bytes"});
+  expect_corrupt({"data.mdb is 12288 bytes"});
 }
 
 TEST_F(StoreDamage, missing_data_file_is_named) {
