@@ -97,6 +97,9 @@ class ConsulSnapshot(unittest.TestCase):
                 continue
             with self.subTest(path):
                 got = steady(self.server.get(path).json())
+                if path == "/v1/acl/policies":
+                    # Consul 1.12 lacks it; the leader adds it within a second of the restore.
+                    got = [one for one in got if one["Name"] != "builtin/global-read-only"]
                 self.assertTrue(covers(got, want), f"is {json.dumps(got)[:800]}\n"
                                                    f"was {json.dumps(want)[:800]}")
 

@@ -53,9 +53,10 @@ class HistoryPurge(ScriptedTest):
     def test_the_history_is_trimmed_to_fit_the_quota(self):
         self.addCleanup(self.server.put, "/v1/operator/history", {})
         self.server.put("/v1/operator/history", {"Bytes": 1 << 30})
-        for _ in range(100):
+        before = self.revision()
+        for _ in range(200):  # Half as much again as the quota.
             wait_until(lambda: self.server.put("/v1/kv/one", os.urandom(500_000)).status == 200)
-        self.assertLess(len(self.server.get("/v1/history/key/one").json()), 100)
+        self.assertEqual(self.server.get(f"/v1/kv/one?at={int(before) + 50}").status, 410)
 
     def test_undo_leaves_the_keys_of_sessions_alone(self):
         old, new, member = (

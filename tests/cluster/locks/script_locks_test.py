@@ -23,7 +23,7 @@ class Requests(ScriptedTest):
             ("lock/m?session=", "empty"), ("lock/m?ttl=1m&shared=maybe", "true or false"),
             ("lock/m?ttl=1m&owner=a;b", "%3B"), ("queue/m?order=50%off", "%25"),
             ("lock/m/renew?ttl=1m", "must not end in /renew"),
-            ("history/undo/m?to=-1s&dry-run", "dry run"),
+            ("history/undo/m?to=-1s&dry-run", "no dry-run mode"),
         ):
             with self.subTest(target):
                 self.assert_answer(self.server.put(f"/v1/{target}"), 400, part)
