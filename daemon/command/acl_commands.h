@@ -57,8 +57,8 @@ struct WriteAcl {
 
   std::vector<api::AclObject> objects;
   std::vector<AclRemoval> removed;
-  /// If set, this is the ACL bootstrap: it applies only if Meta::acl_bootstrap_index has this
-  /// value.
+  /// If set, the command is the ACL bootstrap, and applies only if Meta::acl_bootstrap_index equals
+  /// this value.
   std::optional<std::uint64_t> bootstrap;
   /// Drop the Consul ACL records that a restore preserved, because `objects` were built from them.
   bool replaces_consul_records = false;

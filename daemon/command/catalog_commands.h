@@ -139,7 +139,7 @@ struct WriteQuery {
   }
 };
 
-/// A user event. The proposer chose its ID; its LTime is set in apply.
+/// Fires a user event. The proposer chooses the event's ID; apply() sets its LTime.
 struct FireEvent {
   static constexpr std::uint32_t record_tag = 14;
   static constexpr CommandMetrics metrics = {};

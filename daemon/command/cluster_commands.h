@@ -31,9 +31,9 @@ struct MemberUpdate {
   }
 };
 
-/// Forgets tombstones with a revision at or below `through`, at most the row limit of one command,
-/// and raises the index floor accordingly. Outcome::done is false if some are left: propose it
-/// again.
+/// Deletes tombstones at or below revision `through`, up to the per-command row limit, and raises
+/// the index floor to match. Outcome::done is false if some remain; the leader then proposes the
+/// command again.
 struct ReapTombstones {
   static constexpr std::uint32_t record_tag = 8;
   static constexpr CommandMetrics metrics = {};
@@ -86,8 +86,8 @@ struct SetFeatureLevel {
   }
 };
 
-/// Writes autopilot's configuration. With `cas` only if it was last changed at revision `index` (0:
-/// there is none yet); otherwise Outcome::done is false.
+/// Writes the autopilot configuration. With `cas`, the write applies only if the stored ModifyIndex
+/// equals `index` (0 = no configuration yet); otherwise Outcome::done is false.
 struct SetAutopilot {
   static constexpr std::uint32_t record_tag = 13;
   static constexpr CommandMetrics metrics = {};
@@ -116,8 +116,8 @@ struct SetHistory {
   bool cas = false;
   std::uint64_t index = 0;
 
-  /// A no-op command that needs the highest feature level. A leader that has to refuse it raises
-  /// the level if it can. Leaders of 0.2.0 understand it too.
+  /// A no-op that requires the highest feature level, sent to make the leader raise the cluster's
+  /// level if possible. This also works with leaders that run 0.2.0.
   static SetHistory demand() { return {.config = {}, .cas = true, .index = UINT64_MAX}; }
 
   friend bool operator==(const SetHistory&, const SetHistory&) = default;
@@ -162,7 +162,7 @@ struct TrimHistory {
   }
 };
 
-/// The root certificate of a service mesh, if there is none yet; its indexes are set in apply.
+/// Stores the service mesh's root certificate unless one exists. apply() sets its indexes.
 struct SetCaRoot {
   static constexpr std::uint32_t record_tag = 19;
   static constexpr CommandMetrics metrics = {};

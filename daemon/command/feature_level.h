@@ -9,8 +9,8 @@ namespace conclave::daemon {
 
 /// The initial level of a new state. Every version can apply it.
 inline constexpr std::uint64_t first_feature_level = 1;
-/// The largest feature level that this version can apply; an entry that needs more stops the
-/// server.
+/// The highest feature level that this version supports. The server stops if a log entry requires a
+/// higher one.
 inline constexpr std::uint64_t supported_feature_level = 8;
 /// From this level on, the state may hold ACL objects and the cluster's CA.
 inline constexpr std::uint64_t access_control_level = 2;

@@ -33,15 +33,15 @@ struct TakeLock {
   // Once granted, the hold lasts as long as this session, or for this TTL unless renewed.
   std::string session;
   std::uint64_t ttl_ms = 0;
-  /// The request waits if necessary, but only while this session lives; "" = do not wait.
+  /// If set, the request may wait in the queue for as long as this session lives; "" = no waiting.
   std::string waits_by;
-  /// Replaces session and TTL: the lock is a token bucket that refills one slot per this interval.
-  /// Since buckets_level.
+  /// If nonzero, the lock is a token bucket that regains one slot every `refill_us`; session and
+  /// TTL are unused. Requires feature level buckets_level.
   std::uint64_t refill_us = 0;
-  // Since release_0_3_level.
-  std::string label;  ///< Names the holder like `owner`, and has no other effect.
-  /// If the request has to wait, its hold ends with the session `waits_by` even after the grant,
-  /// until RenewLock confirms it. So a grant that never reached the client does not last.
+  // The fields below require feature level release_0_3_level.
+  std::string label;  ///< Display name of the holder; unlike `owner`, not used for reentrancy.
+  /// If the request has to wait, the hold stays tied to the `waits_by` session after the grant,
+  /// until RenewLock confirms it. This frees the lock if the client never learns of the grant.
   bool is_provisional = false;
 
   friend bool operator==(const TakeLock&, const TakeLock&) = default;
@@ -96,7 +96,7 @@ struct RenewLock {
   std::uint64_t fence = 0;
   std::uint64_t ttl_ms = 0;         ///< 0 = unchanged.
   std::optional<std::string> text;  ///< nullopt = unchanged.
-  /// Number of the provisional hold to confirm. Since release_0_3_level.
+  /// Number of the provisional hold to confirm. Requires feature level release_0_3_level.
   std::uint64_t confirms = 0;
 
   friend bool operator==(const RenewLock&, const RenewLock&) = default;
@@ -108,9 +108,9 @@ struct RenewLock {
   }
 };
 
-/// Opens a connection lease, with which a node keeps alive the lock requests of its clients'
-/// connections (api/locks/connection_locks.h). TakeLock refers to it like a session, and the leader
-/// renews and expires it like one. No client can see, use or destroy it.
+/// Opens a connection lease: an internal session that keeps alive the locks tied to a node's client
+/// connections (api/locks/connection_locks.h). TakeLock names it like a session, and the leader
+/// renews and expires it like one. Clients cannot see, use or destroy it.
 struct OpenConnectionLease {
   static constexpr std::uint32_t record_tag = 30;
   static constexpr CommandMetrics metrics = {};

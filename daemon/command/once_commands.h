@@ -12,9 +12,9 @@
 
 namespace conclave::daemon {
 
-/// If Outcome::done, the caller may run the job and holds the lock named after it, with the token
-/// Outcome::fence. Otherwise Outcome::created is the state of the run that blocks it, or "busy" if
-/// only the lock is taken (api/model/once.h).
+/// Starts a run. If Outcome::done, the caller may run the job and holds the job's lock, with
+/// fencing token Outcome::fence. Otherwise Outcome::created is the state of the blocking run, or
+/// "busy" if only the lock is in the way (api/model/once.h).
 struct BeginRun {
   static constexpr std::uint32_t record_tag = 31;
   static constexpr CommandMetrics metrics = {};

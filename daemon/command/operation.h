@@ -29,7 +29,7 @@ struct CommandMetrics {
   TimeMetric applied = {};  ///< In the state machine alone, on every server.
 };
 
-/// What a KV operation does: the verbs of transactions, which PUT and DELETE of a key use, too.
+/// The kind of a KV operation. Used by transactions and by single-key PUT and DELETE.
 enum class KvVerb : std::uint8_t {
   set = 0,
   cas,
@@ -44,11 +44,11 @@ enum class KvVerb : std::uint8_t {
   remove,
   remove_tree,
   remove_cas,
-  // Since locks_level.
+  // The next two verbs require feature level locks_level.
   /// Checks that the lock `key` is held with the fencing token `index` (daemon/state/locks/lock.h).
   check_fence,
   add,  ///< Adds the number in `value` to the key's value; a missing key counts as 0.
-  // Since queues_level.
+  // Requires feature level queues_level.
   touch,  ///< The key expires in `index` ms unless it is touched again; 0 = reuse the previous TTL.
 };
 
@@ -77,7 +77,7 @@ struct KvOp {
   }
 
   KvVerb verb = KvVerb::set;
-  std::string key;  ///< Or the prefix, for the tree verbs.
+  std::string key;  ///< The key, or the key prefix for the tree verbs.
   api::Bytes value;
   std::uint64_t flags = 0;
   /// ModifyIndex for cas, check_index and remove_cas; see KvVerb for other uses.

@@ -59,7 +59,7 @@ struct Outcome {
   std::string created;  ///< Id of the session, user event or prepared query that was created.
   /// Results of a transaction's catalog operations; KV results fill the positions between them.
   std::vector<CatalogResult> catalog_results;
-  /// The error is about the present state of a lock, for example that Command::lock is not held.
+  /// Whether `error` is a lock conflict, for example because Command::lock is not held.
   bool is_conflict = false;
 
   friend bool operator==(const Outcome&, const Outcome&) = default;

@@ -12,7 +12,7 @@
 
 namespace conclave::daemon {
 
-/// Outcome::fence is the task's number.
+/// Enqueues a task. Outcome::fence is the new task's number.
 struct PutTask {
   static constexpr std::uint32_t record_tag = 27;
   static constexpr CommandMetrics metrics = {};
@@ -52,8 +52,8 @@ struct TakeTask {
   /// The task is redelivered after this time, unless the lease is renewed.
   std::uint64_t lease_ms = 0;
   std::string worker;  ///< Name of the worker, for display only.
-  /// Marks one try of a blocking request. All its tries share a request id, under which only a
-  /// success is stored. Since release_0_3_level.
+  /// One attempt of a blocking request. All attempts share a request ID, so only a success is
+  /// recorded. Requires feature level release_0_3_level.
   bool is_waiting = false;
 
   friend bool operator==(const TakeTask&, const TakeTask&) = default;

@@ -198,7 +198,7 @@ void ConsulExport::write_token(std::string_view row) {
   if (!written) ++tokens_left_out_;
 }
 
-/// If its token cannot be unsealed here, the exported query finds nothing.
+/// If the query's token cannot be unsealed on this server, the exported query returns no results.
 void ConsulExport::write_query(std::string_view row) {
   auto query = decode_row<api::PreparedQuery>(row);
   if (is_token_reference(query.token)) {

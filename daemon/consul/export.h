@@ -34,7 +34,7 @@ class ConsulExport {
   Result<bool> step();
 
   std::uint64_t size() const { return size_; }
-  /// No object has a larger index.
+  /// Upper bound on the indexes of all exported objects.
   std::uint64_t last_index() const { return last_index_; }
   /// Number of tokens left out because their secrets cannot be unsealed here.
   std::uint64_t tokens_left_out() const { return tokens_left_out_; }

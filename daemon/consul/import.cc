@@ -33,7 +33,7 @@ namespace {
 
 /// Approximate memory overhead of a set element, on top of its text.
 constexpr std::uint64_t name_overhead = 64;
-/// The index of the ACL bootstrap. The other ACL table indexes are recomputed.
+/// Name of the ACL bootstrap index. The other ACL table indexes are recomputed on import.
 constexpr std::string_view bootstrap_index = "acl-token-bootstrap";
 
 /// Placeholder fence for a lock holder; the restore replaces it with a real one.
@@ -47,7 +47,7 @@ Result<T> decode(const ConsulRecord& record) {
   return value;
 }
 
-/// Consul stores checks that clients send under the legacy field name separately from NodeChecks.
+/// A session's legacy check list, which Consul stores separately from NodeChecks.
 struct SessionChecks {
   std::vector<std::string> checks;
   static constexpr auto fields() {

@@ -54,8 +54,8 @@ class ConsulRecordStream {
 
   explicit ConsulRecordStream(Take take) : take_(std::move(take)) {}
 
-  /// A `bad_request` error, including one from `take`, names the record. Do not feed after an
-  /// error.
+  /// Parses the next bytes. A `bad_request` error, including one from `take`, names the faulty
+  /// record. Do not call again after an error.
   Result<void> feed(std::string_view bytes);
   /// Call after the last feed(). Fails if the input ends inside a record.
   Result<void> finish() const;

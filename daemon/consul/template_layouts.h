@@ -7,7 +7,7 @@
 
 namespace conclave::api {
 
-/// Versions of Consul differ in the spelling, so both are written.
+/// Consul versions spell these field names differently, so both spellings are written.
 template <>
 struct MsgpackTable<AclTemplateVariables> {
   static constexpr auto fields() {

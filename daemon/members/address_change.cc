@@ -1,6 +1,6 @@
-// If a server's address differs from the one in its own log, it has either been moved or runs on a
-// copy of a live server's data directory. It queries its peers before it acts as a member: a copy
-// lacks the Raft promises that the original has made since, so it must never vote.
+// If a server's address differs from the one in its own log, the server has either moved or runs on
+// a copy of a live server's data directory. It asks its peers before acting as a member: a copy
+// lacks the votes and log entries that the original has acknowledged since, so it must never vote.
 
 #include <fmt/format.h>
 
@@ -16,7 +16,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Longer than a restart, during which the original process would not respond.
+/// How long to search for the original server. Longer than a restart, when it would not respond.
 constexpr Nanos search_time = std::chrono::seconds(3);
 constexpr Nanos search_period = std::chrono::milliseconds(500);
 constexpr std::size_t copy_reason_bytes_max = 4096;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The call by which the leader shares the seal's keys with a server and learns its feature level.
+/// The RPC that the leader uses to share the seal keys with a server and get its feature level.
 
 #include <cstdint>
 #include <vector>

@@ -21,7 +21,7 @@ class SecurityPort {
   /// Called once a second: starts the leader's periodic work.
   virtual void start_round() = 0;
 
-  /// LeaseReply::security, for a node that has renewed its lease here.
+  /// The value of LeaseReply::security for a node that renews its lease with this server.
   virtual std::uint64_t version_for(const std::string& node_id) = 0;
   /// Whether revoke() would keep the node out of the cluster.
   virtual bool revocation_shuts_out() = 0;

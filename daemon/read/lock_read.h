@@ -26,12 +26,12 @@ struct LockRead {
   std::uint64_t index = 0;     ///< The lock's index, or the table's if the lock is free.
 };
 
-/// Also works for a lock that was never taken. Reports the queue position of `owner`, unless "".
+/// Reads a lock, even one never taken. Also reports the queue position of `owner`, if not empty.
 LockRead read_lock(const ReadRows& rows, std::string_view lock, std::string_view owner);
 
-/// Explains why a request for these locks, which allows `limit` holders, is not granted: names the
-/// first lock that is held or has an earlier waiter. `own`: the request's fence if it waits, else
-/// 0.
+/// Explains why a request for these locks with holder limit `limit` is not granted, by naming the
+/// first lock that is held or has an earlier waiter. `own` is the request's fencing token if the
+/// request is queued, otherwise 0.
 std::string refusal_text(const ReadRows& rows, const std::vector<std::string>& locks,
                          std::uint64_t limit, std::uint64_t own);
 

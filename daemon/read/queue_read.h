@@ -27,7 +27,7 @@ struct QueueRead {
   std::uint64_t index = 0;  ///< The queue's index, or the table's if the queue is empty.
 };
 
-/// Also works for a queue that never had a task. Shows the tasks in `state`; nullopt = all states.
+/// Reads a queue, even one never used. Lists the tasks in `state`; nullopt = all states.
 QueueRead read_queue(const ReadRows& rows, std::string_view queue, std::optional<TaskState> state);
 
 /// Lists, by name, the non-empty queues below `prefix`. Returns the index of the whole queue table,

@@ -21,7 +21,7 @@ struct ServiceSummary {
   std::vector<std::string> tags;   ///< The distinct tags of all instances.
   std::vector<std::string> nodes;  ///< Distinct node names.
   std::uint64_t instances = 0;
-  /// Checks by status. Those of a node count for each of its instances.
+  /// Check counts by status. A node-level check counts once for each instance on that node.
   std::uint64_t checks_passing = 0;
   std::uint64_t checks_warning = 0;
   std::uint64_t checks_critical = 0;

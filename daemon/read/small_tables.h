@@ -36,12 +36,12 @@ struct EventListing {
   std::vector<api::UserEvent> events;  ///< Oldest first.
   std::uint64_t index = 1;             ///< event_index() of the last event; not monotonic.
 };
-/// The events for `node`: its name matches the node filter, and it runs a service that matches the
-/// service filter, with a tag that matches the tag filter. An event without a filter matches.
-/// Consul evaluates filters when an event arrives; here they run at read time. `name` "" = any.
+/// Lists the events whose node, service and tag filters match `node`; an unset filter matches all.
+/// Consul evaluates filters when an event arrives, whereas Conclave evaluates them at read time. An
+/// empty `name` selects events of any name.
 EventListing list_events(const ReadRows& rows, std::string_view node, std::string_view name);
 
-/// The error for an expression that cannot be compiled: `Invalid node filter: ...`.
+/// Validates an event filter. Fails with e.g. `Invalid node filter: ...` if it does not compile.
 Result<void> check_event_filter(std::string_view what, const std::string& expression);
 
 }  // namespace conclave::daemon

@@ -21,7 +21,7 @@ namespace conclave::daemon {
 
 class AgentOrder {
  public:
-  /// More writes than an agent can have sent since the last one that arrived.
+  /// How far a sequence number may jump ahead; more than an agent can lose in a row.
   static constexpr std::uint64_t window = 1024;
   /// Maximum number of tracked agents. Beyond it the table is reset, and all agents resynchronise.
   static constexpr std::size_t nodes_max = 100'000;

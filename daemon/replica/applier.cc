@@ -14,8 +14,8 @@
 namespace conclave::daemon {
 namespace {
 
-/// An entry that this server cannot fully decode stops it: if it skipped the entry, its state would
-/// differ from the others'.
+/// Stops the server if the entry cannot be fully decoded: skipping the entry would make this
+/// server's state diverge from the other servers'.
 EntryPayload decode_or_die(const raft::Entry& entry) {
   Result<EntryPayload> payload = api::decode_record<EntryPayload>(entry.payload);
   if (!payload) {

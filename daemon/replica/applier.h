@@ -32,7 +32,7 @@ class Applier {
   void set_restorer(Restorer& restorer) { restorer_ = &restorer; }
   void on_changes(Listener listener) { listeners_.push_back(std::move(listener)); }
 
-  /// How many of these committed entries may be applied now: a restore waits until it is done.
+  /// Returns how many of these entries may be applied now; stops at an unfinished restore.
   std::size_t may_apply(std::span<const raft::Entry> entries);
   void apply(std::span<const raft::Entry> entries);
   /// Called after the whole state was replaced. Wakes all watchers.
@@ -64,7 +64,7 @@ class Applier {
   ReadGate& reads_;
   CommandTimes times_;
   std::vector<Listener> listeners_;
-  /// Time of the entries in the batch being applied; stored once with its end.
+  /// Timestamp of the batch being applied; stored once, at the end of the batch.
   std::optional<ApplyTime> batch_time_;
   Restorer* restorer_ = nullptr;
   raft::Index restoring_;  ///< The entry being restored; 0 = none.

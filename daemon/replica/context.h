@@ -50,7 +50,7 @@ class ReplicaContext {
   ReplicaContext(Loop& in_loop, const Clock& by_clock, Metrics& in_metrics, Store& in_store,
                  const ReplicaOptions& with_options);
 
-  /// True even before the first entry of its term is applied, while `leading` is still false.
+  /// Whether Raft has elected this server. Unlike `leading`, true before its first entry applies.
   bool is_leader() const;
   /// The current term. Requires `host`.
   raft::Term term() const { return host->node().current_term(); }

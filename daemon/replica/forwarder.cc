@@ -171,8 +171,8 @@ void Forwarder::expire_doubts(Nanos now) {
   }
 }
 
-/// The commands applied after `index` in terms up to `last`, as records borrowed from the log;
-/// nullopt when some of it is not in memory any more.
+/// Returns the encoded commands applied after `index` in terms up to `last`, as views into the log;
+/// nullopt if some of those entries are no longer in memory.
 std::optional<std::unordered_set<std::string_view>> Forwarder::applied_since(raft::Index index,
                                                                              raft::Term last) {
   std::unordered_set<std::string_view> committed;

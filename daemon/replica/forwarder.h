@@ -42,7 +42,7 @@ class Forwarder {
   ReplicaContext& context_;
   Proposer& proposer_;
   Proposals& proposals_;
-  /// The term whose leader does not know ProposeCall::term; 0 = none.
+  /// The Raft term whose leader is too old to support ProposeCall::term; 0 = none.
   std::uint64_t earlier_version_in_ = 0;
 };
 

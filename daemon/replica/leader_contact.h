@@ -1,8 +1,8 @@
 #pragma once
 
-/// Tracks the remote leader: its address, which calls went to it rather than to an earlier leader,
-/// and whether it responds. A leader that refused a call or was unreachable is retried once per
-/// tick until it responds. Main thread; no I/O, no clock of its own.
+/// Tracks the remote leader: its address, whether it responds, and which calls were sent to it
+/// rather than to an earlier leader. After a refused or failed call, this server retries once per
+/// tick until the leader responds. Main thread; does no I/O and reads no clock.
 
 #include <cstdint>
 #include <optional>
@@ -28,7 +28,7 @@ class LeaderContact {
   }
   void tick() { ++ticks_; }
 
-  /// The number of a new call.
+  /// Allocates the sequence number for a new call.
   std::uint64_t next_call() { return ++last_call_; }
   /// The number of the first call to this leader in this term.
   std::uint64_t first_call() const { return first_call_; }

@@ -21,7 +21,7 @@ std::size_t size_of(const Outcome& outcome) {
 
 }  // namespace
 
-/// The proposals of one call. Lives until the last of them is answered, on main.
+/// The proposals of one RPC. Lives on the main thread until all of them have an outcome.
 class PeerCalls::Batch {
  public:
   Batch(ReplicaContext& context, std::size_t count, Caller<ProposeAnswers> caller)
@@ -119,7 +119,7 @@ Task<Result<std::string>> PeerCalls::answer_read_index(std::string body) {
   if (!call) co_return fail(ErrorCode::bad_request, "the call cannot be decoded");
   if (!context_.is_leader() || context_.stopped) co_return std::unexpected(not_leading());
   ReadPermit permit;
-  // Followers only learn of commits that are applied here, so no client has seen a later index.
+  // The leader applies a commit before announcing it, so no client has seen a later index.
   if (!call->consistent && reads_.permit_now(Consistency::standard, permit)) {
     context_.host->share_commit();  // The calling follower waits for the commit index.
     co_return api::encode_record(ReadIndexAnswer{context_.host->node().applied_index().value});

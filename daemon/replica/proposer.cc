@@ -225,8 +225,8 @@ void Proposer::append_queued() {
   CONCLAVE_ASSERT(position->index == index);
 }
 
-/// A removal that left a job is continued here, even if its client disconnects. The response is
-/// sent after the last part.
+/// Completes a proposal. If a large removal is unfinished, proposes its next part, even if the
+/// client has disconnected. The response is sent after the last part.
 void Proposer::finish(Proposal&& proposal, Outcome outcome) {
   proposals_.forget(proposal);
   if (outcome.job != 0 && outcome.error.empty()) {

@@ -29,7 +29,7 @@ class Proposer {
   Task<Result<Outcome>> propose(Command command, bool as_leader,
                                 std::unique_ptr<AgentWrite> place = {});
 
-  /// Called when a command is refused here because the state's feature level is lower than this.
+  /// Sets the callback for when a command is refused because it needs a higher feature level.
   void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {
     feature_wanted_ = std::move(listener);
   }
@@ -52,8 +52,8 @@ class Proposer {
 
   // --- called while entries are applied
   std::size_t queued() const { return proposals_.queued(); }
-  /// Applying continues at this index. Resolves this server's earlier proposals whose entries were
-  /// skipped by a snapshot.
+  /// Resolves this server's proposals whose log entries were skipped by a snapshot install.
+  /// `applied_from` is the index at which applying resumes.
   void settle_skipped(raft::Index applied_from);
   /// Returns the proposals of the entry with this index and term, if this server proposed it.
   std::optional<ProposedEntry> applied(raft::Index index, raft::Term term) {

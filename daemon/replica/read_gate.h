@@ -1,9 +1,9 @@
 #pragma once
 
 /// Decides when a read may be served from this server's state. Stale reads are served immediately,
-/// and so are default reads on a leader with a valid lease. Other reads wait for a read index and
-/// then until it is applied: the leader gets it from a quorum, other servers from the leader. All
-/// reads of one loop iteration share one request.
+/// as are default reads on a leader with a valid lease. Other reads obtain a read index (the leader
+/// from a quorum, followers from the leader) and wait until that index is applied. All reads of one
+/// loop iteration share one read-index request.
 
 #include <array>
 #include <atomic>
@@ -33,12 +33,12 @@ class ReadGate {
   /// On the leader: finds the index that a server must apply before it serves the reads that
   /// arrived before this call.
   void find_index(Caller<raft::Index> caller);
-  /// Tick number `tick` of the raft host fires at `now`.
+  /// Records that Raft tick number `tick` fired at `now`.
   void ticked(std::uint64_t tick, Nanos now) { lease_clock_.ticked(tick, now); }
   /// Publishes this server's status to the other loops, after each change of leader, lease or role.
   void publish();
   void ask_at_end_of_iteration();
-  /// Call when the leader changes. Abandons pending read-index calls and requests again.
+  /// Call when the leader changes. Abandons pending read-index calls and sends new ones.
   void ask_again();
   /// Call after entries were applied. Releases the reads that waited for them.
   void applied();
@@ -82,7 +82,7 @@ class ReadGate {
   std::atomic<std::int64_t> lease_until_ns_{0};
   std::atomic<bool> lease_is_endless_{false};
   std::atomic<bool> known_leader_{false};
-  /// Boot clock, ns: when a leader was last heard, for followers.
+  /// When this follower last heard from a leader (boot clock, ns).
   std::atomic<std::int64_t> contact_ns_{0};
 };
 

@@ -129,7 +129,7 @@ Task<Result<void>> AclReconciler::prepare(api::SecurityStep step) {
     if (auto shared = co_await share_keys(); !shared) co_return shared;
     co_return co_await raise_level();
   }
-  // Create the built-in objects now, so that the first token can be created right after the step.
+  // Create the built-in objects now, so that a token can be created right after the step change.
   if (step == api::SecurityStep::known) co_return co_await write_what_is_missing();
   if (step == api::SecurityStep::closed) co_return co_await node_tokens_.complete();
   co_return Result<void>();
@@ -190,7 +190,7 @@ Task<Result<void>> AclReconciler::write(WriteAcl body) {
       co_await parts_.replica.propose_as_leader({.body = std::move(body), .request_id = {}});
   if (!outcome) co_return std::unexpected(outcome.error());
   if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
-  // If not done, a concurrent write won, and the next round checks again.
+  // If the write was not applied, a concurrent write won; the next round checks again.
   co_return Result<void>();
 }
 

@@ -41,8 +41,8 @@ bool may_ask_for(std::string_view name, std::string_view domain);
 /// Returns e.g. "server.dc1.consul". A node with this name in its certificate may act as a server.
 std::string server_name(const std::string& datacenter, const std::string& domain);
 
-/// Issues a certificate, followed by its CA's. Returns "" if `present` (PEM, or "") is still fine:
-/// it has the same contents and is in the first half of its lifetime.
+/// Issues a certificate and appends the CA certificate. Returns "" if the node's current one
+/// (`present`, PEM) has the same contents and is in the first half of its lifetime.
 Result<std::string> certify(const NodeCertificate& request, const std::string& present,
                             const api::ClusterSecurity& security, const Seal& seal, Nanos unix_now);
 
@@ -50,7 +50,7 @@ Result<std::string> certify(const NodeCertificate& request, const std::string& p
 Nanos renewal_due(const std::string& certificate, const api::ClusterSecurity& security,
                   Nanos unix_now);
 
-/// Whether the node's certificates were revoked and it presents no newer one for its key. It then
+/// Whether the node's certificates were revoked and the node presents no newer one, so that it
 /// needs a join token. Always false while the cluster admits nodes without a certificate.
 bool is_shut_out(const api::ClusterSecurity& security, const std::string& node,
                  const std::string& certificate, const std::string& public_key);

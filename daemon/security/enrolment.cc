@@ -70,9 +70,9 @@ Result<void> authorize_former(const EnrolCall& call, const api::ClusterSecurity&
                   is_revoked ? "was revoked" : "expired too long ago, or belongs to another node"));
 }
 
-/// Enrolling with a join token revokes the certificates of that name, so the name must be unused.
-/// Returns `unavailable` if the live member has the caller's address: it is then probably the
-/// caller's previous process, and will soon be marked as failed.
+/// Checks that the node name is unused, since a join-token enrolment revokes that name's
+/// certificates. Returns `unavailable` if a live member has both the name and the caller's address:
+/// that member is probably the caller's previous process, and will soon be marked as failed.
 Result<void> check_place(const ReadRows& rows, const EnrolCall& call) {
   Result<void> free;
   visit_members(rows, [&](const api::Member& member) {

@@ -23,7 +23,7 @@ namespace {
 /// An attempt fails only if the same token was changed concurrently.
 constexpr int token_attempts_max = 10;
 
-/// The name becomes part of a rule, between quotes.
+/// Whether the name can safely be placed between quotes in an ACL rule.
 bool fits_into_rule(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, [](char c) {
     return static_cast<unsigned char>(c) >= ' ' && c != '"' && c != '\\' && c != '$' && c != '\x7f';

@@ -78,7 +78,7 @@ Task<Result<void>> SecurityController::rotate(std::string phase) {
   Seal& seal = *parts_.options.access.seal;
   Result<void> done;
   if (next == api::RotationPhase::trusted) {
-    // Exchange the current keys first: otherwise each try with a server down would waste a key.
+    // Exchange the current keys first, so that retries while a server is down add no unused keys.
     done = co_await access_.prepare(api::SecurityStep::certified);
     if (done) done = seal.replace_key();
     if (done) done = co_await access_.prepare(api::SecurityStep::certified);

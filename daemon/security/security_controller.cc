@@ -206,7 +206,7 @@ Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::st
   if (call->id != peer.node_id || call->name != peer.name) {
     co_return fail(ErrorCode::denied, "a node may only request its own certificate");
   }
-  // Servers have the CA key and never make this call, so a caller with a server's name is not one.
+  // Servers have the CA key and never make this call, so reject a caller using a server's name.
   const auto member = find_member(parts_.reader.open().rows(), call->name);
   if (member && is_server(*member)) {
     co_return fail(ErrorCode::denied, call->name + " is a server and issues its own certificate");

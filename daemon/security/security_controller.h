@@ -31,7 +31,7 @@ class SecurityController final : public SecurityOperations {
 
   /// Called several times a second.
   void tick();
-  /// LeaseReply::security, for a node that has renewed its lease here.
+  /// The value of LeaseReply::security for a node that renews its lease with this server.
   std::uint64_t version_for(const std::string& id);
 
   // --- called by nodes, and by this server for itself

@@ -44,8 +44,8 @@ struct CertificateNames {
   }
 };
 
-/// Prefix of a SecurityCall::problem about catalog sync. Servers of 0.2.0 would reject a new field,
-/// but display this text unchanged.
+/// Marks a SecurityCall::problem as a catalog sync problem. A text prefix is used because 0.2.0
+/// servers would reject a new field.
 inline constexpr std::string_view sync_problem_prefix = "cannot update the catalog: ";
 
 /// A node's status report and poll for updates: the request of tell_security and pass_security.
@@ -77,7 +77,7 @@ struct SecurityCall {
 
 /// The reply to a SecurityCall.
 struct SecurityReply {
-  NodeSecurity security;    ///< Without a token if the node has one.
+  NodeSecurity security;    ///< Omits the token if the node already has one.
   std::string certificate;  ///< PEM, followed by the CA's; "" = the current one is still fine.
   std::string ca_bundle;    ///< PEM of all trusted CAs.
   Nanos ask_again{};        ///< Maximum delay before the next call, when a renewal is due.

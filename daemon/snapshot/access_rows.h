@@ -20,7 +20,7 @@ struct SnapshotSurvey {
   MemoryRows access_rows;
   std::map<Table, std::uint64_t> row_counts;
 };
-/// Reads the whole file, and fails if it could not be restored.
+/// Reads and validates the whole snapshot file. Fails if the snapshot is not restorable.
 Result<SnapshotSurvey> survey_snapshot(const std::string& path);
 
 struct SnapshotFile {

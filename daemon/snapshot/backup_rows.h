@@ -11,7 +11,7 @@
 
 namespace conclave::daemon {
 
-/// Returns the row as a backup stores it, or nullopt to omit it. `changed` backs a modified row.
+/// Returns the row as a backup stores it, or nullopt to omit it. `changed` is a scratch buffer.
 std::optional<std::string_view> backup_row(std::string_view key, std::string_view row,
                                            std::string& changed);
 

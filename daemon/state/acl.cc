@@ -151,7 +151,7 @@ void remove(Step& step, const AclRemoval& removal) {
   touch_acl(step);
 }
 
-/// The number of these records is about the number of objects in the command.
+/// Drops the preserved Consul ACL records; there are about as many as objects in the command.
 void forget_consul_records(Step& step) {
   std::vector<std::string> keys;
   for (const std::uint8_t type : consul_access_control_types) {

@@ -29,9 +29,9 @@ Outcome apply(const Register& command, const ApplyTime& time, Rows& rows, Change
 /// Succeeds even if nothing matches.
 Outcome apply(const Deregister& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// Writes or removes a member; an identical write is a no-op. `since`, `since_time_ms` and
-/// `modify_index` of the command are ignored: they become this command's revision and time when the
-/// status, or anything, changed. member.cc
+/// Writes or removes a member; an identical write is a no-op. Ignores the command's `since` and
+/// `since_time_ms`, which are set when the status changes, and its `modify_index`, which is set on
+/// any change. member.cc
 Outcome apply(const MemberUpdate& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 // reap.cc: garbage collection. Both return done = false when they reach the row limit; the leader
@@ -63,11 +63,11 @@ Outcome apply(const FireEvent& command, const ApplyTime& time, Rows& rows, Chang
 /// prepared_query.cc
 Outcome apply(const WriteQuery& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
-/// Skips nodes that are not registered: their coordinates would stay for ever. coordinate.cc
+/// Skips unregistered nodes, whose coordinates would never be removed. coordinate.cc
 Outcome apply(const UpdateCoordinates& command, const ApplyTime& time, Rows& rows,
               ChangeSet& changes);
 
-/// The first root stays: several servers may propose one at the same time. ca_root.cc
+/// Keeps the first root, because several servers may propose one concurrently. ca_root.cc
 Outcome apply(const SetCaRoot& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 /// security.cc

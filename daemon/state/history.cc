@@ -27,7 +27,7 @@ bool concerns(const Removal& removal, const ChangeRow& change) {
                                                         : change.name == removal.name;
 }
 
-/// Updates the byte counts too. The row may even grow, because of its `without_values` flag.
+/// Writes a purged change and updates the byte counts. The `without_values` flag may grow the row.
 void put_purged(Step& step, const Purged& change, bool is_retained) {
   step.put(change.key, change.row);
   if (!is_retained) {

@@ -145,7 +145,7 @@ class Trimming {
   void trim_retained(RetainedPrefix& retained) {
     const api::PrefixHistory* const limits = limits_of(retained);
     if (limits == nullptr) {
-      // If the prefix is configured again later, it lacks the changes that were just trimmed.
+      // Record the gap: if the prefix is configured again, the changes just trimmed are missing.
       retained.floor = meta_.changes_floor;
       retained.floor_ms = to_unix_ms(occasion_.wall_time);
     }

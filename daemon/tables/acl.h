@@ -41,10 +41,10 @@ std::string acl_auth_method_key(std::string_view name);
 /// so the hash needs no salt.
 std::string hash_of_secret(std::string_view secret);
 
-/// The AccessorID of a node's token, the same at every leader.
+/// Derives the AccessorID of a node's token from the node name, so every leader gets the same ID.
 std::string node_token_id(std::string_view node);
 
-/// The node whose own token this is; nullptr: it is another kind of token.
+/// Returns the node that this token was issued to; nullptr if it is not a node token.
 const std::string* node_of_token(const api::AclToken& token);
 
 std::optional<api::AclToken> find_acl_token(const ReadRows& rows, std::string_view accessor_id);

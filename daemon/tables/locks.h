@@ -36,7 +36,7 @@ struct LockRow {
   std::uint64_t modify_index = 0;
   std::uint64_t full_at_us = 0;  ///< For a token bucket: cluster time at which it is full again.
   /// Number of holders when the last shared request was granted, so that a barrier stays open while
-  /// its parties leave. Since release_0_3_level.
+  /// its parties leave. Set from release_0_3_level on.
   std::uint64_t gathered = 0;
 
   std::uint64_t holder_count() const {

@@ -36,8 +36,8 @@ struct RunRow {
 struct OnceRow {
   std::string name;
   std::uint64_t per_ms = 0;  ///< Period length, as given by the latest run.
-  /// Unix time at which the first period after the last success begins; without any success, the
-  /// period of the first run.
+  /// Unix time at which the first period after the last success begins. If no run has succeeded,
+  /// the start of the first run's period.
   std::uint64_t due_ms = 0;
   std::vector<RunRow> runs;  ///< The latest ones, oldest first; never empty.
 

@@ -51,7 +51,7 @@ inline constexpr std::uint64_t lock_ttl_ms_max = 366ull * 24 * 3600 * 1000;
 inline constexpr std::uint64_t refill_us_min = 100;
 inline constexpr std::uint64_t refill_us_max = 24ull * 3600 * 1000 * 1000;
 
-/// The error of a TakeLock that names a session which does not exist.
+/// The error message for a TakeLock whose session does not exist.
 std::string invalid_session_text(const std::string& session);
 /// Returns the command's validation error, or "" if it is valid.
 std::string lock_error(const ReadRows& rows, const TakeLock& command);

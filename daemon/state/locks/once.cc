@@ -13,7 +13,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Reads of a job use the lock table's index, so a job change wakes the watchers of its lock.
+/// Wakes the watchers of the job's lock, because blocking reads of a job use the lock's index.
 void touch_job(Step& step, const std::string& name) {
   step.meta().locks_index = step.revision();
   step.touch(TopicKind::locks);

@@ -16,7 +16,7 @@
 
 namespace conclave::daemon {
 
-/// Maximum number of jobs. Each job is a time series of a metric.
+/// Maximum number of jobs. Limited because each job adds a metric time series.
 inline constexpr std::size_t once_jobs_max = 1000;
 /// Number of runs retained per job.
 inline constexpr std::size_t once_runs_max = 20;

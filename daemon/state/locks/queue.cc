@@ -29,7 +29,7 @@ void put_task(Step& step, const QueuedTask& task) {
   step.expect_deadline(task.until_ms);
 }
 
-/// A queue while a command changes its tasks. Its row is written by close().
+/// Tracks a queue while a command changes its tasks. close() writes the queue's row.
 class OpenQueue {
  public:
   OpenQueue(Step& step, const std::string& name)
@@ -193,7 +193,7 @@ void note_finisher(Step& step, const QueuedTask& task) {
   step.put_record(finished_task_key(task.number), FinishedTask{task.taken, step.now_ms()});
 }
 
-/// Whether this request may itself have finished the now missing task, and lost its response.
+/// Whether this may be a retry of the request that finished the task, whose response was lost.
 bool may_have_finished(const Step& step, const ChangeTask& command) {
   const auto finished = read_row<FinishedTask>(step.rows(), finished_task_key(command.task));
   const bool was_another = finished && command.taken != 0 && finished->attempt != command.taken;
@@ -319,7 +319,7 @@ void end_task_time(Step& step, std::uint64_t number) {
   CONCLAVE_ASSERT_WHY(task.has_value(), "a deadline leads to a task");
   OpenQueue queue(step, task->queue);
   if (task->state == TaskState::taken) {
-    // No backoff: the expired lease was delay enough.
+    // Retry without backoff, because waiting for the lease to expire was already a delay.
     queue.fail_attempt(*task, 0);
   } else {
     queue.release(*task, 0);

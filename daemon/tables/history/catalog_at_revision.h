@@ -17,7 +17,7 @@ namespace conclave::daemon {
 
 class CatalogAtRevision final : public ReadRows {
  public:
-  /// Requires: every row that ended after `revision` has its version. `rows` outlive this object.
+  /// Requires a stored version of each row changed after `revision`. `rows` must outlive this.
   CatalogAtRevision(const ReadRows& rows, std::uint64_t revision)
       : rows_(rows), revision_(revision) {}
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Earlier versions of catalog rows, by key and revision. Since catalog_versions_level, replacing
+/// Earlier versions of catalog rows, by key and revision. From catalog_versions_level on, replacing
 /// or erasing a row stores a version. Creating a row does not, because each row records when it was
 /// written. Versions that ended at or before Meta::changes_floor are swept gradually.
 

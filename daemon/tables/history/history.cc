@@ -24,7 +24,7 @@ std::uint64_t modified_at(std::string_view kv_row) {
   return api::stored_unsigned<&KvView::modify_index>(kv_row);
 }
 
-/// The row with the first key from `from` on, if that begins with `prefix`.
+/// The first row at or after the key `from`, provided that its key begins with `prefix`.
 struct Row {
   std::string key;
   std::string row;
@@ -45,7 +45,7 @@ std::optional<ChangeRow> change_at(const ReadRows& rows, std::string_view kv_key
   if (!row) return std::nullopt;
   const auto change = decode_row<ChangeRow>(*row);
   if (change.key != kv_key) return std::nullopt;
-  // Otherwise the same command may have changed it before.
+  // Unless this is the key's first change, the same command may have changed the key earlier.
   const bool is_first =
       place == 0 || (!change.old_row.empty() && modified_at(change.old_row) < revision);
   return is_first ? std::optional(change) : std::nullopt;
@@ -136,7 +136,7 @@ std::optional<std::chrono::milliseconds> time_of_revision(const ReadRows& rows,
   const auto row = rows.get(change_key(revision, 0));
   if (!row) return std::nullopt;
   const std::uint64_t time_ms = decode_row<ChangeRow>(*row).time_ms;
-  if (time_ms == 0) return std::nullopt;  // Below history_level.
+  if (time_ms == 0) return std::nullopt;  // Written before history_level.
   return std::chrono::milliseconds(time_ms);
 }
 
@@ -258,9 +258,9 @@ std::optional<std::string_view> RowsAtRevision::entry_before(std::string_view ke
   }
 }
 
-/// For an entry that existed at revision_ and has changed since: the earliest later change that can
-/// be located without reading changes. If the key always had a version chain, that is the first
-/// one.
+/// For an entry that existed at revision_ and has changed since, returns the earliest later change
+/// that can be located without reading the changes table. If the key has always had a version
+/// chain, this is the first change after revision_.
 ChangePlace RowsAtRevision::nearest_change(std::string_view key, const KvView& entry) const {
   const VersionChain version_chain(entry.version_chain);
   const ChangePlace known =

@@ -20,7 +20,7 @@
 
 namespace conclave::daemon {
 
-/// The retained history of the keys that begin with `keys`; with "", of the whole state.
+/// The retained history of the keys with the prefix `keys`; "" = the history of the whole state.
 class History {
  public:
   /// Both arguments outlive this object.
@@ -33,9 +33,9 @@ class History {
   /// The compact revision: changes at or before it may be missing.
   std::uint64_t floor() const { return floor_; }
 
-  /// Checks that the keys can still be read at `revision`. The error names the oldest that can.
+  /// Checks that the keys can be read at `revision`. The error names the oldest readable revision.
   Result<void> check(std::uint64_t revision) const;
-  /// A revision at which the keys had the state that they had at `unix_ms`.
+  /// Maps the time `unix_ms` to a revision that shows the keys as they were at that time.
   Result<std::uint64_t> revision_at(std::uint64_t unix_ms) const;
 
  private:
@@ -60,8 +60,8 @@ std::optional<ChangeRow> first_change(const ReadRows& rows, std::string_view kv_
 /// Like first_change(), but returns the last change at that revision.
 std::optional<ChangeRow> last_change(const ReadRows& rows, std::string_view kv_key,
                                      std::uint64_t revision);
-/// The row that a change with ChangeRow::value_is_elsewhere wrote, with its value. `at`: its place
-/// in the changes table. nullopt: the value is being purged.
+/// Returns the full row written by a change that has ChangeRow::value_is_elsewhere set, or nullopt
+/// if the value is being purged. `at` is the change's position in the changes table.
 std::optional<std::string> row_written_by(const ReadRows& rows, const ChangeRow& change,
                                           ChangePlace at);
 
@@ -102,7 +102,7 @@ class RowsAtRevision final : public ReadRows {
   const std::uint64_t revision_;
   mutable bool lacks_values_ = false;
   mutable ChangePlace last_found_;  ///< The change that held the most recently found entry.
-  /// Misses that entry_beside_last() may still have; each hit adds one.
+  /// Remaining wrong guesses allowed in entry_beside_last(); each correct guess adds one.
   mutable int guesses_left_ = 8;
   mutable std::unique_ptr<const ReadRows> catalog_;  ///< Created on first use.
 };

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What the changes table needs only for feature levels 4 to 6. Release 0.2.0 can leave a cluster
-/// at any of them, so this stays. legacy_catalog.h reads the catalog of those levels.
+/// Changes-table support for feature levels 4 to 6, still needed because release 0.2.0 can leave a
+/// cluster at any of these levels. legacy_catalog.h reads the catalog at these levels.
 
 #include <algorithm>
 #include <cstdint>
@@ -15,8 +15,8 @@ inline std::uint64_t legacy_catalog_before(const Meta& meta) {
   return std::max({meta.nodes_index, meta.services_index, meta.checks_index});
 }
 
-/// Before version chains, the index had one change of a key in eight. The revision is hashed (the
-/// last step of splitmix64), so that no pattern of writes leaves a key out.
+/// Before version chains, only one in eight changes of a key was indexed. The revision is hashed
+/// (the last step of splitmix64), so that no write pattern leaves a key unindexed.
 inline bool is_indexed_without_chain(std::uint64_t revision) {
   std::uint64_t mixed = revision + 0x9e3779b97f4a7c15;
   mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;
