@@ -13,7 +13,7 @@
 namespace conclave::daemon {
 namespace {
 
-/// Wakes the watchers of the job's lock, because blocking reads of a job use the lock's index.
+/// Wakes the watchers of the job's lock, because reads of a job use the lock table's index.
 void touch_job(Step& step, const std::string& name) {
   step.meta().locks_index = step.revision();
   step.touch(TopicKind::locks);

@@ -45,7 +45,7 @@ std::optional<ChangeRow> change_at(const ReadRows& rows, std::string_view kv_key
   if (!row) return std::nullopt;
   const auto change = decode_row<ChangeRow>(*row);
   if (change.key != kv_key) return std::nullopt;
-  // Unless this is the key's first change, the same command may have changed the key earlier.
+  // Rule out that the same command has already changed this key.
   const bool is_first =
       place == 0 || (!change.old_row.empty() && modified_at(change.old_row) < revision);
   return is_first ? std::optional(change) : std::nullopt;
