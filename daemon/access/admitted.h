@@ -1,7 +1,7 @@
 #pragma once
 
-/// How a protocol runs a client's request: admitted() applies overload shedding, rate limits,
-/// routing by datacenter and the audit log. HTTP's router also runs on agents, so it uses
+/// Entry point for protocol handlers: admitted() applies overload shedding, rate limits, datacenter
+/// routing and audit logging to a request. The HTTP router also runs on agents, so it uses
 /// api::Admission and route() directly.
 
 #include <string>
@@ -15,7 +15,7 @@
 
 namespace conclave::daemon {
 
-/// A protocol's description of one request. The strings are for the audit log.
+/// Describes one request; filled in by the protocol handler. The strings are for the audit log.
 struct Operation {
   api::Urgency urgency = api::Urgency::read;
   bool writes = false;
@@ -33,7 +33,7 @@ api::Admitted admit(AccessContext& context, const Requester& requester, const Op
 api::AuditResult audit_result_of(const Error* error);
 
 /// Calls `work(const Requester*)`, which returns a Task<Result<T>>, unless the request is refused.
-/// Returns when the audit line is written.
+/// Completes only after the audit log entry has been written.
 template <class Work>
 std::invoke_result_t<Work&, const Requester*> admitted(AccessContext* context, Requester requester,
                                                        Operation operation, Work work) {

@@ -160,7 +160,7 @@ class Changes {
 
 void note_changes(const Requester& requester, const CommandBody& body) {
   if (requester.audit == nullptr) return;
-  // The command may be a retry.
+  // On a retry, discard the changes that the previous attempt recorded.
   requester.audit->changes.clear();
   Changes changes(requester.audit->changes);
   visit_body([&](const auto& command) { changes.note(command); }, body);

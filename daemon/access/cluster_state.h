@@ -1,7 +1,7 @@
 #pragma once
 
-/// Facts about the cluster as a whole, as far as this server has applied the log. The functions
-/// without a requester return what any client may know.
+/// Cluster-wide information, read from this server's local state. Functions that take no requester
+/// return public information and need no permission.
 
 #include <cstdint>
 #include <string>
@@ -20,7 +20,7 @@ std::uint64_t current_revision(const AccessContext& context);
 std::uint64_t current_feature_level(const AccessContext& context);
 
 bool has_ca_root(const AccessContext& context);
-/// PEM of the CAs that certify nodes, the signing one first; "" if the cluster is not secured.
+/// The CAs for node certificates as PEM, signing CA first; "" if the cluster is not secured.
 std::string node_ca_bundle(const AccessContext& context);
 
 // These need `operator:read`.

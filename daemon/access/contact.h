@@ -9,15 +9,15 @@
 
 namespace conclave::daemon {
 
-/// True if this server knows a leader and has heard from it recently.
+/// True if there is a known leader and this server has heard from it recently.
 bool is_in_contact(Guarded<Replica> replica);
 /// True if this server has not heard from a leader for longer than an election takes.
 bool is_cut_off(Guarded<Replica> replica);
-/// The error that clients get from a server that is cut off.
+/// The error returned to clients when this server has lost contact with the leader.
 Error cut_off_error();
 
-/// Wakes all subscribers on the context's loop whenever the server becomes cut off; each then
-/// checks is_cut_off(). Runs as long as the loop.
+/// Wakes all subscribers on the context's loop whenever the server loses contact with the leader;
+/// each subscriber then checks is_cut_off(). Runs until the loop stops.
 Task<void> end_waits_when_cut_off(AccessContext* context);
 
 }  // namespace conclave::daemon

@@ -1,8 +1,8 @@
 #pragma once
 
 /// The protocol-independent context of a server's reads and writes. cli/run builds one per loop,
-/// and a protocol extends it (daemon/http/context.h). The state is accessible only through read.h
-/// and write.h.
+/// and protocol handlers extend it (daemon/http/context.h). The state is accessible only through
+/// read.h and write.h.
 
 #include <cstdint>
 #include <map>
@@ -80,11 +80,11 @@ struct AccessContext {
   Counter& watch_gaps =
       metrics.counter("conclave.stream.gaps",
                       "Gaps in change streams: changes compacted before a watcher received them.");
-  /// See service(). Last, so that they are destroyed first.
+  /// Storage for service(). Declared last, so that the services are destroyed first.
   std::map<std::type_index, std::shared_ptr<void>> services = {};
 
-  /// This loop's object of a class from a higher layer, shared by all protocols: the change feed,
-  /// the wait queues. The first call constructs it from the arguments.
+  /// Returns this loop's singleton of type T, such as the change feed or the wait queues. All
+  /// protocol handlers share it. The first call constructs it from the arguments.
   template <class T, class... Arguments>
   std::shared_ptr<T> service(Arguments&&... arguments) {
     std::shared_ptr<void>& slot = services[typeid(T)];

@@ -39,7 +39,7 @@ class Guarded<Replica> {
   Replica& guarded_;
 };
 
-/// For daemon/access and the services on it (acl, locks, stream); never for a protocol.
+/// Only for daemon/access, acl, locks and stream. Protocol handlers must not use it.
 struct Guard {
   template <class T>
   static T& open(const Guarded<T>& guarded) {

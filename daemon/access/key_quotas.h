@@ -1,12 +1,12 @@
 #pragma once
 
-/// Key quotas per prefix and per token. A token's usage is all keys that it may write, regardless
-/// of which client wrote them. Usage thus follows from the state without storing each key's author,
+/// Key quotas per prefix and per token. A token's usage counts all keys that the token may write,
+/// no matter which client wrote them. Usage can thus be computed without storing each key's author,
 /// and is the same on every server and after a restart. A token's quota rejects only that token's
 /// writes.
 ///
-/// Each server recounts periodically and adds what it has admitted since, so concurrent writes at
-/// several servers may exceed a quota slightly. Deletions are always allowed.
+/// Each server recounts periodically and adds the writes it has accepted since, so concurrent
+/// writes at several servers may exceed a quota slightly. Deletions are always allowed.
 
 #include <cstdint>
 #include <memory>
@@ -73,8 +73,8 @@ class KeyQuotas {
   std::vector<KeyUsage> grown_;  ///< Writes admitted since the current count began.
 };
 
-/// Recounts every second until the quotas are destroyed. Runs on `main` in small chunks, so it does
-/// not block the loop. `reader` belongs to `main`, and both must outlive the task.
+/// Recounts every second until the quotas are destroyed. Runs on `main` in small chunks to avoid
+/// blocking the loop. `reader` belongs to `main`, and both must outlive the task.
 Task<void> keep_counting(Loop* main, Reader* reader, std::weak_ptr<KeyQuotas> quotas);
 
 }  // namespace conclave::daemon

@@ -13,7 +13,7 @@ struct KeyRange {
   std::string end;  ///< "" = no upper bound.
 
   bool contains(std::string_view key) const { return key >= begin && (end.empty() || key < end); }
-  /// The longest prefix that all keys in the range have.
+  /// The longest prefix common to all keys in the range.
   std::string_view prefix() const;
 };
 

@@ -35,12 +35,12 @@ class LargeReads {
  public:
   struct Job {
     Loop& home;
-    /// Called on `home` when the job starts. Returns nullopt if the job is no longer needed.
+    /// Called on the `home` loop when the job starts. Returns nullopt if the job is obsolete.
     std::function<std::optional<ReadSnapshot>()> open;
     Evaluate evaluate;
-    /// Called on `home` unless the job was abandoned. Evaluation::error reports a failure.
+    /// Called on the `home` loop unless the job was canceled. Evaluation::error reports a failure.
     std::function<void(Evaluation)> done;
-    /// Set by `home` to cancel the job.
+    /// Set from the `home` loop to cancel the job.
     std::shared_ptr<std::atomic<bool>> abandoned;
   };
 

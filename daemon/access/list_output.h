@@ -1,8 +1,8 @@
 #pragma once
 
-/// The buffer to which a query writes its response body. On an event loop it has a size limit, and
-/// a query that exceeds the limit is evaluated again by LargeReads. There the excess spills to a
-/// spool file, which bounds the memory per body.
+/// The buffer to which a query writes its response body. On an event loop the buffer has a size
+/// limit, and a query that exceeds it is evaluated again on the LargeReads thread. On that thread
+/// the excess spills to a spool file, which bounds the memory per body.
 ///
 /// Used by one thread at a time.
 

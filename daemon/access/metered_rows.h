@@ -36,7 +36,7 @@ class MeteredRows final : public ReadRows {
   std::optional<std::string_view> get(std::string_view key) const override {
     const auto row = rows_.get(key);
     spend(row.has_value() ? row->size() : 0);
-    return row;  // Returned even over budget: a missing row would be a different state.
+    return row;  // Return it even over budget, or the query would see a false state.
   }
   void scan(std::string_view from, Visitor visit) const override {
     rows_.scan(from, [&](std::string_view key, std::string_view row) {

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Prepared queries. As in Consul, knowing the ID or name of a query is the permission to run it.
+/// Prepared queries. As in Consul, any client that knows a query's ID or name may run it.
 
 #include <cstdint>
 #include <optional>
@@ -17,7 +17,7 @@ struct ResolvedQuery {
   std::optional<api::PreparedQuery> query;  ///< With its template filled in; nullopt: not found.
   std::uint64_t index = 0;                  ///< The index of the prepared query table.
 };
-/// The result holds the query's token: show it only after a permission check.
+/// The result contains the query's token. Check permissions before exposing it to a client.
 Result<ResolvedQuery> resolve_prepared_query(const AccessContext& context,
                                              std::string_view id_or_name);
 

@@ -56,7 +56,7 @@ Task<Result<RangeResult>> read_range(AccessContext* context, const Requester* re
   std::string identity =
       fmt::format("range {} {} {} {}{}", request.revision, request.limit,
                   request.range.begin.size(), request.range.begin, request.range.end);
-  // A large read runs on another thread, which returns bytes.
+  // A large read runs on another thread, so the result comes back serialized.
   const auto found = co_await evaluate_anywhere(
       context, requester, std::move(identity),
       [request](const PermittedRows& rows, ListOutput& output) -> Evaluation {

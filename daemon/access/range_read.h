@@ -1,6 +1,6 @@
 #pragma once
 
-/// Reads a range of keys, now or at an earlier revision, as values instead of a rendered body.
+/// Reads a key range at the current or an earlier revision. Returns structs, not a response body.
 
 #include <cstdint>
 #include <vector>

@@ -19,7 +19,7 @@ bool is_too_stale(const ReadBarrier& barrier) {
          std::chrono::milliseconds(barrier.permit.last_contact_ms) > *barrier.options.max_stale;
 }
 
-/// Makes the identity unique per token, because tokens can see different results.
+/// Adds the token to the query identity, because different tokens can see different results.
 void add_token(std::string& identity, std::string_view token) {
   identity.append(1, '\0').append(token);
 }

@@ -42,7 +42,7 @@ struct ReadBarrier {
   std::optional<Nanos> hit_age = std::nullopt;
 };
 
-/// Passes the barrier without waiting, which is nearly always possible. Returns false otherwise.
+/// Fast path for the read barrier; nearly always succeeds. Returns false if the caller must wait.
 bool try_barrier(AccessContext& context, const Requester& requester, ReadBarrier& barrier);
 Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* requester,
                                         api::ReadOptions options);

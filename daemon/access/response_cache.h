@@ -1,9 +1,9 @@
 #pragma once
 
-/// A per-loop cache of catalog and health responses. The hub reports every change to it, and the
-/// topics that would wake a blocking query invalidate the query's entry.
+/// A per-loop cache of catalog and health responses. The WatchHub reports every change to the
+/// cache. An entry is invalidated by the same topics that would wake its blocking query.
 ///
-/// A commit shows in snapshots shortly before this loop is notified of it. Every lookup misses
+/// A commit becomes visible in snapshots shortly before this loop is notified. Every lookup misses
 /// during that window, so a cached response is never older than the newest snapshot.
 
 #include <cstddef>
@@ -37,8 +37,8 @@ class ResponseCache {
  public:
   /// Total size limit, including overhead. The least recently used entries are evicted first.
   static constexpr std::size_t bytes_max = 64 << 20;
-  /// Smaller responses are as cheap to render as to look up. This also excludes all "not found"
-  /// responses, whose index moves with unrelated changes.
+  /// Minimum body size to cache; smaller responses are as cheap to render as to look up. This also
+  /// excludes all "not found" responses, whose index advances on unrelated changes.
   static constexpr std::size_t body_bytes_min = 256;
 
   /// The gauge for the memory of all cached responses, in any encoding and on all loops. Each call
@@ -48,10 +48,10 @@ class ResponseCache {
   /// `revision`: changed() will be called for every change after this revision.
   ResponseCache(std::uint64_t revision, Metrics& metrics);
 
-  /// Returns nullptr on a miss. `revision`: that of a snapshot that is current enough for the
-  /// caller.
+  /// Returns nullptr on a miss. `revision` is the revision of a snapshot that is recent enough for
+  /// the caller.
   std::shared_ptr<const Evaluation> find(const ResponseKey& key, std::uint64_t revision);
-  /// `revision`: that of the evaluated snapshot, or an earlier one. `interest` must cover
+  /// `revision` is the evaluated snapshot's revision, or an earlier one. `interest` must cover
   /// everything that can change the response.
   void insert(ResponseKey key, Interest interest, std::shared_ptr<const Evaluation> result,
               std::uint64_t revision);

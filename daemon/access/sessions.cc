@@ -25,7 +25,7 @@ Task<Result<api::Session>> renew_session(AccessContext* context, const Requester
   const auto renewed = co_await Guard::open(context->renewals).renew(id);
   if (!renewed) co_return std::unexpected(renewed.error());
   if (*renewed) {
-    // The leader renewed it; this server may have to catch up before it can show it.
+    // The leader renewed the session, but this server may have to catch up before reading it.
     const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
     if (!barrier) co_return std::unexpected(barrier.error());
     SessionListing listing = read_session(whole_state(*context).rows(), id);

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Sessions, for every protocol. They are created and destroyed by commit() (write.h).
+/// Protocol-independent session operations. Create and destroy go through commit() (write.h).
 
 #include <string>
 
@@ -11,7 +11,7 @@
 
 namespace conclave::daemon {
 
-/// The requester needs `session:write` on the session's node. An unknown session passes.
+/// Requires `session:write` on the session's node. Succeeds if the session does not exist.
 Result<void> check_session_permission(AccessContext& context, const Requester& requester,
                                       const std::string& id);
 

@@ -31,8 +31,8 @@ bool is_too_new(AccessContext& context, const Command& command) {
   return needed >= locks_level && feature_level(whole_state(context).rows()) < needed;
 }
 
-/// Retries while the leader, which rejects the command at first, checks that all servers support
-/// it.
+/// Proposes a command that needs a higher feature level. The leader rejects it until it has checked
+/// that all servers support that level, so this function retries.
 Task<Result<Outcome>> propose_new(AccessContext* context, Command command) {
   const Nanos give_up = context->clock.boot_now() + feature_wait_max;
   for (;;) {
@@ -83,9 +83,9 @@ std::string author(AccessContext& context, const Requester& requester) {
   return cached && cached->grant ? cached->grant->accessor_id : requester.address;
 }
 
-/// Prefixes the request ID with its author, so that two tokens with the same ID do not get each
-/// other's outcomes. Skipped below release_0_3_level: older servers use IDs unprefixed, so a retry
-/// through one of them would be applied twice.
+/// Prefixes the request ID with its author, so that two tokens using the same ID do not get each
+/// other's outcomes. Requires feature level release_0_3_level: older servers do not add the prefix,
+/// so a retry through one of them would be applied twice.
 void scope_request_id(AccessContext& context, Command& command) {
   if (command.request_id.empty() || command.request_id.contains(request_id_separator)) return;
   if (!context.settings->acl.enabled) return;
@@ -163,7 +163,7 @@ Task<Result<void>> raise_feature_level(AccessContext* context) {
   if (!outcome && outcome.error().code != ErrorCode::failed) {
     co_return std::unexpected(outcome.error());
   }
-  // A leader of an earlier release commits it without reaching this server's level.
+  // A leader running an older release may commit this without reaching our feature level.
   const Nanos give_up = context->clock.boot_now() + feature_wait_max;
   while (outcome && context->clock.boot_now() < give_up) {
     if (feature_level(whole_state(*context).rows()) >= supported_feature_level) {
@@ -183,7 +183,7 @@ Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) 
 Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
                                 std::string name, std::string id) {
   std::string conflict;
-  // Check again after a read barrier: the name may just have passed to this node.
+  // Check again after a read barrier: the name may just have been reassigned to this node.
   for (const bool is_last : {false, true}) {
     if (is_last && !co_await await_barrier(context, requester, api::ReadOptions{})) break;
     const auto holder = find_node(whole_state(*context).rows(), name);

@@ -23,7 +23,7 @@ namespace conclave::daemon {
 ///   - failed: the state machine rejected the command; the error has its message.
 Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command);
 
-/// Like commit(), but without the size limits. For undo, whose values were stored before.
+/// Like commit(), but without size limits. Used by undo, which restores previously stored values.
 Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
                                       Command command);
 /// Like commit(), for an agent's writes about its own node, which must apply in the order sent.

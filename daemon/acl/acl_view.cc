@@ -40,7 +40,7 @@ Result<WriteAcl> prepare(const AccessContext& context, const Requester& requeste
   return body;
 }
 
-/// Fills in indexes and link names, so that the objects match what a read would return.
+/// Fills in indexes and policy and role names, so that the objects match what a read returns.
 void complete_written(const ReadRows& rows, WriteAcl& written, std::uint64_t revision) {
   for (api::AclObject& object : written.objects) {
     std::visit(
@@ -70,7 +70,7 @@ Result<void> read_acl(const AccessContext& context, const Requester& requester, 
 Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* requester, AclNeed need,
                                   AclChange change) {
   for (int tries = 0; tries < change_tries; ++tries) {
-    // The leader may be writing the built-in policies and tokens just now.
+    // Back off: the leader may still be writing the built-in policies and tokens.
     if (tries > change_tries / 2) co_await sleep_for(context->loop, std::chrono::milliseconds(100));
     const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
     if (!barrier) co_return std::unexpected(barrier.error());

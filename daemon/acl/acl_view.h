@@ -28,17 +28,17 @@ struct AclView {
 /// The ACL permission that a request needs. `nothing`: any token, or none.
 enum class AclNeed : std::uint8_t { nothing, read, write };
 
-/// Checks the requester's permission, then calls `read`. The caller has passed a read barrier.
+/// Checks the requester's permission, then calls `read`. Wait for a read barrier before calling.
 Result<void> read_acl(const AccessContext& context, const Requester& requester, AclNeed need,
                       FunctionRef<void(const AclView&)> read);
 
 /// Builds the command from the current state. Called again if a concurrent change conflicts.
 using AclChange = std::function<Result<WriteAcl>(const AclView& view)>;
-/// Returns what was written, with its indexes and the names in its links.
+/// Returns the written objects, with their indexes and the names of their policies and roles.
 Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* requester, AclNeed need,
                                   AclChange change);
 
-/// Replaces a secret that the caller may not see, or that this cluster cannot decrypt.
+/// Placeholder for a secret that the caller may not see, or that this cluster cannot decrypt.
 inline constexpr std::string_view hidden_secret = "<hidden>";
 
 /// Decrypts the token's secret; returns hidden_secret if that fails.
@@ -46,7 +46,7 @@ std::string reveal_secret(const AccessContext& context, const api::AclToken& tok
 /// Like reveal_secret(), but returns hidden_secret unless the caller has acl:write.
 std::string secret_for(const AclView& view, const api::AclToken& token);
 
-/// Stores the secret's hash and its sealed form in the token.
+/// Stores the secret's hash and the encrypted (sealed) secret in the token.
 Result<void> set_secret(const AclView& view, const std::string& secret, api::AclToken& token);
 
 }  // namespace conclave::daemon

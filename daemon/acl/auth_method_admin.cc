@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t method_name_max = 128;
 
-/// Maximum binding rules deleted in one command. The rest of the command is for tokens.
+/// Maximum binding rules deleted in one command. The remaining capacity is reserved for tokens.
 constexpr std::size_t first_removals_max = acl_objects_max / 2;
 
 std::unexpected<Error> invalid_method(std::string_view why) {
@@ -49,7 +49,7 @@ Result<void> check_method(const MethodBody& body) {
   return checked ? Result<void>() : invalid_method(checked.error().message);
 }
 
-/// Deletes the method and its binding rules, which stops logins, and as many of its tokens as fit.
+/// Deletes the method, its binding rules and as many of its tokens as fit in one command.
 Result<WriteAcl> remove_method(const AclView& view, const std::string& name) {
   if (name.empty()) return refuse("Missing auth method name");
   WriteAcl body;

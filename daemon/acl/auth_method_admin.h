@@ -36,7 +36,7 @@ struct MethodBody {
 /// `is_update`: the method is named in the path and must exist.
 Result<WriteAcl> put_method(const AclView& view, MethodBody body, bool is_update);
 
-/// Tests the method's URLs. Checks acl:write first, so that other clients cannot trigger requests.
+/// Test-fetches the method's URLs. Requires acl:write, so other clients cannot trigger requests.
 Task<Result<void>> try_method(AccessContext* context, const Requester* requester, MethodBody body,
                               bool is_update);
 

@@ -38,7 +38,7 @@ Result<api::BindVariables> check_oidc(const JsonValue& json) {
   return api::variables_of(config);
 }
 
-/// `since`: require a fetch that began at this boot time or later; nullopt allows a cached copy.
+/// `since`: the earliest acceptable fetch start (boot clock); nullopt allows a cached copy.
 Task<Result<JsonValue>> read_document(AccessContext* context, std::string url, std::string ca,
                                       std::optional<Nanos> since) {
   AuthServers& servers = auth_servers(*context);

@@ -22,7 +22,7 @@ constexpr std::uint64_t call_answer_bytes_max = 1 << 20;
 constexpr std::size_t logged_body_bytes = 300;
 constexpr std::uint32_t document_redirects_max = 3;
 
-/// Further calls wait. One that waits too long, or finds too many waiting, is refused (429).
+/// Maximum concurrent calls. Extra calls queue, and fail (429) on timeout or if the queue is full.
 constexpr std::size_t running_calls_max = 32;
 constexpr std::size_t waiting_calls_max = 4096;
 constexpr Nanos call_wait_max = std::chrono::seconds(30);
@@ -32,7 +32,7 @@ constexpr std::size_t cached_max = 256;
 constexpr Nanos document_ttl = std::chrono::hours(1);
 constexpr Nanos stale_document_ttl = std::chrono::hours(24);
 constexpr Nanos fetch_interval_min = std::chrono::seconds(1);
-/// After a failed fetch, logins use the stale document for this long before one tries again.
+/// After a failed fetch, logins use the stale document for this long before the fetch is retried.
 constexpr Nanos stale_retry_interval = std::chrono::minutes(1);
 
 Result<api::JsonValue> json_of(const Result<api::ClientResponse>& response,

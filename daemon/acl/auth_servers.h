@@ -1,8 +1,8 @@
 #pragma once
 
 /// Requests to the external servers of auth methods: Kubernetes API servers and token issuers. A
-/// login needs no token, so any client can trigger them. They therefore run on their own thread,
-/// with limits on concurrency, time and size, and logins that need the same document share one
+/// login needs no token, so any client can trigger these requests. They therefore run on a separate
+/// thread, with limits on concurrency, time and size. Logins that need the same document share one
 /// fetch.
 
 #include <cstddef>
@@ -24,7 +24,7 @@ namespace conclave::daemon {
 
 struct AccessContext;
 
-/// Used on the loop that it is given. In all calls, `ca` is PEM, and "" means the system's CAs.
+/// Use only on the constructor's loop. In all calls, `ca` is PEM, and "" means the system's CAs.
 class AuthServers {
  public:
   AuthServers(Loop& loop, const Clock& clock);
@@ -35,16 +35,16 @@ class AuthServers {
   /// Sends the request and returns its JSON body. Fails unless the status is 200 or 201.
   Task<Result<api::JsonValue>> ask(api::ClientRequest request, std::string ca);
 
-  /// The document at `url`, cached for an hour. While it cannot be fetched, the cached one is
+  /// Returns the document at `url`, cached for an hour. If fetching fails, the stale copy is
   /// returned for up to a day.
   Task<Result<api::JsonValue>> cached(std::string url, std::string ca);
-  /// The document at `url`, from a fetch that began at the boot time `since` or later. A document
-  /// is fetched at most once a second, so this may wait that long.
+  /// Returns the document at `url` from a fetch that began at or after `since` (boot clock). A
+  /// document is fetched at most once a second, so this may wait up to a second.
   Task<Result<api::JsonValue>> fetched_since(std::string url, std::string ca, Nanos since);
 
  private:
   struct Call;
-  /// All times are boot times.
+  /// All timestamps use the boot clock.
   struct Document {
     explicit Document(Loop& loop) : fetch_ended(loop) {}
 
@@ -74,7 +74,7 @@ class AuthServers {
   std::thread thread_;
 };
 
-/// The context's instance. The first call starts its thread.
+/// Returns the context's AuthServers. The first call starts the worker thread.
 AuthServers& auth_servers(AccessContext& context);
 
 }  // namespace conclave::daemon

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The rules for writing and deleting binding rules, which give permissions to logins.
+/// Validates, writes and deletes binding rules, which assign permissions to login tokens.
 
 #include <string>
 

@@ -10,8 +10,8 @@
 
 namespace conclave::daemon {
 
-/// Call it on the leader, whose data directory may hold the reset file. `secret`: "" = a random
-/// one; an error in it is returned only if a bootstrap is still allowed.
+/// Call on the leader, whose data directory may hold the reset file. An empty `secret` generates a
+/// random one. An invalid secret is reported only if bootstrapping is still allowed.
 Task<Result<api::AclToken>> bootstrap_acl(AccessContext* context, Requester requester,
                                           Result<std::string> secret);
 

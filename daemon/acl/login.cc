@@ -76,7 +76,7 @@ std::unexpected<Error> no_method(std::string_view name) {
               fmt::format("ACL not found: auth method {} not found", in_quotes(name)));
 }
 
-/// `method`: the version that authenticated the client.
+/// `method`: the auth method as it was when it authenticated the client.
 Result<WriteAcl> login_token(const AclView& view, const api::AclAuthMethod& method,
                              const api::LoginIdentity& identity, const LoginMeta& meta) {
   const auto now = find_acl_auth_method(view.rows, method.name);

@@ -63,7 +63,7 @@ bool may_redirect(const api::JwtConfig& config, std::string_view url);
 /// The URL of the login page to open in the user's browser.
 std::string authorization_address(const api::JwtConfig& config, const OidcIssuer& issuer,
                                   const CodeLogin& login, std::string_view state);
-/// The two ways in which a client sends its ID and secret (RFC 6749, 2.3.1).
+/// Where an OAuth client sends its ID and secret (RFC 6749, 2.3.1).
 enum class ClientSecretIn : std::uint8_t { header, body };
 /// The request to the issuer's token_url.
 api::ClientRequest code_exchange(const api::JwtConfig& config, const OidcIssuer& issuer,

@@ -53,7 +53,7 @@ Task<Result<OidcMethod>> wait_for_oidc_method(AccessContext* context, const Requ
 /// Exchanges an authorization code for the issuer's ID token.
 Task<Result<std::string>> exchange_code(AccessContext* context, const OidcMethod* by,
                                         const CodeLogin* login, std::string code) {
-  // The issuer accepts the client secret in one of two places, and we do not know which: try both.
+  // An issuer expects the client secret in either the header or the body, so try both.
   Result<api::JsonValue> answer;
   for (const ClientSecretIn place : {ClientSecretIn::header, ClientSecretIn::body}) {
     answer = co_await auth_servers(*context).ask(

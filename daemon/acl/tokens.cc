@@ -22,7 +22,7 @@ constexpr std::string_view lookup_by_accessor =
 
 constexpr std::string_view reserved_ids = "00000000-0000-0000-0000-0000000000";
 
-/// `id` is a new AccessorID or secret. It must not be in use as either.
+/// Checks that `id` is not already in use as an AccessorID or as a secret.
 Result<void> check_new_id(const AclView& view, const std::string& id, std::string_view what) {
   const std::string name(what);
   if (!is_uuid(id))

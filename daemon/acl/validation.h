@@ -26,7 +26,7 @@ bool is_identity_name(std::string_view name);
 inline constexpr Nanos acl_ttl_min = std::chrono::minutes(1);
 inline constexpr Nanos acl_ttl_max = std::chrono::hours(24 * 365 * 100);
 
-/// Resolves links, given by name or ID, to existing policies or roles, and removes duplicates.
+/// Resolves references (by name or ID) to existing policies or roles, and removes duplicates.
 Result<void> settle_policies(const ReadRows& rows, std::vector<api::AclLink>& links);
 Result<void> settle_roles(const ReadRows& rows, std::vector<api::AclLink>& links);
 /// Validates, sorts and deduplicates identities. `holder`: "token" or "role".

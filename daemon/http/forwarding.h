@@ -25,8 +25,8 @@ inline constexpr std::string_view forwarded_mark = "x-conclave-forwarded";
 
 class LeaderForwarder {
  public:
-  /// One per HTTP loop, `loop`. `main` is the loop of `rpc`. All references must outlive this
-  /// object.
+  /// Create one per HTTP loop and pass that loop as `loop`. `main` is the loop that `rpc` runs on.
+  /// All references must outlive this object.
   LeaderForwarder(Loop& loop, Loop& main, Replica& replica, api::LastingRpc& rpc,
                   Nanos hold_timeout)
       : loop_(loop), main_(main), replica_(replica), rpc_(rpc), hold_timeout_(hold_timeout) {}
@@ -54,8 +54,8 @@ class LeaderForwarder {
 using AnswerForwarded =
     std::function<Task<api::Response>(api::Request request, std::shared_ptr<api::CallEnd> end)>;
 
-/// The receiving side: serves requests that other nodes forward, on `main`. An agent's write waits
-/// only a second for a leader; then it fails with ErrorCode::io and the agent tries another server.
+/// Serves requests forwarded by other nodes, on `main`. A write from an agent waits only a second
+/// for a leader, then fails with ErrorCode::io so that the agent tries another server.
 api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer);
 
 }  // namespace conclave::daemon

@@ -19,7 +19,7 @@
 
 namespace conclave::daemon {
 
-/// "4711", "2026-03-01T10:00:00Z" or "-10m", ten minutes ago. `now`: Unix time.
+/// Parses "4711", "2026-03-01T10:00:00Z" or "-10m" (ten minutes ago). `now` is Unix time.
 Result<PointInTime> parse_point_in_time(std::string_view text, Nanos now);
 
 /// Parses the parameter `name` as a point in time; nullopt if it is absent.
@@ -45,7 +45,7 @@ struct HistoricalQuery {
   Query query;
   PointInTime at;
 
-  /// A relative time like -10m soon resolves to a different revision.
+  /// Reads by time are not cached: a relative time like -10m soon resolves to another revision.
   bool allows_caching() const { return !at.unix_ms; }
   Interest interest() const { return {}; }
   /// Network coordinates have no history, so the current ones are used.

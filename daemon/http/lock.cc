@@ -161,13 +161,13 @@ struct CheckFence {
   }
 };
 
-/// A request that neither waits nor depends on its connection.
+/// Serves an acquire request that does not wait and is not tied to the client's connection.
 Task<api::Response> take_at_once(ServerContext* context, Requester requester, Command command) {
   const auto fence = co_await try_lock(context, &requester, std::move(command));
   co_return fence ? api::token_response(*fence) : api::error_response(fence.error());
 }
 
-/// The first call of an agent that holds the lock for its client.
+/// Serves the initial acquire call from an agent that holds the lock on behalf of its client.
 Task<api::Response> take_for_agent(std::shared_ptr<api::LockCalls> calls, std::string lease,
                                    std::string id) {
   const auto hold = co_await calls->take(std::move(lease), std::move(id));
@@ -184,7 +184,7 @@ Task<api::Response> take_for_connection(ServerContext* context,
   co_return response ? std::move(*response) : api::error_response(response.error());
 }
 
-/// Commits a release or renewal. Responds with 409 if the fence does not hold the lock.
+/// Commits a release or renewal. Responds with 409 if the fence is not a current holder's.
 Task<api::Response> change(ServerContext* context, Requester requester, Command command,
                            std::string lock, std::uint64_t fence) {
   const auto outcome = co_await commit(context, &requester, std::move(command));
@@ -261,7 +261,7 @@ Task<api::Response> lock::read(ServerContext* context, Requester requester, api:
   }
   ReadLock query{std::move(name), text_of(request, "owner"), *holders,
                  request.has_parameter("index")};
-  // ?index is not part of the query identity, so add a parameter that is.
+  // The query identity ignores ?index, so add a marker parameter to distinguish this query.
   if (query.is_barrier) request.query.push_back({"barrier", ""});
   return serve_read(context, std::move(requester), std::move(request), std::move(query));
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The server side of the lock calls in api/locks/calls.h, for its own connections and for agents.
+/// Server side of the lock calls in api/locks/calls.h, for directly connected clients and agents.
 
 #include <memory>
 
@@ -15,7 +15,7 @@ namespace conclave::daemon {
 /// The ConnectionLocks of the context's loop, created on first use.
 api::ConnectionLocks& connection_locks_of(ServerContext& context);
 
-/// For the router that serves other nodes; clients cannot reach these routes.
+/// Adds the lock call routes to the node-to-node router. Clients cannot reach these routes.
 void add_lock_call_routes(api::Router& router, ServerContext& context);
 
 }  // namespace conclave::daemon

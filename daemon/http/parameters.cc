@@ -201,7 +201,7 @@ Result<std::uint64_t> parse_uint(std::string_view text) {
 
 Result<std::int64_t> parse_int(std::string_view text) {
   const bool has_sign = text.starts_with('+') || text.starts_with('-');
-  // Go accepts a leading plus.
+  // Go's parser accepts a leading plus sign.
   if (const auto value = parse_i64(text.substr(text.starts_with('+') ? 1 : 0))) {
     if (is_decimal(text.substr(has_sign ? 1 : 0))) return *value;
   }

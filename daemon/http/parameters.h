@@ -66,7 +66,7 @@ Result<bool> parse_bool(std::string_view text);
 /// Parses `?passing`; an empty value means true.
 Result<bool> parse_passing(std::string_view text);
 
-/// The name of a lock, queue or job: api::parse_name(), except for legacy names of locks.
+/// Parses a lock, queue or job name with api::parse_name(); legacy lock names stay unchanged.
 Result<std::string> name_in_use(const AccessContext& context, std::string_view text,
                                 api::NameOf kind);
 

@@ -55,7 +55,7 @@ Result<void> check_name(std::string_view queue) {
   return check_size("The name of the queue", queue.size(), queue_name_bytes_max);
 }
 
-/// A client that sends a body meant to enqueue a task, which would otherwise be lost silently.
+/// Reject a body here: the client probably meant to enqueue a task, which would be lost silently.
 constexpr const char* no_body_wanted =
     "This request takes no body, and the name of a queue cannot end in /take or /retry\n";
 
@@ -218,7 +218,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
   if (!is_clients_id && honours_ticket) command->request_id = ticket_of(request);
   const Nanos deadline = context->clock.boot_now() + *wait;
   if (!waits || !command->request_id.empty()) {
-    // An earlier attempt with this id may have got a task.
+    // An earlier attempt with this request ID may already have taken a task.
     take.is_waiting = waits;
     command->body = take;
     const auto outcome = co_await commit(context, &requester, *command);
@@ -227,7 +227,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
     if (outcome->done) task = co_await read_taken_task(context, *outcome);
     api::Response response = task_response(std::move(task));
     if (!waits || (outcome->done && (response.status != 409 || is_clients_id))) co_return response;
-    if (outcome->done) command->request_id.clear();  // That task has returned to the queue.
+    if (outcome->done) command->request_id.clear();  // That task was requeued.
   } else if (is_cut_off(context->replica)) {
     const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
     if (!barrier.has_value()) co_return api::error_response(barrier.error());

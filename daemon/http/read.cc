@@ -12,7 +12,7 @@ namespace conclave::daemon {
 
 namespace {
 
-/// Longer than a large read can be queued.
+/// Exceeds the longest time that a large read can spend in the queue.
 constexpr Nanos large_read_wait_max = std::chrono::hours(24);
 
 /// The HTTP status and content type of a Form.
@@ -118,7 +118,7 @@ class ParkedRead final : public api::Parked, public Subscriber {
     return make_response(found, barrier_of_answer(), style_);
   }
 
-  /// Reports the leader contact as of the response, not as of the request.
+  /// Reports leader contact at response time, not at request time.
   ReadBarrier barrier_of_answer() const {
     ReadBarrier barrier;
     barrier.options.mode = mode_;

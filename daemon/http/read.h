@@ -57,13 +57,13 @@
 
 namespace conclave::daemon {
 
-/// The fencing token of the last acquisition. It is a header so that the JSON stays exactly
-/// Consul's.
+/// Header with the fencing token of the last lock acquisition. Using a header keeps the JSON body
+/// identical to Consul's.
 inline constexpr const char* fence_header = "X-Conclave-Fence";
 /// "true" if the request had a token and ACLs filtered out some results.
 inline constexpr const char* filtered_header = "X-Consul-Results-Filtered-By-ACLs";
 
-/// Which headers the reads of an endpoint carry besides the index headers.
+/// Selects the response headers that an endpoint's reads send besides the index headers.
 struct ReadStyle {
   bool effective_consistency = false;  ///< Catalog, health and queries; enables ?cached too.
   bool query_backend = false;          ///< /v1/health/service.

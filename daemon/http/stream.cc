@@ -45,8 +45,8 @@ constexpr StreamFormRow forms[] = {
 /// The response body of a stream. next() waits until the watcher has something to send.
 class ChangeStreamBody final : public api::LiveStream {
  public:
-  /// `hides_cut_off`: end the stream without an error if this server is cut off. For agents, which
-  /// then resume at another server.
+  /// `hides_cut_off`: end the stream without an error if this server loses the leader. Used for
+  /// agents, which then resume at another server.
   ChangeStreamBody(Loop& loop, std::unique_ptr<Watcher> watcher, StreamForm form,
                    bool hides_cut_off)
       : watcher_(std::move(watcher)),

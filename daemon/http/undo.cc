@@ -40,9 +40,9 @@ void add_undoing(std::vector<KvOp>& ops, const api::KeyDifference& one) {
 }
 
 /// Plans the transactions that revert a prefix, and outputs them as length-prefixed records.
-/// Evaluation::fence returns the number of skipped keys that belong to sessions. The plan is
-/// complete before the first commit, because commits may evict the history that it needs. Keys that
-/// the token may not read are skipped; write permission is checked at each commit.
+/// Evaluation::fence returns the number of keys skipped because sessions hold them. Planning ends
+/// before the first commit, because commits may evict history that the plan needs. Keys that the
+/// token may not read are skipped; write permission is checked at each commit.
 struct PlanUndo {
   std::string prefix;
   PointInTime to;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The leases under which a node holds locks for its clients' connections
+/// Connection leases: a node uses one to hold locks on behalf of its connected clients
 /// (api/locks/connection_locks.h).
 
 #include <memory>
@@ -12,12 +12,12 @@
 
 namespace conclave::daemon {
 
-/// For this server's own connections.
+/// Returns the lease calls for clients that are connected directly to this server.
 std::unique_ptr<api::LeaseCalls> lease_calls(AccessContext& context);
 
-/// Returns its ID. Below release_0_3_level the lease is a session of this server's node.
+/// Returns the lease ID. Below feature level release_0_3_level, uses a session on this node.
 Task<Result<std::string>> open_connection_lease(AccessContext* context);
-/// Returns false if the lease has expired, or if `id` is a session's.
+/// Returns false if the lease has expired, or if `id` is a session ID.
 Task<Result<bool>> renew_lease_for_agent(AccessContext* context, std::string id);
 
 }  // namespace conclave::daemon

@@ -18,7 +18,7 @@ namespace {
 using api::HoldState;
 using api::LockHold;
 
-/// The error message for a waiter that gives up: it describes what the waiter was blocked by.
+/// The error message for a waiter that gives up. Describes what blocked the waiter.
 std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
   const auto lock_request = find_lock_request(rows, hold.fence);
   return lock_request
@@ -51,7 +51,7 @@ class LocalLockCalls final : public api::LockCalls {
                   .has_owner = !take.owner.empty()};
     if (waits_) take.waits_by = lease;
     if (!hold.is_lasting) take.session = lease;
-    // An undelivered grant that expires no later than the lease is not worth another write.
+    // Skip the confirmation write if an undelivered grant would expire about as soon as the lease.
     const bool could_linger =
         hold.has_owner || !take.session.empty() ||
         std::chrono::milliseconds(take.ttl_ms) > 2 * api::connection_lease_ttl;

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Taking locks, waiting for them and releasing them, for every protocol. daemon/state/locks/lock.h
-/// has the rules.
+/// Protocol-independent functions to acquire, wait for and release locks. The locking rules are in
+/// daemon/state/locks/lock.h.
 
 #include <cstdint>
 #include <memory>
@@ -18,8 +18,8 @@
 
 namespace conclave::daemon {
 
-/// Commits a TakeLock that does not wait, and returns the fence. ErrorCode::conflict names the
-/// current holder.
+/// Commits a non-waiting TakeLock and returns the fence. If the lock is held, fails with
+/// ErrorCode::conflict and a message that names the holder.
 Task<Result<std::uint64_t>> try_lock(AccessContext* context, const Requester* requester,
                                      Command command);
 
@@ -28,7 +28,7 @@ Task<Result<std::uint64_t>> try_lock(AccessContext* context, const Requester* re
 std::shared_ptr<api::LockCalls> lock_calls(AccessContext& context, Requester requester,
                                            Command command, bool waits);
 
-/// A query whose index is the api::HoldState of the hold.
+/// A query that watches a hold. The result's index encodes the api::HoldState.
 struct WatchHold {
   api::LockHold hold;
 
@@ -38,8 +38,8 @@ struct WatchHold {
 
 /// Implements api::LockCalls::confirm().
 Task<Result<bool>> confirm_hold(AccessContext* context, Requester requester, api::LockHold hold);
-/// Implements api::LockCalls::release(). An agent may release a hold that depends on its own lease,
-/// whose ID no other node knows. For any other hold it needs its client's permission.
+/// Implements api::LockCalls::release(). An agent may release a hold tied to the agent's own lease,
+/// as no other node knows that lease's ID. Other holds require the client's ACL permission.
 Task<Result<std::string>> release_hold_for_agent(AccessContext* context, const Requester* requester,
                                                  api::LockHold hold);
 

@@ -23,7 +23,7 @@ namespace {
 
 constexpr Nanos take_retry_after = std::chrono::milliseconds(500);
 
-/// A query whose index moves with every change of the task queue.
+/// A query whose index advances whenever the task queue changes.
 struct QueueChanges {
   std::string queue;
   Evaluation operator()(const PermittedRows& rows, ListOutput&) const {
@@ -60,7 +60,7 @@ struct TaskWaiter {
   }
 };
 
-/// The workers that wait for one task queue. Lives as long as it has any.
+/// The workers waiting on one task queue. Exists only while at least one worker is waiting.
 class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
  public:
   WaitQueue(AccessContext& context, std::string queue)
@@ -173,8 +173,8 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     }
   }
 
-  /// Returns a task whose worker has disconnected. If this fails, the task's lease expires
-  /// eventually.
+  /// Requeues a task whose worker has disconnected. If this fails, the task's lease eventually
+  /// expires.
   static Task<void> give_back(AccessContext* context, std::string queue, Outcome taken) {
     co_await commit_as_server(context, {.body = ChangeTask{.verb = TaskVerb::leave,
                                                            .queue = std::move(queue),

@@ -1,11 +1,11 @@
 #pragma once
 
-/// Workers that wait for tasks at this server. The workers of one queue wait in order. When tasks
-/// are ready, that many workers from the front try to take one; the others are not woken. A worker
-/// that loses to a worker at another server keeps its place.
+/// Workers that wait for tasks at this server, in FIFO order per queue. When N tasks are ready, the
+/// first N workers try to take one; the others are not woken. A worker that loses the race to a
+/// worker at another server keeps its position.
 ///
-/// Waiting is not part of the state: it costs no writes, and if the server dies, no task was given
-/// to a client that is gone. Everything here runs on the context's loop.
+/// Waiters are not stored in the replicated state, so waiting costs no writes, and a server crash
+/// leaves no dead waiters that could be given tasks. Everything here runs on the context's loop.
 
 #include <cstdint>
 #include <functional>

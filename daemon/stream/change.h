@@ -21,7 +21,7 @@ using api::StreamPosition;
 /// An object before or after a change.
 struct ObjectVersion {
   std::string row;  ///< Empty if the object does not exist or is unknown.
-  /// The subjects that select it: "kv:app/color", "service:web".
+  /// The subjects that match this object: "kv:app/color", "service:web".
   std::vector<std::string> subjects;
 };
 
@@ -44,15 +44,15 @@ class ObjectChange {
   const std::string& key() const { return key_; }
   const ObjectVersion& now() const { return now_; }
   const ObjectVersion& before() const { return before_; }
-  /// The node of a service instance, which its row does not contain; "" for other kinds.
+  /// The node name of a service instance (not stored in the instance's row); "" for other kinds.
   const std::string& node() const { return node_; }
   bool is_erased() const { return is_erased_; }
   std::size_t bytes() const { return key_.size() + now_.row.size() + before_.row.size(); }
 
   /// The fields of the event's JSON object, without the ID.
   const std::string& json(ChangeType change_type, Detail detail) const;
-  /// Like json(), but uses the name at index `name` of the subjects. A lock request can have
-  /// several.
+  /// Like json(), but names the object after the subject at index `name`. A lock request can have
+  /// several subjects.
   std::string json_as(ChangeType change_type, Detail detail, std::size_t name) const;
   /// The event as a line of text: "kv set app/color". `with_ids`: appends ObjectKind::ids as words
   /// like "Node=db-1", and escapes spaces within words.
@@ -78,7 +78,7 @@ class ObjectChange {
   std::string by_;        ///< The author; see ChangeRow.
   std::uint64_t time_ms_ = 0;
   bool is_erased_ = false;
-  /// The history does not store this key's values, and the state no longer has this one.
+  /// True if the value is unavailable: the history omits it, and the key has changed since.
   bool lacks_value_ = false;
   bool lacks_old_value_ = false;
   /// Caches json() for each combination of its arguments.

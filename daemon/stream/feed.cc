@@ -139,8 +139,8 @@ void ChangeFeed::dispatch() {
   if (!is_waking_) wake_some();
 }
 
-/// Wakes listeners in time slices: each consumes its changes at once, so thousands would stall the
-/// loop.
+/// Wakes listeners in time slices. Each listener consumes its changes synchronously, so waking
+/// thousands at once would stall the loop.
 void ChangeFeed::wake_some() {
   const auto self = shared_from_this();  // A woken listener may drop the last reference.
   TimeSlice slice;

@@ -50,7 +50,7 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
    private:
     friend class ChangeFeed;
     /// Called when changes are queued, the listener is dropped, its permissions may have changed,
-    /// or the server is cut off.
+    /// or the server loses contact with the leader.
     virtual void wake() = 0;
     void take(const std::shared_ptr<const ObjectChange>& change);
     void drop();
@@ -75,7 +75,7 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
   /// Subscribes to changes; later calls do nothing.
   void start();
 
-  /// Starts delivering the changes after `since`. That must be the revision of a snapshot that the
+  /// Starts delivering the changes after `since`, which must be the revision of a snapshot that the
   /// caller opened in this loop iteration, without suspending. `selection` must outlive the
   /// listener.
   void join(Listener& listener, const Selection& selection, StreamPosition since);

@@ -119,7 +119,7 @@ std::vector<std::string> named_by(std::string_view row) {
   return {std::string(api::stored_text<member>(row))};
 }
 
-/// A service check is selected by its service's name, and a node check by its node's.
+/// A service check is selected by service name, and a node check by node name.
 std::vector<std::string> names_of_check(std::string_view row) {
   const std::string_view service = api::stored_text<&api::HealthCheck::service_name>(row);
   const std::string_view node = api::stored_text<&api::HealthCheck::node>(row);

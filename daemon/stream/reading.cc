@@ -90,8 +90,8 @@ StreamPosition next_known(const ReadRows& rows, StreamPosition after) {
   const Meta meta = read_meta(rows);
   if (after.revision > meta.revision) return {meta.revision};
   if (after >= StreamPosition{meta.changes_floor}) return after;
-  // changes_floor was also raised when change rows began to include the old row, so earlier changes
-  // may still exist. Those after the oldest revision are complete; that revision may be partial.
+  // Change rows below changes_floor may still exist, because the format upgrade that added old
+  // values also raised it. The oldest stored revision may be partial; later ones are complete.
   StreamPosition oldest{meta.changes_floor};
   rows.scan_prefix(table_key(Table::changes), [&](std::string_view key, std::string_view) {
     const StreamPosition first = position_of(key);

@@ -27,8 +27,8 @@ struct WatchFilter {
 bool add_change(EventBatch& batch, const std::shared_ptr<const ObjectChange>& change,
                 const WatchFilter& filter);
 
-/// The position to resume from after `after`. This is `after` itself, unless later changes have
-/// been compacted or `after` is ahead of the current revision.
+/// Returns the position from which a stream can resume: normally `after`, but a different one if
+/// later changes have been compacted or `after` is ahead of the current revision.
 StreamPosition next_known(const ReadRows& rows, StreamPosition after);
 
 struct ChangeSpan {
@@ -48,7 +48,7 @@ inline constexpr std::size_t changes_read_max = 4096;
 StreamPosition read_changes(const ReadRows& rows, const ChangeSpan& span, const WatchFilter& filter,
                             EventBatch& batch);
 
-/// Visits every selected object as it is now, as if it had just been set.
+/// Visits the current version of every selected object as a synthetic "set" change.
 void visit_selected(const PermittedRows& rows, const Selection& selection, Detail detail,
                     FunctionRef<void(const WatchEvent&)> visit);
 

@@ -54,8 +54,8 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
       return refuse("Invalid value for ?on: " + in_quotes(one) + " is a list: repeat ?on instead");
     }
     const std::string name = colon == std::string::npos ? "*" : one.substr(colon + 1);
-    // Also match without a leading slash, as URL paths do. Only a transaction can write a key that
-    // begins with one.
+    // Also match the name with its leading slash removed, as URL paths do. Only a transaction can
+    // write a key that begins with a slash.
     const bool is_path = kind->table == Table::lock_requests || kind->table == Table::kv;
     if (is_path && name.starts_with('/'))
       add_subject(selection.interest_, subject_of(*kind, name.substr(1)));

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The set of objects that a watcher watches, defined by kinds, names and a filter expression. A
-/// change matches if its object is in the set before or after it.
+/// change matches if the object is in the set before or after the change.
 
 #include <optional>
 #include <string>

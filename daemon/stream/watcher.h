@@ -1,7 +1,7 @@
 #pragma once
 
-/// A protocol-independent change stream for one client. No call blocks: when next() has nothing, a
-/// callback reports when to call it again.
+/// A protocol-independent change stream for one client. No call blocks: if next() returns an empty
+/// batch, a callback signals when to call next() again.
 ///
 ///   [snapshot] → missed changes, from the history → live changes, from the feed
 ///
@@ -48,7 +48,7 @@ class Watcher final : public ChangeFeed::Listener {
   /// Interval between bookmarks, which report the position of an idle stream.
   static constexpr Nanos bookmark_period = std::chrono::seconds(10);
 
-  /// Use begin_watch().
+  /// Do not construct directly; call begin_watch().
   Watcher(AccessContext& context, Requester requester, WatchOptions options);
   ~Watcher() override;
 
@@ -59,8 +59,8 @@ class Watcher final : public ChangeFeed::Listener {
   /// How long to wait before calling next() again after an empty batch. Zero: more changes remain
   /// to be scanned. Calling earlier is harmless.
   Nanos poll_delay() const;
-  /// `callback` is called when next() may have an update before poll_delay() has passed. It may
-  /// call or destroy this watcher.
+  /// `callback` is called when next() may have an update before poll_delay() has passed. The
+  /// callback may call or destroy this watcher.
   void on_update(std::function<void()> callback) { callback_ = std::move(callback); }
 
  private:

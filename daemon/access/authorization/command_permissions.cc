@@ -25,7 +25,7 @@ namespace {
 using api::Level;
 using api::Resource;
 
-/// For the cases in which Consul gives no details.
+/// A generic denial, for the cases in which Consul gives no details.
 std::unexpected<Error> denied() { return fail(ErrorCode::denied, "Permission denied"); }
 
 /// Denies a command that only servers may propose.
@@ -187,7 +187,7 @@ class CommandRules {
                                                               : Result<void>();
   }
 
-  /// An operation of a transaction.
+  /// Authorizes one catalog operation of a transaction.
   Result<void> check(const CatalogOp& op) {
     if (op.verb == CatalogVerb::get) return {};  // Results are filtered.
     if (op.node) return check_node_op(*op.node);
@@ -313,7 +313,7 @@ bool hide_results(const api::Grant& grant, Outcome& outcome) {
   std::vector<CatalogResult> others;
   auto next_key = outcome.results.begin();
   auto next_other = outcome.catalog_results.begin();
-  // Their places are among all results, so both lists are gone through together.
+  // Result positions count both kinds of results, so walk the two lists together.
   for (std::size_t place = 0; place < before; ++place) {
     const bool is_other = next_key == outcome.results.end() ||
                           (next_other != outcome.catalog_results.end() && next_other->at <= place);

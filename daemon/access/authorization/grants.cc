@@ -115,7 +115,7 @@ Result<api::SharedGrant> grant_of(const ReadRows& rows, std::string_view secret,
                 "ACL system must be bootstrapped before making any requests that require "
                 "authorization: ACL not found");
   }
-  // Use the default anonymous token until a leader has stored it.
+  // Use the built-in anonymous token until a leader has written one to the state.
   if (!token) token = api::anonymous_token(now);
   return grant_of_holder(rows, std::move(*token), settings);
 }

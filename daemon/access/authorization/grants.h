@@ -51,8 +51,8 @@ Result<api::SharedGrant> grant_of_accessor(const ReadRows& rows, std::string_vie
 std::optional<api::AclToken> live_token(const ReadRows& rows, std::string_view secret, Nanos now);
 bool is_live(const ReadRows& rows, const api::AclToken& token, Nanos now);
 
-/// Everything a token links to, deduplicated and for all datacenters: its own policies, those of
-/// its roles, then the synthetic policies of their identities.
+/// All policies that apply to a token, deduplicated and for all datacenters: the token's own, those
+/// of its roles, then the synthetic policies of their identities.
 struct TokenParts {
   std::vector<api::AclPolicy> policies;
   std::vector<api::AclRole> roles;

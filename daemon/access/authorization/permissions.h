@@ -23,8 +23,8 @@ Result<CachedGrant> grant_now(AccessContext& context, const Requester& requester
 Result<void> check_permission(AccessContext& context, const Requester& requester,
                               api::Resource resource, api::Level level, std::string_view name = {});
 
-/// The state without ACL filtering. Use it for internal lookups that the requester does not see, or
-/// after checking the requester's permission on the whole result.
+/// Returns the state without ACL filtering. Only for internal lookups that the requester does not
+/// see, or after checking the requester's permission on the whole result.
 ReadSnapshot whole_state(const AccessContext& context);
 
 }  // namespace conclave::daemon

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The rows that a requester may read. Queries run on these and so need no ACL logic: lists omit
-/// denied rows, and lookups do not find them. An index row is visible exactly when the row it
-/// refers to is, so tables and indexes stay consistent.
+/// An ACL-filtered view of the state, so that queries need no ACL logic: lists omit denied rows,
+/// and lookups do not find them. An index row is visible exactly when its target row is visible, so
+/// tables and indexes stay consistent.
 ///
 /// Unlike other ReadRows, these can be scanned by prefix only: scan() stops at the first key that
 /// does not begin with `from`. Use scan_prefix_from() to start in the middle of a prefix.
@@ -51,8 +51,8 @@ class PermittedRows final : public ReadRows {
 
   /// Whether any row was filtered out.
   bool left_out() const { return left_out_; }
-  /// The largest ModifyIndex among the filtered-out keys, or 0. It gives a list the same index for
-  /// every token.
+  /// The largest ModifyIndex among the filtered-out keys, or 0. Used so that a list response has
+  /// the same index for every token.
   std::uint64_t left_out_index() const { return left_out_index_; }
 
   /// The unfiltered rows, for internal lookups that the requester does not see.

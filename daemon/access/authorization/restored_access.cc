@@ -45,7 +45,7 @@ bool links_management(const std::vector<api::AclLink>& policies) {
          policies.end();
 }
 
-/// A login token is deleted with its auth method, so an operator cannot rely on it.
+/// Login tokens do not count, because they are deleted together with their auth method.
 bool is_management_token(const ReadRows& rows, const api::AclToken& token, Nanos now) {
   const bool has_expired = token.expires_at != Nanos{} && token.expires_at <= now;
   if (has_expired || !token.auth_method.empty() || is_anonymous(token)) return false;
@@ -82,15 +82,15 @@ class AccessMerge {
     ChangeSet ignored;
     return apply(command, ApplyTime{}, rows_, ignored).done;
   }
-  /// Returns false if the secret belongs to another token, or if a link is dangling.
+  /// Returns false if another token has the secret, or a referenced policy or role is missing.
   bool put(api::AclToken token) {
     const auto before = find_acl_token(rows_, token.accessor_id);
     token.modify_index = before ? before->modify_index : 0;
     api::set_hash(token);
     return write({.objects = {std::move(token)}});
   }
-  /// Adds a policy of this cluster that the snapshot lacks. Returns false if the snapshot has
-  /// different rules under its ID or name.
+  /// Copies a policy from this cluster into the snapshot if it is missing there. Returns false if
+  /// the snapshot has a policy with the same ID or name but different rules.
   bool add_policy(api::AclLink& link) {
     auto policy = find_acl_policy(target_.rows, link.id);
     if (!policy) return false;
@@ -128,8 +128,8 @@ class AccessMerge {
         "the snapshot.");
   }
 
-  /// A node's token may write the services that it could write in either the snapshot or the
-  /// cluster.
+  /// After the restore, a node's token may write every service that it could write before,
+  /// according to either the snapshot or the current cluster.
   void keep_node_secrets(const Tokens& in_snapshot) {
     for (api::AclToken token : in_snapshot) {
       const std::string* node = node_of_token(token);
@@ -140,7 +140,7 @@ class AccessMerge {
         write({.removed = {{AclKind::token, token.accessor_id}}});
         continue;
       }
-      // No secret has this hash. The leader creates a new one when the node requests its token.
+      // Placeholder hash that matches no secret. The leader issues a new secret on request.
       token.secret_hash.data = token.accessor_id.substr(0, token.secret_hash.data.size());
       token.sealed_secret = {};
       put(std::move(token));

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Decides which tokens and policies apply after a restore. They come from the snapshot, but the
-/// cluster keeps what belongs to its own identity:
+/// Decides which tokens and policies apply after a restore. They come from the snapshot, except for
+/// the following, which the current cluster keeps:
 ///
 ///   - all tokens and policies, if the snapshot has no tokens;
 ///   - the secrets of node tokens, which never come from a snapshot;

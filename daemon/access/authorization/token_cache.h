@@ -32,8 +32,8 @@ class TokenCache {
   /// for a while.
   static constexpr std::size_t views_max = 256;
 
-  /// Returns nullptr on a miss. `changes` counts ACL changes; a new value invalidates the whole
-  /// cache. `now` is Unix time.
+  /// Returns nullptr on a miss. `changes` is the ACL change counter; when it differs from the last
+  /// call, the whole cache is invalidated. `now` is Unix time.
   const CachedGrant* find(const std::string& secret, std::uint64_t changes, Nanos now);
   const CachedGrant& insert(const std::string& secret, CachedGrant grant);
 

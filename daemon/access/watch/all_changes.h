@@ -16,9 +16,9 @@ namespace conclave::daemon {
 /// Calls `callback` after each applied batch of commands. Replaces the previous callback.
 void on_changes(AccessContext& context, std::function<void()> callback);
 
-/// Whether the requester may read the object that is or was stored in this row. `node`: a node that
-/// it must also be allowed to read; "" = none. An empty row (an unknown object) is visible only to
-/// a token that may read everything.
+/// Whether the requester may read the object that is or was stored in this row. If `node` is not
+/// empty, the requester also needs read permission on that node. An empty row (an unknown object)
+/// is visible only to a token that may read everything.
 using MaySee = FunctionRef<bool(std::string_view key, std::string_view row, std::string_view node)>;
 
 /// Calls `use` with a filter for the requester's current permissions. Fails with ErrorCode::denied

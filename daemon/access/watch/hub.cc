@@ -52,7 +52,7 @@ struct SharedQuery : DirtyHook {
   bool again = false;               ///< Changed since the large job's snapshot was opened.
   bool missed = false;              ///< Changed while no subscriber was waiting.
   std::uint64_t evaluations = 0;    ///< Counted when their snapshots are opened.
-  /// The first evaluation after a snapshot restore, which is delivered to all subscribers.
+  /// Number of the first evaluation after a snapshot restore. All subscribers receive it.
   std::uint64_t replaced_at = 0;
   std::shared_ptr<LargeJob> job;  ///< Set while LargeReads evaluates the query.
 };

@@ -39,7 +39,7 @@ struct WatchedQuery {
   std::optional<Nanos> token_end = std::nullopt;
 };
 
-/// When to notify a subscriber: what it has seen so far, and its deadline.
+/// When to notify a subscriber: the last result the subscriber saw, and its deadline.
 struct WakeCondition {
   static constexpr Nanos never = Nanos::max();
 
@@ -58,8 +58,8 @@ class WatchHub {
   /// of wake-ups does not stall the loop.
   void publish(const ChangeSet& changes);
 
-  /// Notifies all current subscribers as if their deadlines had passed. Used when the ACL settings
-  /// change or the server is cut off. A caller that wants to keep waiting subscribes again.
+  /// Notifies all current subscribers as if their deadlines had passed. Used when ACL settings
+  /// change or the server loses the leader. A caller that wants to keep waiting subscribes again.
   void end_waits();
 
   /// Calls `callback` for each published batch, whatever it changed (see all_changes.h). Replaces

@@ -62,7 +62,7 @@ class Subscriber {
   /// Hook for either the query's waiting list or the hub's list of receivers.
   Place place_;
   DeadlinePlace deadline_place_;
-  // Last, so that a derived class can use the tail padding.
+  // Declared last, so that a derived class can reuse the tail padding.
   bool found_ = true;    ///< Evaluation::found of the last evaluation.
   bool is_due_ = false;  ///< The deadline has passed.
 

@@ -14,8 +14,8 @@ class TimeSlice {
   }
 
  private:
-  /// Each notification causes more work later: the response is sent, and most clients request again
-  /// at once. With a higher limit, all that work would queue ahead of a new request.
+  /// Maximum notifications per slice. Each one causes follow-up work (a response, and usually a new
+  /// request), and with a higher limit that work would delay other clients' requests.
   static constexpr int notifications_max = 16;
   static constexpr std::chrono::milliseconds time_max{1};
 

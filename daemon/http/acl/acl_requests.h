@@ -54,9 +54,9 @@ Result<T> read_acl_body(std::string_view what, std::string_view body) {
   return out;
 }
 
-// JSON for ACL objects. `rows` is used to fill in the names in links.
+// JSON for ACL objects. `rows` is used to look up the names of referenced policies and roles.
 std::string acl_json(const ReadRows& rows, api::AclToken token, std::string_view secret);
-/// For a token whose links already have their names.
+/// Overload for a token whose policy and role names are already filled in.
 std::string acl_json(const api::AclToken& token, std::string_view secret);
 std::string acl_json(const ReadRows& rows, api::AclRole role);
 std::string acl_json(const api::AclPolicy& policy);

@@ -26,7 +26,7 @@ std::string describe(const api::PolicyTemplate& one) {
   return json;
 }
 
-/// An empty body and `null` have no variables.
+/// An empty body or `null` means that no template variables are given.
 AclAnswer preview(const std::string& name, const std::string& body) {
   api::AclTemplatedPolicy policy{.template_name = name};
   if (!body.empty()) {

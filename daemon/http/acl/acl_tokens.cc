@@ -97,7 +97,7 @@ std::string parameter(const api::Request& request, std::string_view name) {
 
 constexpr std::string_view down_policy_text = "extend-cache";
 
-/// A token with all that it links to, for `conclave acl token read -expanded`.
+/// A token's JSON with its policies and roles expanded, for `conclave acl token read -expanded`.
 std::string expanded_json(const AclView& view, api::AclToken token) {
   const ServerSettings& settings = *view.context.settings;
   TokenParts parts = parts_of(view.rows, token);
@@ -157,7 +157,7 @@ Task<api::Response> acl::create_token(ServerContext* context, Requester requeste
                      });
 }
 
-/// Also `/v1/acl/token/<id>/clone`.
+/// Also serves `/v1/acl/token/<id>/clone`.
 Task<api::Response> acl::update_token(ServerContext* context, Requester requester,
                                       api::Request request, std::string id) {
   if (!context->settings->acl.enabled) return disabled(context, {}, {}, {});

@@ -32,7 +32,7 @@ Task<Result<Settings>> settings_at(ServerContext* context, std::string address,
   if (!response) co_return std::unexpected(std::move(response).error());
   const std::string* body = std::get_if<std::string>(&response->body);
   if (body == nullptr || response->status != 200) {
-    // Earlier versions do not know the path.
+    // Older versions do not support this endpoint.
     co_return fail(ErrorCode::failed,
                    fmt::format("the server returned status {}", response->status));
   }
@@ -50,7 +50,7 @@ std::vector<api::SettingDifference> differences(const std::map<std::string, Sett
     std::set<std::string_view> values;
     for (const auto& [node, settings] : by_node) {
       const auto at = settings.find(one.setting);
-      // Release 0.2.0 reports the file that `cluster secure` has set.
+      // Release 0.2.0 reports the file set by `cluster secure` as if it were a configured setting.
       const bool is_set =
           at != settings.end() && !at->second.ends_with("/security/authorities.pem");
       const std::string& value = one.values[node] = is_set ? at->second : "";

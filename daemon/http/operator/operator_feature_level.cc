@@ -1,5 +1,5 @@
-// The cluster's feature level. Raising it rules out a downgrade, so it rises only at an operator's
-// request or for a write that needs it.
+// Endpoints for the cluster's feature level. Raising the level prevents a downgrade, so it is
+// raised only at an operator's request or for a write that needs it.
 
 #include <string>
 #include <utility>
