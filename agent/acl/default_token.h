@@ -1,8 +1,8 @@
 #pragma once
 
-/// The first handler of every client request. It strips the internal headers that only nodes may
-/// set when they forward a request, and adds the agent's default token to a request that has none,
-/// whichever node handles it. One per HTTP loop.
+/// The first handler of every client request; one per HTTP loop. Strips the internal headers that
+/// only a forwarding node may set. A request without a token gets this agent's default token, even
+/// if another node will handle the request.
 
 #include <memory>
 

@@ -158,8 +158,8 @@ Task<Result<api::SharedGrant>> Grants::refresh(std::string secret, std::string k
   co_return resolved;
 }
 
-/// Tries a stale read first, which works without a leader. If the token is not found, asks the
-/// leader, because the token may be new.
+/// Tries a stale read first, which works without a leader. If that read does not find the token,
+/// queries the leader, because the token may have just been created.
 Task<Result<api::SharedGrant>> Grants::ask(std::string secret) {
   Result<api::SharedGrant> resolved = co_await ask_once(secret, std::string(grant_path) + "?stale");
   if (!is_denied(resolved)) co_return resolved;

@@ -49,7 +49,7 @@ class Grants {
  private:
   struct CacheEntry {
     api::SharedGrant grant;
-    Nanos good_until{};  ///< Boot time.
+    Nanos good_until{};  ///< Expiry time, on the Clock::boot_now() clock.
   };
 
   Task<Result<api::SharedGrant>> refresh(std::string secret, std::string key);

@@ -21,8 +21,8 @@ class OwnTokens {
 
   /// Reads the persisted tokens. Errors include the file name.
   Result<void> load();
-  /// Applies a new configuration; tokens set over HTTP stay in use. If it turns persistence on,
-  /// this can fail like load() or set(), but the rest of the configuration still takes effect.
+  /// Applies a new configuration; tokens set over HTTP stay in use. Turning persistence on can fail
+  /// like load() or set(); the rest of the configuration takes effect even then.
   Result<void> reconfigure(const AccessOptions& options);
 
   /// False if access control is off, so no request needs a token.

@@ -10,7 +10,7 @@
 
 namespace conclave::agent {
 
-/// HealthCheckRequest{service} in gRPC's frame.
+/// Encodes a HealthCheckRequest for `service` as a gRPC frame.
 std::string health_request(std::string_view service);
 
 /// Succeeds if the status is SERVING. Errors are worded as in Go's gRPC: `rpc error: code =

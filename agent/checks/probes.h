@@ -77,8 +77,8 @@ Task<CheckResult> probe_os_service(Loop& loop, api::CheckDefinition check,
 /// SubState and NRestarts.
 CheckResult judge_unit(std::string_view service, std::string_view properties);
 
-/// Reads a node's catalog entries with the check's token. The composition root connects it to the
-/// servers.
+/// Reads a node's catalog entries with the check's token. The startup code supplies an
+/// implementation that queries the servers.
 using NodeLookup = std::function<Task<Result<CatalogImage>>(std::string node, std::string token)>;
 
 /// True if the aliased service or node is this agent's own.

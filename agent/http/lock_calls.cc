@@ -25,7 +25,7 @@ void set_header(api::Request& request, std::string_view name, std::string value)
   request.headers.push_back({std::string(name), std::move(value)});
 }
 
-/// Builds a request that the link may retry on another server.
+/// Builds a request that is safe to retry on another server.
 api::Request lock_call(api::Method method, const std::string& target, std::string body,
                        std::string_view token = {}) {
   api::Request request{.method = method,
@@ -149,7 +149,7 @@ Task<api::Response> take_for_client(Link* link, api::ConnectionLocks* connection
   auto response =
       co_await connection_locks->take(std::make_shared<RemoteLockCalls>(*link, request), wait);
   if (response) co_return std::move(*response);
-  // Until the feature level is raised, the server holds the lock for the client instead.
+  // The cluster's feature level is too low for agent leases, so a server holds the lock instead.
   if (response.error().code == ErrorCode::not_allowed)
     co_return relay_waiting(*link, std::move(request));
   co_return api::error_response(response.error());

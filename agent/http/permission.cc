@@ -39,7 +39,7 @@ Result<void> check_replaced(const api::Grant& caller, const LocalState& local,
   return check_owner(caller, local, replaced->second.check, Level::write);
 }
 
-/// An endless body that ends when the client loses permission to read it.
+/// Wraps an endless response body, and ends it when the client loses read permission.
 class GuardedStream final : public api::BodyStream {
  public:
   GuardedStream(std::unique_ptr<api::BodyStream> inner, AgentContext& context, Need need,

@@ -68,8 +68,8 @@ bool may_see(const api::Grant& caller, const api::HealthCheck& check);
 /// Sets the header that reports ACL-filtered results, but only for callers with a token.
 void mark_filtered(api::Response& response, const CallerRequest& request, bool filtered);
 
-/// The token to store with an object that the request creates: the request's own. Returns "" for
-/// the agent's default token, which may be replaced later, and if access control is off.
+/// Returns the request's token, to store with an object that the request creates. Returns "" if
+/// access control is off, or for the agent's default token, which may be replaced later.
 std::string token_to_store(AgentContext& context, const CallerRequest& request);
 /// With access control on, a registration stores the request's token and ignores any token in the
 /// body.

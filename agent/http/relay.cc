@@ -35,7 +35,7 @@ class WaitingRequest final : public api::Parked {
   static Task<void> run(Link* link, std::shared_ptr<Waiting> waiting, api::Request request) {
     const std::shared_ptr<api::CallCancel> cancel(waiting, &waiting->cancel);
     api::Response response = co_await link->call_until(std::move(request), cancel);
-    // If the client has gone, destroying the response also cancels its body.
+    // If the client has disconnected, destroying the response also cancels its body.
     if (waiting->cancel.is_cancelled()) co_return;
     response.watches_client =
         std::holds_alternative<std::unique_ptr<api::BodyStream>>(response.body);

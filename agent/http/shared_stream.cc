@@ -10,7 +10,7 @@ namespace conclave::agent {
 
 namespace {
 
-/// Never reached in practice: events arrive at least every ten seconds.
+/// This timeout never expires in practice: events arrive at least every ten seconds.
 constexpr Nanos wait_max = std::chrono::minutes(1);
 
 }  // namespace

@@ -14,7 +14,7 @@ namespace {
 
 using Body = std::unique_ptr<api::BodyStream>;
 
-/// The ID in the first line of an event; "" = it has none.
+/// Returns the ID in the first line of an event, or "" if the event has no ID.
 std::string_view id_of(std::string_view event) {
   for (const auto& [before, after] : {std::pair{"id: ", '\n'}, std::pair{"{\"ID\":\"", '"'}}) {
     const std::string_view start = before;

@@ -52,7 +52,7 @@ class StreamSource {
   const bool is_sse_;
   std::string id_;
   std::unique_ptr<api::BodyStream> body_;
-  /// Whether the stream may end normally. If false, an end means that the server is stopping.
+  /// Whether the stream may end normally. If false, EOF means that the server is shutting down.
   bool may_end_;
   std::string rest_;  ///< The start of an event that is still incomplete.
   const std::shared_ptr<api::CallCancel> cancel_ = std::make_shared<api::CallCancel>();

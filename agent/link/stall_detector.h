@@ -22,7 +22,7 @@ class Link::StallDetector {
  private:
   static constexpr std::chrono::seconds interval{1};
 
-  /// Captures the timer weakly, because it may already have fired when the response arrives.
+  /// The handler holds a weak pointer: the timer may already have fired when the response arrives.
   static void wait(Link& link, const std::shared_ptr<Timer>& timer, std::string server) {
     timer->expires_after(interval);
     timer->async_wait([&link, weak = std::weak_ptr(timer),

@@ -14,8 +14,8 @@ namespace conclave::agent {
 
 class StatusChanges {
  public:
-  /// Maximum check names with their own counter, in order of first change. All further checks share
-  /// the counter labelled "other".
+  /// Maximum number of check names that get their own counter, assigned as checks first change
+  /// status. All further checks share the counter labelled "other".
   static constexpr std::size_t names_max = 100;
 
   /// `metrics` may be nullptr, which disables counting.

@@ -13,8 +13,8 @@ namespace conclave::agent {
 
 class Flapping {
  public:
-  /// A check with this many changes within `span` is flapping. For another `span`, its changes are
-  /// only counted.
+  /// A check with this many status changes within `span` is flapping. During the next `span`, its
+  /// changes are counted but not logged.
   static constexpr std::uint64_t many = 6;
   static constexpr Nanos span = std::chrono::minutes(10);
 

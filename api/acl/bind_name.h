@@ -17,7 +17,7 @@ using BindVariables = std::map<std::string, std::string, std::less<>>;
 /// give the position: `1:3: unknown variable accessed: value.x`.
 Result<std::string> fill_bind_name(std::string_view text, const BindVariables& variables);
 
-/// Whether `name` may be bound as that type: "role", "policy", "service" or "node".
+/// True if `name` is a valid name for `type`: "role", "policy", "service" or "node".
 bool is_bindable(std::string_view type, std::string_view name);
 
 }  // namespace conclave::api

@@ -21,7 +21,7 @@ AclToken anonymous_token(Nanos now);
 /// Synthetic policies are never stored, so they have no indexes.
 AclPolicy policy_of(const AclServiceIdentity& identity);
 AclPolicy policy_of(const AclNodeIdentity& identity);
-/// The result has no rules if this version does not know the template.
+/// The returned policy has no rules if this version does not support the template.
 AclPolicy policy_of(const AclTemplatedPolicy& policy);
 
 /// Sets `hash` from the object's mutable fields.

@@ -1,7 +1,7 @@
 #pragma once
 
-/// A resolved token: the holder's identity and permissions. A server builds it from its state and
-/// sends it to agents; both use it to authorize requests.
+/// A resolved token: the holder's identity and permissions. A server builds the grant from the
+/// replicated state and sends it to agents. Servers and agents authorize requests with it.
 
 #include <memory>
 #include <string>

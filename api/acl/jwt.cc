@@ -137,7 +137,7 @@ Result<void> check_audience(const JwtConfig& config, const JsonValue& claims) {
     }
     if (bound.empty()) return {};
   }
-  // As in Consul, discovery needs no bound audience, because an ID token always has an audience.
+  // As in Consul, OIDC discovery needs no bound audience, because every ID token has an audience.
   if (bound.empty() && !audiences.empty() && config.discovery_url.empty()) {
     return invalid("audience claim found in JWT but no audiences are bound");
   }

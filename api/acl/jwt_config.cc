@@ -142,8 +142,8 @@ Result<void> check_oidc(const JwtConfig& config) {
   return bad_config("type \"oidc\" gets its keys from 'OIDCDiscoveryURL'; do not set other keys");
 }
 
-/// Keys are fetched over HTTP(S). Other schemes are rejected now, or the mistake would show only
-/// when every login fails.
+/// Keys are fetched over HTTP(S). Rejects other URL schemes at configuration time; otherwise the
+/// mistake would show only later, as failed logins.
 Result<void> check_address(std::string_view address, std::string_view member) {
   const std::string plain = to_lower_ascii(address);
   if (plain.empty() || plain.starts_with("https://") || plain.starts_with("http://")) return {};

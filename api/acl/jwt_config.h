@@ -48,7 +48,7 @@ struct JwtConfig {
 /// prefix `Invalid Auth Method: `.
 Result<JwtConfig> read_jwt_config(const JsonValue& config, std::string_view type = "jwt");
 
-/// The keys of `public_keys` or `jwks`.
+/// Parses the public keys configured in `public_keys` or `jwks`.
 Result<std::vector<PublicKey>> keys_of(const JwtConfig& config);
 
 }  // namespace conclave::api

@@ -48,7 +48,7 @@ std::optional<Level> Permissions::level_for(Resource resource, std::string_view 
 
 bool Permissions::allow(Resource resource, Level level, std::string_view name) const {
   const auto granted = level_for(resource, name);
-  // `mesh` falls back to `operator`, which covered it in older versions of Consul.
+  // `mesh` falls back to the `operator` rule, which governed the mesh in older Consul versions.
   if (!granted && resource == Resource::mesh) return allow(Resource::operator_, level);
   return granted.value_or(otherwise(resource)) >= level;
 }

@@ -110,8 +110,8 @@ class Reader {
     }
     const auto* labels = value.if_object();
     if (labels == nullptr) return unparsable("At -: unknown slice type: *ast.LiteralType");
-    // A block without a label applies to the name "". As a prefix that would match every name, but
-    // in Consul it allows nothing, so only `deny` is kept as a prefix rule.
+    // A block without a label applies to the name "". An empty prefix would match every name, but
+    // in Consul such a block allows nothing, so it stays a prefix rule only if it is `deny`.
     const JsonValue* policy = value.find("policy");
     if (policy != nullptr && policy->if_string() != nullptr) {
       if (is_prefix) nameless_ = word;

@@ -43,7 +43,7 @@ struct Admitted {
   AuditScope audit;                ///< Must be finished even after a refusal.
 };
 
-/// Uses the audit log and the limits that the process had when it was constructed.
+/// Admits requests, using the process-wide audit log and rate limits that existed at construction.
 class Admission {
  public:
   Admitted admit(const Call& call) const;
@@ -51,7 +51,7 @@ class Admission {
   bool admits_all() const {
     return audit_ == nullptr && delay_.takes_all() && (limits_ == nullptr || !limits_->is_on());
   }
-  /// Call it for every request: overload is measured only while requests arrive.
+  /// Call for every request, because overload is measured only while requests arrive.
   void note_request(const Executor& here) { delay_.note_request(here); }
 
  private:

@@ -28,8 +28,8 @@ class DelayJudge {
   explicit DelayJudge(DelayLimits limits) : limits_(limits) {}
 
   void add(Nanos delay);
-  /// The lowest urgency that is still accepted. A limit applies only if the last few samples all
-  /// exceed it, because a single long stall is already over when it is measured.
+  /// Returns the lowest priority that is still accepted. Shedding starts only if the last few
+  /// samples all exceed a limit, because a single long stall is already over when it is measured.
   Urgency taken() const;
 
  private:

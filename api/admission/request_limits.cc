@@ -15,7 +15,7 @@
 namespace conclave::api {
 namespace {
 
-/// Burst size: an idle source may use this much time's worth of its rate at once, as in Consul.
+/// Burst size: an idle client may send rate * `burst` requests at once, as in Consul.
 constexpr Nanos burst = std::chrono::seconds(10);
 
 struct ScopeWords {

@@ -50,8 +50,8 @@ class RequestLimits {
  private:
   /// Number of limit scopes: global, per address and per token.
   static constexpr std::size_t scopes = 3;
-  /// Maximum addresses and tokens tracked. At the limit, idle ones are evicted; if that is not
-  /// enough, the table is cleared.
+  /// Maximum number of addresses and tokens tracked. When the table is full, idle entries are
+  /// evicted; if that frees too little, the table is cleared.
   static constexpr std::size_t sources_max = 1 << 16;
 
   /// The times at which a source's read and write quotas are fully refilled.

@@ -25,13 +25,13 @@ class AuditLog {
   /// Returns nullptr if no sink is configured. Errors name the sink and suggest a fix. `metrics`
   /// must outlive the log.
   static Result<std::unique_ptr<AuditLog>> open(const AuditOptions& options, Metrics& metrics);
-  /// Flushes the queued lines, if the sinks accept them now.
+  /// Flushes the queued lines to the sinks that are currently writable.
   ~AuditLog();
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
 
-  /// The process-wide audit log; nullptr if there is none. Every router writes to it, so open it
-  /// before the routers are created.
+  /// Returns the process-wide audit log, or nullptr if there is none. Open the log before creating
+  /// the routers, because every router writes to it.
   static AuditLog* of_process();
 
   /// The error message for refused clients while an enforced sink is failing; otherwise nullopt.

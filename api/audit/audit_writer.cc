@@ -89,7 +89,7 @@ Result<std::size_t> AuditWriter::deliver(std::string_view lines) {
     batch_bytes_ = lines.size() / 2;
     return 0;
   }
-  // This line can never be delivered, and must not block the lines after it.
+  // Drop this line: it can never be delivered, and would block all later lines.
   counters_.lost.add();
   log_error("audit",
             "the audit log \"{}\" rejected a line of {} bytes ({}); logging it here instead: {}",

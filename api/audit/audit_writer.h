@@ -39,14 +39,14 @@ class AuditWriter {
   // Any thread.
   /// Queues a line. Returns the total bytes queued so far, for is_settled().
   std::uint64_t add(const std::string& line);
-  /// True once the caller need not wait any longer for its line; `added` is the result of add().
+  /// True once the caller can stop waiting for a line to be written. `added` is add()'s result.
   bool is_settled(std::uint64_t added) const;
   /// The reason why an enforced sink is failing; nullopt if it works or is not enforced.
   std::optional<std::string> obstacle() const;
 
  private:
   void run();
-  /// Writes the lines; returns how many bytes need no retry.
+  /// Writes the lines. Returns the number of bytes handled, which must not be retried.
   Result<std::size_t> deliver(std::string_view lines);
   void note(const Result<void>& written, std::uint64_t lines);
 

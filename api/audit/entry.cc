@@ -11,8 +11,8 @@
 namespace conclave::api {
 namespace {
 
-// Any client controls these strings, even without a token. The limits keep a line below 64 KiB,
-// which journald and every collector accept, even if each byte is escaped to six.
+// Even an unauthenticated client controls these strings. The limits keep a line below 64 KiB (a
+// size that journald and all collectors accept), even if escaping expands every byte to six.
 constexpr std::size_t reason_bytes_max = 512;
 constexpr std::size_t text_bytes_max = 1024;
 constexpr std::size_t changes_bytes_max = 32 << 10;  ///< Measured as JSON.

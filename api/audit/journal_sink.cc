@@ -61,7 +61,7 @@ class JournalSink final : public AuditSink {
 
   const std::string path_;
   Descriptor socket_;
-  std::size_t sent_ = 0;  ///< Bytes already sent of the batch that the caller will retry.
+  std::size_t sent_ = 0;  ///< Bytes of the current batch already sent; skipped on retry.
 };
 
 }  // namespace

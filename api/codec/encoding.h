@@ -22,8 +22,8 @@ struct EncodingFault {
   std::string message;  ///< Names the likely encoding, and what to do.
 };
 
-/// Files must be valid UTF-8, because other bytes would be replaced silently, and two different
-/// keys in Latin-1 could become the same.
+/// Checks that a file is valid UTF-8. Invalid bytes would be replaced silently, so two different
+/// Latin-1 keys could become the same key.
 std::optional<EncodingFault> encoding_fault(std::string_view text);
 
 /// The first character of `text` (not empty) for an error message: `'x'`. Special spaces and

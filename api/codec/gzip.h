@@ -33,8 +33,8 @@ class GzipReader {
   GzipReader();
   ~GzipReader();
 
-  /// Removes from `input` what it has read, and returns up to `bytes_max` of output. Call it again
-  /// while there is input, or the output was full. nullopt: the input is damaged.
+  /// Consumes bytes from `input` and returns up to `bytes_max` bytes of output. Call again while
+  /// input remains or the output had the maximum size. Returns nullopt for corrupt input.
   std::optional<std::string> read(std::string_view& input, std::size_t bytes_max);
   bool has_ended() const { return has_ended_; }
 

@@ -8,7 +8,7 @@
 namespace conclave::api {
 namespace {
 
-/// Reads a body that lives on another loop, sharing ownership with the calls in flight there.
+/// Reads a body that belongs to another loop. Pending calls on that loop share ownership of it.
 class DistantBody final : public BodyStream {
  public:
   DistantBody(Loop& home, std::unique_ptr<BodyStream> body)

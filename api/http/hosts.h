@@ -26,7 +26,7 @@ Result<AddressRange> parse_address_range(const std::string& text);
 /// True for an IPv4 or IPv6 address without brackets.
 bool is_ip_address(const std::string& text);
 
-/// True for `domain` itself and for every name below it. Both are in lower case.
+/// True if `name` is `domain` or one of its subdomains. Both arguments must be lower case.
 bool is_name_below(std::string_view name, std::string_view domain);
 
 }  // namespace conclave::api

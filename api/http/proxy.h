@@ -21,7 +21,7 @@ struct ProxySettings {
 /// HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or else the same names in lower case.
 ProxySettings proxies_of_environment();
 
-/// nullopt: `target` is reached directly, as localhost and loopback addresses always are.
+/// Returns the proxy for `target`; nullopt = connect directly (always for localhost and loopback).
 Result<std::optional<Url>> proxy_for(const ProxySettings& settings, const Url& target);
 
 }  // namespace conclave::api

@@ -115,7 +115,7 @@ void Readiness::report_changes() {
   const int count = ::epoll_wait(set_.native_handle(), changes.data(), changes_max, 0);
   undispatched_ = std::span(changes).first(static_cast<std::size_t>(std::max(count, 0)));
   for (; !undispatched_.empty(); undispatched_ = undispatched_.subspan(1)) {
-    // A callback may close any socket, including this one: remove() then clears its pointer.
+    // A callback may close any socket, even this one; remove() then nulls the event's pointer.
     const epoll_event& change = undispatched_.front();
     const auto socket = [&] { return static_cast<ReadySocket*>(change.data.ptr); };
     if (socket() != nullptr) socket()->report_input(change.events);

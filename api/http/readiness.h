@@ -1,8 +1,8 @@
 #pragma once
 
-/// Notifies a server's connections when their sockets are ready. All share one edge-triggered epoll
-/// set, so waiting again costs no system call, unlike with the loop's own sockets. Internal to
-/// api/http.
+/// Notifies a server's connections when their sockets are ready. The connections share one
+/// edge-triggered epoll set, so a repeated wait needs no system call, unlike with Asio sockets.
+/// Internal to api/http.
 
 #include <sys/epoll.h>
 
@@ -19,8 +19,8 @@ namespace conclave::api {
 
 class Readiness;
 
-/// Owns one socket in the epoll set, with at most one read callback and one write callback. The
-/// loop invokes the callbacks, never a method of this object. Loop thread only.
+/// Owns one socket in the epoll set, with at most one read callback and one write callback.
+/// Callbacks run from the loop, never from inside a call to this object. Loop thread only.
 class ReadySocket {
  public:
   using Callback = std::move_only_function<void(boost::system::error_code)>;
@@ -69,7 +69,7 @@ class Readiness : public std::enable_shared_from_this<Readiness> {
 
   /// True while a batch of epoll events is being dispatched.
   bool is_dispatching() const { return !undispatched_.empty(); }
-  /// Runs `work` after the current batch of events, or posts it to the loop if there is none.
+  /// Runs `work` after the current batch of events. Outside a batch, posts `work` to the loop.
   void after_dispatch(std::move_only_function<void()> work);
 
  private:

@@ -14,7 +14,7 @@ namespace conclave::api {
 
 namespace {
 
-/// Go's response to plain HTTP on an HTTPS port. As HTTP/1.0, it needs no headers.
+/// Go's response to plain HTTP on an HTTPS port. It uses HTTP/1.0, so it needs no headers.
 constexpr std::string_view asked_in_the_clear =
     "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
 

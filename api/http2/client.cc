@@ -35,7 +35,7 @@ std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
 }
 
 nghttp2_nv field_of(std::string_view name, std::string_view value) {
-  // nghttp2 copies both, although its struct is not const-correct.
+  // nghttp2 copies the name and the value, although its struct has non-const pointers.
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
   };

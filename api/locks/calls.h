@@ -23,7 +23,7 @@ namespace conclave::api {
 /// The leader expires a lease after twice this time without a renewal.
 inline constexpr Nanos connection_lease_ttl = std::chrono::seconds(5);
 
-/// One client request's hold on a lock request (daemon/state/locks/lock.h).
+/// A client request's reference to a lock request, holder or waiter (daemon/state/locks/lock.h).
 struct LockHold {
   std::string lock;  ///< Name of one of the requested locks.
   std::uint64_t fence = 0;
@@ -78,11 +78,11 @@ class LockCalls {
                                         std::shared_ptr<CallCancel> cancel) = 0;
   /// Makes a grant independent of the lease. Returns false if the hold has already ended.
   virtual Task<Result<bool>> confirm(LockHold hold) = 0;
-  /// Releases the hold. Returns a message that says what blocked the request.
+  /// Releases the hold. Returns a message that explains why the lock could not be acquired.
   virtual Task<Result<std::string>> release(LockHold hold) = 0;
 };
 
-/// The paths at which agents make every call except take(). The body is the lease ID or the hold.
+/// URL paths that agents use for all calls except take(). The body is the lease ID or a LockHold.
 inline constexpr const char* open_lease_path = "/v1/internal/claim/open";
 inline constexpr const char* renew_lease_path = "/v1/internal/claim/renew";
 inline constexpr const char* watch_hold_path = "/v1/internal/claim/watch";

@@ -19,8 +19,8 @@ constexpr Nanos retry_after = std::chrono::milliseconds(250);
 constexpr Nanos holder_report_timeout = std::chrono::seconds(3);
 /// Timeout for retrying a release. After it, the hold is left to expire with its lease.
 constexpr Nanos release_timeout = std::chrono::minutes(1);
-/// Interval of heartbeats to a holder. A proxy in between may notice that the holder has died only
-/// when it writes.
+/// Interval between heartbeats sent to a lock holder. A proxy may notice that the holder has died
+/// only when the proxy writes to it.
 constexpr Nanos holder_heartbeat_interval = std::chrono::seconds(1);
 
 bool is_worth_repeating(const Error& error) {
@@ -35,7 +35,7 @@ bool may_work_later(const Error& error) {
 
 }  // namespace
 
-/// The parked response of a waiter. It responds on time even if the coroutine is blocked.
+/// The deferred response for a waiting client. Sent on time even if the coroutine is blocked.
 class ConnectionLock::WaitingClient final : public Parked {
  public:
   explicit WaitingClient(std::shared_ptr<ConnectionLock> lock)
@@ -203,8 +203,8 @@ Task<Result<HoldState>> ConnectionLock::take_next_step() {
   co_return *confirmed ? HoldState::held : HoldState::orphaned;
 }
 
-/// Runs until the client disconnects or loses the lock. A failed watch is only retried, because the
-/// lease detects a lost cluster.
+/// Runs until the client disconnects or loses the lock. A failed watch is simply retried, because
+/// lease renewal already detects an unreachable cluster.
 Task<void> ConnectionLock::keep_holding() {
   while (!is_over_ && lost_.empty()) {
     watching_ = std::make_shared<CallCancel>();

@@ -48,7 +48,7 @@ class ConnectionLock : public std::enable_shared_from_this<ConnectionLock> {
 
   ConnectionLocks& locks_;
   const std::shared_ptr<LockCalls> calls_;
-  const Nanos deadline_;  ///< When the wait times out; boot clock.
+  const Nanos deadline_;  ///< When the wait times out, in Clock::boot_now() time.
   std::shared_ptr<ConnectionLease> lease_;
   std::string pending_id_;  ///< ID of a take() whose outcome is unknown.
   std::optional<LockHold> hold_;

@@ -27,10 +27,10 @@ namespace conclave::api {
 /// The time that a holder has to stop working after it is notified that its lock is lost.
 inline constexpr Nanos holder_grace = std::chrono::seconds(2);
 
-/// A lease is renewed for as long as a lock request points to it.
+/// A connection lease. It is renewed for as long as any lock request references it.
 struct ConnectionLease {
   std::string id;
-  Nanos certain_until{};  ///< Boot clock; holder_grace before the leader may expire it.
+  Nanos certain_until{};  ///< holder_grace before the earliest expiry, in boot_now() time.
 };
 
 class ConnectionLocks {
@@ -54,8 +54,8 @@ class ConnectionLocks {
 
   /// Returns the lease for a new lock request, opening one if needed.
   Task<Result<std::shared_ptr<ConnectionLease>>> lease();
-  /// Stops using the lease for new requests. It expires after its current requests end, together
-  /// with any holds that could not be released.
+  /// Stops using the lease for new requests. Once the current requests end, the lease expires,
+  /// which frees any holds that could not be released.
   void retire(const std::shared_ptr<ConnectionLease>& lease);
   Task<void> keep(std::shared_ptr<ConnectionLease> lease);
 

@@ -23,7 +23,7 @@ inline constexpr std::string_view anonymous_token_id = "00000000-0000-0000-0000-
 /// The anonymous token's secret, which is public.
 inline constexpr std::string_view anonymous_secret = "anonymous";
 
-/// A link to a policy or role. Only the ID is stored, because names can change.
+/// A reference to a policy or role. Only the ID is stored, because names can change.
 struct AclLink {
   std::string id;
   std::string name;
@@ -85,7 +85,7 @@ struct AclTemplatedPolicy {
   }
 };
 
-/// An ACL token. Its links to policies and roles are resolved for each request.
+/// An ACL token. Its policy and role references are resolved on every request.
 struct AclToken {
   static constexpr std::uint32_t record_tag = 1;
 
@@ -200,7 +200,7 @@ struct AclBindingRule {
   std::string auth_method;
   std::string selector;   ///< A filter expression over the login's identity; "" = match all.
   std::string bind_type;  ///< "service", "node", "role", "policy" or "templated-policy".
-  std::string bind_name;  ///< May contain ${value.x}, unless it is a template.
+  std::string bind_name;  ///< May contain ${value.x}, except for a templated policy.
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
   std::optional<AclTemplateVariables> bind_vars;  ///< Template variables; may use ${value.x}.

@@ -12,8 +12,8 @@
 
 namespace conclave::api {
 
-/// Prefix retention: the history of keys below a prefix has its own limits, and survives compaction
-/// of the rest.
+/// Prefix retention: the history of keys below a prefix has its own limits, and is kept when the
+/// global history is compacted.
 struct PrefixHistory {
   std::string prefix;
   std::uint64_t bytes = 32 << 20;  ///< `bytes` and `age` work as in HistoryConfig.

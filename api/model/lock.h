@@ -24,7 +24,7 @@ struct LockParticipant {
   std::string ttl;
   std::string refill;       ///< For a token bucket: the interval at which one slot is refilled.
   std::uint64_t times = 0;  ///< Reentrancy count: acquisitions not yet released.
-  bool revoked = false;     ///< Revoked by a restore; it only blocks others until it expires.
+  bool revoked = false;     ///< Revoked by a restore, but blocks others until it expires.
 
   static constexpr auto fields() {
     return FieldTable{field(0, "Fence", &LockParticipant::fence),

@@ -22,7 +22,7 @@ inline constexpr std::string_view lost = "lost";
 inline constexpr std::string_view busy = "busy";
 }  // namespace run_states
 
-/// The response header of a refusal; its value is one of the run states.
+/// Response header set when a run is refused; the value is one of the run states.
 inline constexpr const char* run_state_header = "X-Conclave-Run";
 
 /// The start of the period that contains `now_ms`. Periods begin `offset_ms` after the multiples of

@@ -27,12 +27,12 @@ enum class SecurityStep : std::uint8_t {
 template <>
 inline constexpr std::uint64_t enum_end<SecurityStep> = 6;
 
-/// The phases of replacing the CA (daemon/security/rotation.h), in their order. The numbers are
-/// stored.
+/// The phases of CA rotation (daemon/security/rotation.h), in order. The numeric values are
+/// persisted, so they must not change.
 enum class RotationPhase : std::uint8_t {
   done = 0,     ///< There is one CA.
   trusted = 1,  ///< A new CA is trusted beside the old one, which still signs.
-  signing = 2,  ///< The new one signs; the old one is still trusted.
+  signing = 2,  ///< The new CA signs; the old CA is still trusted.
 };
 
 template <>
@@ -59,8 +59,8 @@ struct JoinTokenRecord {
   }
 };
 
-/// Revokes a node's earlier certificates. Order is determined by state revision, because clocks may
-/// be wrong.
+/// Revokes the certificates issued to a node before a cutoff. The cutoff is a state revision rather
+/// than a time, because clocks may be wrong.
 struct RevokedNode {
   std::string node;
   std::uint64_t before = 0;  ///< Cutoff revision; 0 is replaced by the revision of the command.

@@ -87,7 +87,7 @@ class StoredFields {
 template <class T, class M>
 T owner_of(M T::*);
 
-/// The field number under which `member` is stored.
+/// Returns the field number of `member` in the stored record.
 template <auto member>
 consteval std::uint32_t stored_number() {
   std::uint32_t number = 0;

@@ -33,7 +33,7 @@ struct DurationText {
   std::string Owner::* text;
 };
 
-/// Limit for arrays being read, because an element may take much more memory than it has bytes.
+/// Maximum array length when decoding: a decoded element may be far larger than its encoding.
 inline constexpr std::uint64_t msgpack_elements_max = 1 << 16;
 
 /// Fields that are absent or nil keep their value; unknown ones are skipped. Errors are

@@ -11,8 +11,8 @@ namespace {
 
 using Kind = MsgpackKind;
 
-/// For each first byte from 0xc0 on: the kind of value, how many bytes of a number follow, and what
-/// that number means.
+/// Format table for type bytes from 0xc0 up: the kind of value, the size of the number that follows
+/// the type byte, and the meaning of that number.
 enum class Number : std::uint8_t { none, constant, length, unsigned_integer, signed_integer, real };
 struct First {
   Kind kind;
@@ -59,7 +59,7 @@ constexpr std::array<First, 32> firsts = {{
 
 constexpr bool is_table_byte(std::uint8_t byte) { return byte >= 0xc0 && byte < 0xe0; }
 
-/// The length of the whole head, first byte included.
+/// Returns the size of a value's header, including the type byte.
 std::size_t head_size(std::uint8_t byte) {
   return 1 + (is_table_byte(byte) ? firsts[byte - first_of_table].size : 0u);
 }
@@ -102,7 +102,7 @@ std::optional<MsgpackHead> decode_head(std::string_view bytes) {
   return head;
 }
 
-/// How many bytes after the head belong to the value. An extension begins with its type.
+/// Returns the payload size after the header. An extension's payload includes its type byte.
 std::uint64_t content_bytes(const MsgpackHead& head) {
   if (head.kind == Kind::bytes) return head.number;
   return head.kind == Kind::extension ? head.number + 1 : 0;

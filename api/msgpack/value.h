@@ -38,7 +38,7 @@ class MsgpackReader {
  public:
   explicit MsgpackReader(std::string_view bytes) : rest_(bytes) {}
 
-  /// nullopt: no complete value is left, or it is not MessagePack.
+  /// Reads the next header. Returns nullopt if the input is truncated or is not MessagePack.
   std::optional<MsgpackHead> head();
   /// Reads the payload that follows the header of a bytes or extension value.
   std::optional<std::string_view> take(std::uint64_t size);
@@ -53,7 +53,7 @@ class MsgpackReader {
 /// Finds the end of a value that arrives in pieces, using constant memory.
 class MsgpackScanner {
  public:
-  /// How many of `bytes` belong to the value. Error `bad_request`: it is not MessagePack.
+  /// Returns how many of `bytes` belong to the value; `bad_request` for invalid MessagePack.
   Result<std::size_t> take(std::string_view bytes);
   bool is_whole() const { return values_ == 0 && skipped_ == 0; }
 

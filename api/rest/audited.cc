@@ -18,8 +18,8 @@ constexpr std::string_view heartbeat_paths[] = {
     "/v1/agent/check/fail/",      "/v1/agent/check/update/", "/v1/coordinate/update",
     "/v1/internal/acl/authorize", "/v1/internal/claim/"};
 
-/// The rest of these paths may be a secret: older Consul clients identify tokens by their secret,
-/// and others do so by mistake.
+/// Path prefixes that may be followed by a secret: older Consul clients identify a token by its
+/// secret, and other clients do so by mistake.
 constexpr std::string_view before_secrets[] = {"/v1/acl/token/", "/v1/acl/info/",
                                                "/v1/acl/destroy/", "/v1/acl/clone/"};
 

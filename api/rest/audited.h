@@ -19,7 +19,7 @@ Call call_of(const Request& request, std::string_view endpoint);
 Response refusal_response(const Refusal& refusal);
 AuditResult audit_result_of(const Response& response);
 
-/// Runs `work`, and then finishes the scope with its response.
+/// Runs `work`, then completes the audit entry in `scope` with the response.
 Task<Response> audited(AuditScope scope, Task<Response> work);
 
 }  // namespace conclave::api

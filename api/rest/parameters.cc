@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view own_routes[] = {"/v1/history/", "/v1/lock",  "/v1/once",
                                            "/v1/pick/",    "/v1/queue", "/v1/stream"};
-/// Consul lacks these routes too, but they are not checked for unknown parameters.
+/// Conclave-only operator routes that are exempt from the check for unknown parameters.
 constexpr std::string_view own_operator_routes[] = {
     "/v1/operator/feature-level", "/v1/operator/history", "/v1/operator/restore-plan",
     "/v1/operator/security"};

@@ -6,7 +6,7 @@
 namespace conclave::api {
 namespace {
 
-/// A reader gets at most a quarter of the window at a time, so that the rest can fill meanwhile.
+/// Maximum chunk per read: a quarter of the window, so that the sender can keep sending meanwhile.
 constexpr std::size_t piece_bytes_max = rpc_window_bytes / 4;
 constexpr Nanos piece_wait_max = std::chrono::minutes(1);
 

@@ -18,7 +18,7 @@ namespace conclave::api {
 
 class ArrivingBody final : public BodyStream {
  public:
-  /// Gives the sender credit for `bytes` more. The last call passes 0: the reader has gone.
+  /// Lets the sender send `bytes` more. A final call with 0 means that the reader has stopped.
   using Allow = std::function<void(std::uint64_t bytes)>;
 
   /// `length`: 0 = not known.

@@ -18,7 +18,7 @@ struct UiFile {
   std::size_t size = 0;   ///< Uncompressed size.
 };
 
-/// Empty in a program that was built without npm. web/embed.js writes the definition.
+/// The embedded UI files; empty if built without npm. web/embed.js generates the definition.
 std::span<const UiFile> ui_files();
 
 /// Serves `files` below `path`, which begins and ends with a slash. URLs of Consul's UI, such as

@@ -12,8 +12,8 @@ namespace conclave {
 /// Levenshtein distance in bytes, where swapping two neighbouring characters counts as one change.
 std::size_t edit_distance(std::string_view a, std::string_view b);
 
-/// The known word most similar to the typed one: it starts with the typed one, or at most a third
-/// of its letters differ. "" if there is none.
+/// Returns the known word closest to the typed word, or "" if none is close. A word is close if it
+/// starts with the typed word or differs in at most a third of its letters.
 std::string_view most_similar(std::string_view typed, std::span<const std::string_view> known);
 
 /// ` (did you mean -server?)`, to append to an error about `typed`; `before` goes in front of the

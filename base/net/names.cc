@@ -22,7 +22,7 @@
 namespace conclave {
 namespace {
 
-/// Each name whose DNS server does not answer occupies a thread.
+/// Maximum resolver threads. A lookup blocks one thread while its DNS server is unresponsive.
 constexpr std::size_t threads_max = 8;
 
 struct Question {

@@ -1,7 +1,7 @@
 #pragma once
 
-/// Resolves host names. getaddrinfo() cannot be interrupted, so it runs on detached threads that
-/// block neither a deadline nor the shutdown of a loop or the process.
+/// Resolves host names. getaddrinfo() cannot be interrupted, so it runs on detached threads. A slow
+/// lookup therefore never delays a timeout, or the shutdown of a loop or the process.
 
 #include <boost/asio/ip/address.hpp>
 #include <optional>

@@ -44,7 +44,7 @@ struct TlsOptions {
   std::string suites;
   /// Certificates that clients and servers reject even if a trusted CA signed them.
   std::vector<RevokedCertificates> revoked;
-  /// PEM file with additional CAs to trust, once the file exists; "" = none.
+  /// PEM file with additional CAs to trust; ignored until the file exists. "" = none.
   std::string also_ca_file;
 
   friend bool operator==(const TlsOptions&, const TlsOptions&) = default;

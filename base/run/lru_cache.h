@@ -24,7 +24,7 @@ class LruCache {
   LruCache& operator=(LruCache&&) = default;
   ~LruCache() = default;
 
-  /// Makes the entry the most recently used one. nullptr: there is none.
+  /// Looks up `key` and marks the entry as most recently used. Returns nullptr if absent.
   Entry* use(const Key& key) {
     const auto place = places_.find(key);
     if (place == places_.end()) return nullptr;

@@ -29,17 +29,17 @@ struct Totals {
   }
 };
 
-/// The mean is exact, the rest is estimated from bucket bounds; nanoseconds.
+/// Histogram statistics in nanoseconds. The mean is exact; the rest is estimated from buckets.
 struct Spread {
   double min = 0;
   double max = 0;
   double mean = 0;
   double deviation = 0;
 };
-/// Each bucket counts as its upper bound, the unbounded one as the last bound.
+/// Treats each sample as its bucket's upper bound; the +Inf bucket uses the last finite bound.
 Spread spread_of(const Totals& totals);
-/// In nanoseconds; NaN without observations, as in Consul. Observations are taken as evenly spread
-/// within a bucket.
+/// Estimates a quantile in nanoseconds, interpolating linearly within a bucket. Returns NaN if
+/// there are no observations, as in Consul.
 double quantile_of(const Totals& totals, double quantile);
 
 constexpr double in_ms(double nanos) { return nanos / 1e6; }

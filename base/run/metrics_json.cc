@@ -45,7 +45,7 @@ void begin_entry(std::string& out, std::string_view name) {
   append_json_string(out, name);
 }
 
-/// "consul.kvs" on "web1" is "consul.web1.kvs".
+/// Inserts the host into a metric name: "consul.kvs" on host "web1" becomes "consul.web1.kvs".
 std::string with_host(std::string_view name, std::string_view host) {
   const std::size_t first_dot = name.find('.');
   if (host.empty() || first_dot == std::string_view::npos) return std::string(name);

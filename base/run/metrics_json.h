@@ -11,8 +11,8 @@
 
 namespace conclave {
 
-/// `host` is inserted after the first word of the name, unless it is "". NaN, an unknown value, is
-/// left out.
+/// Appends a gauge. A non-empty `host` is inserted after the first segment of the name. A gauge
+/// whose value is NaN (unknown) is omitted.
 void append_gauge(std::string& out, std::string_view name, std::string_view host, double value,
                   const std::vector<Label>& labels);
 void append_counter(std::string& out, std::string_view name, const Totals& totals,

@@ -45,8 +45,8 @@ void ProcessFamily::send_signal(int number) {
     known = groups_.size();
     for (const auto& [pid, kin] : all) {
       const auto parent = all.find(kin.parent);
-      // Only a group's leader can have created it. getpgid() confirms that, because /proc may
-      // belong to another PID namespace.
+      // A new group is found through its leader, the process that created it. getpgid() confirms
+      // the leader, because /proc may belong to another PID namespace.
       const bool leads = kin.group == pid && ::getpgid(pid) == pid;
       if (leads && parent != all.end() && groups_.contains(parent->second.group)) {
         groups_.insert(pid);

@@ -14,11 +14,11 @@ class ProcessFamily {
  public:
   explicit ProcessFamily(pid_t group) : groups_{group} {}
 
-  /// Signals all groups. It scans /proc for new groups first, because the signal may kill the
-  /// parents that link to them.
+  /// Signals all groups. Scans /proc first, because new groups are found through their parent
+  /// processes, which the signal may kill.
   void send_signal(int number);
-  /// True if any process remains. Reaps those that are our children, so no other code may wait for
-  /// them.
+  /// True if any process remains. Also reaps our own children among them, so no other code may call
+  /// waitpid() for those.
   bool is_any_left();
 
  private:

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Runs long work that needs nothing from its loop on a separate thread.
+/// Runs long work on a separate thread. The work must not use the event loop.
 
 #include <functional>
 #include <optional>
@@ -12,8 +12,8 @@
 
 namespace conclave {
 
-/// Returns the result of `work`. The caller resumes on its own `loop`, which keeps running other
-/// tasks meanwhile. If the loop is destroyed first, its destructor waits for the work to finish.
+/// Returns the result of `work`. The caller resumes on `loop`, which keeps running other tasks
+/// meanwhile. If the loop is destroyed first, the loop's destructor waits for the work to finish.
 template <class T>
 Task<T> run_apart(Loop& loop, std::function<T()> work) {  // NOLINT(*-coroutine-parameters)
   std::optional<T> result;

@@ -145,8 +145,8 @@ Result<void> Seal::ensure_key() {
 Result<void> Seal::replace_key() {
   const std::lock_guard lock(mutex_);
   if (keys_.empty()) return add({random_bytes(key_bytes)});
-  // The lowest key seals, so the first 8 bytes are chosen to sort first; the other 192 bits are
-  // random.
+  // The key that sorts first is used for sealing, so the new key's first 8 bytes are chosen to sort
+  // before all existing keys. The other 192 bits are random.
   std::string key;
   append_u64_be(key, ByteReader(keys_.front()).u64_be() - 1);
   key += random_bytes(key_bytes - key.size());

@@ -41,8 +41,8 @@ class Seal {
   /// The raw keys in ascending order; not empty after ensure_key().
   std::vector<std::string> keys() const;
   Result<void> ensure_key();
-  /// Adds a key that seals from now on, also on the servers that adopt it. Earlier keys are kept
-  /// for unsealing.
+  /// Adds a new key and uses it for all further sealing, as do the servers that adopt it. Earlier
+  /// keys are kept for unsealing.
   Result<void> replace_key();
   /// Adds and persists the keys that this server lacks.
   Result<void> adopt(const std::vector<std::string>& keys);
@@ -52,7 +52,7 @@ class Seal {
 
   const std::string path_;
   mutable std::mutex mutex_;
-  /// Ascending; the first key seals, so all servers use the same one.
+  /// In ascending order. The first key is used for sealing, so all servers pick the same key.
   std::vector<std::string> keys_;
 };
 

@@ -25,7 +25,7 @@ constexpr int watchdog_poll_ms = 50;
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
-  ::prctl(PR_SET_NAME, "lease-watchdog");  // Survives a kill by this program's name.
+  ::prctl(PR_SET_NAME, "lease-watchdog");  // Renamed so that killall on our name misses it.
   ::dup2(leash, STDIN_FILENO);
   ::closefrom(STDIN_FILENO + 1);
   pid_t group = 0;
@@ -56,7 +56,7 @@ Result<Watchdog> Watchdog::start(Nanos deadline, Nanos grace) {
   const pid_t pid = ::fork();
   if (pid < 0) return fail_errno("start", "a watchdog", errno);
   if (pid == 0) keep_watch(clock, theirs.get(), deadline, grace);
-  ::setpgid(pid, pid);  // Its own group, so it survives a signal to ours.
+  ::setpgid(pid, pid);  // Own process group, so signals to our group miss the watchdog.
   return Watchdog(pid, std::move(ours));
 }
 

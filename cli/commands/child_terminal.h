@@ -1,8 +1,8 @@
 #pragma once
 
 /// A command in its own process group is stopped when it prompts on the terminal, as sudo and ssh
-/// do. This class then hands it the terminal, and reclaims the terminal at the end. Loop thread
-/// only.
+/// do. This class then makes the command the terminal's foreground process group, and takes the
+/// terminal back at the end. Loop thread only.
 
 #include <sys/types.h>
 
@@ -20,8 +20,8 @@ class ChildTerminal {
 
   /// Whether there is a controlling terminal. False under cron and systemd.
   bool exists() const { return static_cast<bool>(terminal_); }
-  /// If the command is stopped, hands it the terminal and resumes it, or prints why that is not
-  /// possible.
+  /// If the command is stopped, moves it to the foreground and resumes it. Prints the reason if
+  /// that is not possible.
   void resume_if_stopped();
 
  private:

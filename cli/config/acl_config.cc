@@ -45,7 +45,7 @@ constexpr TokenKey token_keys[] = {
     {agent::TokenUse::config_files, "acl.tokens.config_file_service_registration"},
 };
 
-/// Returns whichever name, current or legacy, the key was set under.
+/// Returns the key name that the configuration actually uses: the current or the legacy one.
 std::string_view set_path(const Settings& settings, const AclKey& key) {
   const bool is_new = settings.text(key.path).has_value() || !settings.text(key.older).has_value();
   return is_new ? key.path : key.older;

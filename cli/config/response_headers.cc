@@ -26,7 +26,7 @@ bool is_field_value(std::string_view text) {
   });
 }
 
-/// Headers that determine the length and encoding of a response. A duplicate makes it unreadable.
+/// Headers that set a response's length and encoding. Duplicating one would corrupt the response.
 constexpr std::string_view framing_headers[] = {"Content-Length", "Transfer-Encoding", "Trailer",
                                                 "Content-Encoding"};
 /// Headers that the server sets on every response.

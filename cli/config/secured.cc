@@ -28,7 +28,7 @@ constexpr SecuredKey secured_keys[] = {
     {closed, "acl.default_policy", "deny", "acl_default_policy"},
 };
 
-/// Keys for the internal RPC port. They apply only when it uses cluster-issued certificates.
+/// Keys for the internal RPC port. They apply only if that port uses cluster-issued certificates.
 constexpr SecuredKey node_keys[] = {
     {encrypted, "tls.internal_rpc.verify_outgoing", "true"},
     {encrypted, "tls.internal_rpc.verify_server_hostname", "true"},

@@ -39,7 +39,7 @@ AddressBook::Known* AddressBook::note(const NodeId& id) {
   return others() < others_max_ ? &known_[id] : nullptr;
 }
 
-/// Replies to a caller with a member's ID but a different data directory still go to the member's
+/// If a caller has a member's ID but a different data directory, replies still go to the member's
 /// address. The Raft core ignores that caller, and the leader can admit it as a new member.
 void AddressBook::prove(const NodeId& id, const Incarnation& incarnation,
                         const std::string& address) {

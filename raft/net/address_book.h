@@ -24,7 +24,7 @@ struct PeerAddress {
 
 class AddressBook {
  public:
-  /// `others_max`: how many servers that are not members are remembered.
+  /// `others_max` is the maximum number of non-member servers to remember.
   explicit AddressBook(std::size_t others_max) : others_max_(others_max) {}
 
   /// Sets the members and their recorded addresses. Former members keep their last address. If a

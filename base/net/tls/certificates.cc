@@ -111,7 +111,7 @@ bool add_constraints(X509* certificate, const std::vector<std::string>& domains)
   return X509_add1_ext_i2d(certificate, NID_name_constraints, constraints.get(), 1, 0) == 1;
 }
 
-/// "" if OpenSSL fails.
+/// Encodes the private key as PEM; "" if OpenSSL fails.
 std::string private_pem(EVP_PKEY* key) {
   const BioPtr out(BIO_new(BIO_s_mem()));
   const bool done =
@@ -173,7 +173,7 @@ Result<Signer> read_signer(const CertifiedKey& pem) {
   return signer;
 }
 
-/// The first name that the CA may not sign for; "" if there is none.
+/// Returns the first name that violates the CA's name constraints, or "" if none does.
 std::string forbidden_name(X509* ca, const std::vector<std::string>& names) {
   const ConstraintsPtr constraints(
       static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(ca, NID_name_constraints, nullptr, nullptr)));
@@ -194,7 +194,7 @@ std::string forbidden_name(X509* ca, const std::vector<std::string>& names) {
   return {};
 }
 
-/// Verifies that a peer that trusts the CA would accept the certificate.
+/// Verifies the certificate against the CA, as a peer would.
 Result<void> check(X509* certificate, X509* ca, const LeafRequest& request, Nanos unix_now) {
   if (const std::string name = forbidden_name(ca, request.names); !name.empty()) {
     return refuse(

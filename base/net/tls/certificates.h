@@ -49,8 +49,8 @@ struct LeafRequest {
 };
 
 Result<CertifiedKey> make_ca(const CaRequest& request, Nanos unix_now);
-/// Issues a certificate. Fails if the CA cannot be read, if its key does not match, or (with Go's
-/// message) if it may not sign this request.
+/// Issues a certificate. Fails if the CA cannot be read, if the CA's key does not match the CA's
+/// certificate, or (with Go's message) if the CA may not sign this request.
 Result<CertifiedKey> make_certificate(const LeafRequest& request, const CertifiedKey& ca,
                                       Nanos unix_now);
 

@@ -30,7 +30,7 @@ std::string escape(std::string_view text) {
   return out;
 }
 
-/// nullopt for anything that escape() would not write.
+/// Reverses escape(). Returns nullopt for text that escape() cannot produce.
 std::optional<std::string> unescape(std::string_view text) {
   auto plain = percent_decode(text, false);
   if (plain && escape(*plain) != text) plain.reset();

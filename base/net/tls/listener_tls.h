@@ -1,7 +1,7 @@
 #pragma once
 
-/// The TLS context of listeners: their certificate and client verification. All loops share one
-/// object, which can reload its files while they accept connections. Any thread.
+/// The TLS context of listeners: the server certificate and client verification settings. All loops
+/// share one object, which can reload its files while connections are accepted. Any thread.
 
 #include <memory>
 #include <mutex>

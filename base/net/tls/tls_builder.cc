@@ -26,8 +26,8 @@ constexpr int chain_depth_max = 8;
 constexpr int security_level = 1;
 /// TLS before 1.2 signs with SHA-1, which needs level 0. Used only if such a version is enabled.
 constexpr int security_level_of_old_versions = 0;
-/// For TLS 1.2, the best first. The list includes what older versions of Go offered, because
-/// checked services are often old.
+/// TLS 1.2 cipher suites, strongest first. Includes the suites that older Go versions offered,
+/// because health checks often target old services.
 constexpr const char* suites_of_go =
     "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA1:kRSA+AESGCM:kRSA+AES+SHA1";
 /// TLS 1.3 cipher suites in Go's order. OpenSSL's default prefers AES-256, which is slower.
@@ -51,7 +51,7 @@ int number_of(TlsVersion version) {
 
 struct Fault {
   std::string reason;
-  bool unreadable = false;  ///< The file cannot be opened: `reason` is that of errno.
+  bool unreadable = false;  ///< The file cannot be opened; `reason` is the errno text.
 };
 
 /// Why the last call failed: errno for files that cannot be opened, otherwise OpenSSL's own text.
@@ -118,7 +118,7 @@ Result<void> trust_text(SSL_CTX* context, const std::string& pem) {
   return refuse("failed to parse PEM: no valid certificate found");
 }
 
-/// OpenSSL reads directories only if files are named by hashes, which users' files are not.
+/// Loads each file itself, because OpenSSL's directory lookup requires hashed file names.
 Result<void> trust_directory(SSL_CTX* context, const std::string& path, TlsSide side) {
   std::error_code error;
   std::size_t files = 0;
@@ -170,7 +170,7 @@ Result<void> identify_client(SSL_CTX* context, const TlsOptions& options) {
   return {};
 }
 
-/// As in Consul, one file without the other means that there is no certificate.
+/// As in Consul, the server has no certificate unless both the certificate and key files are set.
 Result<void> identify_server(SSL_CTX* context, const TlsOptions& options) {
   const std::string& certificate = options.certificate_file;
   const std::string& key = options.key_file;
@@ -255,7 +255,7 @@ bool verify_as_go_does(SSL_CTX* context, const std::vector<RevokedCertificates>&
   auto list = std::make_unique<std::vector<RevokedCertificates>>(revoked);
   if (SSL_CTX_set_ex_data(context, index, list.get()) != 1) return false;
   SSL_CTX_set_cert_verify_callback(context, verify_chain, list.release());
-  // Every trusted certificate is an anchor, also an intermediate CA without its root.
+  // Treat every trusted certificate as a trust anchor, even an intermediate CA without its root.
   return X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
          SSL_CTX_set_purpose(context, X509_PURPOSE_ANY) == 1;
 }

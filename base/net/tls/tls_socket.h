@@ -18,7 +18,7 @@ namespace conclave {
 
 class TlsSocket {
  public:
-  /// The caller still owns the socket, and must not use this object after closing it.
+  /// The caller still owns the socket, and must not use this object after closing the socket.
   TlsSocket(TlsContext::Session session, int descriptor);
   ~TlsSocket();
   TlsSocket(const TlsSocket&) = delete;

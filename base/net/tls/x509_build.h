@@ -13,12 +13,12 @@
 
 namespace conclave {
 
-/// Zero for a time that cannot be read.
+/// Converts to Unix time; returns zero if `time` cannot be parsed.
 Nanos unix_time(const ASN1_TIME* time);
-/// A version 3 certificate for `key` with its times; nullptr if OpenSSL fails.
+/// Creates a v3 certificate for `key` and sets its validity period; nullptr if OpenSSL fails.
 CertificatePtr begin_certificate(EVP_PKEY* key, Nanos from, Nanos until);
 
-/// nullptr if `pem` has none.
+/// Parses the first certificate in `pem`; nullptr if there is none.
 CertificatePtr first_certificate(const std::string& pem);
 /// Adds the subject's common name.
 bool add_common_name(X509* certificate, const std::string& name);
@@ -26,7 +26,7 @@ bool add_common_name(X509* certificate, const std::string& name);
 /// never contain user input.
 bool add_extension(X509* certificate, X509* issuer, int nid, const std::string& value);
 std::string bytes_of(BIO* memory);
-/// "" if OpenSSL fails.
+/// Encodes the certificate as PEM; "" if OpenSSL fails.
 std::string pem_of(X509* certificate);
 
 }  // namespace conclave

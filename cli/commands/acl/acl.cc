@@ -28,7 +28,7 @@ void add_which(AclKind kind, AclAction action, std::vector<FlagSpec>& specs) {
   } else if (has_id(kind)) {
     specs.push_back({"id", false, "ID, or a unique prefix of it"});
   }
-  // `update` has -name among the settings.
+  // For `update`, -name is already defined as one of the settings flags.
   if (has_name(kind) && action != update) specs.push_back({"name", false, "name of the object"});
 }
 
@@ -105,7 +105,7 @@ struct Call {
   }
 };
 
-/// Whether the flags name an object. The -name of `role update` is the new one.
+/// True if the flags select an object. In `role update`, -name is the new name, not a selector.
 bool selects_object(const Call& call, AclAction action) {
   const AclKind kind = call.objects.kind;
   const bool by_name = has_name(kind) && !(kind == role && action == update);

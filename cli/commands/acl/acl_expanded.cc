@@ -28,7 +28,7 @@ constexpr const char* defaults_text =
     "\tDescription: Defines what to do if this Token's information cannot be read from the "
     "primary_datacenter (refer to down_policy option in agent configuration)\n\n\n";
 
-/// The entry of an expanded list that a link refers to, or the link itself.
+/// Resolves a policy or role reference in an expanded list; returns the reference if not found.
 const JsonValue& linked(const JsonValue& token, std::string_view list, const JsonValue& link) {
   const auto entries = acl_entries(token, list);
   const std::string id = acl_text(link, "ID");

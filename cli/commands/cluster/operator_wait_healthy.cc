@@ -45,7 +45,7 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
   const api::JsonValue* const stats = self.find("Stats");
   const api::JsonValue* const raft = stats == nullptr ? nullptr : stats->find("raft");
   const api::JsonValue* const applied = raft == nullptr ? nullptr : raft->find("applied_index");
-  // Only servers have a log to catch up with.
+  // Only servers have a Raft log, so a client agent never needs to catch up.
   if (applied == nullptr || applied->if_string() == nullptr) return "";
   const std::uint64_t index = parse_u64(*applied->if_string()).value_or(0);
   if (index >= leader->last_index) return "";

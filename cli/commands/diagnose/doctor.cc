@@ -49,7 +49,7 @@ std::optional<Nanos> read_date(std::string_view text) {
   return std::chrono::seconds(::timegm(&parts));
 }
 
-/// Returns the smallest possible offset of a clock that read `date` between `before` and `after`.
+/// Returns the smallest clock skew that explains a `date` received between `before` and `after`.
 Nanos certainly_ahead(Nanos date, Nanos before, Nanos after) {
   const Nanos at_least = date - after;
   const Nanos at_most = date + std::chrono::seconds(1) - before;
@@ -97,8 +97,8 @@ class Examination {
     return terminal_.http(request);
   }
 
-  /// Queries the agent and decodes the response. `what` names the data in the finding if that
-  /// fails.
+  /// Queries the agent and decodes the response. If that fails, `what` names the missing data in
+  /// the report.
   template <class T>
   std::optional<T> read(const std::string& path, std::string_view what) {
     const auto response = send_get(client_, path);

@@ -10,10 +10,10 @@
 namespace conclave::cli {
 namespace {
 
-/// These thresholds match packaging/prometheus/alerts.yml, where it has a corresponding alert.
+/// Thresholds that also have an alert in packaging/prometheus/alerts.yml use the same value.
 constexpr Nanos own_certificate_min = std::chrono::hours(24 * 14);
 constexpr Nanos renewed_certificate_min = std::chrono::hours(12);
-/// If the metric and the node's report agree within this time, they describe the same certificate.
+/// Two expiry times (from the metric and the node's report) this close mean the same certificate.
 constexpr Nanos same_expiry_slack = std::chrono::minutes(1);
 
 /// Returns the remaining lifetime of each live node's cluster-issued certificate.

@@ -22,7 +22,7 @@ struct CertificateExpiry {
   CertificateTrouble trouble = CertificateTrouble::expired;
 };
 
-/// Returns, for each node with an expired or expiring certificate, the one that expires first.
+/// Returns the earliest-expiring certificate of each node that has an expired or expiring one.
 std::vector<CertificateExpiry> expiring_certificates(const DoctorFacts& facts);
 
 }  // namespace conclave::cli

@@ -18,7 +18,7 @@
 namespace conclave::cli {
 namespace {
 
-/// These thresholds match packaging/prometheus/alerts.yml, where it has a corresponding alert.
+/// Thresholds that also have an alert in packaging/prometheus/alerts.yml use the same value.
 constexpr double free_bytes_min = 2e9;
 constexpr double slow_ms = 500;
 constexpr double quota_share_max = 0.9;

@@ -78,7 +78,7 @@ std::vector<const HistoryEvent*> status_changes(const WhyContext& context) {
   return changes;
 }
 
-/// The event that gave a check its present status.
+/// Returns the event that set the check's current status.
 const HistoryEvent* cause_of(const api::HealthCheck& check, const WhyContext& context) {
   const HistoryEvent* last = nullptr;
   for (const HistoryEvent* event : status_changes(context)) {

@@ -139,7 +139,7 @@ Result<std::uint64_t> CatalogImport::copy_nodes() {
   CONCLAVE_TRY(ends_.check_deletion(gone.size(), copied_.size(), "nodes"));
   std::uint64_t changes = 0;
   for (const auto& [name, node] : from.external) {
-    // An agent of the new cluster has this name and maintains the node itself.
+    // Skip the node: the new cluster has an agent of this name, which maintains its own entry.
     if (std::ranges::find(to.agents, name) != to.agents.end()) continue;
     const ExternalNode& present = to.external[name];
     if (present == node) continue;

@@ -51,7 +51,7 @@ class CatalogImport {
   Result<Catalog> read_catalog(Side side) const;
   /// The names of nodes whose agents belong to the cluster, including those that are down.
   Result<std::set<std::string>> read_members(Side side) const;
-  /// True for a node that only runs a server of the old cluster: it stays behind.
+  /// True for a node that runs nothing but a server of the old cluster. Such nodes are not copied.
   Result<bool> is_only_server(const std::string& node) const;
   Result<std::vector<std::string>> compare_agents(const Catalog& from, const Catalog& to) const;
   Result<void> write_node(const ExternalNode& wanted, const ExternalNode& present);

@@ -18,7 +18,7 @@ namespace {
 /// The pause doubles with each attempt: 13 s in all.
 constexpr std::chrono::milliseconds first_retry_pause(100);
 constexpr int call_attempts_max = 8;
-/// Deleting more than this many objects at once, and more than half of all, needs a flag.
+/// Deleting more than this many objects at once, if also over half, needs -allow-mass-deletion.
 constexpr std::size_t mass_deletion_min = 10;
 /// Suffix for a probe name that only a prefix rule can match.
 constexpr std::string_view any_name = "any-name-for-conclave-import";

@@ -1,8 +1,8 @@
 #pragma once
 
-/// Copies the keys below a prefix from one cluster to another, and later only what has changed.
-/// Keys are read in groups that share a prefix, and the index of a group tells whether to read it
-/// again.
+/// Copies the keys below a prefix from one cluster to another; later rounds copy only changes.
+/// Keys are read in groups that share a prefix. A group is read again only if its index has
+/// changed.
 
 #include <cstdint>
 #include <map>

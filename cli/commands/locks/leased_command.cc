@@ -78,8 +78,8 @@ void LeasedCommand::note_granted(const Lease& lease, Nanos asked_at) {
   if (watchdog_) watchdog_->extend_deadline(valid_until_);
 }
 
-/// Renews the lease before the command starts, if needed. After a long wait its start time is
-/// unknown: the response may have been delayed until after it expired.
+/// Renews the lease, if needed, before the command starts. After a long wait, the time at which the
+/// lease began is unknown: it may even have expired while the response was in transit.
 Task<void> LeasedCommand::confirm_lease(const Lease* lease) {
   const Nanos over_at = clock_.boot_now() + lease->time;
   for (Nanos pause{}; clock_.boot_now() + lease->time / 2 > valid_until_; pause = repeat_after) {

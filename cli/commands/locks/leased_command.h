@@ -27,9 +27,9 @@ struct Lease {
 
 class LeasedCommand {
  public:
-  /// Signals in `forwarded`, which must outlive this object, are forwarded to the command.
-  /// Otherwise SIGINT, SIGTERM and SIGHUP stop it. While no lease is held, all of them stop the
-  /// loop.
+  /// Signals listed in `forwarded` are forwarded to the command; the list must outlive this object.
+  /// SIGINT, SIGTERM and SIGHUP, unless listed, stop the command. While no lease is held, any of
+  /// these signals stops the loop.
   LeasedCommand(Loop& loop, AgentTasks& agent, std::span<const int> forwarded,
                 const CommandLine& line);
   /// Re-raises a received SIGINT if the command was given after `--`. A calling shell aborts its

@@ -45,8 +45,8 @@ struct LockOptions {
 ProcessOptions locked_process(const LockOptions& options, const std::string& fence,
                               const Terminal& terminal);
 
-/// Watches a fair lock and stops `command` at once if another client releases or revokes it.
-/// `owner` may be "" for a sole holder. Request failures are left to lease renewal to detect.
+/// Watches a fair lock and stops `command` at once if another client releases or revokes the lock.
+/// `owner` may be "" for a sole holder. Ignores failed requests; lease renewal detects outages.
 Task<void> watch_lock(Loop* loop, AgentTasks* agent, LeasedCommand* command, std::string path,
                       std::uint64_t fence, std::string owner);
 

@@ -93,7 +93,7 @@ class OnceRun {
   }
 
   /// Starts this period's run. Fails with ErrorCode::exists if the period already has a run, and
-  /// with ErrorCode::conflict if it has none but the lock never became free.
+  /// with ErrorCode::conflict if there is no run yet but the job's lock never became free.
   Task<Result<Lease>> acquire_run() {
     using namespace api::run_states;
     for (;;) {
@@ -229,7 +229,7 @@ Result<int> run_once_job(Terminal& terminal, const AgentClient& client, const Pa
   return exit_code;
 }
 
-/// The last run of each job, or the runs of one.
+/// Lists the last run of every job, or all runs of one job.
 Result<int> list_runs(Terminal& terminal, const AgentClient& client, const std::string& name) {
   std::vector<api::OnceJob> jobs;
   if (name.empty()) {

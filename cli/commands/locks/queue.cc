@@ -178,8 +178,8 @@ int run_queue_delete(Terminal& terminal, const Arguments& arguments) {
   if (words->size() == 2) query.push_back({"task", words->back()});
   if (query.size() != 1) return complain(terminal, "Specify TASK, -dead or -all");
   if (words->size() == 2) {
-    // DELETE succeeds for a missing task, so that workers can retry it. Check first to report that
-    // case.
+    // DELETE succeeds even for a missing task, so that workers can retry safely. GET the task first
+    // in order to report a missing one.
     const auto task = command.client->call("GET", queue_path(words->front()), query);
     if (task && task->status == 404) {
       return complain(terminal, "Queue " + in_quotes(words->front()) + " has no task " +

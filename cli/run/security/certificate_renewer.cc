@@ -62,9 +62,9 @@ void CertificateRenewer::stop() {
 void CertificateRenewer::heard(const std::string& server, std::uint64_t number) {
   server_ = server;
   number_ = number;
-  // Number 0 can mean that the server has forgotten this node, after a restart or an address
-  // change. Before the first security decision the number is always 0, so report again
-  // periodically.
+  // A decision number of 0 can mean that the server has lost this node's report, after a restart or
+  // an address change. The number is also 0 until the cluster's first security decision, so resend
+  // the report periodically.
   const bool has_report = stored_.number != 0 || !sync_problem_.empty() ||
                           clock_.boot_now() >= rest_until_ + remind_period;
   if (number == 0 && has_report) reported_to_.reset();
@@ -172,7 +172,7 @@ Result<void> CertificateRenewer::take_credentials(daemon::SecurityReply& reply) 
 
 Task<Result<void>> CertificateRenewer::take(daemon::SecurityReply reply) {
   NodeSecurity& received = reply.security;
-  // A server that replays its log may still know only a CA that has been replaced.
+  // A server that is still replaying its log may return a CA that has since been replaced.
   const bool can_wait = expires_at_ - clock_.wall_now() > report_period_max;
   if (received.number < stored_.number && can_wait) co_return Result<void>();
   if (auto taken = take_credentials(reply); !taken) co_return taken;

@@ -26,7 +26,7 @@ class CertificateRenewer {
   /// Sends this node's security report to `server`.
   using SendReport = std::function<Task<Result<daemon::SecurityReply>>(std::string server,
                                                                        daemon::SecurityCall call)>;
-  /// Reconfigures the node from the stored security state. An error says what prevents that.
+  /// Reconfigures the node from the stored security state. On failure, the error gives the reason.
   using Action = std::function<Task<Result<void>>()>;
 
   CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls, const Identity& identity,
@@ -45,8 +45,8 @@ class CertificateRenewer {
   /// Records the number of the current security decision as reported by `server`; 0 if it reported
   /// none. Call it regularly. On servers, `server` is "" for the node itself.
   void heard(const std::string& server, std::uint64_t number);
-  /// Call when the current server stops responding: it may have forgotten this node when it
-  /// returns.
+  /// Call when the current server stops responding. The report is then sent again, because a
+  /// restarted server no longer has it.
   void lost_server() { reported_to_.reset(); }
   /// Sets why the agent cannot update the catalog ("" if it can). Reported to the server for
   /// `doctor`.

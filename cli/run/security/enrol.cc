@@ -33,7 +33,7 @@ namespace {
 constexpr Nanos dial_timeout = std::chrono::seconds(10);
 constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
 constexpr std::size_t join_token_bytes_max = 256;
-/// Longer than the time after which an unresponsive node is marked as failed.
+/// Maximum wait for this node's previous instance to be marked as failed; exceeds detection time.
 constexpr Nanos previous_instance_wait_max = std::chrono::seconds(30);
 constexpr Nanos retry_period = std::chrono::seconds(2);
 

@@ -28,7 +28,7 @@ class TlsPart {
   static Result<std::unique_ptr<TlsPart>> open(const AgentConfig& config, Loop& main,
                                                const Clock& clock, Metrics& metrics);
 
-  // Both exist even without certificates, because a reload may add some.
+  // The HTTPS and RPC TLS objects exist even without certificates, because a reload may add some.
   const std::shared_ptr<ListenerTls>& https() const { return https_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
 
