@@ -42,7 +42,7 @@ class ResponseCache {
   static constexpr std::size_t body_bytes_min = 256;
 
   /// The gauge for the memory of all cached responses, in any encoding and on all loops. Each call
-  /// returns a separate cell.
+  /// returns one summand.
   static Gauge& memory(Metrics& metrics);
 
   /// `revision`: changed() will be called for every change after this revision.

@@ -43,7 +43,7 @@ Task<api::Response> watch_for_agent(ServerContext* context, Requester requester,
                                     api::Request request, std::string) {
   auto hold = api::decode_record<LockHold>(request.body);
   if (!hold) return refused(ErrorCode::bad_request, hold.error().message);
-  // Make the hold part of the query identity.
+  // Queries for different holds must have different identities.
   request.query.push_back({"hold", request.body});
   return serve_read(context, std::move(requester), std::move(request),
                     ReadHoldState{{std::move(*hold)}});
