@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <utility>
 
 #include "base/core/assert.h"
@@ -97,7 +96,7 @@ struct Callbacks {
                            std::uint32_t* flags, nghttp2_data_source* source, void*) {
     Exchange& exchange = of(source->ptr);
     const std::size_t size = std::min(room, exchange.request_body.size() - exchange.sent);
-    std::memcpy(to, exchange.request_body.data() + exchange.sent, size);
+    std::copy_n(exchange.request_body.data() + exchange.sent, size, to);
     exchange.sent += size;
     if (exchange.sent == exchange.request_body.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
     return static_cast<ssize_t>(size);
