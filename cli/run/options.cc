@@ -121,6 +121,16 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   return options;
 }
 
+raft::Options raft_options(const AgentConfig& config) {
+  raft::Options options =
+      raft::options_for_multiplier(static_cast<std::uint32_t>(config.raft_multiplier));
+  options.automatic_promotion = false;
+  options.trailing_entries = 8192;
+  options.retained_bytes_max = 16 << 20;
+  options.applied_bytes_max = 8 << 20;
+  return options;
+}
+
 daemon::ReplicaOptions replica_options(const AgentConfig& config) {
   daemon::ReplicaOptions options;
   options.rpc_hold_timeout = config.rpc_hold_timeout;

@@ -17,6 +17,7 @@
 #include "daemon/replica/options.h"
 #include "daemon/security/security_records.h"
 #include "daemon/store/store.h"
+#include "raft/core/options.h"
 
 namespace conclave::cli {
 
@@ -46,6 +47,8 @@ daemon::GrantSettings grant_settings(const agent::AccessOptions& acl);
 daemon::ServerSettings server_settings(const AgentConfig& config);
 daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity);
 daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity);
+/// Autopilot promotes learners, because it knows how long they have been healthy.
+raft::Options raft_options(const AgentConfig& config);
 daemon::ReplicaOptions replica_options(const AgentConfig& config);
 agent::GrantOptions grant_options(const AgentConfig& config);
 agent::LocalOptions local_options(const AgentConfig& config, const Identity& identity);

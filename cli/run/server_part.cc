@@ -57,18 +57,6 @@ Result<std::optional<raft::Wal::Opened>> open_log(const Identity& identity,
   return std::nullopt;
 }
 
-/// Learners are promoted by autopilot, which knows for how long they have been well. Followers that
-/// lag by no more than what is kept here need no snapshot.
-raft::Options raft_options(const AgentConfig& config) {
-  raft::Options options =
-      raft::options_for_multiplier(static_cast<std::uint32_t>(config.raft_multiplier));
-  options.automatic_promotion = false;
-  options.trailing_entries = 8192;
-  options.retained_bytes_max = 16 << 20;
-  options.applied_bytes_max = 8 << 20;
-  return options;
-}
-
 Introducer introducer(const AgentConfig& config, const Identity& identity, NodeTls tls) {
   Introducer result;
   result.self.node_id = identity.node_id;
