@@ -81,6 +81,9 @@ class Repository(unittest.TestCase):
     def test_lines_end_cleanly(self):
         self.expect_none(text_rules.line_ends(self.tree))
 
+    def test_actors_are_it_in_docs_and_headers(self):
+        self.expect_none(text_rules.pronouns(self.tree))
+
     def test_nothing_is_marked_unfinished(self):
         self.expect_none(text_rules.unfinished(self.tree))
 

@@ -51,6 +51,14 @@ def crowded_folders(tree):
             yield f"{folder}: {count} files; split it by subject, {FILES} is the limit"
 
 
+def pronouns(tree):
+    """A client, a node or a watcher is "it"."""
+    for path in filter(lambda path: path.endswith((".md", ".h")), tree.paths):
+        for number, line in enumerate(tree.text(path).splitlines(), 1):
+            if re.search(r"\b(?:[Hh]e|him|[Hh]is)\b", line):
+                yield f'{path}:{number}: name the actor, then say "it"'
+
+
 def unfinished(tree):
     for path in tree.paths:
         for number, line in enumerate(tree.text(path).splitlines(), 1):

@@ -47,7 +47,7 @@ TEST_F(ClientsRequest, without_a_token_uses_the_agent_default_token) {
   AccessOptions options{.enabled = true, .tokens = {{TokenUse::standard, "ours"}}};
   using Headers = std::map<std::string, std::string>;
   EXPECT_EQ(pass(options, {}), (Headers{{"x-consul-token", "ours"}}));
-  EXPECT_EQ(pass(options, {{"x-consul-token", "his"}}), (Headers{{"x-consul-token", "his"}}));
+  EXPECT_EQ(pass(options, {{"x-consul-token", "own"}}), (Headers{{"x-consul-token", "own"}}));
   options.enabled = false;
   EXPECT_EQ(pass(options, {}), Headers{});
 }

@@ -94,7 +94,8 @@ TEST_F(ResponseCacheTest, entries_are_shared_only_between_equal_permissions) {
   const RegistryView other = view_of(api::Level::deny);
   answers.insert({"web", some, true}, {}, answer_of(1000), 5);
   EXPECT_NE(answers.find({"web", some, true}, 5), nullptr);
-  EXPECT_EQ(answers.find({"web", some, false}, 5), nullptr) << "he is not told what was left out";
+  EXPECT_EQ(answers.find({"web", some, false}, 5), nullptr)
+      << "an anonymous client is not told what was left out";
   EXPECT_EQ(answers.find({"web", other, true}, 5), nullptr);
   EXPECT_FALSE(is_cached("web"));
 }

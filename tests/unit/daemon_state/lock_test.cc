@@ -369,7 +369,7 @@ TEST_F(QueuedLocks, a_write_that_names_a_token_needs_the_lock) {
   EXPECT_EQ(write("a", first.fence), "");
   EXPECT_EQ(write("b", first.fence),
             "lock \"b\" is not held with fence " + std::to_string(first.fence));
-  EXPECT_NE(write("a", second.fence), "") << "he still waits";
+  EXPECT_NE(write("a", second.fence), "") << "it still waits";
   release("a", first.fence);
   EXPECT_NE(write("a", first.fence), "");
   EXPECT_EQ(entry("k").value.data, std::to_string(first.fence));
