@@ -96,7 +96,7 @@ struct Command {
   /// Client-chosen id under which the outcome is kept, so that a retry is applied at most once; ""
   /// = none.
   std::string request_id;
-  /// Who asked for it, for the history: the AccessorID of his token, or his address without access
+  /// The requester, for the history: the AccessorID of its token, or its address without access
   /// control; "" = a server. Written since history_level.
   std::string by = {};
   /// It is carried out only while this lock is held with this token; "" = in any case.

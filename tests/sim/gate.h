@@ -21,7 +21,7 @@ class Gate {
     SimTime heard = 0;
     std::uint64_t life = 0;  ///< Of the receiver, which forgets with it.
   };
-  /// By the receiver's number and who the sender says he is.
+  /// By the receiver's number and the sender's claimed identity.
   std::map<std::pair<std::size_t, Member>, Seen> seen_;
 };
 

@@ -63,7 +63,7 @@ class Truth {
   void renewed(const std::string& session, SimTime granted);
   /// A leader begins to time sessions: each has a full period from now on.
   void took_office() { in_office_since_ = timeline_.now(); }
-  /// Who acquired the lock with that token takes it for his until then; again with every renewal.
+  /// The holder of that token trusts its lock until then. Called again with every renewal.
   /// now = no longer.
   void believes(const std::string& key, std::uint64_t fence, SimTime until);
   void abandoned(const std::string& session) { abandoned_.insert(session); }
@@ -90,7 +90,7 @@ class Truth {
   struct Holding {
     std::string session;
     SimTime since{};
-    SimTime until{};  ///< So long the holder takes it for his.
+    SimTime until{};  ///< The holder trusts its lock until then.
   };
   struct Lock {
     std::map<std::uint64_t, Holding> holdings;  ///< By token; the last one may be over.

@@ -48,7 +48,7 @@ def unrun_programs(tree):
     """A Python file is run by ctest or a script, or imported by another one."""
     pythons = [path for path in tree.paths if path.endswith(".py")]
     imported = set()
-    for path in pythons:
+    for path in pythons + [path for path in tree.paths if path.startswith("scripts/")]:
         imports = re.findall(r"^\s*(?:from|import)\s+([\w.]+)", tree.text(path), re.MULTILINE)
         imported.update(imports)
     mentions = "\n".join(tree.text(path) for path in tree.paths

@@ -208,7 +208,7 @@ TEST_F(CachedResponsesTest, tokens_with_equal_permissions_share_a_response) {
 
   const std::string* all = bytes_for("reader");
   ASSERT_NE(all, nullptr);
-  EXPECT_EQ(bytes_for("writer"), all) << "he may do more, but sees the same";
+  EXPECT_EQ(bytes_for("writer"), all) << "it may do more, but sees the same";
   const std::string* part = bytes_for("some");
   ASSERT_NE(part, nullptr);
   EXPECT_FALSE(part->contains("hidden"));
