@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "base/core/assert.h"
+#include "base/core/bytes.h"
 #include "base/core/duration.h"
 #include "daemon/state/change_set.h"
 #include "daemon/tables/changes.h"
