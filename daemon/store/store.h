@@ -48,7 +48,7 @@ struct StoreOptions {
     buffered_table = table;
     checkpoint_bytes = 64 << 20;
     checkpoint_ms = 60'000;
-    replay_max = std::chrono::seconds(1);
+    replay_max = std::chrono::milliseconds(800);
   }
 };
 

@@ -39,6 +39,18 @@ class BufferedSnapshot final : public ReadSnapshot::Impl, ReadRows {
 }  // namespace
 
 WriteBuffer::Place WriteBuffer::locate(std::string_view key) const {
+  const auto [leaf, entry, was_found] = last_located_;
+  if (leaf < leaves_.size() && entry < leaves_[leaf].leaf->entries.size()) {
+    const std::vector<Entry>& entries = leaves_[leaf].leaf->entries;
+    const auto order = key <=> entries[entry].key();
+    if (order == 0 || (order < 0 && entry > 0 && entries[entry - 1].key() < key)) {
+      return {.leaf = leaf, .entry = entry, .is_found = order == 0};
+    }
+  }
+  return last_located_ = search(key);
+}
+
+WriteBuffer::Place WriteBuffer::search(std::string_view key) const {
   // The first leaf takes all keys before the second.
   const auto ref = std::prev(std::upper_bound(
       std::next(leaves_.begin()), leaves_.end(), key,

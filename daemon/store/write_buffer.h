@@ -33,7 +33,7 @@ class WriteBuffer {
   /// Each call continues in key order where the last one stopped.
   void flush(Rows& stored, std::size_t rows_min, std::size_t bytes_min);
 
-  /// A copy that never changes, for any thread. It shares the rows, so it costs little.
+  /// A copy that never changes, for any one thread. It shares the rows, so it costs little.
   std::shared_ptr<const WriteBuffer> freeze();
 
   bool empty() const { return leaves_.empty(); }
@@ -73,6 +73,7 @@ class WriteBuffer {
 
   /// Requires: not empty.
   Place locate(std::string_view key) const;
+  Place search(std::string_view key) const;
   std::vector<Entry>& writable_leaf(std::size_t number);
   void add_to_sums(const Entry& entry);
   void remove_from_sums(const Entry& entry);
@@ -84,6 +85,7 @@ class WriteBuffer {
   std::uint64_t hash_change_ = 0;
   std::int64_t bytes_change_ = 0;
   std::string flush_from_;
+  mutable Place last_located_;  ///< Only a hint. A write looks its key up several times in a row.
 };
 
 /// A write transaction's rows, with rewrites of one table going to the buffer.
