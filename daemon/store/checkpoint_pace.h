@@ -18,7 +18,7 @@ class CheckpointPace {
 
   void batch_took(Nanos time) { replay_time_ += time; }
   void committed(std::uint64_t row_bytes) {
-    bytes_ += row_bytes + (options_.buffered_table ? rare_commit_bytes : position_bytes);
+    bytes_ += row_bytes + (options_.buffered_tables.empty() ? position_bytes : rare_commit_bytes);
   }
   /// LMDB reuses no page until the next checkpoint, so the file may grow by all that is written
   /// until then. That may take an eighth of the free space.
@@ -35,7 +35,7 @@ class CheckpointPace {
   bool is_due(const WriteBuffer& buffer) const {
     const std::uint64_t growth = bytes_ + buffer.size() * lmdb_page_bytes;
     return bytes_ >= options_.checkpoint_bytes || replay_time_ >= options_.replay_max ||
-           is_full(buffer) || (options_.buffered_table && growth >= growth_max_);
+           is_full(buffer) || (!options_.buffered_tables.empty() && growth >= growth_max_);
   }
 
  private:

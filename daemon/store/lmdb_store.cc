@@ -51,7 +51,7 @@ class LmdbStore final : public GenerationStore {
         checkpointer_(make_checkpointer(open)),
         commit_duration_(
             metrics.histogram("consul.store.commit", "Time of an LMDB commit without sync")) {
-    CONCLAVE_ASSERT(!options.buffered_table ||
+    CONCLAVE_ASSERT(options.buffered_tables.empty() ||
                     (options.shared_commit_bytes != 0 && !options.sync_full));
   }
   ~LmdbStore() override {
@@ -92,7 +92,7 @@ class LmdbStore final : public GenerationStore {
     Transaction(LmdbStore& store, MDB_txn* begun)
         : txn(begun),
           rows(*store.environment_, begun, store.position_),
-          buffered(rows, store.buffer_, store.options_.buffered_table) {}
+          buffered(rows, store.buffer_, store.options_.buffered_tables) {}
     ~Transaction() {
       rows.close_cursors();
       if (txn != nullptr) mdb_txn_abort(txn);
@@ -166,8 +166,9 @@ class LmdbStore::Batch final : public WriteBatch {
   ~Batch() override {
     store_.batch_open_ = false;
     if (committed_) return;
-    CONCLAVE_ASSERT_WHY(!store_.transaction_->has_batches && !store_.options_.buffered_table,
-                        "a batch that shares its transaction with others is committed");
+    CONCLAVE_ASSERT_WHY(
+        !store_.transaction_->has_batches && store_.options_.buffered_tables.empty(),
+        "a batch that shares its transaction with others is committed");
     store_.transaction_.reset();
   }
   Batch(const Batch&) = delete;
@@ -222,8 +223,10 @@ class LmdbStore::MainReader final : public Reader {
 
   ReadSnapshot open() override {
     check();
-    if (!store_.transaction_) return store_.with_buffered_rows(committed_->open());
-    return ReadSnapshot(std::make_unique<Uncommitted>(store_));
+    if (store_.transaction_) return ReadSnapshot(std::make_unique<Uncommitted>(store_));
+    if (store_.buffer_.empty()) return committed_->open();
+    // Not frozen: the snapshot ends before the buffer changes.
+    return with_buffer(committed_->open(), {std::shared_ptr<void>(), &store_.buffer_});
   }
   ReadSnapshot open_lasting() override {
     check();
@@ -299,7 +302,7 @@ void LmdbStore::finish_transaction() {
   }
   commit_duration_.observe(system_clock().boot_now() - began);
   pace_.committed(ending->rows.bytes_written());
-  if (options_.buffered_table)
+  if (!options_.buffered_tables.empty())
     pace_.set_free_disk_bytes(free_disk_bytes(options_.directory).value_or(0));
   if (began - last_write_out_ >= write_out_every && !is_checkpoint_wanted_ && !closed_) {
     last_write_out_ = began;

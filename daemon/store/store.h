@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/core/duration.h"
 #include "base/core/result.h"
@@ -34,18 +35,18 @@ struct StoreOptions {
   /// several batches change is then written once. All readers must be main's, because their
   /// snapshots look into that transaction.
   std::uint64_t shared_commit_bytes = 0;
-  /// The first key byte of the table whose rewrites wait in the write buffer (write_buffer.h) until
-  /// the next checkpoint. Requires shared commits.
-  std::optional<char> buffered_table;
+  /// The first key bytes of the tables whose rewrites wait in the write buffer (write_buffer.h)
+  /// until the next checkpoint. Requires shared commits.
+  std::string buffered_tables = {};
   std::uint64_t write_buffer_bytes = 32 << 20;
   std::size_t flush_slice_rows = 1024;  ///< Buffered rows written to LMDB between two batches.
   /// Where write-out and syncs run; empty = a thread that the store owns. The crash explorer steps
   /// them by hand.
   std::function<void(std::function<void()>)> worker;
 
-  /// Buffers that table, and makes checkpoints as rare as a quick restart allows.
-  void buffer_rewrites_of(char table) {
-    buffered_table = table;
+  /// Buffers those tables, and makes checkpoints as rare as a quick restart allows.
+  void buffer_rewrites_of(std::string tables) {
+    buffered_tables = std::move(tables);
     checkpoint_bytes = 64 << 20;
     checkpoint_ms = 60'000;
     replay_max = std::chrono::milliseconds(800);

@@ -88,12 +88,12 @@ class WriteBuffer {
   mutable Place last_located_;  ///< Only a hint. A write looks its key up several times in a row.
 };
 
-/// A write transaction's rows, with rewrites of one table going to the buffer.
+/// A write transaction's rows, with rewrites of some tables going to the buffer.
 class BufferedRows final : public Rows {
  public:
-  /// `table`: the first byte of that table's keys; nullopt = buffer nothing.
-  BufferedRows(Rows& stored, WriteBuffer& buffer, std::optional<char> table)
-      : stored_(stored), buffer_(buffer), table_(table) {}
+  /// `tables`: the first bytes of their keys. It outlives this object.
+  BufferedRows(Rows& stored, WriteBuffer& buffer, std::string_view tables)
+      : stored_(stored), buffer_(buffer), tables_(tables) {}
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override {
@@ -103,11 +103,13 @@ class BufferedRows final : public Rows {
   void erase(std::string_view key) override;
 
  private:
-  bool is_buffered(std::string_view key) const { return table_ && key.starts_with(*table_); }
+  bool is_buffered(std::string_view key) const {
+    return !key.empty() && tables_.contains(key.front());
+  }
 
   Rows& stored_;
   WriteBuffer& buffer_;
-  const std::optional<char> table_;
+  const std::string_view tables_;
 };
 
 /// `stored` with the rows of the frozen buffer in place of its own.

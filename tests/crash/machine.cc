@@ -116,7 +116,7 @@ Result<void> Machine::start(Expected& expected) {
   store_options.map_bytes = 64 << 20;
   store_options.checkpoint_ms = 0;
   store_options.shared_commit_bytes = rng_.chance(1, 2) ? 16 << 10 : 0;
-  if (store_options.shared_commit_bytes != 0) store_options.buffered_table = 'k';
+  if (store_options.shared_commit_bytes != 0) store_options.buffered_tables = "k";
   store_options.write_buffer_bytes = 32 << 10;
   store_options.flush_slice_rows = 1;
   store_options.worker = [this](std::function<void()> job) { store_jobs_.push_back(job); };

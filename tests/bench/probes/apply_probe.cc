@@ -95,7 +95,7 @@ int run_probe(const std::string& folder, std::uint64_t batch, std::uint64_t shar
   StoreOptions options;
   options.directory = folder;
   options.shared_commit_bytes = shared_mib << 20;
-  if (shared_mib != 0) options.buffer_rewrites_of(static_cast<char>(Table::kv));
+  if (shared_mib != 0) options.buffer_rewrites_of({static_cast<char>(Table::kv)});
   const Result<std::unique_ptr<Store>> store = Store::open(options, loop, metrics);
   if (!store) {
     fmt::print(stderr, "bench_apply_probe: {}\n", store.error().message);

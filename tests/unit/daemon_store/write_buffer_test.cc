@@ -29,7 +29,7 @@ class BufferedStore : public StoreTest {
 
   BufferedStore() {
     options.shared_commit_bytes = 64 << 10;
-    options.buffered_table = 'k';
+    options.buffered_tables = "k";
     options.flush_slice_rows = 100;
   }
   static std::string key_of(std::uint64_t number, char table = 'k') {
