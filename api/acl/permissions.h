@@ -48,9 +48,9 @@ class Permissions {
     friend bool operator==(const Rules&, const Rules&) = default;
   };
   const Rules& of(Resource resource) const { return rules_[static_cast<std::size_t>(resource)]; }
-  /// The level when no rule matches. The `acl` resource is always denied by default.
+  /// The level when no rule matches. `acl` and `etcd` are always denied by default.
   Level otherwise(Resource resource) const {
-    return resource == Resource::acl ? Level::deny : otherwise_;
+    return resource == Resource::acl || resource == Resource::etcd ? Level::deny : otherwise_;
   }
   std::optional<Level> level_for(Resource resource, std::string_view name) const;
   std::optional<Level> level_of_prefix(Resource resource, std::string_view name) const;

@@ -17,8 +17,8 @@ namespace conclave::api {
 namespace {
 
 constexpr std::array<std::string_view, resource_count> resource_names = {
-    "acl",  "agent", "event",    "intention", "key",     "keyring",
-    "mesh", "node",  "operator", "query",     "service", "session"};
+    "acl",  "agent",    "event", "intention", "key",     "keyring", "mesh",
+    "node", "operator", "query", "service",   "session", "etcd"};
 
 /// A resource whose rules have names, with the Go identifiers that Consul prints in errors about
 /// such a rule.
@@ -38,7 +38,7 @@ constexpr NamedKind named_kinds[] = {
     {Resource::session, "SessionRule", "Node", false},
 };
 constexpr Resource plain_kinds[] = {Resource::acl, Resource::keyring, Resource::mesh,
-                                    Resource::operator_};
+                                    Resource::operator_, Resource::etcd};
 
 std::optional<Level> parse_level(std::string_view text, Resource resource) {
   constexpr std::pair<std::string_view, Level> levels[] = {

@@ -31,8 +31,9 @@ enum class Resource : std::uint8_t {
   query,  ///< By the name of the prepared query.
   service,
   session,  ///< By node name.
+  etcd,     ///< The whole etcd keyspace. Not in Consul.
 };
-inline constexpr std::size_t resource_count = 12;
+inline constexpr std::size_t resource_count = 13;
 
 /// The resource's keyword in rules.
 std::string_view resource_name(Resource resource);

@@ -112,6 +112,10 @@ class Changes {
     }
   }
 
+  void note(const EtcdCommand& command) {
+    std::visit([this](const auto& change) { note_etcd(change); }, command.change);
+  }
+
   /// Not audited: heartbeats, and commands that servers propose on their own.
   void note(const UpdateCoordinates&) {}
   void note(const MemberUpdate&) {}
@@ -142,6 +146,30 @@ class Changes {
     if (op.service) add("service." + doing, on_node(op.service_node, id_of(*op.service)));
     if (op.check) add("check." + doing, on_node(op.check->node, id_of(*op.check)));
   }
+
+  void note_etcd(const EtcdTxn& txn) {
+    api::etcd::has_operation(txn.request, [this](const api::etcd::RequestOp& op) {
+      if (op.request_put) add("etcd.put", op.request_put->key);
+      if (const auto& erase = op.request_delete_range) {
+        add("etcd.delete",
+            erase->range_end.empty() ? erase->key : erase->key + " to " + erase->range_end);
+      }
+      return false;
+    });
+  }
+  void note_etcd(const EtcdCompact& change) {
+    add("etcd.compact", std::to_string(change.revision));
+  }
+  void note_etcd(const EtcdGrant& change) { add("etcd.lease.grant", std::to_string(change.lease)); }
+  void note_etcd(const EtcdRevoke& change) {
+    add("etcd.lease.revoke", std::to_string(change.lease));
+  }
+  void note_etcd(const EtcdAuthChange& change) {
+    if (!change.user.empty()) add("etcd.user", change.user);
+    if (!change.role.empty()) add("etcd.role", change.role);
+  }
+  /// The name of the method says enough.
+  void note_etcd(const auto&) {}
 
   void note_written(const api::AclToken& token) { add("acl.token.write", token.accessor_id); }
   void note_written(const api::AclPolicy& policy) { add("acl.policy.write", policy.name); }

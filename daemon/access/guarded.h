@@ -39,7 +39,7 @@ class Guarded<Replica> {
   Replica& guarded_;
 };
 
-/// Only for daemon/access, acl, locks and stream. Protocol handlers must not use it.
+/// Only for daemon/access, acl, locks, stream and keyspace. Protocol handlers must not use it.
 struct Guard {
   template <class T>
   static T& open(const Guarded<T>& guarded) {

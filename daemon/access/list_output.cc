@@ -20,6 +20,16 @@ void ListOutput::spill() {
   text_.clear();
 }
 
+void ListOutput::overwrite(std::uint64_t offset, std::string_view bytes) {
+  if (error_) return;
+  const std::uint64_t spilled = size() - text_.size();
+  if (offset >= spilled) {
+    text_.replace(offset - spilled, bytes.size(), bytes);
+  } else if (auto written = file_->overwrite(offset, bytes); !written) {
+    error_ = std::move(written).error();
+  }
+}
+
 Result<ListBody> ListOutput::finish() {
   if (file_ && !text_.empty()) spill();
   if (error_) return std::unexpected(std::move(*error_));

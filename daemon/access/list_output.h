@@ -7,9 +7,11 @@
 /// Used by one thread at a time.
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/core/result.h"
 #include "daemon/access/spool.h"
@@ -38,6 +40,11 @@ class ListOutput {
   void settle() {
     if (spool_ != nullptr && text_.size() >= (file_ ? piece_bytes : text_bytes_max)) spill();
   }
+  /// Bytes written so far, in the buffer and in the file.
+  std::uint64_t size() const { return (file_ ? file_->size() : 0) + text_.size(); }
+  /// Replaces bytes that were written between two calls of settle(), such as a length.
+  void overwrite(std::uint64_t offset, std::string_view bytes);
+
   /// Discards everything written so far, including the spool file.
   void clear() {
     text_.clear();

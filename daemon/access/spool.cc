@@ -36,6 +36,13 @@ Result<void> SpoolFile::append(std::string_view bytes) {
   return write_all(file_.get(), bytes, options_.directory);
 }
 
+Result<void> SpoolFile::overwrite(std::uint64_t offset, std::string_view bytes) {
+  const ssize_t written =
+      ::pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+  if (written == std::ssize(bytes)) return {};
+  return fail_errno("write", "a list in " + options_.directory, written < 0 ? errno : EIO);
+}
+
 Result<std::string> SpoolFile::read(std::uint64_t offset, std::size_t bytes_max) const {
   std::string bytes(std::min<std::uint64_t>(bytes_max, size_ - std::min(offset, size_)), '\0');
   const std::string name = "a list in " + options_.directory;

@@ -35,6 +35,8 @@ class SpoolFile {
   SpoolFile& operator=(const SpoolFile&) = delete;
 
   Result<void> append(std::string_view bytes);
+  /// Replaces bytes that were appended.
+  Result<void> overwrite(std::uint64_t offset, std::string_view bytes);
   std::uint64_t size() const { return size_; }
   /// Reads `bytes_max` bytes at `offset`, or fewer at the end of the file.
   Result<std::string> read(std::uint64_t offset, std::size_t bytes_max) const;

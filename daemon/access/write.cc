@@ -151,7 +151,7 @@ Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* re
   note_changes(*requester, command.body);
   command.by = author(*context, *requester);
   scope_request_id(*context, command);
-  auto outcome = co_await Guard::open(context->replica).propose(std::move(command));
+  auto outcome = co_await propose(context, std::move(command));
   note_outcome(*requester, outcome);
   co_return refusal_or(std::move(outcome));
 }

@@ -1,1 +1,1 @@
-conclave_library(HOT DEPS base_core api_model)
+conclave_library(HOT DEPS base_core api_model api_etcd)

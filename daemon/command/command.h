@@ -27,6 +27,7 @@
 #include "daemon/command/acl_commands.h"
 #include "daemon/command/catalog_commands.h"
 #include "daemon/command/cluster_commands.h"
+#include "daemon/command/etcd_commands.h"
 #include "daemon/command/feature_level.h"
 #include "daemon/command/lock_commands.h"
 #include "daemon/command/once_commands.h"
@@ -46,7 +47,7 @@ using CommandVariant =
                  UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
                  Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
                  Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, BeginRun, EndRun,
-                 ForgetRuns, PurgeHistory, TrimHistory>;
+                 ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/etcd/errors.h"
 #include "api/model/catalog.h"
 #include "api/model/field.h"
 #include "api/model/kv.h"
@@ -42,6 +43,21 @@ struct CatalogResult {
   }
 };
 
+/// The result of a command on the etcd keyspace. It has no keys or values: the server that was
+/// asked reads them from the history, so a response can be of any size.
+struct EtcdOutcome {
+  api::etcd::Fault fault = api::etcd::Fault::none;  ///< If set, nothing was changed.
+  std::int64_t revision = 0;                        ///< Of the keyspace, after the command.
+  std::string branches = {};  ///< Of a transaction (daemon/tables/etcd/txn_plan.h).
+
+  friend bool operator==(const EtcdOutcome&, const EtcdOutcome&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Fault", &EtcdOutcome::fault),
+                           api::field(2, "Revision", &EtcdOutcome::revision),
+                           api::field(3, "Branches", &EtcdOutcome::branches)};
+  }
+};
+
 /// The result of a command. If `error` is not empty, the command was refused and changed nothing;
 /// the text is the body of the HTTP 500 response. If `done` is false without an error, the
 /// condition did not hold (cas failed, lock held), and the API returns `false`.
@@ -61,6 +77,7 @@ struct Outcome {
   std::vector<CatalogResult> catalog_results;
   /// Whether `error` is a lock conflict, for example because Command::lock is not held.
   bool is_conflict = false;
+  EtcdOutcome etcd = {};
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
   static constexpr auto fields() {
@@ -74,7 +91,8 @@ struct Outcome {
                            field(7, "TxnErrors", &Outcome::txn_errors),
                            field(8, "Created", &Outcome::created),
                            field(9, "CatalogResults", &Outcome::catalog_results),
-                           field(10, "LockIsLost", &Outcome::is_conflict)};
+                           field(10, "LockIsLost", &Outcome::is_conflict),
+                           field(11, "Etcd", &Outcome::etcd)};
   }
 };
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "api/model/member.h"
+#include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"
@@ -74,6 +75,7 @@ StateCounts count_state(const ReadRows& rows, std::uint64_t rows_in_all) {
   }
   for (const RetainedPrefix& retained : read_retained_prefixes(rows)) others += retained.count;
   if (const auto versions = read_versions_summary(rows)) others += versions->count;
+  others += etcd::read_summary(rows).rows;
   const Meta meta = read_meta(rows);
   found.kv_entries = rows_in_all - others - meta.changes_count - 2 * meta.requests_count;
   found.nodes = count_of(counts, Table::nodes);

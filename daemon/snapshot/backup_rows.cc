@@ -5,6 +5,7 @@
 
 #include "daemon/command/command.h"
 #include "daemon/store/row_frame.h"
+#include "daemon/tables/etcd/auth.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/requests.h"
@@ -17,13 +18,20 @@ constexpr std::array left_out_tables = {Table::versions_summary,  Table::history
                                         Table::changes,           Table::key_versions,
                                         Table::retained_prefixes, Table::retained_changes,
                                         Table::catalog_versions,  Table::connection_leases};
-constexpr std::array changed_tables = {Table::meta, Table::requests};
+constexpr std::array changed_tables = {Table::meta, Table::requests, Table::etcd_auth};
 
 std::string meta_without_history(std::string_view row) {
   auto meta = decode_row<Meta>(row);
   meta.changes_count = meta.changes_bytes = 0;
   meta.changes_floor = meta.revision;
   return api::encode_record(meta);
+}
+
+/// With the key, a reader of the backup could make tokens for the running cluster.
+std::string auth_without_token_key(std::string_view row) {
+  auto auth = decode_row<etcd::AuthState>(row);
+  auth.token_key.clear();
+  return api::encode_record(auth);
 }
 
 /// The stored outcome of a transaction may contain the values that it read; this removes them.
@@ -46,7 +54,9 @@ std::optional<std::string_view> backup_row(std::string_view key, std::string_vie
   const auto table = static_cast<Table>(key.front());
   if (std::ranges::count(left_out_tables, table) > 0) return std::nullopt;
   if (std::ranges::count(changed_tables, table) == 0) return row;
-  changed = table == Table::meta ? meta_without_history(row) : request_without_values(row);
+  changed = table == Table::meta       ? meta_without_history(row)
+            : table == Table::requests ? request_without_values(row)
+                                       : auth_without_token_key(row);
   return changed;
 }
 

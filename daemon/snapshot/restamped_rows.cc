@@ -10,12 +10,17 @@
 #include "base/run/file.h"
 #include "daemon/snapshot/snapshot_files.h"
 #include "daemon/snapshot/snapshot_reader.h"
+#include "daemon/tables/etcd/keyspace.h"
 
 namespace conclave::daemon {
 
 Result<bool> RestampedRows::next() {
   if (!has_waiting_ && !ended_) CONCLAVE_TRY(advance());
   if (!has_locks_ && (ended_ || waiting_.key > time_key())) add_locks();
+  if (basis_.etcd_revision != 0 && !has_etcd_summary_ &&
+      (ended_ || waiting_.key >= etcd::summary_key())) {
+    add_etcd_summary();
+  }
   if (next_present_ < basis_.present.size()) {
     const auto& [key, row] = basis_.present[next_present_];
     if (ended_ || key <= waiting_.key) {
@@ -37,6 +42,14 @@ void RestampedRows::add_locks() {
   std::ranges::move(revoked_locks(basis_, stamping_.cluster_time_ms(), stamping_.revision()),
                     std::back_inserter(basis_.present));
   std::ranges::sort(basis_.present);
+}
+
+void RestampedRows::add_etcd_summary() {
+  has_etcd_summary_ = true;
+  if (!ended_ && waiting_.key == etcd::summary_key()) return;
+  std::pair row(etcd::summary_key(), empty_etcd_summary(basis_, stamping_.revision()));
+  const auto place = std::ranges::upper_bound(basis_.present, row);
+  basis_.present.insert(place, std::move(row));
 }
 
 Result<void> RestampedRows::advance() {

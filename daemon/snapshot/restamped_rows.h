@@ -31,6 +31,7 @@ class RestampedRows final : public RowSource {
   Result<void> advance();
 
   void add_locks();
+  void add_etcd_summary();
 
   RestoreBasis basis_;
   Restamping stamping_;
@@ -40,6 +41,7 @@ class RestampedRows final : public RowSource {
   bool has_waiting_ = false;
   bool ended_ = false;
   bool has_locks_ = false;  ///< They are among basis_.present.
+  bool has_etcd_summary_ = false;
   SnapshotRow current_;
 };
 

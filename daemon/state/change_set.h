@@ -56,6 +56,15 @@ struct ChangeSet {
   bool armed_lock_delays = false;  ///< There are new lock-delays to be reaped one day.
   /// The earliest deadline, in cluster time, that was set in this batch; 0 = none.
   std::uint64_t deadline_ms = 0;
+
+  bool changed_etcd = false;  ///< Anything in the etcd keyspace. It has no topics.
+  bool finished_etcd_import = false;
+  /// Leases of the etcd keyspace whose time began anew or that ended, in that order.
+  struct EtcdLease {
+    std::int64_t id;
+    std::uint64_t remaining_ms;  ///< 0 = it has ended.
+  };
+  std::vector<EtcdLease> etcd_leases;
 };
 
 }  // namespace conclave::daemon

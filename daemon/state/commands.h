@@ -91,6 +91,9 @@ Outcome apply(const PutTask& command, const ApplyTime& time, Rows& rows, ChangeS
 Outcome apply(const TakeTask& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const ChangeTask& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
+/// etcd/changes.h
+Outcome apply(const EtcdCommand& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
 /// overdue.cc
 Outcome apply(const EndOverdue& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "daemon/state/commands.h"
+#include "daemon/state/etcd/changes.h"
 #include "daemon/state/removal.h"
 #include "daemon/state/step.h"
 #include "daemon/tables/key.h"
@@ -11,6 +12,9 @@
 namespace conclave::daemon {
 
 Outcome apply(const ContinueJob& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  if (command.job != 0 && command.job == etcd::read_summary(rows).pending_job) {
+    return etcd::continue_pending(time, rows, changes);
+  }
   Step step(rows, time);
   const std::string key = job_key(command.job);
   auto job = read_row<JobRow>(step.rows(), key);
@@ -36,6 +40,7 @@ std::vector<std::uint64_t> open_jobs(const ReadRows& rows) {
     ids.push_back(job.id);
     return true;
   });
+  if (const std::uint64_t job = etcd::read_summary(rows).pending_job; job != 0) ids.push_back(job);
   return ids;
 }
 

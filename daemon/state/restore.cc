@@ -24,6 +24,9 @@
 #include "daemon/tables/checks.h"
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/deadlines.h"
+#include "daemon/tables/etcd/auth.h"
+#include "daemon/tables/etcd/keyspace.h"
+#include "daemon/tables/etcd/leases.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/history/retention.h"
 #include "daemon/tables/jobs.h"
@@ -56,6 +59,15 @@ struct Stamp {
     if (entry.fence != 0) entry.fence = revision;
   }
   void operator()(IndexRow& index) const { index.index = revision; }
+  void operator()(etcd::Summary& summary) const {
+    // Keys keep their revisions, as with `etcdutl snapshot restore --bump-revision`.
+    const std::int64_t latest =
+        std::max({summary.revision, summary.import_revision, basis.etcd_revision});
+    summary.revision = summary.compacted =
+        std::max(latest + std::int64_t{restore_revision_step}, static_cast<std::int64_t>(revision));
+    summary.history_start = summary.revision + 1;
+    summary.alarms.clear();
+  }
   void operator()(JobRow& job) const {
     // What it removes is now as new as the rest; what comes later is newer.
     for (Removal& removal : job.removals) removal.begun = revision;
@@ -117,6 +129,7 @@ RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_m
   RestoreBasis basis{.revision = meta.revision,
                      .feature_level = meta.feature_level,
                      .cluster_time_ms = std::max(cluster_time_ms, stored_cluster_time_ms(present))};
+  if (present.get(etcd::summary_key())) basis.etcd_revision = etcd::read_summary(present).revision;
   for (const TableInfo& table : tables) {
     if (table.restore != AtRestore::present && table.table != Table::once_jobs) continue;
     present.scan_prefix(table_key(table.table), [&](std::string_view key, std::string_view row) {
@@ -155,6 +168,12 @@ std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasi
   for (const auto& [name, lock] : locks)
     rows.emplace_back(lock_key(name), api::encode_record(lock));
   return rows;
+}
+
+std::string empty_etcd_summary(const RestoreBasis& basis, std::uint64_t revision) {
+  etcd::Summary summary;
+  Stamp{basis, revision}(summary);
+  return api::encode_record(summary);
 }
 
 Restamping::Restored Restamping::row(std::string_view key, std::string_view row) {

@@ -47,6 +47,7 @@ struct RestoreBasis {
   /// Such a row also takes the place of the snapshot's row with the same key.
   std::vector<std::pair<std::string, std::string>> present;
   std::vector<LockRequest> holders;
+  std::int64_t etcd_revision = 0;  ///< 0 = the etcd keyspace was never used.
 };
 /// `cluster_time_ms`: of the entry that restores.
 RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_ms);
@@ -55,6 +56,10 @@ RestoreBasis restore_basis(const ReadRows& present, std::uint64_t cluster_time_m
 std::vector<std::pair<std::string, std::string>> revoked_locks(const RestoreBasis& basis,
                                                                std::uint64_t now_ms,
                                                                std::uint64_t revision);
+
+/// The summary of the etcd keyspace if the snapshot has none, so that its revision does not go
+/// back.
+std::string empty_etcd_summary(const RestoreBasis& basis, std::uint64_t revision);
 
 /// Takes a snapshot's rows in ascending order of their keys, the first of which is Meta.
 class Restamping {

@@ -33,6 +33,8 @@ namespace conclave::daemon {
   TABLE(0x06, history,             "History",               scan,  stamped, api::HistoryConfig)   \
   TABLE(0x07, versions_summary,    "History",               scan,  dropped, VersionsSummary)      \
   TABLE(0x08, history_floor,       "History",               scan,  dropped, HistoryFloor)         \
+  TABLE(0x09, etcd_summary,        "EtcdState",             scan,  stamped, etcd::Summary)        \
+  TABLE(0x0A, etcd_auth,           "EtcdState",             scan,  kept,    etcd::AuthState)      \
   TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \
@@ -90,7 +92,18 @@ namespace conclave::daemon {
   TABLE(0xB3, tasks_by_state,      "Index",                 scan,  kept,    TaskRef)              \
   TABLE(0xB4, tasks_by_order,      "Index",                 scan,  kept,    TaskRef)              \
   TABLE(0xB5, deadlines,           "Index",                 scan,  kept,    Deadline)             \
-  TABLE(0xB6, finished_tasks,      "Index",                 scan,  kept,    FinishedTask)
+  TABLE(0xB6, finished_tasks,      "Index",                 scan,  kept,    FinishedTask)         \
+  TABLE(0xE0, etcd_pending,        "EtcdState",             scan,  kept,    etcd::PendingDeletions)\
+  TABLE(0xE1, etcd_urls,           "EtcdState",             scan,  present, etcd::ServerUrl)      \
+  TABLE(0xE2, etcd_users,          "EtcdUser",              scan,  kept,    etcd::UserRow)        \
+  TABLE(0xE3, etcd_roles,          "EtcdRole",              scan,  kept,    etcd::RoleRow)        \
+  TABLE(0xE4, etcd_leases,         "EtcdLease",             known, kept,    etcd::LeaseRow)       \
+  TABLE(0xE5, etcd_leased_keys,    "Index",                 known, kept,    etcd::LeasedKey)      \
+  TABLE(0xE6, etcd_keys,           "EtcdKey",               known, kept,    etcd::KeyHead)        \
+  TABLE(0xE7, etcd_deleted,        "Index",                 known, kept,    etcd::KeyHead)        \
+  TABLE(0xE8, etcd_versions,       "Index",                 known, kept,    etcd::VersionMark)    \
+  /* The last table of all: LMDB fills pages only at the end of a database. */                    \
+  TABLE(0xFE, etcd_log,            "EtcdVersion",           known, kept,    etcd::LogEntry)
 
 // clang-format on
 

@@ -17,6 +17,9 @@
 #include "daemon/tables/checks.h"
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/deadlines.h"
+#include "daemon/tables/etcd/auth.h"
+#include "daemon/tables/etcd/keyspace.h"
+#include "daemon/tables/etcd/leases.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/history/retention.h"
 #include "daemon/tables/jobs.h"
@@ -81,6 +84,19 @@ struct RowRules {
   bool may_see(Stored<ConsulRecordRow>) const { return false; }
   bool may_see(Stored<AclTokenRef>) const { return false; }
   bool may_see(Stored<api::ClusterSecurity>) const { return false; }
+
+  // The etcd keyspace has permissions of its own (daemon/keyspace/authorization.h).
+  bool may_see(Stored<etcd::Summary>) const { return false; }
+  bool may_see(Stored<etcd::AuthState>) const { return false; }
+  bool may_see(Stored<etcd::PendingDeletions>) const { return false; }
+  bool may_see(Stored<etcd::ServerUrl>) const { return false; }
+  bool may_see(Stored<etcd::UserRow>) const { return false; }
+  bool may_see(Stored<etcd::RoleRow>) const { return false; }
+  bool may_see(Stored<etcd::LeaseRow>) const { return false; }
+  bool may_see(Stored<etcd::LeasedKey>) const { return false; }
+  bool may_see(Stored<etcd::KeyHead>) const { return false; }
+  bool may_see(Stored<etcd::VersionMark>) const { return false; }
+  bool may_see(Stored<etcd::LogEntry>) const { return false; }
 
   bool may_see(Stored<KvView> row) const {
     if (to.allow_all(Resource::key)) return true;

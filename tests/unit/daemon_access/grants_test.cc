@@ -140,7 +140,10 @@ TEST_F(GrantsTest, the_built_in_policy_allows_everything) {
   write(made);
   const api::SharedGrant found = *grant("t");
   for (std::size_t i = 0; i < api::resource_count; ++i) {
-    EXPECT_TRUE(found->permissions.allow_all(static_cast<Resource>(i), Level::write)) << i;
+    const auto resource = static_cast<Resource>(i);
+    EXPECT_TRUE(resource == Resource::etcd ? found->allows(resource, Level::write)
+                                           : found->permissions.allow_all(resource, Level::write))
+        << i;
   }
 }
 
@@ -152,7 +155,8 @@ TEST_F(GrantsTest, read_only_policy_allows_only_reads) {
   const api::SharedGrant found = *grant("t");
   for (std::size_t i = 0; i < api::resource_count; ++i) {
     const auto resource = static_cast<Resource>(i);
-    EXPECT_TRUE(found->permissions.allow_all(resource, Level::read)) << i;
+    // The etcd keyspace may hold Kubernetes' Secrets, so it needs a rule of its own.
+    EXPECT_EQ(found->permissions.allow_all(resource, Level::read), resource != Resource::etcd) << i;
     EXPECT_FALSE(found->allows(resource, Level::write, "x")) << i;
   }
 }

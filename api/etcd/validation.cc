@@ -1,0 +1,130 @@
+#include "api/etcd/validation.h"
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "api/etcd/interval.h"
+
+namespace conclave::api::etcd {
+namespace {
+
+Fault check_put(const PutRequest& put) {
+  if (put.key.empty()) return Fault::empty_key;
+  if (put.ignore_value && !put.value.empty()) return Fault::value_provided;
+  return put.ignore_lease && put.lease != 0 ? Fault::lease_provided : Fault::none;
+}
+
+Fault check_compare(const Compare& compare) {
+  if (compare.key.empty()) return Fault::empty_key;
+  const bool is_known =
+      compare.result <= CompareResult::not_equal && compare.target <= CompareTarget::lease;
+  return is_known ? Fault::none : Fault::invalid_compare;
+}
+
+Fault check_shape(const TxnRequest& txn, std::size_t operations_max);
+
+Fault check_operation(const RequestOp& op, std::size_t operations_max) {
+  const std::size_t members = std::size_t{op.request_range.has_value()} +
+                              op.request_put.has_value() + op.request_delete_range.has_value() +
+                              op.request_txn.size();
+  if (members != 1) return Fault::key_not_found;
+  if (op.request_range) return check_range(*op.request_range);
+  if (op.request_put) return check_put(*op.request_put);
+  if (!op.request_delete_range) return check_shape(op.request_txn.front(), operations_max);
+  return op.request_delete_range->key.empty() ? Fault::empty_key : Fault::none;
+}
+
+Fault check_shape(const TxnRequest& txn, std::size_t operations_max) {
+  const std::size_t count = std::max({txn.compare.size(), txn.success.size(), txn.failure.size()});
+  if (count > operations_max) return Fault::too_many_operations;
+  for (const Compare& compare : txn.compare) {
+    if (const Fault fault = check_compare(compare); fault != Fault::none) return fault;
+  }
+  for (const auto* branch : {&txn.success, &txn.failure}) {
+    for (const RequestOp& op : *branch) {
+      const Fault fault = check_operation(op, operations_max - count);
+      if (fault != Fault::none) return fault;
+    }
+  }
+  return Fault::none;
+}
+
+/// What some operations may write.
+struct Writes {
+  std::vector<std::string_view> puts;  ///< Sorted.
+  std::vector<Interval> deletes;
+
+  bool puts_in(const Interval& interval) const {
+    const auto first = std::ranges::lower_bound(puts, interval.key);
+    return first != puts.end() && interval.contains(*first);
+  }
+  bool collides_with(const Writes& other) const {
+    return std::ranges::any_of(other.puts, [&](std::string_view key) { return puts_in({key}); }) ||
+           std::ranges::any_of(other.deletes, [&](const Interval& one) { return puts_in(one); }) ||
+           std::ranges::any_of(deletes, [&](const Interval& one) { return other.puts_in(one); });
+  }
+  void add(const Writes& other) {
+    for (const std::string_view key : other.puts)
+      puts.insert(std::ranges::upper_bound(puts, key), key);
+    deletes.insert(deletes.end(), other.deletes.begin(), other.deletes.end());
+  }
+};
+
+/// Adds the writes of both branches, which exclude each other. False: a branch may put a key twice,
+/// or put and delete it.
+bool collect_writes(const TxnRequest& txn, Writes& all) {
+  for (const auto* branch : {&txn.success, &txn.failure}) {
+    Writes of_branch;
+    for (const RequestOp& op : *branch) {
+      Writes own;
+      if (op.request_put) own.puts.push_back(op.request_put->key);
+      if (op.request_delete_range) own.deletes.push_back(interval_of(*op.request_delete_range));
+      if (!op.request_txn.empty() && !collect_writes(op.request_txn.front(), own)) return false;
+      if (of_branch.collides_with(own)) return false;
+      of_branch.add(own);
+    }
+    all.add(of_branch);
+  }
+  return true;
+}
+
+bool can_collide(std::span<const RequestOp> branch) {
+  return branch.size() > 1 || (branch.size() == 1 && !branch.front().request_txn.empty());
+}
+
+}  // namespace
+
+Fault check_range(const RangeRequest& range) {
+  if (range.key.empty()) return Fault::empty_key;
+  const bool is_known =
+      range.sort_order <= SortOrder::descend && range.sort_target <= SortTarget::value;
+  return is_known ? Fault::none : Fault::invalid_sort;
+}
+
+Fault check_txn(const TxnRequest& txn, std::size_t operations_max) {
+  if (const Fault fault = check_shape(txn, operations_max); fault != Fault::none) return fault;
+  if (!can_collide(txn.success) && !can_collide(txn.failure)) return Fault::none;
+  Writes all;
+  return collect_writes(txn, all) ? Fault::none : Fault::duplicate_key;
+}
+
+bool has_put(const TxnRequest& txn) {
+  return has_operation(txn, [](const RequestOp& op) { return op.request_put.has_value(); });
+}
+
+bool is_read_only(const TxnRequest& txn) {
+  return !has_operation(txn, [](const RequestOp& op) { return !op.request_range; });
+}
+
+bool is_serializable(const TxnRequest& txn) {
+  const auto is_serializable_range = [](const RequestOp& op) {
+    return op.request_range && op.request_range->serializable;
+  };
+  // Compares alone are linearizable: nothing in such a request asks for less.
+  return has_operation(txn, is_serializable_range) &&
+         !has_operation(txn, [&](const RequestOp& op) { return !is_serializable_range(op); });
+}
+
+}  // namespace conclave::api::etcd

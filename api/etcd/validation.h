@@ -1,0 +1,33 @@
+#pragma once
+
+/// Checks of requests that need no state. They cover both branches of a transaction.
+
+#include <cstddef>
+
+#include "api/etcd/errors.h"
+#include "api/etcd/kv.h"
+
+namespace conclave::api::etcd {
+
+Fault check_range(const RangeRequest& range);
+/// A nested transaction may have as many operations as its parent has left of `operations_max`.
+Fault check_txn(const TxnRequest& txn, std::size_t operations_max);
+
+/// Whether `test` holds for an operation in any branch, at any depth.
+template <class Test>
+bool has_operation(const TxnRequest& txn, const Test& test) {
+  for (const auto* branch : {&txn.success, &txn.failure}) {
+    for (const RequestOp& op : *branch) {
+      if (op.request_txn.empty() ? test(op) : has_operation(op.request_txn.front(), test))
+        return true;
+    }
+  }
+  return false;
+}
+
+bool has_put(const TxnRequest& txn);
+bool is_read_only(const TxnRequest& txn);
+/// Whether the transaction may be answered without asking the leader.
+bool is_serializable(const TxnRequest& txn);
+
+}  // namespace conclave::api::etcd

@@ -1,0 +1,92 @@
+#include "daemon/state/etcd/changes.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "daemon/state/commands.h"
+#include "daemon/state/step.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+Fault apply_change(Writer& writer, const EtcdAlarm& change, Outcome& outcome) {
+  std::vector<AlarmMember>& alarms = writer.summary().alarms;
+  outcome.done = std::erase(alarms, change.alarm) > 0 || change.is_active;
+  if (change.is_active) alarms.push_back(change.alarm);
+  if (outcome.done) writer.mark_changed();
+  return Fault::none;
+}
+
+Fault apply_change(Writer& writer, const EtcdAdvertise& change, Outcome&) {
+  if (change.url.empty()) {
+    writer.erase_record(server_url_key(change.node_id));
+  } else {
+    writer.put_record(server_url_key(change.node_id), ServerUrl{change.url});
+  }
+  return Fault::none;
+}
+
+Outcome run_command(const ApplyTime& time, Rows& rows, ChangeSet& changes,
+                    FunctionRef<Fault(Writer&, Outcome&)> work) {
+  Step step(rows, time);
+  Writer writer(rows, time, step.revision(), changes);
+  Outcome outcome;
+  outcome.etcd.fault = work(writer, outcome);
+  // The outcome of a job's first command is passed on when its last one is applied.
+  outcome.etcd.revision = writer.summary().revision + (outcome.job != 0 ? 1 : 0);
+  if (writer.finish()) {
+    step.mark_changed();
+    changes.changed_etcd = true;
+  }
+  return step.finish(std::move(outcome), changes);
+}
+
+Fault apply_permitted(Writer& writer, const EtcdCommand& command, Outcome& outcome) {
+  const Checked<Rights> rights = rights_of(writer.rows(), command.caller);
+  if (!rights) return rights.error();
+  if (!permits(*rights, writer.rows(), command.change)) return Fault::permission_denied;
+  if (!writer.summary().alarms.empty() && command.adds_to_state()) {
+    return writer.summary().has_alarm(AlarmType::no_space) ? Fault::no_space : Fault::corrupt;
+  }
+  return std::visit([&](const auto& change) { return apply_change(writer, change, outcome); },
+                    command.change);
+}
+
+}  // namespace
+
+Checked<Rights> rights_of(const ReadRows& rows, const EtcdCaller& caller) {
+  if (caller.privilege == EtcdPrivilege::all) return Rights::of_root();
+  if (caller.privilege == EtcdPrivilege::read) return Rights::of_reader();
+  return Rights::of_user(rows, caller.user, caller.password_epoch);
+}
+
+bool permits(const Rights& rights, const ReadRows& rows, const EtcdChange& change) {
+  if (rights.is_root()) return true;
+  if (const auto* txn = std::get_if<EtcdTxn>(&change)) return rights.covers(rows, txn->request);
+  if (const auto* revoke = std::get_if<EtcdRevoke>(&change))
+    return rights.covers_lease(PermissionType::write, rows, revoke->lease);
+  if (const auto* renew = std::get_if<EtcdRenew>(&change))
+    return rights.covers_lease(PermissionType::write, rows, renew->lease);
+  return std::holds_alternative<EtcdGrant>(change);
+}
+
+Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  return run_command(time, rows, changes, [](Writer& writer, Outcome& outcome) {
+    delete_pending(writer, outcome);
+    return Fault::none;
+  });
+}
+
+}  // namespace conclave::daemon::etcd
+
+namespace conclave::daemon {
+
+Outcome apply(const EtcdCommand& command, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
+  return etcd::run_command(time, rows, changes, [&](etcd::Writer& writer, Outcome& outcome) {
+    return etcd::apply_permitted(writer, command, outcome);
+  });
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,39 @@
+#pragma once
+
+/// What each command on the etcd keyspace does. Every check comes before the first write.
+///
+/// A revision that deletes more than slice_keys_max keys stays *pending*: ContinueJob commands
+/// write the rest of it, so that no command holds up the server. Until the last of them, readers
+/// see the state before it, and other writes of keys are refused as `busy`.
+
+#include <cstdint>
+
+#include "api/etcd/errors.h"
+#include "daemon/command/command.h"
+#include "daemon/state/etcd/writer.h"
+#include "daemon/tables/etcd/auth.h"
+
+namespace conclave::daemon::etcd {
+
+/// What a client may do. It is checked before a command is proposed, and again when it is applied.
+Checked<Rights> rights_of(const ReadRows& rows, const EtcdCaller& caller);
+bool permits(const Rights& rights, const ReadRows& rows, const EtcdChange& change);
+
+/// Applies one more slice of the pending revision. Requires: there is one.
+Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
+// Each may set Outcome::done and EtcdOutcome::branches.
+// keys.cc
+Fault apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome);
+Fault apply_change(Writer& writer, const EtcdCompact& compact, Outcome& outcome);
+Fault apply_change(Writer& writer, const EtcdSweep& sweep, Outcome& outcome);
+Fault apply_change(Writer& writer, const EtcdGrant& grant, Outcome& outcome);
+Fault apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome);
+Fault apply_change(Writer& writer, const EtcdRenew& renew, Outcome& outcome);
+void delete_pending(Writer& writer, Outcome& outcome);
+// auth_changes.cc
+Fault apply_change(Writer& writer, const EtcdAuthChange& change, Outcome& outcome);
+// import.cc
+Fault apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome);
+
+}  // namespace conclave::daemon::etcd
