@@ -13,6 +13,10 @@ pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
+# bcrypt, for the passwords of etcd's users.
+pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
+# Headers only.
+find_path(PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 # Not by its pkg-config file, which asks for an rpath.
 find_library(JEMALLOC jemalloc REQUIRED)
 # The judge of our DNS messages, in tests only.

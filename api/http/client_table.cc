@@ -19,14 +19,16 @@ ClientTable& of_process() {
 
 }  // namespace
 
-ClientPlace::ClientPlace(const std::string& address, std::uint32_t max) {
+ClientPlace::ClientPlace(const std::string& address, std::uint32_t max, ClientPool pool)
+    : pool_(pool) {
   if (address.empty()) return;
   const std::lock_guard lock(of_process().mutex);
   client_ = &*of_process().clients.try_emplace(address).first;
   Counts& counts = client_->second;
   ++counts.places;
-  if (max != 0 && counts.connections >= max) return;
-  ++counts.connections;
+  std::uint32_t& connections = counts.connections[static_cast<std::size_t>(pool)];
+  if (max != 0 && connections >= max) return;
+  ++connections;
   is_counted_ = true;
 }
 
@@ -45,7 +47,7 @@ const std::string& ClientPlace::address() const {
 void ClientPlace::leave() {
   if (!std::exchange(is_counted_, false)) return;
   const std::lock_guard lock(of_process().mutex);
-  --client_->second.connections;
+  --client_->second.connections[static_cast<std::size_t>(pool_)];
 }
 
 }  // namespace conclave::api

@@ -4,9 +4,11 @@
 /// only table that loops share, because the limit holds for all of them together. Any thread; the
 /// lock is held for one look-up. Internal to api/http.
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <utility>
+#include "api/http/server.h"
 
 namespace conclave::api {
 
@@ -15,7 +17,7 @@ class ClientPlace {
  public:
   /// Counts one more connection, unless the address has `max` already; 0 = no limit. Those without
   /// an address are never counted.
-  ClientPlace(const std::string& address, std::uint32_t max);
+  ClientPlace(const std::string& address, std::uint32_t max, ClientPool pool = ClientPool::http);
   ~ClientPlace();
   ClientPlace(const ClientPlace&) = delete;
   ClientPlace& operator=(const ClientPlace&) = delete;
@@ -28,12 +30,13 @@ class ClientPlace {
   void leave();
 
   struct Counts {
-    std::uint32_t connections = 0;
-    std::uint32_t places = 0;  ///< With those that were refused or have ended.
+    std::array<std::uint32_t, 2> connections = {};  ///< By ClientPool.
+    std::uint32_t places = 0;                       ///< With those that were refused or have ended.
   };
 
  private:
   std::pair<const std::string, Counts>* client_ = nullptr;
+  ClientPool pool_;
   bool is_counted_ = false;
 };
 

@@ -31,7 +31,8 @@ Response plain_text(int status, std::string text) {
 Connection::Connection(std::shared_ptr<ServerState> server, int descriptor,
                        const sockaddr_storage& from, const ListenerTls* tls)
     : server_(std::move(server)),
-      client_(address_text(from), server_->limits.connections_per_client_max),
+      client_(address_text(from), server_->limits.connections_per_client_max,
+              server_->limits.client_pool),
       transport_(*server_->readiness, descriptor, tls) {
   server_->connections.push_back(*this);
   server_->opened();
@@ -48,6 +49,9 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
   }
   if (self->is_new_ && self->transport_.is_encrypted() && !co_await self->greet()) {
     next = Next::linger;
+  }
+  if (self->is_new_ && next == Next::read && self->server_->handler.speaks_http2()) {
+    co_await self->multiplex_if_asked();
   }
   // What nearly every request needs is in this one frame: each further coroutine costs as much as
   // parsing.
@@ -264,6 +268,7 @@ void Connection::close() {
   if (kept_) send(*kept_, {}, sent);
   const std::shared_ptr<Connection> keep = std::move(keep_);
   if (streaming_ != nullptr) streaming_->client_gone();
+  if (multiplexer_ != nullptr) multiplexer_->close();
   if (phase_ == Phase::parked) {
     server_->changed_parked(-1);
     parked_.reset();
@@ -275,6 +280,7 @@ void Connection::close() {
 }
 
 void Connection::close_if_waiting(bool spares_new) {
+  if (multiplexer_ != nullptr) return multiplexer_->stop();
   const bool endless = streaming_ != nullptr && !streaming_->length();
   const bool may_ask = is_new_ && spares_new;
   const bool asks = (phase_ == Phase::idle && (may_ask || transport_.has_input())) ||
@@ -310,6 +316,7 @@ void Connection::sweep(Nanos now) {
     case Phase::handling:
     case Phase::streaming:
     case Phase::parked:
+    case Phase::multiplexed:
       break;
   }
   if (allowed_ms == 0 || now - phase_since_ < std::chrono::milliseconds(allowed_ms)) return;

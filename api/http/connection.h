@@ -15,6 +15,7 @@
 
 #include "api/http/client_table.h"
 #include "api/http/message.h"
+#include "api/http/multiplexer.h"
 #include "api/http/request_parser.h"
 #include "api/http/response_head.h"
 #include "api/http/transport.h"
@@ -62,6 +63,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
     writing,
     streaming,
     parked,
+    multiplexed,
     lingering
   };
   enum class Next : std::uint8_t { read, write, parked, linger, close };
@@ -93,6 +95,13 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   void watch_client();
   void client_readable(std::uint32_t watch);
   void stop_watching();
+
+  // HTTP/2 (connection_multiplexed.cc).
+  /// Reads the first bytes into input_. If they are those of HTTP/2, serves until the connection
+  /// closes.
+  Task<void> multiplex_if_asked();
+  void flush_soon();
+  void flush_multiplexer();
 
   // Writing (connection_write.cc).
   /// Takes the response, except one that parks, and sends it. Next::write: call write_on().
@@ -140,6 +149,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   /// handler, for write().
   std::unique_ptr<Response> response_;
   BodyStream* streaming_ = nullptr;
+  std::unique_ptr<Multiplexer> multiplexer_;
   Nanos phase_since_{};
   std::uint32_t progress_ = 0;
   /// Sent since other connections last had their turn; what is beyond 4 GiB is forgotten.
@@ -149,6 +159,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   Phase phase_ = Phase::idle;
   // Bits, because there may be a hundred thousand connections that wait.
   bool closed_ : 1 = false;
+  bool is_flush_due_ : 1 = false;  ///< flush_multiplexer() is going to be called.
   // About the request that is being answered.
   bool is_new_ : 1 = true;  ///< Nothing has been received yet.
   bool keep_alive_ : 1 = true;

@@ -50,11 +50,19 @@ Method method_of(http::verb verb) {
 
 /// Handlers see these, those of Consul and our own, and nothing else. By name: which names Beast
 /// has a value of http::field for changes with its versions.
-constexpr std::string_view kept_headers[] = {
-    "accept",         "accept-encoding", "accept-language",
-    "authorization",  "cache-control",   "content-type",
-    "host",           "last-event-id",   "origin",
-    "sec-fetch-mode", "sec-fetch-site",  "x-forwarded-for"};
+constexpr std::string_view kept_headers[] = {"accept",
+                                             "accept-encoding",
+                                             "accept-language",
+                                             "authorization",
+                                             "cache-control",
+                                             "content-type",
+                                             "host",
+                                             "last-event-id",
+                                             "origin",
+                                             "sec-fetch-mode",
+                                             "sec-fetch-site",
+                                             "x-forwarded-for",
+                                             "grpc-metadata-hasleader"};
 
 bool is_kept(std::string_view name) {
   return equal_ignoring_case(name.substr(0, 9), "x-consul-") ||

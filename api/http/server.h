@@ -10,6 +10,7 @@
 #include <string>
 
 #include "api/http/message.h"
+#include "api/http/multiplexer.h"
 #include "base/core/result.h"
 #include "base/net/tls/listener_tls.h"
 #include "base/run/loop.h"
@@ -17,12 +18,15 @@
 
 namespace conclave::api {
 
+enum class ClientPool : std::uint8_t { http, etcd };
+
 struct HttpLimits {
   std::uint32_t header_bytes_max = 64 * 1024;  ///< Else 431.
   std::uint64_t body_bytes_max = 64ull
                                  << 20;  ///< Of bodies in memory; each route has a lower limit.
   std::uint32_t connections_per_client_max =
       200;  ///< limits.http_max_conns_per_client; else raw 429 and close.
+  ClientPool client_pool = ClientPool::http;   ///< Servers of one pool share that limit.
   std::uint32_t handshake_timeout_ms = 5'000;  ///< Of TLS; limits.https_handshake_timeout.
   std::uint32_t header_timeout_ms = 10'000;    ///< From a request's first byte to its last header.
   std::uint32_t body_timeout_ms = 30'000;
@@ -50,6 +54,9 @@ class HttpServer {
       return nullptr;
     }
     virtual Response body_too_large(const Request& head, std::uint64_t declared_bytes) const = 0;
+    /// True: a connection that begins with the preface of HTTP/2 is passed to multiplex().
+    virtual bool speaks_http2() const { return false; }
+    virtual std::unique_ptr<Multiplexer> multiplex(Multiplexer::Peer) { return nullptr; }
   };
 
   HttpServer(Loop& loop, HttpLimits limits, Handler& handler, Metrics& metrics);

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "api/http2/fields.h"
 #include "base/core/assert.h"
 
 namespace conclave::api {
@@ -28,18 +29,6 @@ constexpr std::size_t head_bytes_max = 16 << 10;
 constexpr std::size_t body_bytes_max = 64 << 10;
 constexpr std::size_t read_bytes = 4096;
 constexpr std::array<std::uint8_t, 8> ping_bytes = {'c', 'o', 'n', 'c', 'l', 'a', 'v', 'e'};
-
-std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
-  return {reinterpret_cast<const char*>(bytes), size};
-}
-
-nghttp2_nv field_of(std::string_view name, std::string_view value) {
-  // nghttp2 copies the name and the value, although its struct has non-const pointers.
-  const auto bytes = [](std::string_view text) {
-    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
-  };
-  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
-}
 
 template <class Exchange>
 struct Callbacks {

@@ -46,6 +46,8 @@ struct TlsOptions {
   std::vector<RevokedCertificates> revoked;
   /// PEM file with additional CAs to trust; ignored until the file exists. "" = none.
   std::string also_ca_file;
+  /// On servers, true selects "h2" by ALPN if the client offers it.
+  bool accepts_http2 = false;
 
   friend bool operator==(const TlsOptions&, const TlsOptions&) = default;
 };

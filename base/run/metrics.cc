@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <fstream>
+#include <limits>
 #include <list>
 #include <map>
 #include <mutex>
@@ -193,6 +194,21 @@ ClientMetric prometheus_metric(const Series& series) {
   return metric;
 }
 
+ClientMetric::Histogram histogram_in_seconds(const Series& series) {
+  const Totals totals = series.totals();
+  ClientMetric::Histogram histogram{
+      .sample_count = totals.count, .sample_sum = totals.sum / 1e9, .bucket = {}};
+  std::uint64_t cumulative = 0;
+  for (std::size_t i = 0; i < totals.buckets.size(); ++i) {
+    cumulative += totals.buckets[i];
+    histogram.bucket.push_back(
+        {cumulative, i < Histogram::buckets
+                         ? std::chrono::duration<double>(Histogram::bounds()[i]).count()
+                         : std::numeric_limits<double>::infinity()});
+  }
+  return histogram;
+}
+
 std::string prometheus_name(std::string name) {
   std::ranges::replace_if(name, [](char c) { return c == '.' || c == '-'; }, '_');
   return name;
@@ -288,6 +304,26 @@ Histogram& Metrics::histogram(std::string name, std::string help, std::vector<La
 std::string Metrics::prometheus_text() const {
   std::ostringstream out;
   prometheus::TextSerializer{}.Serialize(out, impl_->Collect());
+  return std::move(out).str();
+}
+
+std::string Metrics::prometheus_text(std::span<const Alias> aliases) const {
+  constexpr std::array types{MetricType::Counter, MetricType::Gauge, MetricType::Histogram};
+  std::vector<MetricFamily> collected;
+  const std::lock_guard lock(impl_->mutex);
+  impl_->read_memory();
+  for (const auto& [name, alias] : aliases) {
+    const auto found = impl_->families.find(std::string(name));
+    if (found == impl_->families.end()) continue;
+    const Family& family = found->second;
+    MetricFamily& to = collected.emplace_back(std::string(alias), family.help, types[family.kind]);
+    for (const Series& series : family.series) {
+      ClientMetric& metric = to.metric.emplace_back(prometheus_metric(series));
+      if (family.kind == histogram_kind) metric.histogram = histogram_in_seconds(series);
+    }
+  }
+  std::ostringstream out;
+  prometheus::TextSerializer{}.Serialize(out, collected);
   return std::move(out).str();
 }
 

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -88,6 +89,14 @@ class Metrics {
   Counter& counter(std::string name, std::string help, std::vector<Label> labels = {});
   Gauge& gauge(std::string name, std::string help, std::vector<Label> labels = {});
   Histogram& histogram(std::string name, std::string help, std::vector<Label> labels = {});
+
+  /// A metric of this registry under a name of another product, with its durations in seconds.
+  struct Alias {
+    std::string_view name;
+    std::string_view alias;
+  };
+  /// Prometheus text of those metrics only, with durations as histograms. Any thread.
+  std::string prometheus_text(std::span<const Alias> aliases) const;
 
   /// Prometheus text format 0.0.4. Any thread.
   std::string prometheus_text() const;

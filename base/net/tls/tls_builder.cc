@@ -214,6 +214,15 @@ Result<void> offer(SSL_CTX* context, const std::vector<std::string>& protocols) 
   return set_up_failed();
 }
 
+/// A client that offers neither protocol goes on without ALPN.
+int select_http2(SSL*, const unsigned char** chosen, unsigned char* chosen_size,
+                 const unsigned char* offered, unsigned offered_size, void*) {
+  static constexpr unsigned char ours[] = "\x02h2\x08http/1.1";
+  const int found = SSL_select_next_proto(const_cast<unsigned char**>(chosen), chosen_size, ours,
+                                          sizeof ours - 1, offered, offered_size);
+  return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
 /// Checks key usage as Go does: only extended key usages matter, in every certificate of the chain
 /// that lists any.
 bool allows_use(X509_STORE_CTX* chain) {
@@ -302,6 +311,7 @@ Result<TlsContextPtr> build_tls_context(const TlsOptions& options, TlsSide side)
   SSL_CTX_set_default_passwd_cb(raw, refuse_pass_phrase);
   if (!verify_as_go_does(raw, options.revoked)) return set_up_failed();
   CONCLAVE_TRY(offer(raw, options.protocols));
+  if (options.accepts_http2) SSL_CTX_set_alpn_select_cb(raw, select_http2, nullptr);
   CONCLAVE_TRY(trust(raw, options, side));
   CONCLAVE_TRY(trust_more(raw, options, side));
   CONCLAVE_TRY(client ? identify_client(raw, options) : identify_server(raw, options));

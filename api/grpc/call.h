@@ -1,0 +1,112 @@
+#pragma once
+
+/// The server's side of one call: gRPC over HTTP/2, or the JSON gateway over either version of
+/// HTTP. One coroutine uses it.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/grpc/json.h"
+#include "api/grpc/protobuf.h"
+#include "api/http/exchange.h"
+#include "api/model/grpc.h"
+#include "base/run/metrics.h"
+
+namespace conclave::api {
+
+enum class Encoding : std::uint8_t { protobuf, json };
+
+/// A byte that says whether the message is compressed, and four for its length.
+inline constexpr std::size_t grpc_prefix_bytes = 5;
+
+bool is_grpc(const Request& request);
+/// As Go prints it: "PermissionDenied".
+std::string_view name_of(GrpcCode code);
+/// The status that the gateway gives to an error.
+int http_status_of(GrpcCode code);
+/// The body of such a response.
+std::string gateway_error(const GrpcStatus& status);
+
+/// Bytes of messages. Both may be nullptr.
+struct GrpcTraffic {
+  Counter* received = nullptr;
+  Counter* sent = nullptr;
+};
+
+class GrpcCall {
+ public:
+  /// `streams`: the method has a stream of responses. `message_bytes_max` is for requests, as
+  /// protobuf.
+  GrpcCall(std::shared_ptr<Exchange> exchange, Encoding encoding, bool streams,
+           std::size_t message_bytes_max, GrpcTraffic traffic = {})
+      : exchange_(std::move(exchange)),
+        encoding_(encoding),
+        streams_(streams),
+        message_bytes_max_(message_bytes_max),
+        traffic_(traffic) {}
+
+  Exchange& exchange() const { return *exchange_; }
+  Encoding encoding() const { return encoding_; }
+
+  /// The next request, or nullopt if it has not arrived. The gateway's requests arrive together,
+  /// with the end of the body.
+  template <class T>
+  GrpcResult<std::optional<T>> take() {
+    const auto bytes = take_bytes();
+    if (!bytes) return std::unexpected(bytes.error());
+    if (!*bytes) return std::nullopt;
+    if (traffic_.received != nullptr) traffic_.received->add((*bytes)->size());
+    const bool is_json = encoding_ == Encoding::json;
+    Result<T> message = is_json ? decode_proto_json<T>(**bytes) : decode_protobuf<T>(**bytes);
+    if (!message) return fail_to_decode(message.error());
+    request_bytes_ = is_json ? encode_protobuf(*message).size() : (*bytes)->size();
+    if (request_bytes_ > message_bytes_max_) return fail_too_large(request_bytes_);
+    return std::move(*message);
+  }
+  /// True if take() would return a request or an error.
+  bool has_request() const;
+  /// Of the request that was taken last, as protobuf.
+  std::size_t request_bytes() const { return request_bytes_; }
+  /// True if there will be no more requests.
+  bool is_drained() const {
+    return exchange_->is_input_ended && taken_ == exchange_->request.body.size();
+  }
+
+  template <class T>
+  void send(const T& message) {
+    send_encoded(encoding_ == Encoding::json ? encode_proto_json(message)
+                                             : encode_protobuf(message));
+  }
+  void send_encoded(std::string_view message);
+  /// For a message that is written to the exchange in pieces, between these two calls.
+  void begin_message(std::size_t bytes);
+  void end_message();
+
+  /// The last call. In the middle of a message, it aborts the response.
+  void finish(const GrpcStatus& status);
+
+ private:
+  /// The view lives until the next call, or the next suspension.
+  GrpcResult<std::optional<std::string_view>> take_bytes();
+  GrpcResult<std::optional<std::string_view>> inflate(std::string_view compressed);
+  std::unexpected<GrpcStatus> fail_to_decode(const Error& error) const;
+  std::unexpected<GrpcStatus> fail_too_large(std::size_t bytes) const;
+
+  const std::shared_ptr<Exchange> exchange_;
+  const Encoding encoding_;
+  const bool streams_;
+  const std::size_t message_bytes_max_;
+  const GrpcTraffic traffic_;
+  std::size_t taken_ = 0;  ///< Bytes at the beginning of the input.
+  std::size_t request_bytes_ = 0;
+  std::string inflated_;
+  bool has_taken_ = false;
+  bool is_in_message_ = false;
+};
+
+}  // namespace conclave::api

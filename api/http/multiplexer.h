@@ -1,0 +1,37 @@
+#pragma once
+
+/// A protocol that takes over a connection of the HTTP server: HTTP/2 (api/http2/server.h). It does
+/// no I/O itself. Loop thread only.
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace conclave::api {
+
+class Multiplexer {
+ public:
+  struct Peer {
+    std::string address;      ///< IP without port.
+    std::string certificate;  ///< Subject; "" = none.
+    /// Asks the connection to call output() soon.
+    std::function<void()> want_write;
+  };
+
+  virtual ~Multiplexer() = default;
+
+  /// False: the connection must close, after output() was sent.
+  virtual bool receive(std::string_view bytes) = 0;
+  /// The bytes to send next, which stay the same until sent() is called. Empty: there are none.
+  virtual std::string_view output() = 0;
+  virtual void sent(std::size_t bytes) = 0;
+  /// True if there will be no more output.
+  virtual bool is_done() const = 0;
+  /// The server is stopping: accept no more requests, and end those that have no end.
+  virtual void stop() = 0;
+  /// The connection has closed.
+  virtual void close() = 0;
+};
+
+}  // namespace conclave::api

@@ -1,0 +1,326 @@
+#include "api/http2/server.h"
+
+#include <nghttp2/nghttp2.h>
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "api/http/target.h"
+#include "api/http2/fields.h"
+#include "base/core/assert.h"
+
+namespace conclave::api {
+namespace {
+
+constexpr std::int32_t stream_window_bytes = 4 << 20;
+constexpr std::int32_t connection_window_bytes = 16 << 20;
+/// Taken from nghttp2 for one write to the socket.
+constexpr std::size_t write_bytes = 128 << 10;
+/// Buffers are added up again after so many bytes were added to them.
+constexpr std::size_t recount_bytes = 8 << 20;
+/// PINGs and SETTINGS whose acknowledgement the client has not read.
+constexpr std::size_t acknowledgements_max = 16'384;
+
+class Http2Server final : public Multiplexer {
+ public:
+  Http2Server(Loop& loop, const ExchangeHandler& handler, Peer peer);
+  ~Http2Server() override {
+    close();
+    nghttp2_session_del(session_);
+  }
+  Http2Server(const Http2Server&) = delete;
+  Http2Server& operator=(const Http2Server&) = delete;
+
+  bool receive(std::string_view bytes) override;
+  std::string_view output() override;
+  void sent(std::size_t bytes) override { sent_ += bytes; }
+  bool is_done() const override {
+    return has_failed_ ||
+           (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
+  }
+  void stop() override;
+  void close() override;
+
+ private:
+  struct Stream {
+    std::shared_ptr<Exchange> exchange;
+    std::size_t header_bytes = 0;
+    bool has_responded = false;
+    bool has_news = false;  ///< It is in news_.
+  };
+
+  static Http2Server& of(void* user) { return *static_cast<Http2Server*>(user); }
+  static int on_begin(nghttp2_session*, const nghttp2_frame* frame, void* user);
+  static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
+                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                       std::uint8_t, void* user);
+  static int on_data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* bytes,
+                     std::size_t size, void* user);
+  static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user);
+  static int on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* user);
+  static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* user);
+  static ssize_t give_output(nghttp2_session* session, std::int32_t id, std::uint8_t* to,
+                             std::size_t room, std::uint32_t* flags, nghttp2_data_source*,
+                             void* user);
+
+  Stream* find(std::int32_t id) {
+    const auto found = streams_.find(id);
+    return found == streams_.end() ? nullptr : &found->second;
+  }
+  void note_output(std::int32_t id);
+  void submit_output(std::int32_t id, Stream& stream);
+  void note_buffered(std::size_t bytes);
+
+  Loop& loop_;
+  const ExchangeHandler& handler_;
+  const Peer peer_;
+  nghttp2_session* session_ = nullptr;
+  std::unordered_map<std::int32_t, Stream> streams_;
+  std::vector<std::int32_t> begun_;  ///< Streams whose handlers start after this receive().
+  std::vector<std::int32_t> news_;   ///< Streams with output that nghttp2 does not know of.
+  std::string output_;
+  std::size_t sent_ = 0;
+  std::size_t uncounted_bytes_ = 0;
+  bool has_failed_ = false;
+  bool is_stopping_ = false;
+};
+
+Http2Server::Http2Server(Loop& loop, const ExchangeHandler& handler, Peer peer)
+    : loop_(loop), handler_(handler), peer_(std::move(peer)) {
+  nghttp2_session_callbacks* callbacks = nullptr;
+  nghttp2_option* option = nullptr;
+  CONCLAVE_ASSERT(nghttp2_session_callbacks_new(&callbacks) == 0 &&
+                  nghttp2_option_new(&option) == 0);
+  nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin);
+  nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+  nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
+  nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_sent);
+  nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
+  nghttp2_option_set_stream_reset_rate_limit(option, http2_resets_burst, http2_resets_per_second);
+  nghttp2_option_set_max_outbound_ack(option, acknowledgements_max);
+  nghttp2_option_set_no_closed_streams(option, 1);
+  CONCLAVE_ASSERT(nghttp2_session_server_new2(&session_, callbacks, this, option) == 0);
+  nghttp2_option_del(option);
+  nghttp2_session_callbacks_del(callbacks);
+  const nghttp2_settings_entry settings[] = {
+      {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, http2_streams_max},
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_bytes},
+      {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, http2_header_bytes_max}};
+  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings, std::size(settings));
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, connection_window_bytes);
+}
+
+int Http2Server::on_begin(nghttp2_session*, const nghttp2_frame* frame, void* user) {
+  if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
+  Http2Server& server = of(user);
+  const auto exchange = std::make_shared<Exchange>(server.loop_.executor());
+  exchange->request.client_address = server.peer_.address;
+  exchange->request.client_certificate = server.peer_.certificate;
+  exchange->request.headers.reserve(8);
+  exchange->is_stopping = server.is_stopping_;
+  exchange->on_output = [&server, id = frame->hd.stream_id] { server.note_output(id); };
+  server.streams_.emplace(frame->hd.stream_id, Stream{exchange});
+  return 0;
+}
+
+int Http2Server::on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
+                           std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                           std::uint8_t, void* user) {
+  Stream* const stream = of(user).find(frame->hd.stream_id);
+  if (stream == nullptr || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
+  stream->header_bytes += name_size + value_size + sizeof(Header);
+  if (stream->header_bytes > http2_header_bytes_max) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  Request& request = stream->exchange->request;
+  const std::string_view is = text_of(name, name_size);
+  const std::string_view said = text_of(value, value_size);
+  if (is == ":path") return parse_target(said, request) ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  if (is == ":method") {
+    request.method = said == "POST" ? Method::post : said == "GET" ? Method::get : Method::other;
+  } else if (is == ":authority") {
+    request.headers.push_back({"host", std::string(said)});
+  } else if (is != ":scheme" && is != "te" && is != "user-agent") {
+    request.headers.push_back({std::string(is), std::string(said)});
+  }
+  return 0;
+}
+
+int Http2Server::on_data(nghttp2_session* session, std::uint8_t, std::int32_t id,
+                         const std::uint8_t* bytes, std::size_t size, void* user) {
+  Stream* const stream = of(user).find(id);
+  if (stream == nullptr || stream->exchange->is_output_ended() || stream->exchange->is_cancelled)
+    return 0;
+  Exchange& exchange = *stream->exchange;
+  if (exchange.request.body.size() + size > http2_input_bytes_max) {
+    exchange.cancel();
+    return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_ENHANCE_YOUR_CALM);
+  }
+  exchange.request.body.append(text_of(bytes, size));
+  exchange.wake();
+  of(user).note_buffered(size);
+  return 0;
+}
+
+int Http2Server::on_frame(nghttp2_session*, const nghttp2_frame* frame, void* user) {
+  const bool is_headers = frame->hd.type == NGHTTP2_HEADERS;
+  Stream* const stream =
+      is_headers || frame->hd.type == NGHTTP2_DATA ? of(user).find(frame->hd.stream_id) : nullptr;
+  if (stream == nullptr) return 0;
+  if (is_headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
+    of(user).begun_.push_back(frame->hd.stream_id);
+    of(user).note_buffered(stream->header_bytes);
+  }
+  if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
+  stream->exchange->is_input_ended = true;
+  stream->exchange->wake();
+  return 0;
+}
+
+/// After the response, the rest of the request is of no use (RFC 9113, 8.1).
+int Http2Server::on_sent(nghttp2_session* session, const nghttp2_frame* frame, void*) {
+  const bool is_of_response = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
+  if (!is_of_response || (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
+  if (nghttp2_session_get_stream_remote_close(session, frame->hd.stream_id) != 0) return 0;
+  return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
+                                   NGHTTP2_NO_ERROR);
+}
+
+int Http2Server::on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* user) {
+  if (const auto closed = of(user).streams_.extract(id)) closed.mapped().exchange->cancel();
+  return 0;
+}
+
+void append_fields(std::vector<nghttp2_nv>& fields, const std::vector<Header>& headers) {
+  for (const Header& header : headers) fields.push_back(field_of(header.name, header.value));
+}
+
+ssize_t Http2Server::give_output(nghttp2_session* session, std::int32_t id, std::uint8_t* to,
+                                 std::size_t room, std::uint32_t* flags, nghttp2_data_source*,
+                                 void* user) {
+  const Stream* const stream = of(user).find(id);
+  if (stream == nullptr || stream->exchange->is_cancelled || stream->exchange->is_aborted())
+    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  Exchange& exchange = *stream->exchange;
+  const std::size_t size = std::min(room, exchange.unsent().size());
+  std::copy_n(exchange.unsent().data(), size, to);
+  exchange.consume(size);
+  if (!exchange.is_output_ended() || !exchange.unsent().empty()) {
+    return size == 0 ? ssize_t{NGHTTP2_ERR_DEFERRED} : static_cast<ssize_t>(size);
+  }
+  *flags |= NGHTTP2_DATA_FLAG_EOF;
+  if (!exchange.trailers().empty()) {
+    *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+    std::vector<nghttp2_nv> fields;
+    append_fields(fields, exchange.trailers());
+    nghttp2_submit_trailer(session, id, fields.data(), fields.size());
+  }
+  return static_cast<ssize_t>(size);
+}
+
+bool Http2Server::receive(std::string_view bytes) {
+  const ssize_t taken = nghttp2_session_mem_recv(
+      session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+  if (taken < 0 || has_failed_) {
+    nghttp2_session_terminate_session(
+        session_, has_failed_ ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR);
+    return false;
+  }
+  // By now the body of a small request has arrived too, and one that was reset at once is gone.
+  for (const std::int32_t id : begun_) {
+    if (const Stream* stream = find(id)) loop_.spawn("http2 stream", handler_(stream->exchange));
+  }
+  begun_.clear();
+  if (nghttp2_session_want_write(session_) != 0 || is_done()) peer_.want_write();
+  return true;
+}
+
+void Http2Server::note_output(std::int32_t id) {
+  Stream& stream = *find(id);
+  note_buffered(stream.exchange->unsent().size());
+  if (!std::exchange(stream.has_news, true)) news_.push_back(id);
+  peer_.want_write();
+}
+
+void Http2Server::note_buffered(std::size_t bytes) {
+  uncounted_bytes_ += bytes;
+  if (uncounted_bytes_ < recount_bytes) return;
+  uncounted_bytes_ = 0;
+  std::size_t total = 0;
+  for (const auto& [id, stream] : streams_) {
+    total += stream.header_bytes + stream.exchange->request.body.size() +
+             stream.exchange->unsent().size();
+  }
+  if (total <= http2_buffered_bytes_max) return;
+  // A client that does not read is not waited for, so its buffers go at once.
+  has_failed_ = true;
+  loop_.at_end_of_iteration([doomed = streams_] {
+    for (const auto& [id, stream] : doomed) stream.exchange->cancel();
+  });
+}
+
+void Http2Server::submit_output(std::int32_t id, Stream& stream) {
+  stream.has_news = false;
+  if (std::exchange(stream.has_responded, true)) {
+    nghttp2_session_resume_data(session_, id);
+    return;
+  }
+  const Exchange& exchange = *stream.exchange;
+  const std::string status = std::to_string(exchange.status());
+  std::vector<nghttp2_nv> fields = {field_of(":status", status),
+                                    field_of("content-type", exchange.content_type())};
+  const bool has_body =
+      !exchange.is_output_ended() || !exchange.unsent().empty() || exchange.is_aborted();
+  if (!has_body) append_fields(fields, exchange.trailers());
+  const nghttp2_data_provider body{.source = {}, .read_callback = give_output};
+  nghttp2_submit_response(session_, id, fields.data(), fields.size(), has_body ? &body : nullptr);
+}
+
+std::string_view Http2Server::output() {
+  if (sent_ < output_.size()) return std::string_view(output_).substr(sent_);
+  output_.clear();
+  sent_ = 0;
+  for (const std::int32_t id : news_) {
+    if (Stream* stream = find(id)) submit_output(id, *stream);
+  }
+  news_.clear();
+  while (output_.size() < write_bytes) {
+    const std::uint8_t* bytes = nullptr;
+    const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
+    has_failed_ = has_failed_ || size < 0;
+    if (size <= 0) break;
+    output_.append(text_of(bytes, static_cast<std::size_t>(size)));
+  }
+  if (output_.empty() && output_.capacity() > write_bytes / 16) output_.shrink_to_fit();
+  return output_;
+}
+
+void Http2Server::stop() {
+  if (std::exchange(is_stopping_, true)) return;
+  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
+                        nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR,
+                        nullptr, 0);
+  for (const auto& [id, stream] : streams_) {
+    stream.exchange->is_stopping = true;
+    stream.exchange->wake();
+  }
+  peer_.want_write();
+}
+
+void Http2Server::close() {
+  for (const auto& [id, stream] : streams_) stream.exchange->cancel();
+  streams_.clear();
+}
+
+}  // namespace
+
+std::unique_ptr<Multiplexer> make_http2_server(Loop& loop, const ExchangeHandler& handler,
+                                               Multiplexer::Peer peer) {
+  return std::make_unique<Http2Server>(loop, handler, std::move(peer));
+}
+
+}  // namespace conclave::api
