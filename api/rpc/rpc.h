@@ -26,10 +26,11 @@ enum class RpcMethod : std::uint8_t {
   http = 8,           ///< Answer this HTTP request as if a client had sent it to you.
   snapshot_file = 9,  ///< A piece of a file that a restore command names.
   // 10 to 12: lasting_calls.h. 13: cluster_keyring.h. 14: daemon/security/acl_reconciler.h.
-  tell_security = 15,  ///< How far a node has closed itself, and what is new; daemon/members.
-  pass_security = 16,  ///< The same, passed on by the node's server to the leader.
-  list_security = 17,  ///< What nodes have told this server; for the leader.
-  enrol = 18,          ///< A node without a certificate wants one; passed on to the leader.
+  tell_security = 15,     ///< How far a node has closed itself, and what is new; daemon/members.
+  pass_security = 16,     ///< The same, passed on by the node's server to the leader.
+  list_security = 17,     ///< What nodes have told this server; for the leader.
+  enrol = 18,             ///< A node without a certificate wants one; passed on to the leader.
+  renew_etcd_lease = 19,  ///< daemon/keyspace/upkeep.h.
 };
 
 /// The caller, as it introduced itself.

@@ -24,6 +24,7 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::propose:
     case RpcMethod::read_index:
     case RpcMethod::renew_session:
+    case RpcMethod::renew_etcd_lease:
     case RpcMethod::bootstrap:
     case RpcMethod::snapshot_file:
     case RpcMethod::pass_security:

@@ -21,8 +21,9 @@ Result<RenewAnswers> read_answers(const Result<std::string>& reply, std::size_t 
 
 }  // namespace
 
-LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics)
+LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics, api::RpcMethod method)
     : main_(main),
+      method_(method),
       calls_(metrics.counter("conclave.leases.renew_calls",
                              "RPCs that forwarded session renewals to the leader")),
       sessions_(metrics.counter("conclave.leases.forwarded",
@@ -74,8 +75,8 @@ Task<Result<RenewAnswers>> LeaderRenewals::call(std::string address, RenewCall c
                                                 Nanos timeout) {
   calls_.add();
   sessions_.add(call.sessions.size());
-  const auto reply = co_await rpc_->call(std::move(address), api::RpcMethod::renew_session,
-                                         api::encode_record(call), timeout);
+  const auto reply =
+      co_await rpc_->call(std::move(address), method_, api::encode_record(call), timeout);
   co_return read_answers(reply, call.sessions.size());
 }
 

@@ -32,23 +32,28 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::Renewed
 
 namespace conclave::daemon {
 
-/// The body of RpcMethod::renew_session.
+/// The body of RpcMethod::renew_session and renew_etcd_lease.
 struct RenewCall {
   std::vector<std::string> sessions;
   /// One session whose end was under way: the answer waits for what becomes of it.
   bool hold = false;
+  /// Nothing is renewed: the answers say how much time is left. Only for leases.
+  bool only_asks = false;
 
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Sessions", &RenewCall::sessions),
-                           api::field(2, "Hold", &RenewCall::hold)};
+                           api::field(2, "Hold", &RenewCall::hold),
+                           api::field(3, "OnlyAsks", &RenewCall::only_asks)};
   }
 };
 
 struct RenewAnswer {
   Renewed renewed = Renewed::no;
+  Nanos remaining = {};  ///< See RenewCall::only_asks.
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Renewed", &RenewAnswer::renewed)};
+    return api::FieldTable{api::field(1, "Renewed", &RenewAnswer::renewed),
+                           api::field(2, "Remaining", &RenewAnswer::remaining)};
   }
 };
 
@@ -63,7 +68,7 @@ struct RenewAnswers {
 
 class LeaderRenewals {
  public:
-  LeaderRenewals(Loop& main, Metrics& metrics);
+  LeaderRenewals(Loop& main, Metrics& metrics, api::RpcMethod method);
 
   void connect(api::Rpc& rpc) { rpc_ = &rpc; }
   bool is_connected() const { return rpc_ != nullptr; }
@@ -71,6 +76,8 @@ class LeaderRenewals {
   /// As the leader at `address` answers. Its errors, those of Rpc::call(), and too_many when too
   /// many wait already.
   Task<Result<bool>> renew(std::string address, std::string session_id, Nanos timeout);
+  /// One call by itself.
+  Task<Result<RenewAnswers>> call(std::string address, RenewCall call, Nanos timeout);
 
  private:
   struct Batch {
@@ -83,9 +90,9 @@ class LeaderRenewals {
 
   std::shared_ptr<Batch> join(const std::string& address, std::string session_id, Nanos timeout);
   Task<void> send(std::shared_ptr<Batch> batch, Nanos timeout);
-  Task<Result<RenewAnswers>> call(std::string address, RenewCall call, Nanos timeout);
 
   Loop& main_;
+  const api::RpcMethod method_;
   api::Rpc* rpc_ = nullptr;
   Counter& calls_;
   Counter& sessions_;

@@ -2,12 +2,7 @@
 
 /// What only the leader times: session TTLs, the age of tombstones, the end of lock-delays. All of
 /// it is in memory and starts over with each leadership: a new leader gives every session its full
-/// 2 × TTL. Only proposals change the state: the leader proposes to end a session whose deadline
-/// has passed, and holds its renewals until the outcome is known. So no renewal is acknowledged for
-/// a session that ends.
-///
-/// A server that does not lead passes renewals on to the leader, which acknowledges them only while
-/// its lease is valid, and so while nobody else can lead.
+/// 2 × TTL.
 ///
 /// Main thread, except renew(), which any loop may call.
 
@@ -15,15 +10,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/run/clock.h"
-#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/expiry/leader_renewals.h"
+#include "daemon/expiry/leader_timers.h"
 #include "daemon/expiry/renewals.h"
-#include "daemon/expiry/session_timers.h"
 #include "daemon/expiry/tombstone_schedule.h"
 #include "daemon/replica/replica.h"
 
@@ -46,14 +40,16 @@ class Leases final : public SessionRenewals {
 
   /// How to reach the leader, and where its calls to this server arrive; both belong to main.
   /// Without it renewals are answered by a leader only.
-  void connect(api::Rpc& rpc, api::RpcHandlers& handlers);
+  void connect(api::Rpc& rpc, api::RpcHandlers& handlers) { timers_.connect(rpc, handlers); }
   /// Begins to look at the clock, five times a second.
   void start();
   void stop();
   /// One look at the clock: proposes what is due. The timer's work, public for tests.
   void tick();
 
-  Task<Result<bool>> renew(std::string session_id) override;
+  Task<Result<bool>> renew(std::string session_id) override {
+    return timers_.renew(std::move(session_id));
+  }
 
  private:
   void on_changes(const ChangeSet& changes);
@@ -62,12 +58,6 @@ class Leases final : public SessionRenewals {
   void start_timer(const ChangeSet::SessionBegan& session);
 
   Task<void> keep_time();
-  Task<Result<bool>> renew_on_main(std::string session_id);
-  Task<Result<bool>> renew_once(std::string session_id, Nanos time_left);
-  Task<Result<bool>> renew_here(std::string session_id);
-  Task<Result<void>> hold_lease();
-  Task<Result<std::string>> answer_renewals(std::string body);
-  Task<void> expire(std::string session_id, std::uint64_t leadership);
   Task<void> reap_tombstones(std::uint64_t through, std::uint64_t leadership);
   Task<void> reap_lock_delays(std::uint64_t leadership);
   bool still_leads(std::uint64_t leadership) const {
@@ -78,14 +68,11 @@ class Leases final : public SessionRenewals {
   Replica& replica_;
   const Clock& clock_;
   std::function<LeaseBasis()> read_basis_;
-  Counter& expired_;
   Gauge& active_;
 
-  SessionTimers timers_;
+  LeaderTimers timers_;
   TombstoneSchedule tombstones_;
-  Nanos lock_delays_due_{};  ///< When to reap lock-delays next; zero = none are armed.
-  Condition outcomes_;       ///< An expiry has its outcome, leadership began or ended.
-  LeaderRenewals leader_;
+  Nanos lock_delays_due_{};       ///< When to reap lock-delays next; zero = none are armed.
   std::uint64_t leadership_ = 0;  ///< Counts the times this server became leader.
   bool leading_ = false;
   bool stopped_ = false;

@@ -1,11 +1,12 @@
 #include "daemon/expiry/session_timers.h"
+#include <algorithm>
 
 namespace conclave::daemon {
 
 void SessionTimers::schedule(ById::iterator session, Nanos now) {
   auto& [id, timer] = *session;
   if (timer.ttl <= Nanos::zero()) return;
-  timer.deadline = now + 2 * timer.ttl;
+  timer.deadline = now + factor_ * std::min(timer.ttl, (Nanos::max() - now) / factor_);
   by_deadline_.emplace(timer.deadline, id);
 }
 
@@ -28,6 +29,17 @@ void SessionTimers::end(const std::string& id) {
 void SessionTimers::clear() {
   by_deadline_.clear();
   by_id_.clear();
+}
+
+std::optional<Nanos> SessionTimers::remaining(const std::string& id, Nanos now) const {
+  const auto session = by_id_.find(id);
+  if (session == by_id_.end()) return std::nullopt;
+  return std::max(session->second.deadline - now, Nanos::zero());
+}
+
+bool SessionTimers::is_expiring(const std::string& id) const {
+  const auto session = by_id_.find(id);
+  return session != by_id_.end() && session->second.expiring;
 }
 
 SessionTimers::Renewal SessionTimers::renew(const std::string& id, Nanos now) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -23,13 +24,19 @@ class SessionTimers {
     expiring,  ///< Its end was proposed and has no outcome yet.
   };
 
-  /// The deadline is 2 × ttl after now; a ttl of zero has none. A session that is there already
-  /// starts anew.
+  /// `factor`: how many TTLs pass until a deadline. Sessions get two, as in Consul.
+  explicit SessionTimers(std::int64_t factor = 2) : factor_(factor) {}
+
+  /// The deadline is factor × ttl after now; a ttl of zero has none. A session that is there
+  /// already starts anew.
   void start(const std::string& id, Nanos ttl, Nanos now);
   void end(const std::string& id);
   void clear();
 
-  /// Full 2 × ttl from now on.
+  /// nullopt: it is unknown. Zero: it is expiring.
+  std::optional<Nanos> remaining(const std::string& id, Nanos now) const;
+  bool is_expiring(const std::string& id) const;
+  /// Its full time from now on.
   Renewal renew(const std::string& id, Nanos now);
 
   /// Up to `limit` sessions whose deadline has passed, longest overdue first. From now on they are
@@ -52,6 +59,7 @@ class SessionTimers {
   void schedule(ById::iterator session, Nanos now);
   void unschedule(ById::iterator session);
 
+  std::int64_t factor_;
   ById by_id_;
   std::set<std::pair<Nanos, std::string_view>> by_deadline_;  ///< Views of by_id_'s keys.
 };
