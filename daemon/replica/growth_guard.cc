@@ -38,7 +38,11 @@ std::optional<std::string> GrowthGuard::judge() const {
         "or raise the quota",
         taken, quota_bytes_);
   }
-  if (free < free_space_min_bytes_) {
+  // LMDB's file never shrinks, so deleting frees no disk space. But the file does not grow while it
+  // has unused pages, and then half the reserve is enough.
+  const bool has_unused_pages = usage_->file_bytes > taken + free_space_min_bytes_;
+  if (has_unused_pages ? usage_->disk_free_bytes < free_space_min_bytes_ / 2
+                       : free < free_space_min_bytes_) {
     return fmt::format(
         "only {} bytes are free on the data directory's disk, and {} are reserved "
         "(free_space_min_bytes): free some space, or delete keys (deletes are still allowed)",
