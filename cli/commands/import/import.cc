@@ -1,18 +1,19 @@
 #include <fmt/format.h>
 
-#include <csignal>
 #include <ostream>
 #include <thread>
 
 #include "base/core/printable.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/import/etcd_store.h"
 #include "cli/commands/import/import_catalog.h"
 #include "cli/commands/import/import_keys.h"
+#include "cli/commands/import/import_run.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDRESS
+constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDRESS [DESTINATION]
 
   Copies the cluster at ADDRESS to this agent's cluster over the HTTP API: keys with their flags,
   prepared queries, and catalog nodes without an agent. It then keeps copying changes until you
@@ -25,29 +26,18 @@ constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDR
       $ conclave import -dry-run http://old-consul:8500
       $ conclave import http://old-consul:8500
 
+  With etcd://HOST:PORT (etcds:// for TLS), it copies an etcd with its revisions and leases to the
+  etcd port at DESTINATION [etcd://127.0.0.1:2379], which must be empty and refuses writes until the
+  import has finished. If DESTINATION is a real etcd, keys are copied once and get new revisions.
+
+      $ conclave import etcd://old-etcd:2379
+
   Exit codes: 0 no differences, 2 differences found, 1 error.)";
 
 /// Wait time of blocking queries to the old cluster. It also bounds the reaction time to Ctrl-C.
 constexpr Nanos change_wait = std::chrono::seconds(2);
 /// The catalog and prepared queries are synced once per this many blocking queries.
 constexpr unsigned waits_per_catalog = 5;
-constexpr int exit_differs = 2;
-
-volatile std::sig_atomic_t import_stop_requested = 0;
-
-/// Formats a count with its noun: "1 change", "2 changes".
-std::string counted(std::uint64_t count, std::string_view what) {
-  return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
-}
-
-/// The second Ctrl-C ends the program at once.
-void catch_signals() {
-  import_stop_requested = 0;
-  struct sigaction action{};
-  action.sa_handler = [](int) { import_stop_requested = 1; };
-  action.sa_flags = static_cast<int>(SA_RESETHAND) | SA_RESTART;
-  for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
-}
 
 class Import {
  public:
@@ -84,7 +74,7 @@ class Import {
   /// Copies changes until Ctrl-C, retrying while either cluster is unreachable. Stops if the token
   /// loses a permission, and before a mass deletion.
   Result<void> keep_in_sync() {
-    for (unsigned waits = 1; import_stop_requested == 0; ++waits) {
+    for (unsigned waits = 1; !is_finish_requested(); ++waits) {
       const Result<std::uint64_t> changes = sync_once(waits % waits_per_catalog == 0);
       if (!changes) {
         const ErrorCode code = changes.error().code;
@@ -154,7 +144,7 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
   terminal.out << fmt::format("{} copied; in sync with {}", counted(changes, "change"), from)
                << std::endl;
   if (!once) {
-    catch_signals();
+    catch_finish_request();
     terminal.out << "Copying further changes. Press Ctrl-C to finish." << std::endl;
     CONCLAVE_TRY(job.keep_in_sync());
     CONCLAVE_TRY(job.copy());
@@ -193,6 +183,13 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, import_usage,
       {{"from-token", false, "token for the old cluster [the value of -token]"},
+       {"from-user", false, "NAME:PASSWORD for the old etcd [$CONCLAVE_IMPORT_FROM_USER]"},
+       {"from-ca-file", false, "CA of the old etcd [the value of -ca-file]"},
+       {"from-client-cert", false,
+        "client certificate for the old etcd [the value of -client-cert]"},
+       {"from-client-key", false, "its key [the value of -client-key]"},
+       {"user", false, "NAME:PASSWORD for the etcd DESTINATION [$CONCLAVE_IMPORT_USER]"},
+       {"finish", true, "open the etcd port at ADDRESS with what an unfinished import has copied"},
        {"prefix", false, "copy only keys with this prefix"},
        {"once", true, "copy and compare once, without watching for changes"},
        {"allow-mass-deletion", true,
@@ -201,6 +198,11 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
+  if (flags.is_on("finish") ||
+      (!flags.positionals().empty() && is_etcd_address(flags.positionals().front()))) {
+    const Result<int> code = import_from_etcd(terminal, flags);
+    return code ? *code : import_failed(terminal, code.error());
+  }
   if (flags.positionals().size() != 1) {
     terminal.err << "Expected the address of the old cluster, such as http://old-consul:8500\n";
     return exit_failed;

@@ -1,0 +1,26 @@
+#pragma once
+
+/// What the imports from Consul and from etcd have in common.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "cli/commands/command.h"
+#include "cli/commands/flags.h"
+
+namespace conclave::cli {
+
+inline constexpr int exit_differs = 2;
+
+/// Formats a count with its noun: "1 change", "2 changes".
+std::string counted(std::uint64_t count, std::string_view what);
+
+/// From now on, the first Ctrl-C only sets is_finish_requested(). The second ends the program.
+void catch_finish_request();
+bool is_finish_requested();
+
+/// `conclave import etcd://...` (import_etcd.cc). Returns the exit code.
+Result<int> import_from_etcd(Terminal& terminal, const ParsedFlags& flags);
+
+}  // namespace conclave::cli
