@@ -43,7 +43,9 @@ Result<void> ArchiveReader::feed(std::string_view bytes) {
     CONCLAVE_TRY(check_ratio());
     CONCLAVE_TRY(take(*piece));
   }
-  if (!bytes.empty()) return refused("has trailing data");
+  if (trailer_.size() + bytes.size() >= etcd_block_bytes + etcd_digest_bytes)
+    return refused("has trailing data");
+  trailer_ += bytes;
   return {};
 }
 
@@ -136,6 +138,10 @@ void ArchiveReader::end_entry() {
 Result<ArchiveMeta> ArchiveReader::finish() {
   const bool whole = gzip_.has_ended() && part_ == Part::end && entries_ == entries_max;
   if (!whole) return refused("ends too early");
+  const bool has_etcd_trailer =
+      bytes_in_ % etcd_block_bytes == etcd_digest_bytes && trailer_.size() >= etcd_digest_bytes &&
+      trailer_.find_first_not_of('\0') >= trailer_.size() - etcd_digest_bytes;
+  if (!trailer_.empty() && !has_etcd_trailer) return refused("has trailing data");
   const bool right = lists(sums_, sha256(meta_json_), "meta.json") &&
                      lists(sums_, state_digest_.finish(), "state.bin");
   if (!right) return refused("is damaged: its checksums do not match");

@@ -18,6 +18,11 @@
 
 namespace conclave::api {
 
+/// `etcdctl snapshot save` needs zeros up to a multiple of the first size, then a SHA-256 of
+/// everything before it. The reader skips both: the archive has checksums of its own.
+inline constexpr std::size_t etcd_block_bytes = 512;
+inline constexpr std::size_t etcd_digest_bytes = 32;
+
 struct ArchiveLimits {
   std::uint64_t state_bytes_max = 64ull << 30;
   /// Most bytes of output per byte of input, checked once there are more than ratio_free_bytes.
@@ -63,6 +68,7 @@ class ArchiveReader {
   unsigned entries_ = 0;  ///< How many of the three entries have begun.
   std::string meta_json_;
   std::string sums_;
+  std::string trailer_;  ///< What follows the gzip stream.
   std::uint64_t expected_state_bytes_ = 0;
   std::uint64_t state_bytes_ = 0;
   Sha256 state_digest_;

@@ -16,6 +16,7 @@ using enum AddressCount;
 
 constexpr AddressKey keys[] = {
     {"addresses.dns", some},
+    {"addresses.etcd", some},
     {"addresses.grpc", some},
     {"addresses.grpc_tls", some},
     {"addresses.http", some},

@@ -98,6 +98,7 @@ void fill_network(Filler& filler, const Settings& settings, AgentConfig& config)
   filler.fill("ports.http", config.ports.http);
   filler.fill("ports.https", config.ports.https);
   filler.fill("limits.https_handshake_timeout", config.https_handshake_timeout);
+  filler.fill("ports.etcd", config.ports.etcd);
   filler.fill("ports.dns", config.ports.dns);
   filler.fill("ports.server", config.ports.server);
   filler.fill("ports.serf_lan", config.ports.serf_lan);
@@ -109,13 +110,17 @@ void fill_network(Filler& filler, const Settings& settings, AgentConfig& config)
   if (client.empty()) client = "127.0.0.1";
   const std::string http = settings.text("addresses.http").value_or("");
   config.http_addresses = split_addresses(http.empty() ? client : http);
-  const std::string https = settings.text("addresses.https").value_or("");
-  config.https_addresses = split_addresses(https.empty() ? client : https);
-  // A socket file in client_addr is HTTP's.
-  if (https.empty()) {
-    std::erase_if(config.https_addresses,
-                  [](const std::string& address) { return address.starts_with("unix://"); });
-  }
+  const auto beside_http = [&](std::string_view path) {
+    const std::string own = settings.text(path).value_or("");
+    std::vector<std::string> addresses = split_addresses(own.empty() ? client : own);
+    // A socket file in client_addr is HTTP's.
+    std::erase_if(addresses, [&](const std::string& address) {
+      return own.empty() && address.starts_with("unix://");
+    });
+    return addresses;
+  };
+  config.https_addresses = beside_http("addresses.https");
+  config.etcd_addresses = beside_http("addresses.etcd");
   const std::string dns = settings.text("addresses.dns").value_or("");
   config.dns_addresses = split_addresses(dns.empty() ? client : dns);
 }
@@ -198,6 +203,17 @@ void fill_server(Filler& filler, AgentConfig& config) {
   filler.fill("discovery_max_stale", config.discovery_max_stale);
   filler.fill("storage.quota_bytes", config.quota_bytes);
   filler.fill("storage.free_space_min_bytes", config.free_space_min_bytes);
+}
+
+void fill_etcd(Filler& filler, daemon::etcd::Options& etcd) {
+  filler.fill("etcd.advertise_url", etcd.client_url);
+  filler.fill("etcd.auto_compaction_retention", etcd.retention);
+  filler.fill("etcd.auto_compaction_revisions", etcd.retained_revisions);
+  filler.fill("etcd.max_conns_per_client", etcd.connections_per_client_max);
+  filler.fill("etcd.max_history_bytes", etcd.history_bytes_max);
+  filler.fill("etcd.max_request_bytes", etcd.request_bytes_max);
+  filler.fill("etcd.max_txn_ops", etcd.txn_operations_max);
+  filler.fill("etcd.progress_notify_interval", etcd.progress_interval);
 }
 
 Result<void> fill_texts(const Settings& settings, AgentConfig& config) {
@@ -284,6 +300,7 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   fill_agent(filler, config);
   fill_cluster(filler, config);
   fill_server(filler, config);
+  fill_etcd(filler, config.etcd);
   CONCLAVE_TRY(filler.result());
   CONCLAVE_TRY(settle_response_headers(settings, config.response_headers));
   CONCLAVE_TRY(expand_joins(host.interfaces, settings, config));
@@ -299,6 +316,7 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   CONCLAVE_TRY(fill_definitions(settings, config));
   CONCLAVE_TRY(settle_bootstrap(settings, config));
   for (std::string& warning : settings.warnings()) config.warnings.push_back(std::move(warning));
+  CONCLAVE_TRY(settle_etcd(settings, config));
   CONCLAVE_TRY(check_config(config, settings));
   config.shared_settings = shared_settings(settings);
   return config;

@@ -20,6 +20,7 @@
 #include "base/net/options.h"
 #include "cli/config/settings.h"
 #include "cli/config/watches.h"
+#include "daemon/keyspace/options.h"
 
 namespace conclave::cli {
 
@@ -27,6 +28,7 @@ struct Ports {
   std::int64_t http = 8500;  ///< <= 0 turns it off.
   std::int64_t https = -1;   ///< <= 0 turns it off.
   std::int64_t dns = 8600;   ///< <= 0 turns it off.
+  std::int64_t etcd = -1;    ///< <= 0 turns it off.
   std::int64_t server = 8300;
   std::int64_t serf_lan = 8301;
   std::int64_t serf_wan = 8302;
@@ -78,14 +80,17 @@ struct AgentConfig {
   std::vector<std::string> http_addresses;   ///< IPs and unix:// paths.
   std::vector<std::string> https_addresses;  ///< IPs and unix:// paths.
   std::vector<std::string> dns_addresses;    ///< IPs.
+  std::vector<std::string> etcd_addresses;   ///< IPs and unix:// paths.
   Ports ports;
   UnixSocketPermissions unix_sockets;
   TlsOptions https_tls;
+  TlsOptions etcd_tls;  ///< Without a certificate, the port is in the clear.
   NodeTlsOptions rpc_tls;
   AutoEncrypt auto_encrypt;
   Nanos https_handshake_timeout{std::chrono::seconds(5)};
 
   dns::DnsOptions dns;
+  daemon::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
   agent::AccessOptions acl;
 
   api::AuditOptions audit;

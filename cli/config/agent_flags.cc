@@ -43,6 +43,7 @@ constexpr AgentFlag flags[] = {
      "allow all script checks, including those registered over HTTP"},
     {"encrypt", setting, "encrypt",
      "encryption key for RPC between nodes: 16, 24 or 32 bytes in base64"},
+    {"etcd-port", setting, "ports.etcd", "port for the etcd API on a server [-1: off]"},
     {"grpc-port", setting, "ports.grpc", "accepted without effect: there is no gRPC"},
     {"grpc-tls-port", setting, "ports.grpc_tls", "accepted without effect: there is no gRPC"},
     {"hcl", config_text, "", "configuration in HCL or JSON; may be repeated"},

@@ -130,6 +130,9 @@ Result<void> check_addresses(const AgentConfig& config, const Settings& settings
   if (config.ports.https > 0) {
     CONCLAVE_TRY(check_http_addresses(config.https_addresses, settings, "addresses.https"));
   }
+  if (config.ports.etcd > 0) {
+    CONCLAVE_TRY(check_http_addresses(config.etcd_addresses, settings, "addresses.etcd"));
+  }
   // A unix:// address in client_addr is only for HTTP.
   if (settings.text("addresses.dns")) {
     for (const std::string& address : config.dns_addresses) {
@@ -174,6 +177,7 @@ constexpr PortRule port_rules[] = {
     {"ports.http", &Ports::http},         {"ports.https", &Ports::https},
     {"ports.dns", &Ports::dns},           {"ports.server", &Ports::server},
     {"ports.serf_lan", &Ports::serf_lan}, {"ports.serf_wan", &Ports::serf_wan},
+    {"ports.etcd", &Ports::etcd},
 };
 
 struct DurationRule {

@@ -13,6 +13,7 @@ std::span<const KeySubject> key_subjects() {
       {"Raft, storage and request limits", server_keys()},
       {"Services, checks and watches", agent_keys()},
       {"DNS", dns_keys()},
+      {"The etcd API", etcd_keys()},
       {"Access control and TLS", security_keys()},
       {"TLS by listener", tls_keys()},
       {"Metrics", telemetry_keys()},

@@ -34,6 +34,10 @@ Result<void> fill_request_limits(const Settings& settings, AgentConfig& config);
 /// Sets `config.key_quotas` from the keys `storage.key_quotas` and `storage.token_quotas`.
 Result<void> fill_key_quotas(const Settings& settings, AgentConfig& config);
 
+/// Checks `config.etcd`, and derives what its clients are trusted with. The rest of `config` must
+/// be set.
+Result<void> settle_etcd(const Settings& settings, AgentConfig& config);
+
 /// Returns the settings that should match on all servers, as text by key. Omits secrets, settings
 /// without effect, and per-node settings such as names and addresses.
 TextMap shared_settings(const Settings& settings);

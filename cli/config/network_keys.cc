@@ -12,6 +12,8 @@ constexpr std::string_view use_advertise = "use advertise_addr";
 
 constexpr KeyEntry network_entries[] = {
     {"addresses.dns", text, implemented, "", "IP addresses for DNS; by default client_addr"},
+    {"addresses.etcd", text, implemented, "",
+     "addresses for the etcd API: IP addresses or unix:///path; by default client_addr"},
     {"addresses.grpc", text, later, "", "addresses for gRPC", no_grpc},
     {"addresses.grpc_tls", text, later, "", "addresses for gRPC over TLS", no_grpc},
     {"addresses.http", text, implemented, "",
@@ -35,6 +37,8 @@ constexpr KeyEntry network_entries[] = {
      "IP addresses for HTTP and DNS, separated by spaces"},
     {"ports.dns", integer, implemented, "8600",
      "port for DNS over UDP and TCP; -1 or 0 turns it off"},
+    {"ports.etcd", integer, implemented, "-1",
+     "port for the etcd API on a server, usually 2379; -1 or 0 turns it off"},
     {"ports.expose_max_port", integer, later, "21755", "highest port for exposed checks", no_mesh},
     {"ports.expose_min_port", integer, later, "21500", "lowest port for exposed checks", no_mesh},
     {"ports.grpc", integer, later, "-1", "port for gRPC", no_grpc},

@@ -38,7 +38,10 @@ constexpr Nanos shutdown_max = std::chrono::seconds(15);
 void tell_places(const Listeners& listeners) {
   for (const ListeningPlace& place : listeners.places()) {
     log_info("agent", "Starting server: address={} network={} protocol={}", place.address,
-             place.address.starts_with("unix://") ? "unix" : "tcp", place.tls ? "https" : "http");
+             place.address.starts_with("unix://") ? "unix" : "tcp",
+             place.is_etcd ? "etcd"
+             : place.tls   ? "https"
+                           : "http");
   }
 }
 
@@ -132,7 +135,7 @@ Result<void> AgentProcess::build() {
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config_));
   CONCLAVE_TRY_ASSIGN(tls_, TlsPart::open(config_, main_, clock_, metrics_));
   // Ports first: if another process has them, nothing on disk may be touched.
-  CONCLAVE_TRY_ASSIGN(Listeners listeners, Listeners::open(config_, tls_->https()));
+  CONCLAVE_TRY_ASSIGN(Listeners listeners, Listeners::open(config_, tls_->https(), tls_->etcd()));
   listeners_.emplace(std::move(listeners));
   CONCLAVE_TRY_ASSIGN(DnsSockets dns_sockets, DnsSockets::open(config_));
   CONCLAVE_TRY_ASSIGN(ClusterPorts ports, ClusterPorts::open(config_));

@@ -5,12 +5,18 @@
 #include "base/run/loop_thread.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
+#include "base/run/run_together.h"
 #include "daemon/access/contact.h"
 #include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
 
 namespace conclave::cli {
 namespace {
+
+Task<bool> stop_server(api::HttpServer* server, Nanos grace) {
+  co_await server->stop(grace);
+  co_return true;
+}
 
 bool are_equal(const daemon::GrantSettings& a, const daemon::GrantSettings& b) {
   return a.enabled == b.enabled && a.otherwise == b.otherwise &&
@@ -33,25 +39,42 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
                &shared.snapshots,
                shared.keyring,
                &shared.security},
+      keyspace_(context_, shared.large_reads, shared.etcd),
       router_(shared.router_options),
       default_token_(shared.tokens, router_),
       server_(loop_, shared.limits, default_token_, shared.metrics) {
   router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
+  context_.keyspace = &keyspace_;
   daemon::add_server_routes(router_, context_);
+  if (shared.etcd.options.client_url.empty()) return;
+  api::HttpLimits limits = shared.limits;
+  limits.client_pool = api::ClientPool::etcd;
+  limits.connections_per_client_max =
+      static_cast<std::uint32_t>(shared.etcd.options.connections_per_client_max);
+  etcd_port_.emplace(daemon::etcd::Services{keyspace_, shared.cluster, shared.ask_http},
+                     shared.host_names);
+  etcd_server_.emplace(loop_, limits, *etcd_port_, shared.metrics);
 }
 
 Front::~Front() { join(); }
 
 void Front::publish(const std::shared_ptr<const daemon::ChangeSet>& changes) {
   if (loop_.is_here()) {
-    hub_.publish(*changes);
+    publish_here(*changes);
   } else {
-    loop_.post([this, changes] { hub_.publish(*changes); });
+    loop_.post([this, changes] { publish_here(*changes); });
   }
 }
 
+void Front::publish_here(const daemon::ChangeSet& changes) {
+  hub_.publish(changes);
+  keyspace_.publish(changes);
+}
+
 void Front::start(std::vector<HttpSocket> sockets) {
-  for (HttpSocket& socket : sockets) server_.serve(socket.descriptor, std::move(socket.tls));
+  for (HttpSocket& socket : sockets) {
+    (socket.is_etcd ? *etcd_server_ : server_).serve(socket.descriptor, std::move(socket.tls));
+  }
   loop_.spawn("contact with the leader", daemon::end_waits_when_cut_off(&context_));
   if (own_loop_) {
     thread_ = run_on_own_thread(loop_);
@@ -83,7 +106,10 @@ Task<void> Front::stop(Nanos grace) {
 
 Task<void> Front::stop_here(Nanos grace) {
   daemon::connection_locks_of(context_).stop();
-  co_await server_.stop(grace);
+  std::vector<Task<bool>> stops;
+  stops.push_back(stop_server(&server_, grace));
+  if (etcd_server_) stops.push_back(stop_server(&*etcd_server_, grace));
+  co_await run_together(&loop_, "stop serving", std::move(stops));
 }
 
 void Front::join() {

@@ -3,6 +3,7 @@
 /// A front: one loop that answers HTTP, with its own reader, watch hub, router and server. Built
 /// and destroyed while its loop does not run; everything else on its loop.
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,8 +20,10 @@
 #include "cli/run/listeners.h"
 #include "daemon/access/large_reads.h"
 #include "daemon/access/watch/hub.h"
+#include "daemon/etcd/port.h"
 #include "daemon/http/context.h"
 #include "daemon/http/forwarding.h"
+#include "daemon/keyspace/keyspace.h"
 #include "daemon/replica/snapshot_service.h"
 #include "daemon/security/keyring_operations.h"
 #include "daemon/store/store.h"
@@ -47,6 +50,10 @@ struct FrontShared {
   Nanos leader_hold;  ///< A request for the leader waits so long for one.
   const agent::OwnTokens& tokens;
   std::shared_ptr<Seal> seal;
+  daemon::etcd::Shared etcd;
+  std::vector<std::string> host_names;
+  /// daemon::etcd::Services::ask_http.
+  std::function<Task<api::Response>(api::Request)> ask_http;
 };
 
 class Front {
@@ -75,6 +82,7 @@ class Front {
   void join();
 
  private:
+  void publish_here(const daemon::ChangeSet& changes);
   Task<void> stop_here(Nanos grace);
 
   std::optional<Loop> own_loop_;
@@ -83,9 +91,13 @@ class Front {
   daemon::WatchHub hub_;
   daemon::LeaderForwarder forwarder_;
   daemon::ServerContext context_;
+  daemon::etcd::Keyspace keyspace_;
   api::Router router_;
   agent::DefaultToken default_token_;
   api::HttpServer server_;
+  // Only with an etcd port.
+  std::optional<daemon::etcd::Port> etcd_port_;
+  std::optional<api::HttpServer> etcd_server_;
   std::thread thread_;
 };
 

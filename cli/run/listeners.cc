@@ -80,7 +80,8 @@ Result<void> check_addresses(const AgentConfig& config) {
 }  // namespace
 
 Result<Listeners> Listeners::open(const AgentConfig& config,
-                                  std::shared_ptr<const ListenerTls> https) {
+                                  std::shared_ptr<const ListenerTls> https,
+                                  std::shared_ptr<const ListenerTls> etcd) {
   Listeners listeners;
   CONCLAVE_TRY(check_addresses(config));
   CONCLAVE_TRY(
@@ -88,6 +89,10 @@ Result<Listeners> Listeners::open(const AgentConfig& config,
   if (config.ports.https > 0) {
     CONCLAVE_TRY(
         listeners.open(config.https_addresses, config.ports.https, config.unix_sockets, https));
+  }
+  if (config.ports.etcd > 0) {
+    CONCLAVE_TRY(
+        listeners.open(config.etcd_addresses, config.ports.etcd, config.unix_sockets, etcd, true));
   }
   return listeners;
 }
@@ -103,19 +108,19 @@ Result<Listeners> Listeners::open_https(const AgentConfig& config,
 
 Result<void> Listeners::open(const std::vector<std::string>& addresses, std::int64_t port,
                              const UnixSocketPermissions& permissions,
-                             const std::shared_ptr<const ListenerTls>& tls) {
+                             const std::shared_ptr<const ListenerTls>& tls, bool is_etcd) {
   for (const std::string& address : addresses) {
     if (address.starts_with("unix://")) {
       const std::string path = address.substr(7);
       CONCLAVE_TRY_ASSIGN(const int socket, listen_restricted(path, permissions));
-      sockets_.push_back({Descriptor(socket), tls});
+      sockets_.push_back({Descriptor(socket), tls, is_etcd});
       files_.push_back(path);
-      places_.push_back({address, tls != nullptr});
+      places_.push_back({address, tls != nullptr, is_etcd});
     } else if (port > 0) {
       const auto number = static_cast<std::uint16_t>(port);
       CONCLAVE_TRY_ASSIGN(const int socket, api::listen_tcp(address, number));
-      sockets_.push_back({Descriptor(socket), tls});
-      places_.push_back({join_host_port(address, number), tls != nullptr});
+      sockets_.push_back({Descriptor(socket), tls, is_etcd});
+      places_.push_back({join_host_port(address, number), tls != nullptr, is_etcd});
     }
   }
   return {};
@@ -133,7 +138,7 @@ Result<std::vector<HttpSocket>> Listeners::duplicate() const {
       for (const HttpSocket& open : copies) ::close(open.descriptor);
       return fail_errno("duplicate", "a listening socket", errno);
     }
-    copies.push_back({copy, socket.tls});
+    copies.push_back({copy, socket.tls, socket.is_etcd});
   }
   return copies;
 }

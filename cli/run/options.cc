@@ -4,6 +4,7 @@
 
 #include "api/rest/origins.h"
 #include "base/core/hash.h"
+#include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/core/version.h"
 #include "daemon/tables/registry.h"
@@ -115,8 +116,29 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   // pause at the same moments.
   if (config.front_threads == 0 && !config.storage_sync_full) {
     options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
-    options.buffer_rewrites_of(static_cast<char>(daemon::Table::kv));
+    options.buffer_rewrites_of(
+        {static_cast<char>(daemon::Table::kv), static_cast<char>(daemon::Table::etcd_keys)});
     options.write_buffer_bytes -= hash64(identity.node_id) % (4 << 20);
+  }
+  return options;
+}
+
+daemon::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity) {
+  daemon::etcd::Options options = config.etcd;
+  if (config.ports.etcd <= 0) {
+    options.client_url.clear();
+  } else if (options.client_url.empty()) {
+    // Clients on other hosts cannot use a loopback address, so any other is preferred.
+    const auto is_local = [](const std::string& one) {
+      return one.starts_with("127.") || one == "::1" || one.starts_with("unix://");
+    };
+    const auto other = std::ranges::find_if_not(config.etcd_addresses, is_local);
+    std::string host =
+        other != config.etcd_addresses.end() ? *other : config.etcd_addresses.front();
+    if (host == "0.0.0.0" || host == "::") host = identity.address;
+    const std::string scheme = config.etcd_tls.certificate_file.empty() ? "http://" : "https://";
+    options.client_url =
+        host.starts_with("unix://") ? host : scheme + join_host_port(host, config.ports.etcd);
   }
   return options;
 }

@@ -167,6 +167,12 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       replica_(main, clock, metrics, *store_, replica_options(config)),
       leases_(main, replica_, clock, metrics, [this] { return read_basis(); }),
       deadline_timer_(main, replica_, [this] { return next_deadline(); }),
+      etcd_(main, replica_, *store_, clock, metrics,
+            {etcd_options(config, identity),
+             {static_cast<std::uint64_t>(config.quota_bytes),
+              static_cast<std::uint64_t>(config.free_space_min_bytes)},
+             identity.node_id,
+             [this] { return raft_facts(); }}),
       feature_demand_(main, rpc_client_, replica_, raft_),
       membership_(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
                   membership_options(),
@@ -204,6 +210,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
   }
   replica_.connect(rpc_client_, rpc_server_);
   leases_.connect(rpc_client_, rpc_server_);
+  etcd_.connect(rpc_client_, rpc_server_);
   snapshot_service_.transfer().connect(rpc_client_, rpc_server_);
   replica_.set_restorer(snapshot_service_);
   snapshot_service_.set_seal(seal_);
@@ -228,6 +235,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
 Result<void> ServerPart::start() {
   replica_.begin();
   leases_.start();
+  etcd_.start();
   deadline_timer_.start();
   const auto quota = static_cast<std::uint64_t>(config_.quota_bytes);
   main_.spawn("history",
@@ -281,6 +289,7 @@ void ServerPart::stop() {
   membership_.stop();
   if (keyring_changes_) keyring_changes_->stop();
   leases_.stop();
+  etcd_.stop();
   deadline_timer_.stop();
   replica_.stop();
   listener_.stop();
@@ -394,6 +403,12 @@ daemon::MembershipOptions ServerPart::membership_options() const {
 daemon::LeaseBasis ServerPart::read_basis() {
   const daemon::ReadSnapshot snapshot = reader_->open();
   return {daemon::stored_revision(snapshot.rows()), daemon::live_sessions(snapshot.rows())};
+}
+
+daemon::etcd::RaftFacts ServerPart::raft_facts() const {
+  if (!consensus_) return {};
+  return {daemon::etcd::member_id_of(daemon::id_bytes(log_identity_.cluster_id).data),
+          raft_.term().value, raft_.commit_index().value};
 }
 
 std::optional<std::uint64_t> ServerPart::next_deadline() {

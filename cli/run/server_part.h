@@ -34,6 +34,7 @@
 #include "cli/run/server_gauges.h"
 #include "daemon/expiry/deadline_timer.h"
 #include "daemon/expiry/leases.h"
+#include "daemon/keyspace/upkeep.h"
 #include "daemon/members/feature_demand.h"
 #include "daemon/members/membership.h"
 #include "daemon/replica/raft_replica.h"
@@ -76,6 +77,7 @@ class ServerPart final : public agent::Cluster {
   daemon::Store& store() { return *store_; }
   daemon::RaftReplica& replica() { return replica_; }
   daemon::Leases& leases() { return leases_; }
+  daemon::etcd::Upkeep& etcd() { return etcd_; }
   daemon::Membership& membership() { return membership_; }
   daemon::SnapshotService& snapshots() { return snapshot_service_; }
   /// nullptr: nodes talk in the clear.
@@ -120,6 +122,7 @@ class ServerPart final : public agent::Cluster {
 
   std::vector<api::Member> read_members();
   daemon::LeaseBasis read_basis();
+  daemon::etcd::RaftFacts raft_facts() const;
   std::optional<std::uint64_t> next_deadline();
   daemon::MembershipOptions membership_options() const;
   Result<void> check_writing(const daemon::ReadRows& rows, const std::string& secret,
@@ -155,6 +158,7 @@ class ServerPart final : public agent::Cluster {
   daemon::Leases leases_;
   daemon::DeadlineTimer deadline_timer_;
   HostControl raft_;
+  daemon::etcd::Upkeep etcd_;
   daemon::FeatureDemand feature_demand_;
   daemon::Membership membership_;
   daemon::ServerSecurity cluster_security_;

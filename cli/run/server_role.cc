@@ -79,24 +79,28 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
 
 void ServerRole::build_fronts(RoleParts& parts) {
   const AgentConfig& config = parts.config;
-  const FrontShared shared{parts.main,
-                           server_->store(),
-                           large_reads_,
-                           server_->replica(),
-                           server_->leases(),
-                           server_->membership(),
-                           server_->rpc(),
-                           parts.clock,
-                           parts.metrics,
-                           server_->snapshots(),
-                           server_->keyring_changes(),
-                           server_->security_operations(),
-                           settings_of(config),
-                           std::move(parts.routes),
-                           http_limits(config),
-                           config.rpc_hold_timeout,
-                           parts.tokens,
-                           server_->seal()};
+  const FrontShared shared{
+      parts.main,
+      server_->store(),
+      large_reads_,
+      server_->replica(),
+      server_->leases(),
+      server_->membership(),
+      server_->rpc(),
+      parts.clock,
+      parts.metrics,
+      server_->snapshots(),
+      server_->keyring_changes(),
+      server_->security_operations(),
+      settings_of(config),
+      std::move(parts.routes),
+      http_limits(config),
+      config.rpc_hold_timeout,
+      parts.tokens,
+      server_->seal(),
+      server_->etcd().shared(),
+      config.http_host_names,
+      [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
   dns_directory_.permit(shared.settings, dns_token());
   if (config.front_threads == 0) {
     fronts_.push_back(std::make_unique<Front>(&parts.main, "main", shared));

@@ -43,7 +43,11 @@ std::string banner(const AgentConfig& config, const Identity& identity,
                                    config.ports.serf_wan));
   line("Data", identity.data_dir + (config.dev ? " (removed on exit)" : ""));
   for (const ListeningPlace& place : places) {
-    line("Listening", (place.tls ? "HTTPS on " : "HTTP on ") + place.address);
+    const char* const etcd = place.tls ? "etcd with TLS on " : "etcd on ";
+    line("Listening", (place.is_etcd ? etcd
+                       : place.tls   ? "HTTPS on "
+                                     : "HTTP on ") +
+                          place.address);
   }
   return text;
 }

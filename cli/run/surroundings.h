@@ -32,6 +32,7 @@ Task<void> feed_watchdog(Loop& main, std::vector<Loop*> loops, Nanos limit, cons
 struct ListeningPlace {
   std::string address;  ///< "127.0.0.1:8500" or "unix:///run/conclave.sock".
   bool tls = false;
+  bool is_etcd = false;
 };
 
 /// The lines that an agent prints at the start: what it is and where it listens.

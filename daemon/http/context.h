@@ -21,6 +21,9 @@ class ConnectionLocks;
 
 namespace conclave::daemon {
 
+namespace etcd {
+struct Keyspace;
+}
 class LeaderForwarder;
 class SecurityOperations;
 class SnapshotService;
@@ -37,6 +40,7 @@ struct ServerContext : AccessContext {
   SnapshotService* snapshots = nullptr;    ///< None in some tests, which do not ask for them.
   KeyringOperations* keyring = nullptr;    ///< None: nodes talk in the clear.
   SecurityOperations* security = nullptr;  ///< Null only in tests.
+  etcd::Keyspace* keyspace = nullptr;      ///< Null only in tests.
   GatheredCoordinates coordinates = {};
   PickMemories picks = {};
   std::shared_ptr<KnownServices> known_services = std::make_shared<KnownServices>();

@@ -30,6 +30,10 @@ std::vector<RevokedCertificates> revoked_by(const NodeSecurity& security) {
   return revoked;
 }
 
+bool has_etcd_tls(const AgentConfig& config) {
+  return config.ports.etcd > 0 && !config.etcd_tls.certificate_file.empty();
+}
+
 void describe(const std::string& path, std::string& out) {
   struct stat found{};
   if (path.empty() || ::stat(path.c_str(), &found) != 0) return;
@@ -54,6 +58,7 @@ void describe(const TlsOptions& options, std::string& out) {
 
 Result<void> check_tls(const AgentConfig& config) {
   CONCLAVE_TRY(ListenerTls::open(config.https_tls));
+  if (has_etcd_tls(config)) CONCLAVE_TRY(ListenerTls::open(config.etcd_tls));
   CONCLAVE_TRY(NodeCertificates::open(config.rpc_tls));
   return {};
 }
@@ -63,19 +68,22 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& 
   std::unique_ptr<TlsPart> part(new TlsPart(main, clock, metrics));
   part->has_https_ = config.ports.https > 0;
   part->https_options_ = config.https_tls;
+  part->etcd_options_ = config.etcd_tls;
   part->node_options_ = config.rpc_tls;
   part->seen_ = part->files();
   if (!config.data_dir.empty()) {
     CONCLAVE_TRY_ASSIGN(const NodeSecurity security, load_node_security(config.data_dir));
     part->revoked_ = revoked_by(security);
   }
-  CONCLAVE_TRY_ASSIGN(part->https_, ListenerTls::open(part->https_now()));
+  CONCLAVE_TRY_ASSIGN(part->https_, ListenerTls::open(part->with_revoked(config.https_tls)));
+  if (has_etcd_tls(config)) {
+    CONCLAVE_TRY_ASSIGN(part->etcd_, ListenerTls::open(part->with_revoked(config.etcd_tls)));
+  }
   CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
   return part;
 }
 
-TlsOptions TlsPart::https_now() const {
-  TlsOptions options = https_options_;
+TlsOptions TlsPart::with_revoked(TlsOptions options) const {
   options.revoked = revoked_;
   return options;
 }
@@ -111,6 +119,7 @@ Task<void> TlsPart::watch_files() {
   while (!stopped_) {
     reload_if_changed();
     if (has_https_) check_expiry("HTTPS", *https_);
+    if (etcd_ != nullptr) check_expiry("etcd", *etcd_);
     check_expiry("internal_rpc", nodes_->listener());
     const auto valid = nodes_->listener().validity();
     const Nanos left =
@@ -137,18 +146,21 @@ void TlsPart::reload_if_changed() {
 std::string TlsPart::files() const {
   std::string text;
   describe(https_options_, text);
+  describe(etcd_options_, text);
   describe(node_options_.tls, text);
   return text;
 }
 
 Result<void> TlsPart::reload() {
-  CONCLAVE_TRY(https_->reload(https_now()));
+  CONCLAVE_TRY(https_->reload(with_revoked(https_options_)));
+  if (etcd_ != nullptr) CONCLAVE_TRY(etcd_->reload(with_revoked(etcd_options_)));
   return nodes_->reload(nodes_now());
 }
 
 void TlsPart::reconfigure(const AgentConfig& config) {
   const bool had_https = std::exchange(has_https_, config.ports.https > 0);
   https_options_ = config.https_tls;
+  if (has_etcd_tls(config)) etcd_options_ = config.etcd_tls;
   node_options_ = config.rpc_tls;
   seen_ = files();
   if (const auto done = reload(); !done) {

@@ -30,6 +30,8 @@ class TlsPart {
 
   // The HTTPS and RPC TLS objects exist even without certificates, because a reload may add some.
   const std::shared_ptr<ListenerTls>& https() const { return https_; }
+  /// nullptr if the etcd port is off or in the clear, which changes only with a restart.
+  const std::shared_ptr<ListenerTls>& etcd() const { return etcd_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
 
   /// Starts polling the certificate files.
@@ -53,7 +55,7 @@ class TlsPart {
   std::string files() const;
   Result<void> reload();
   // The configured options, plus the cluster's revocation list.
-  TlsOptions https_now() const;
+  TlsOptions with_revoked(TlsOptions options) const;
   NodeTlsOptions nodes_now() const;
   void check_expiry(std::string_view what, const ListenerTls& tls);
 
@@ -62,9 +64,11 @@ class TlsPart {
   Metrics& metrics_;
   bool has_https_ = false;  ///< An HTTPS port is configured.
   TlsOptions https_options_;
+  TlsOptions etcd_options_;
   NodeTlsOptions node_options_;
   std::vector<RevokedCertificates> revoked_;
   std::shared_ptr<ListenerTls> https_;
+  std::shared_ptr<ListenerTls> etcd_;
   std::shared_ptr<NodeCertificates> nodes_;
   std::string seen_;                        ///< Result of files() at the last load.
   std::string reload_error_;                ///< Error of the last reload; "" = none.

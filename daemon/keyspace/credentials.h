@@ -1,0 +1,39 @@
+#pragma once
+
+/// Passwords and tokens of etcd's users. A token is signed, so every server accepts it, and a login
+/// writes nothing.
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/core/duration.h"
+
+namespace conclave::daemon::etcd {
+
+inline constexpr Nanos token_lifetime = std::chrono::hours(24);
+
+struct TokenClaims {
+  std::string user;
+  std::uint64_t password_epoch = 0;
+  Nanos expires_at{};  ///< Unix time.
+};
+
+/// True for what sign_token() returns, and never for the secret of a Conclave token.
+bool is_user_token(std::string_view token);
+std::string sign_token(const TokenClaims& claims, std::string_view key);
+/// nullopt unless it was signed with that key. The time is not checked.
+std::optional<TokenClaims> read_token(std::string_view token, std::string_view key);
+
+/// The CN of a subject in the format of RFC 2253; "" if it has none.
+std::string common_name(std::string_view subject);
+
+/// True for a bcrypt hash whose cost a server can afford.
+bool is_usable_hash(std::string_view hash);
+// Both take about 50 ms. Requires: the password has no zero byte.
+std::string hash_password(const std::string& password);
+bool is_password(const std::string& password, const std::string& hash);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,32 @@
+#pragma once
+
+/// The settings of the etcd API. They change only with a restart.
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "base/core/duration.h"
+
+namespace conclave::daemon::etcd {
+
+struct Options {
+  std::string client_url;  ///< What other servers tell clients. "" = this server has no etcd port.
+  std::int64_t request_bytes_max = 1536 << 10;
+  std::int64_t txn_operations_max = 128;
+  std::int64_t connections_per_client_max = 4096;
+  Nanos progress_interval{std::chrono::minutes(10)};
+
+  // Automatic compaction (compaction_policy.h). Zero turns a rule off.
+  Nanos retention{};
+  std::int64_t retained_revisions = 0;
+  std::int64_t history_bytes_max = 1 << 30;
+
+  /// Client certificates identify clients: the port has a CA of its own.
+  bool trusts_certificates = false;
+  /// The HTTP API is restricted in a way that this port is not. Then it has no methods that act on
+  /// the whole cluster.
+  bool is_http_restricted = false;
+};
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,32 @@
+#pragma once
+
+/// What responses say about this server. Upkeep writes most of it on main; any loop reads it.
+
+#include <atomic>
+#include <cstdint>
+#include <string_view>
+
+#include "base/core/hash.h"
+
+namespace conclave::daemon::etcd {
+
+/// etcd's id of the server with that node id. Positive, for clients without unsigned integers.
+inline std::uint64_t member_id_of(std::string_view node_id) { return hash64(node_id) >> 1 | 1; }
+
+struct ServerFacts {
+  const std::uint64_t member_id;
+  const std::uint64_t quota_bytes;  ///< 0 = none.
+  std::atomic<std::uint64_t> cluster_id = 0;
+  std::atomic<std::uint64_t> term = 0;
+  std::atomic<std::uint64_t> commit_index = 0;
+  std::atomic<std::uint64_t> file_bytes = 0;
+  std::atomic<std::uint64_t> used_bytes = 0;
+  /// The quota, or else what the disk has room for.
+  std::atomic<std::uint64_t> capacity_bytes = 0;
+  std::atomic<bool> is_out_of_space = false;
+  /// The highest revision in a response of this server. A follower learns the outcome of a write
+  /// before it applies it, so reads of its own state wait for this revision.
+  std::atomic<std::int64_t> told_revision = 0;
+};
+
+}  // namespace conclave::daemon::etcd
