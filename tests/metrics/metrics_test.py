@@ -1,5 +1,7 @@
 """docs/metrics.md lists exactly the metrics that servers and agents expose."""
 
+import contextlib
+import http.client
 import pathlib
 import re
 import subprocess
@@ -7,7 +9,7 @@ import tempfile
 import unittest
 
 from cluster import Cluster
-from server_process import binary, wait_until
+from server_process import binary, free_port, wait_until
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "metrics.md"
 NAME = re.compile(r"`((?:consul|conclave)_\w+)`")
@@ -35,7 +37,12 @@ class MetricsTest(unittest.TestCase):
     maxDiff = None
 
     def test_the_page_lists_exactly_the_exposed_metrics(self):
-        with tempfile.TemporaryDirectory() as papers, Cluster(1) as cluster:
+        cluster = Cluster(1)
+        etcd_port = cluster.members[0].ports["etcd"] = free_port()
+        with tempfile.TemporaryDirectory() as papers, cluster:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", etcd_port)) as etcd:
+                etcd.request("POST", "/v3/kv/range", '{"key": "YQ=="}')
+                self.assertEqual(etcd.getresponse().status, 200)
             for words in (("ca", "create"), ("cert", "create", "-client")):
                 subprocess.run([binary(), "tls", *words], cwd=papers, check=True)
             certificate = {"cert_file": f"{papers}/dc1-client-consul-0.pem",
