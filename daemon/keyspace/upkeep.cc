@@ -102,9 +102,10 @@ void Upkeep::on_changes(const ChangeSet& changes) {
   if (facts_.cluster_id == 0) update_raft_facts();
   if (!leading_) return;
   if (changes.is_restore() || changes.finished_etcd_import) return restart_timers();
-  if (changes.etcd_leases.empty() || read_summary(reader_->open().rows()).is_importing()) return;
+  if (changes.etcd_leases.empty()) return;
+  const bool is_importing = read_summary(reader_->open().rows()).is_importing();
   for (const auto& [id, remaining_ms] : changes.etcd_leases) {
-    if (remaining_ms == 0) {
+    if (remaining_ms == 0 || is_importing) {
       timers_.end(std::to_string(id));
     } else {
       timers_.start(std::to_string(id), std::chrono::milliseconds(remaining_ms));
