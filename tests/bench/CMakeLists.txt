@@ -12,11 +12,12 @@ conclave_program(NAME bench_stream
 # The load generator is for release builds: what a sanitizer measures is the sanitizer.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CONCLAVE_SANITIZE)
   conclave_program(NAME bench_load
-    SOURCES driver.cc etcd_session.cc histogram.cc http_session.cc load.cc machine.cc
-            zookeeper_session.cc
+    SOURCES driver.cc histogram.cc load.cc machine.cc sessions/etcd_session.cc
+            sessions/http_session.cc sessions/zookeeper_session.cc
     DEPS base_core fmt::fmt CLI11::CLI11 OpenSSL::SSL PkgConfig::NGHTTP2)
   conclave_program(NAME bench_locks
-    SOURCES driver.cc etcd_lock_session.cc histogram.cc http_lock_session.cc lock_load.cc machine.cc
+    SOURCES driver.cc histogram.cc lock_load.cc machine.cc sessions/etcd_lock_session.cc
+            sessions/http_lock_session.cc
     DEPS base_core fmt::fmt CLI11::CLI11 OpenSSL::SSL PkgConfig::NGHTTP2)
   conclave_program(NAME bench_http_probe SOURCES probes/http_probe.cc DEPS api_http)
   conclave_program(NAME bench_apply_probe SOURCES probes/apply_probe.cc machine.cc

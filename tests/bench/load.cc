@@ -33,6 +33,7 @@ struct Options {
   double warm_up = 0.5;
   std::uint64_t keys = 100'000;
   std::uint64_t first_key = 0;
+  std::uint64_t batch = 100;
   std::size_t value_bytes = 256;
   std::uint64_t seed = 1;
   double rate = 0;
@@ -70,17 +71,29 @@ void print_result(const Options& options, const LoopResult& result, double cpu, 
       anonymous_bytes(first_pid(options)), resident_bytes(first_pid(options)), lost);
 }
 
-/// Every key once, from `first_key` on, so that reads find what they ask for.
-void fill(const Options& options, Driver& driver) {
+void measure_count(const Options& options, Driver& driver, std::uint64_t count,
+                   const std::function<Operation()>& next) {
   driver.connect(options.connections);
-  std::uint64_t number = options.first_key;
-  const std::string value(options.value_bytes, 'v');
   const double cpu = servers_cpu_seconds(options);
   const CpuTicks ticks = cpu_ticks();
-  const LoopResult result = closed_loop(driver, 10min, options.keys, [&] {
-    return Operation{Operation::Kind::create, key_of(number++), value};
-  });
+  const LoopResult result = closed_loop(driver, 10min, count, next);
   print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
+}
+
+/// Every key once, from `first_key` on, so that reads find what they ask for.
+void fill(const Options& options, Driver& driver) {
+  std::uint64_t number = options.first_key;
+  const std::string value(options.value_bytes, 'v');
+  measure_count(options, driver, options.keys,
+                [&] { return Operation{Operation::Kind::create, key_of(number++), value}; });
+}
+
+/// Creates or lists --keys keys, --batch at a time.
+void in_batches(const Options& options, Driver& driver, Operation::Kind kind) {
+  std::uint64_t number = options.first_key;
+  const std::string value(options.value_bytes, 'v');
+  measure_count(options, driver, options.keys / options.batch,
+                [&] { return Operation{kind, key_of(number++) + "/", value, options.batch}; });
 }
 
 void measure(const Options& options, Driver& driver, const std::function<Operation()>& next) {
@@ -103,7 +116,7 @@ void run_loop(const Options& options, Driver& driver, Operation::Kind kind) {
       std::this_thread::sleep_until(due);
     }
     Operation operation{kind, key_of(options.first_key + rng.below(options.keys)), {}};
-    if (kind == Operation::Kind::put) {
+    if (kind == Operation::Kind::put || kind == Operation::Kind::compare_and_put) {
       const std::string stamp = fmt::format("{:016x}", rng.next());
       value.replace(0, std::min(stamp.size(), value.size()), stamp, 0, value.size());
       operation.value = value;
@@ -239,6 +252,12 @@ int run(const Options& options) {
     create(options, driver);
   } else if (options.workload == "put") {
     run_loop(options, driver, Operation::Kind::put);
+  } else if (options.workload == "cas") {
+    run_loop(options, driver, Operation::Kind::compare_and_put);
+  } else if (options.workload == "fill-many") {
+    in_batches(options, driver, Operation::Kind::create_many);
+  } else if (options.workload == "list") {
+    in_batches(options, driver, Operation::Kind::list_page);
   } else if (options.workload == "get") {
     run_loop(options, driver, Operation::Kind::get);
   } else if (options.workload == "stale") {
@@ -268,7 +287,7 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember({"http", "etcd", "zookeeper"}));
   app.add_option("--workload", options.workload, "What to do")
       ->check(CLI::IsMember({"canary", "fill", "create", "put", "get", "stale", "ask", "watch",
-                             "follow", "parked", "parked-hot"}));
+                             "follow", "parked", "parked-hot", "cas", "fill-many", "list"}));
   app.add_option("--host", options.host, "IPv4 address of the servers");
   app.add_option("--port", options.ports, "Their ports; connections are spread over them");
   app.add_option("--pid", options.pids, "Their processes; memory is that of the first, the leader");
@@ -277,6 +296,7 @@ int main(int argc, char** argv) {
   app.add_option("--warm-up", options.warm_up, "Time before measuring");
   app.add_option("--keys", options.keys, "Keys in use");
   app.add_option("--first-key", options.first_key, "Number of the first of them");
+  app.add_option("--batch", options.batch, "Keys in one request of fill-many or list");
   app.add_option("--value-bytes", options.value_bytes, "Size of the values");
   app.add_option("--seed", options.seed, "Of the random keys");
   app.add_option("--rate", options.rate, "Reads or writes a second; latencies include the pauses");

@@ -14,10 +14,23 @@ struct Operation {
   /// A create writes a new key; most protocols know no difference to a put. An ask is for HTTP
   /// alone: `key` is what is asked for, path and query. So is a follow: it is told of each change
   /// on one stream, as watches are by other protocols, and does not ask again.
-  enum class Kind : std::uint8_t { create, put, get, get_stale, watch, follow, ask };
+  enum class Kind : std::uint8_t {
+    create,
+    put,
+    get,
+    get_stale,
+    watch,
+    follow,
+    ask,
+    // Only for etcd's API.
+    compare_and_put,  ///< As Kubernetes writes, on a few keys of the session's own.
+    create_many,      ///< `count` keys that begin with `key`, in one transaction.
+    list_page,        ///< The next `count` keys of the session's list of all keys.
+  };
   Kind kind = Kind::get;
   std::string key;
   std::string value;
+  std::uint64_t count = 0;
 
   bool is_write() const { return kind == Kind::create || kind == Kind::put; }
 };

@@ -3,7 +3,9 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include <array>
 #include <cstring>
+#include <random>
 
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
@@ -23,6 +25,22 @@ void append_bytes_field(std::string& out, std::uint64_t field, std::string_view 
   append_sized(out, bytes);
 }
 
+void append_number_field(std::string& out, std::uint64_t field, std::uint64_t number) {
+  append_varint(out, field << 3 | wire_varint);
+  append_varint(out, number);
+}
+
+std::string as_field(std::uint64_t field, std::string_view bytes) {
+  std::string out;
+  append_bytes_field(out, field, bytes);
+  return out;
+}
+
+/// TxnRequest{success=2{request_put=2{key=1, value=2}}}.
+std::string put_in_txn(std::string_view key, std::string_view value) {
+  return as_field(2, as_field(2, as_field(1, key) + as_field(2, value)));
+}
+
 /// PutRequest{key=1, value=2}, RangeRequest{key=1, serializable=7},
 /// WatchRequest{create_request=1{key=1}}.
 std::string message_of(const Operation& operation) {
@@ -31,8 +49,7 @@ std::string message_of(const Operation& operation) {
   if (operation.is_write()) {
     append_bytes_field(message, 2, operation.value);
   } else if (operation.kind == Operation::Kind::get_stale) {
-    append_varint(message, 7u << 3 | wire_varint);
-    append_varint(message, 1);
+    append_number_field(message, 7, 1);
   } else if (operation.kind == Operation::Kind::watch) {
     const std::string create = std::move(message);
     message.clear();
@@ -46,6 +63,9 @@ const char* path_of(Operation::Kind kind) {
     case Operation::Kind::create:
     case Operation::Kind::put:
       return "/etcdserverpb.KV/Put";
+    case Operation::Kind::compare_and_put:
+    case Operation::Kind::create_many:
+      return "/etcdserverpb.KV/Txn";
     case Operation::Kind::watch:
       return "/etcdserverpb.Watch/Watch";
     default:
@@ -53,21 +73,22 @@ const char* path_of(Operation::Kind kind) {
   }
 }
 
-/// True when the message has a field of that number at its top level.
-bool has_field(std::string_view message, std::uint64_t wanted) {
-  ByteReader reader(message);
-  while (reader.ok() && !reader.at_end()) {
+struct WireField {
+  bool is_present = false;
+  std::uint64_t number = 0;
+  std::string_view bytes = {};
+};
+
+/// The last field of that number at the message's top level.
+WireField field_in(std::string_view message, std::uint64_t wanted) {
+  WireField found;
+  for (ByteReader reader(message); reader.ok() && !reader.at_end();) {
     const std::uint64_t tag = reader.varint();
-    if (tag >> 3 == wanted) return true;
-    if ((tag & 7) == wire_varint) {
-      reader.varint();
-    } else if ((tag & 7) == wire_bytes) {
-      reader.sized();
-    } else {
-      return false;
-    }
+    const WireField field = (tag & 7) == wire_varint ? WireField{true, reader.varint()}
+                                                     : WireField{true, 0, reader.sized()};
+    if (tag >> 3 == wanted) found = field;
   }
-  return false;
+  return found;
 }
 
 class EtcdSession final : public Session {
@@ -90,7 +111,8 @@ class EtcdSession final : public Session {
   EtcdSession& operator=(const EtcdSession&) = delete;
 
   void begin(const Operation& operation, std::string& out) override {
-    const std::string message = message_of(operation);
+    kind_ = operation.kind;
+    const std::string message = next_message(operation);
     watching_ = operation.kind == Operation::Kind::watch;
     input_.clear();
     // gRPC's frame: not compressed, length, message.
@@ -125,6 +147,45 @@ class EtcdSession final : public Session {
   const std::string& failure() const override { return failure_; }
 
  private:
+  std::string next_message(const Operation& operation) {
+    std::string message;
+    if (kind_ == Operation::Kind::create_many) {
+      for (std::uint64_t n = 0; n < operation.count; ++n)
+        message += put_in_txn(operation.key + std::to_string(n), operation.value);
+    } else if (kind_ == Operation::Kind::compare_and_put) {
+      // Compare{target=2: MOD, key=3, mod_revision=6}; TxnRequest{failure=3{request_range=1}}.
+      const std::string key = own_prefix_ + std::to_string(++turn_ % revisions_.size());
+      append_number_field(message, 2, 2);
+      append_bytes_field(message, 3, key);
+      append_number_field(message, 6, revisions_[turn_ % revisions_.size()]);
+      message = as_field(1, message) + put_in_txn(key, operation.value) +
+                as_field(3, as_field(1, as_field(1, key)));
+    } else if (kind_ == Operation::Kind::list_page) {
+      // RangeRequest{key=1, range_end=2, limit=3, revision=4}.
+      message = as_field(1, last_listed_ + '\0') + as_field(2, std::string(1, '\0'));
+      append_number_field(message, 3, operation.count);
+      append_number_field(message, 4, list_revision_);
+    } else {
+      message = message_of(operation);
+    }
+    return message;
+  }
+
+  /// Takes from a response what the next request depends on.
+  void learn(std::string_view response) {
+    if (kind_ != Operation::Kind::compare_and_put && kind_ != Operation::Kind::list_page) return;
+    const std::uint64_t revision = field_in(field_in(response, 1).bytes, 3).number;
+    // TxnResponse.succeeded, or RangeResponse.kvs.
+    const WireField result = field_in(response, 2);
+    if (!result.is_present) failure_ = "a compare failed, or a page is empty";
+    if (kind_ == Operation::Kind::compare_and_put) {
+      revisions_[turn_ % revisions_.size()] = revision;
+    } else {
+      last_listed_ = field_in(result.bytes, 1).bytes;
+      if (list_revision_ == 0) list_revision_ = revision;
+    }
+  }
+
   static nghttp2_nv header(const char* name, const char* value) {
     return {reinterpret_cast<std::uint8_t*>(const_cast<char*>(name)),
             reinterpret_cast<std::uint8_t*>(const_cast<char*>(value)), std::strlen(name),
@@ -158,13 +219,13 @@ class EtcdSession final : public Session {
   static int on_data(nghttp2_session*, std::uint8_t, std::int32_t, const std::uint8_t* bytes,
                      std::size_t size, void* user) {
     EtcdSession& me = self(user);
-    if (!me.watching_) return 0;
     me.input_.append(reinterpret_cast<const char*>(bytes), size);
-    while (me.input_.size() >= 5) {
+    while (me.watching_ && me.input_.size() >= 5) {
       const std::size_t length = load_u32_be(me.input_.data() + 1);
       if (me.input_.size() < 5 + length) break;
       // The first message confirms the watch and carries no event.
-      if (has_field(std::string_view(me.input_).substr(5, length), field_events)) ++me.completed_;
+      if (field_in(std::string_view(me.input_).substr(5, length), field_events).is_present)
+        ++me.completed_;
       me.input_.erase(0, 5 + length);
     }
     return 0;
@@ -183,7 +244,9 @@ class EtcdSession final : public Session {
   static int on_close(nghttp2_session*, std::int32_t, std::uint32_t code, void* user) {
     EtcdSession& me = self(user);
     if (code != 0 && me.failure_.empty()) me.failure_ = "stream reset " + std::to_string(code);
-    if (!me.watching_) ++me.completed_;
+    if (me.watching_) return 0;
+    ++me.completed_;
+    if (me.input_.size() >= 5) me.learn(std::string_view(me.input_).substr(5));
     return 0;
   }
 
@@ -194,6 +257,12 @@ class EtcdSession final : public Session {
   std::string failure_;
   int completed_ = 0;
   bool watching_ = false;
+  Operation::Kind kind_ = Operation::Kind::get;
+  const std::string own_prefix_ = "own/" + std::to_string(std::random_device()()) + "/";
+  std::array<std::uint64_t, 16> revisions_{};  ///< Of its own keys.
+  std::size_t turn_ = 0;
+  std::string last_listed_;
+  std::uint64_t list_revision_ = 0;
 };
 
 }  // namespace

@@ -102,6 +102,8 @@ class HttpSession final : public Session {
       case Operation::Kind::follow:
         out.append("GET /v1/stream?on=kv:").append(operation_.key).append(headers_).append("\r\n");
         break;
+      default:
+        failure_ = "this workload is only for etcd's API";
     }
   }
 
