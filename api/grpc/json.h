@@ -96,7 +96,7 @@ bool read_scalar(const JsonValue& json, M& member) {
     std::int64_t number = text == nullptr ? 0 : std::ranges::find(names, *text) - names.begin();
     if (text == nullptr ? !json.to_i64(number) : number == std::ssize(names)) return false;
     member = static_cast<M>(number);
-    return true;
+    return std::in_range<std::int32_t>(number) || std::in_range<std::uint32_t>(number);
   } else if constexpr (std::integral<M>) {
     return read_number(json, member);
   } else {

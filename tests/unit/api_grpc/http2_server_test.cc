@@ -1,0 +1,192 @@
+/// The HTTP/2 server, fed with bytes. The tests play the handlers too.
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "api/http2/server.h"
+#include "base/core/bytes.h"
+#include "tests/unit/api_grpc/frames.h"
+
+namespace conclave::api {
+namespace {
+
+class Http2ServerTest : public testing::Test {
+ protected:
+  using Exchanges = std::vector<std::shared_ptr<Exchange>>;
+
+  static Task<void> keep(Exchanges* all, std::shared_ptr<Exchange> exchange) {
+    all->push_back(std::move(exchange));
+    co_return;
+  }
+
+  bool receive(std::string_view bytes) {
+    const bool goes_on = server->receive(bytes);
+    loop.run_ready();
+    return goes_on;
+  }
+  void connect() {
+    ASSERT_TRUE(receive(http2_preface() + http2_frame(FrameType::settings, 1, 0, "")));
+    frames();
+  }
+
+  /// What the server has to send, without settings and window updates. Data goes to `body`.
+  std::string frames() {
+    std::string bytes;
+    for (std::string_view piece; !(piece = server->output()).empty(); server->sent(piece.size()))
+      bytes += piece;
+    std::string text;
+    for (std::size_t at = 0; at < bytes.size();) {
+      const std::string payload = bytes.substr(at + 9, load_u32_be(&bytes[at]) >> 8);
+      const auto type = static_cast<FrameType>(bytes[at + 3]);
+      const std::string stream = std::to_string(load_u32_be(&bytes[at + 5]));
+      const std::string end = (bytes[at + 4] & end_stream) != 0 ? " end;" : ";";
+      const auto code = [&](std::size_t offset) {
+        return " code " + std::to_string(load_u32_be(&payload[offset])) + ";";
+      };
+      if (type == FrameType::data) body += payload;
+      if (type == FrameType::data) text.append("data ").append(stream).append(end);
+      if (type == FrameType::headers) text.append("headers ").append(stream).append(end);
+      if (type == FrameType::reset) text.append("reset ").append(stream).append(code(0));
+      if (type == FrameType::goaway) text.append("goaway").append(code(4));
+      if (type == FrameType::ping) text += "ping;";
+      at += 9 + payload.size();
+    }
+    return text;
+  }
+
+  Loop loop{"test"};
+  Exchanges exchanges;
+  std::string body;
+  const ExchangeHandler handler = [this](std::shared_ptr<Exchange> exchange) {
+    return keep(&exchanges, std::move(exchange));
+  };
+  const std::unique_ptr<Multiplexer> server =
+      make_http2_server(loop, handler, {"192.0.2.1", "CN=ann", [] {}});
+};
+
+TEST_F(Http2ServerTest, serves_a_request_that_arrives_byte_by_byte) {
+  const std::string bytes = http2_preface() +
+                            post_headers(1, "/a?b=c", header_field("token", "t")) +
+                            http2_frame(FrameType::data, end_stream, 1, "question");
+  for (const char& byte : bytes) ASSERT_TRUE(receive({&byte, 1}));
+  ASSERT_EQ(exchanges.size(), 1U);
+  Exchange& exchange = *exchanges[0];
+  EXPECT_EQ(exchange.request.method, Method::post);
+  EXPECT_EQ(exchange.request.path, "/a");
+  EXPECT_EQ(exchange.request.header("host"), "here");
+  EXPECT_EQ(exchange.request.header("token"), "t");
+  EXPECT_EQ(exchange.request.client_certificate, "CN=ann");
+  EXPECT_EQ(exchange.request.body, "question");
+  EXPECT_TRUE(exchange.is_input_ended);
+  exchange.begin(200, "application/grpc");
+  exchange.write("answer");
+  exchange.end({{"grpc-status", "0"}});
+  EXPECT_EQ(frames(), "headers 1;data 1;headers 1 end;");
+  EXPECT_EQ(body, "answer");
+}
+
+TEST_F(Http2ServerTest, closes_a_connection_with_a_bad_preface) {
+  EXPECT_FALSE(receive("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n" + post_headers(1, "/")));
+  EXPECT_TRUE(exchanges.empty());
+}
+
+TEST_F(Http2ServerTest, ends_a_connection_whose_headers_cannot_be_decompressed) {
+  connect();
+  receive(http2_frame(FrameType::headers, end_headers, 1, "\xff\x7f"));
+  EXPECT_EQ(frames(), "goaway code 9;");
+  EXPECT_TRUE(server->is_done());
+  EXPECT_TRUE(exchanges.empty());
+}
+
+TEST_F(Http2ServerTest, resets_only_the_stream_with_too_many_headers_or_a_bad_path) {
+  connect();
+  const std::string half = header_field("x", std::string(http2_header_bytes_max / 2, 'x'));
+  EXPECT_TRUE(receive(post_headers(1, "/", half + half) + post_headers(3, "/%zz") +
+                      post_headers(5, "/good", half)));
+  EXPECT_EQ(frames(), "reset 1 code 2;reset 3 code 2;");
+  ASSERT_EQ(exchanges.size(), 1U);
+  EXPECT_EQ(exchanges[0]->request.path, "/good");
+}
+
+TEST_F(Http2ServerTest, a_reset_cancels_the_handler_and_drops_its_output) {
+  connect();
+  receive(post_headers(1, "/"));
+  receive(http2_frame(FrameType::reset, 0, 1, four_bytes(8)));
+  EXPECT_TRUE(exchanges.at(0)->is_cancelled);
+  exchanges[0]->respond(200, "text/plain", "late");
+  EXPECT_EQ(frames(), "");
+}
+
+TEST_F(Http2ServerTest, bears_more_cancelled_calls_and_pings_than_nghttp2_does_by_default) {
+  connect();
+  std::string bytes;
+  std::string answers;
+  for (std::uint32_t stream = 1; stream < 4000; stream += 2) {
+    bytes += post_headers(stream, "/");
+    bytes += http2_frame(FrameType::reset, 0, stream, four_bytes(8));
+    bytes += http2_frame(FrameType::ping, 0, 0, "12345678");
+    answers += "ping;";
+  }
+  EXPECT_TRUE(receive(bytes));
+  EXPECT_EQ(frames(), answers);
+  EXPECT_TRUE(exchanges.empty());
+}
+
+TEST_F(Http2ServerTest, resets_a_stream_whose_input_is_not_taken) {
+  connect();
+  receive(post_headers(1, "/"));
+  const std::string data = http2_frame(FrameType::data, 0, 1, std::string(frame_bytes_max, 'x'));
+  for (std::size_t sent = 0; sent < http2_input_bytes_max; sent += frame_bytes_max) {
+    receive(data);
+    ASSERT_EQ(frames(), "");
+  }
+  EXPECT_TRUE(receive(data));
+  EXPECT_EQ(frames(), "reset 1 code 11;");
+  EXPECT_TRUE(exchanges.at(0)->is_cancelled);
+}
+
+TEST_F(Http2ServerTest, sends_no_more_than_the_window_of_the_client) {
+  connect();
+  receive(post_headers(1, "/"));
+  exchanges.at(0)->respond(200, "text/plain", std::string(200'000, 'x'));
+  frames();
+  EXPECT_EQ(body.size(), 65'535U);
+  EXPECT_TRUE(exchanges[0]->is_congested());
+  for (const std::uint32_t stream : {0U, 1U})
+    receive(http2_frame(FrameType::window_update, 0, stream, four_bytes(200'000)));
+  // The request has not ended, so the server tells the client to stop sending it.
+  EXPECT_TRUE(frames().ends_with("data 1 end;reset 1 code 0;"));
+  EXPECT_EQ(body.size(), 200'000U);
+}
+
+TEST_F(Http2ServerTest, resets_a_response_that_was_aborted) {
+  connect();
+  receive(post_headers(1, "/"));
+  exchanges.at(0)->begin(200, "text/plain");
+  exchanges[0]->abort();
+  EXPECT_EQ(frames(), "headers 1;reset 1 code 2;");
+}
+
+TEST_F(Http2ServerTest, completes_open_requests_when_it_stops_and_begins_no_others) {
+  connect();
+  receive(post_headers(1, "/") + http2_frame(FrameType::data, end_stream, 1, ""));
+  server->stop();
+  EXPECT_EQ(frames(), "goaway code 0;");
+  receive(post_headers(3, "/"));
+  ASSERT_EQ(exchanges.size(), 1U);
+  EXPECT_TRUE(exchanges[0]->is_stopping);
+  EXPECT_FALSE(server->is_done());
+  exchanges[0]->respond(200, "text/plain", "");
+  EXPECT_EQ(frames(), "headers 1 end;");
+  EXPECT_TRUE(server->is_done());
+}
+
+}  // namespace
+}  // namespace conclave::api
