@@ -18,7 +18,7 @@ finish() {
   kill -9 "${PID[@]}" 2>/dev/null
   wait 2>/dev/null
   if [[ ${#FAILED[@]} -gt 0 ]]; then
-    tail -n 3 "$SCRATCH"/[sc][0-9].log
+    tail -n 3 "$SCRATCH"/[sc][0-9].log 2>/dev/null
     printf 'FAILED: %s\n' "${FAILED[@]}"
     [[ -n ${KEEP-} ]] || echo "KEEP=1 keeps the logs."
   fi
@@ -42,6 +42,13 @@ expect() {
   echo "ok   $what ($((SECONDS - began)) s)"
 }
 
+same() { expect "$1" "$2" 0 printf %s "$3"; }  # what wanted got
+
+succeeds() {  # what command...
+  "${@:2}" >"$SCRATCH/command.log" 2>&1
+  expect "$1" 0 0 echo $? || { tail -n 5 "$SCRATCH/command.log"; return 1; }
+}
+
 # One server and two agents, with the default ports.
 declare -A ADDRESS=([s1]=127.0.0.11 [c1]=127.0.0.21 [c2]=127.0.0.22)
 
@@ -54,8 +61,8 @@ start_node() {  # name
   PID[$1]=$!
 }
 
-stop() {  # name
-  kill "${PID[$1]}"
+stop() {  # name [signal]
+  kill -s "${2-TERM}" "${PID[$1]}"
   wait "${PID[$1]}" 2>/dev/null
   unset "PID[$1]"
 }

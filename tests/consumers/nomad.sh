@@ -146,10 +146,6 @@ start_all_of_nomad() {  # [more settings for Consul]
     grep -c 'could not parse Consul addresses' "$SCRATCH/w.log"
 }
 
-succeeds() {  # what command...
-  "${@:2}" >"$SCRATCH/command.log" 2>&1
-  expect "$1" 0 0 echo $? || tail -n 5 "$SCRATCH/command.log"
-}
 identity() { printf '%s_identity {\n aud = ["consul.io"]\n ttl = "1h"\n}\n' "$1"; }
 
 echo "== open"
