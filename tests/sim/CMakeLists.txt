@@ -1,3 +1,5 @@
+add_subdirectory(keyspace)
+
 # The core that can make mistakes (raft/core/mutation.h) is compiled into the program. It defines
 # all that the library raft_core does, so the linker takes nothing from there.
 file(GLOB core_sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
@@ -7,12 +9,12 @@ conclave_test(
   LABEL sim
   HOT
   SOURCES ${core_sources}
-          client.cc convergence.cc disk.cc faults.cc gate.cc lock_client.cc model.cc moves.cc
-          mutants_test.cc network.cc number_client.cc observer.cc operator.cc ports.cc
-          queue_client.cc queues.cc replica.cc replica_write.cc seeds.cc server.cc sim_test.cc
-          store.cc task_client.cc tasks.cc truth.cc world.cc
+          client.cc convergence.cc disk.cc etcd_clients.cc faults.cc gate.cc lock_client.cc
+          model.cc moves.cc mutants_test.cc network.cc number_client.cc observer.cc operator.cc
+          ports.cc queue_client.cc queues.cc replica.cc replica_etcd.cc replica_write.cc seeds.cc
+          server.cc sim_test.cc store.cc task_client.cc tasks.cc truth.cc truth_etcd.cc world.cc
   DEPS base_core raft_core raft_host raft_net daemon_expiry daemon_read daemon_replica daemon_state
-       tests_raft_cluster fmt::fmt
+       tests_raft_cluster tests_sim_keyspace fmt::fmt
   TIMEOUT 900)
 target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)
 # The program is one; its mistakes on purpose are an entry of their own.

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "daemon/tables/kv.h"
+#include "tests/sim/keyspace/checks.h"
 #include "tests/sim/world.h"
 
 /// Invariant 25: what must be true after the last fault.
@@ -55,6 +56,8 @@ std::string World::unsettled() {
   }
   if (!truth_.model().queues().lock_requests().empty()) return "locks are held or awaited";
   if (!truth_.model().tasks().are_at_rest()) return "tasks are taken or delayed";
+  if (!truth_.model().keyspace().leases().empty()) return "an etcd lease lives";
+  if (truth_.model().keyspace().pending_job() != 0) return "an etcd revision is pending";
   for (const auto& server : servers_) {
     const SimStore& store = server->disk().store;
     if (store.applied().index != node.last_index()) {
@@ -94,6 +97,9 @@ void World::compare_with_model() const {
   require(keys == truth_.model().keys(), "19: the keys are not what they should be");
   const std::vector<Change> rest = changes_after(store, stream_->revision());
   truth_.check_changes(stream_->revision(), rest);
+  const std::string all(api::etcd::zero_byte);
+  require_none("29", daemon::etcd::check_read(truth_.model().keyspace(), store, {all, all}));
+  require_none("29", daemon::etcd::check_counters(store));
 }
 
 std::string World::statuses() const {

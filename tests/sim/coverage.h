@@ -21,6 +21,10 @@ struct Coverage {
   std::uint64_t locks = 0;
   std::uint64_t queued_locks = 0;
   std::uint64_t tasks = 0;
+  std::uint64_t etcd_transactions = 0;
+  std::uint64_t etcd_ranges = 0;
+  std::uint64_t etcd_events = 0;
+  std::uint64_t etcd_compacted_watches = 0;
   std::uint64_t faults = 0;
   std::uint64_t installs = 0;
   std::uint64_t entry_requests = 0;

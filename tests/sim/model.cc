@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "base/core/assert.h"
 #include "base/core/text.h"
@@ -21,6 +22,10 @@ Verdict Model::apply(const daemon::Command& command, std::uint64_t cluster_ms) {
   changed_ = false;
   touched_.clear();
   queued_fence_ = 0;
+  if (const auto* etcd = daemon::body_as<daemon::EtcdCommand>(command.body))
+    return note(keyspace_.apply(etcd->change, revision_ + 1));
+  if (const auto* further = std::get_if<daemon::ContinueJob>(&command.body))
+    return note(keyspace_.continue_job(further->job));
   const bool may = command.lock.empty() || queues_.is_holder(command.lock, command.fence);
   const Result result = may ? carry_out(command.body) : Result::refused;
   if (changed_) ++revision_;
@@ -34,6 +39,11 @@ Verdict Model::apply(const daemon::Command& command, std::uint64_t cluster_ms) {
   }
   if (!command.request_id.empty()) answered_[command.request_id] = verdict;
   return verdict;
+}
+
+Verdict Model::note(daemon::etcd::ModelAnswer answer) {
+  if (answer.has_changed) ++revision_;
+  return {.done = answer.done, .revision = revision_, .etcd = std::move(answer)};
 }
 
 Model::Result Model::carry_out(const daemon::CommandBody& body) {

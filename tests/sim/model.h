@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "daemon/command/command.h"
+#include "tests/sim/keyspace/model.h"
 #include "tests/sim/queues.h"
 #include "tests/sim/tasks.h"
 
@@ -39,6 +41,7 @@ struct Verdict {
   std::uint64_t fence = 0;
   std::string sum;        ///< Of an addition.
   bool repeated = false;  ///< Its request id was known, so nothing was done.
+  std::optional<daemon::etcd::ModelAnswer> etcd = {};
 };
 
 class Model {
@@ -52,12 +55,14 @@ class Model {
   const std::map<std::string, ModelSession>& sessions() const { return sessions_; }
   const ModelQueues& queues() const { return queues_; }
   const ModelTasks& tasks() const { return tasks_; }
+  const daemon::etcd::KeyspaceModel& keyspace() const { return keyspace_; }
   /// Keys that the last command changed or removed.
   const std::set<std::string>& touched() const { return touched_; }
 
  private:
   enum class Result : std::uint8_t { done, undone, refused };
 
+  Verdict note(daemon::etcd::ModelAnswer answer);
   Result carry_out(const daemon::CommandBody& body);
   Result carry_out(const daemon::KvOp& op);
   Result carry_out(const daemon::Txn& txn);
@@ -90,6 +95,7 @@ class Model {
   std::set<std::string> touched_;
   ModelQueues queues_;
   ModelTasks tasks_;
+  daemon::etcd::KeyspaceModel keyspace_;
   std::uint64_t queued_fence_ = 0;  ///< What the last command was answered.
 };
 

@@ -27,6 +27,9 @@ enum class Mutant : std::uint8_t {
   dials_the_record,        ///< Links lead to the addresses on record, whatever servers prove.
   believes_a_copy,         ///< A member is moved to wherever one of its name says that it is.
   gives_up_unasked,        ///< What cannot be read is given up, whether the others have it or not.
+  etcd_watch_skips,        ///< A watcher whose events were swept goes on at the oldest one left.
+  etcd_shows_pending,      ///< Watchers get the first slice of a pending revision.
+  etcd_lease_from_grant,   ///< A new leader counts a lease's time from its grant.
 };
 
 struct MutantName {
@@ -50,6 +53,9 @@ inline constexpr std::array mutant_names{
     MutantName{Mutant::dials_the_record, "links to the addresses on record"},
     MutantName{Mutant::believes_a_copy, "a copied directory takes the place of the original", 4},
     MutantName{Mutant::gives_up_unasked, "unreadable data given up unasked"},
+    MutantName{Mutant::etcd_watch_skips, "etcd watch skips what was compacted"},
+    MutantName{Mutant::etcd_shows_pending, "etcd watch shows part of a revision"},
+    MutantName{Mutant::etcd_lease_from_grant, "etcd lease loses its renewals with the leader"},
 };
 
 inline Mutant present_mutant = Mutant::none;
@@ -58,6 +64,7 @@ inline bool is(Mutant mutant) { return present_mutant == mutant; }
 inline bool is_about_moves(Mutant mutant) {
   return mutant == Mutant::dials_the_record || mutant == Mutant::believes_a_copy;
 }
+inline bool is_about_etcd(Mutant mutant) { return mutant >= Mutant::etcd_watch_skips; }
 /// Before a World is made.
 inline void mutate(Mutant mutant) {
   present_mutant = mutant;

@@ -31,9 +31,11 @@ void hunt(Mutant mutant, std::uint64_t first, std::uint64_t seeds, Progress& pro
   for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
     ++progress.seeds;
     const SimTime shared = mutant == Mutant::gives_up_unasked ? 20 * seconds : 0;
-    const std::string violation = is_about_moves(mutant)
-                                      ? run_moves(seed, totals)
-                                      : run_seed(seed, totals, {.shared_cause_at = shared});
+    const RunLength length{.shared_cause_at = shared,
+                           .with_etcd = is_about_etcd(mutant),
+                           .with_large_delete = mutant == Mutant::etcd_shows_pending};
+    const std::string violation =
+        is_about_moves(mutant) ? run_moves(seed, totals) : run_seed(seed, totals, length);
     if (violation.empty()) continue;
     violation.copy(progress.caught, sizeof progress.caught - 1);
     return;

@@ -216,6 +216,7 @@ void SimReplica::leadership_changed() {
     leading_ = false;
     cluster_clock_.follow();
     timers_.clear();
+    lease_timers_.clear();
     proposals_.restart_deadlines(server_.boot_now() + std::chrono::microseconds(hold));
   }
   refuse_outdated();
@@ -227,6 +228,7 @@ void SimReplica::ready_for_proposal() {
     server_.outside().truth.took_office();
     ++leadership_;
     cluster_clock_.lead(server_.boot_now());
+    restart_lease_timers();
     timers_.clear();
     for (const auto& session : daemon::live_sessions(server_.disk().store)) {
       timers_.start(session.id, parse_duration(session.ttl).value_or(Nanos::zero()),
@@ -261,6 +263,7 @@ void SimReplica::look_at_timers() {
     expire_session(std::move(id), leadership_);
   }
   end_overdue();
+  keep_up_etcd();
 }
 
 /// DeadlineTimer::keep_time().
@@ -304,7 +307,8 @@ void SimReplica::renew_here(std::string session, SimTime give_up, Done<Renewal> 
 }
 
 void SimReplica::renew_by_timer(std::string session, SimTime give_up, Done<Renewal> done) {
-  switch (timers_.renew(session, server_.boot_now())) {
+  SessionTimers& timers = session.starts_with(lease_timer_prefix) ? lease_timers_ : timers_;
+  switch (timers.renew(session, server_.boot_now())) {
     case SessionTimers::Renewal::renewed:
       return done(Renewal{true, now()});
     case SessionTimers::Renewal::unknown:

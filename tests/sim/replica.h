@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "daemon/expiry/session_timers.h"
@@ -42,6 +43,12 @@ using Done = std::move_only_function<void(Result<T>)>;
 /// What has become of a claim to locks.
 enum class HoldState : std::uint8_t { waiting, held, gone };
 
+/// What SimReplica::renew() takes for a lease of the etcd keyspace.
+inline constexpr std::string_view lease_timer_prefix = "etcd ";
+inline std::string lease_timer_id(std::int64_t lease) {
+  return std::string(lease_timer_prefix) + std::to_string(lease);
+}
+
 class SimReplica {
  public:
   explicit SimReplica(SimServer& server);
@@ -51,6 +58,7 @@ class SimReplica {
   void write(daemon::Command command, Done<daemon::Outcome> done);
   void permit(Consistency consistency, Done<void> done);
   Answer look_up(const std::string& key) const;
+  const daemon::ReadRows& rows() const;
   HoldState standing_of(std::uint64_t lock_request) const;
   /// Answers when the key has a newer index than that, or after `wait`.
   void watch(std::string key, std::uint64_t index, SimTime wait, Done<Answer> done);
@@ -96,6 +104,11 @@ class SimReplica {
   void flush();
   void apply_entry(const raft::Entry& entry, daemon::ChangeSet& changes);
   void expire_proposals();
+  // replica_etcd.cc
+  void restart_lease_timers();
+  void time_leases(const daemon::ChangeSet& changes);
+  void keep_up_etcd();
+  void expire_lease(daemon::EtcdRevoke revoke, std::uint64_t leadership);
   // replica.cc
   void read_index(Consistency consistency, Done<raft::Index> done);
   void when_applied(raft::Index index, Done<void> done);
@@ -124,6 +137,7 @@ class SimReplica {
   daemon::ClusterClock cluster_clock_;
   daemon::LeaseClock lease_clock_;
   daemon::SessionTimers timers_;
+  daemon::SessionTimers lease_timers_{1};
   bool ends_overdue_ = false;  ///< An EndOverdue has no outcome yet.
   std::list<WaitingRead> reads_;
   std::list<Waiter> waiters_;

@@ -81,6 +81,7 @@ void SimReplica::apply(std::span<const Entry> entries) {
                     server_.boot_now());
     }
     for (const std::string& id : changes.sessions_ended) timers_.end(id);
+    time_leases(changes);
   }
   wake(changes);
   for (Decided& one : std::exchange(decided_, {})) {

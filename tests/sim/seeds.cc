@@ -30,7 +30,11 @@ bool run_part(const SeedRange& range, std::uint64_t offset, RealClock::time_poin
     if (range.count > 0 ? i >= range.count : RealClock::now() >= end) return true;
     const std::uint64_t seed = range.first + i;
     const bool with_queues = has_queues(seed) || setting("SIM_QUEUES", 0) != 0;
-    const std::string failure = run_seed(seed, totals, {.with_queues = with_queues});
+    const std::uint64_t etcd = setting("SIM_ETCD", 0);
+    const RunLength length{.with_queues = with_queues,
+                           .with_etcd = has_etcd(seed) || etcd > 0,
+                           .with_large_delete = has_large_delete(seed) || etcd > 1};
+    const std::string failure = run_seed(seed, totals, length);
     if (failure.empty()) continue;
     fmt::print("seed {}: {}\nSIM_FIRST={} SIM_SEEDS=1 repeats it, SIM_TRACE=1 shows its messages\n",
                seed, failure, seed);
@@ -162,6 +166,13 @@ void Totals::add(const World& world) {
   add("locks", c.locks);
   add("locks with a queue", c.queued_locks);
   add("tasks done", c.tasks);
+  add("etcd transactions", c.etcd_transactions);
+  add("etcd ranges", c.etcd_ranges);
+  add("etcd events", c.etcd_events);
+  add("etcd watches compacted", c.etcd_compacted_watches);
+  add("etcd lease expiries", t.lease_expiries);
+  add("etcd pending revisions", t.pending_revisions);
+  add("etcd writes refused as busy", t.busy_writes);
 }
 
 std::uint64_t Totals::percent_of_runs(const std::string& name) const {

@@ -35,6 +35,9 @@ std::string run_moves(std::uint64_t seed, Totals& totals);
 /// Every other seed of a range has clients of locks with a queue and of queues of tasks, too. Those
 /// that found something before there were any go on as they were.
 constexpr bool has_queues(std::uint64_t seed) { return seed % 2 == 1; }
+/// Some of the others have clients of the etcd keyspace. A large delete costs much time.
+constexpr bool has_etcd(std::uint64_t seed) { return seed % 4 == 2; }
+constexpr bool has_large_delete(std::uint64_t seed) { return seed % 20 == 2; }
 
 struct SeedRange {
   std::uint64_t first = 1;

@@ -6,6 +6,7 @@
 ///   SIM_FIRST=1       the first of them
 ///   SIM_JOBS=2        in so many processes
 ///   SIM_QUEUES=1      with clients of locks and queues in every seed, and not in every other one
+///   SIM_ETCD=1        with etcd clients in every seed; 2: also with a large delete
 ///   SIM_MOVES=600     so many seeds of servers that change their addresses (default 60)
 ///   SIM_TRACE=1       print every message that arrives, and what servers become
 ///   SIM_HASHES=1      print the trace hashes that are pinned below as they are now
@@ -111,9 +112,11 @@ TEST(Simulation, holds_whatever_happens) {
   for (const char* name :
        {"leader changes", "log truncations", "snapshot installs", "configuration changes",
         "damaged logs", "session expiries", "lock hand-overs after a crash", "reads of the log",
-        "locks with a queue", "tasks done"}) {
+        "locks with a queue", "tasks done", "etcd transactions", "etcd ranges", "etcd events",
+        "etcd watches compacted", "etcd lease expiries"}) {
     EXPECT_GE(totals.percent_of_runs(name), 5U) << name;
   }
+  EXPECT_GT(totals.percent_of_runs("etcd pending revisions"), 0U);
 }
 
 }  // namespace

@@ -8,12 +8,14 @@
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/duration.h"
+#include "base/core/text.h"
 #include "daemon/state/change_set.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/history/history.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/row.h"
+#include "tests/sim/keyspace/checks.h"
 #include "tests/sim/observer.h"
 
 namespace conclave::sim {
@@ -52,6 +54,8 @@ std::vector<Change> changes_after(const daemon::ReadRows& rows, std::uint64_t re
 std::uint64_t operation_of(const daemon::Command& command) {
   if (const auto* op = std::get_if<daemon::KvOp>(&command.body)) return op->flags;
   if (const auto* txn = std::get_if<daemon::Txn>(&command.body)) return txn->ops.front().flags;
+  if (daemon::body_as<daemon::EtcdCommand>(command.body) != nullptr)
+    return parse_u64(command.by).value_or(0);
   return 0;
 }
 
@@ -73,6 +77,7 @@ void Truth::applied(const raft::Entry& entry, const daemon::EntryPayload& payloa
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Verdict& verdict = verdicts[i];
     const daemon::Outcome& outcome = outcomes[i];
+    if (verdict.etcd) require_none("29", daemon::etcd::check_outcome(*verdict.etcd, outcome));
     if (outcome.done == verdict.done && outcome.error.empty() != verdict.refused &&
         outcome.revision == verdict.revision && outcome.fence == verdict.fence) {
       const bool is_sum = !verdict.sum.empty();
@@ -98,6 +103,7 @@ void Truth::add(const daemon::Command& command, std::uint64_t cluster_ms) {
     return;
   }
   if (const std::uint64_t operation = operation_of(command)) note_effect(operation);
+  if (verdict.etcd) note_etcd(command, *verdict.etcd);
   if (const auto* op = std::get_if<daemon::KvOp>(&command.body)) {
     if (op->verb == KvVerb::lock && verdict.done) note_lock(*op, verdict);
   }

@@ -36,6 +36,9 @@ std::vector<Change> changes_after(const daemon::ReadRows& rows, std::uint64_t re
 /// The number that a client's command carries; 0 = none.
 std::uint64_t operation_of(const daemon::Command& command);
 
+/// Throws a Violation of that invariant unless `problem` is empty.
+void require_none(const char* invariant, const std::string& problem);
+
 class Truth {
  public:
   explicit Truth(const Timeline& timeline) : timeline_(timeline) {}
@@ -70,12 +73,24 @@ class Truth {
   /// 21, when leaders had time to see to it: none that nobody has renewed for so long.
   void check_no_session_outlives(SimTime slack) const;
 
+  // --- the etcd keyspace (truth_etcd.cc)
+  /// Of a transaction that was applied without a fault.
+  const api::etcd::TxnResponse& etcd_response(std::uint64_t operation) const {
+    return etcd_responses_.at(operation);
+  }
+  /// 31: a renewal that the client knows of was granted at that time.
+  void renewed_lease(std::int64_t lease, SimTime granted);
+  bool lease_lives(std::int64_t lease) const { return leases_.at(lease).live; }
+
   const Model& model() const { return model_; }
   raft::Index last() const { return last_; }
   std::uint64_t expiries = 0;
   std::uint64_t handovers = 0;
   std::uint64_t commands = 0;
   std::uint64_t repeated = 0;
+  std::uint64_t lease_expiries = 0;
+  std::uint64_t pending_revisions = 0;
+  std::uint64_t busy_writes = 0;
 
  private:
   struct Effect {
@@ -86,6 +101,12 @@ class Truth {
     SimTime twice_ttl{};
     bool live = true;
     bool expired = false;
+  };
+  struct LeaseLife {
+    SimTime renewed_at{};
+    SimTime ttl{};
+    SimTime expired_at{};  ///< 0 = it lives, or was revoked.
+    bool live = true;
   };
   struct Holding {
     std::string session;
@@ -99,6 +120,7 @@ class Truth {
   };
 
   void add(const daemon::Command& command, std::uint64_t cluster_ms);
+  void note_etcd(const daemon::Command& command, const daemon::etcd::ModelAnswer& answer);
   void note_effect(std::uint64_t operation);
   void note_session_begins(const api::Session& session);
   void note_session_ends(const daemon::SessionEnd& end);
@@ -124,6 +146,8 @@ class Truth {
   std::set<std::string> abandoned_;
   std::map<std::string, std::uint64_t> fenced_;  ///< The highest token of a write, by lock.
   SimTime in_office_since_{};
+  std::map<std::uint64_t, api::etcd::TxnResponse> etcd_responses_;  ///< By operation.
+  std::map<std::int64_t, LeaseLife> leases_;
 };
 
 }  // namespace conclave::sim

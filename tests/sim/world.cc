@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "tests/raft_cluster/describe.h"
+#include "tests/sim/etcd_clients.h"
 #include "tests/sim/mutant.h"
 
 namespace conclave::sim {
@@ -104,6 +105,13 @@ void World::run(const RunLength& length) {
   for (int i = 0; length.with_queues && i < 2; ++i) {
     clients_.push_back(std::make_unique<NumberClient>(public_, fmt::format("number{}", i)));
   }
+  for (int i = 0; length.with_etcd && i < 2; ++i) {
+    clients_.push_back(std::make_unique<EtcdKeysClient>(public_, fmt::format("etcd{}", i)));
+    clients_.push_back(std::make_unique<EtcdLeaseClient>(public_, fmt::format("lease{}", i)));
+    clients_.push_back(std::make_unique<EtcdWatchClient>(public_, fmt::format("events{}", i)));
+  }
+  if (length.with_large_delete)
+    clients_.push_back(std::make_unique<EtcdBulkClient>(public_, "bulk"));
   begin();
   timeline_.after(2 * seconds, [this] { schedule_faults(); });
   if (length.shared_cause_at != 0) {

@@ -20,8 +20,10 @@ namespace conclave::sim {
 struct RunLength {
   SimTime fault_time = 60 * seconds;
   SimTime quiet_time = 60 * seconds;
-  SimTime shared_cause_at = 0;  ///< When no server can read its data for a while; 0 = never.
-  bool with_queues = false;     ///< Some clients use locks with a queue, and queues of tasks.
+  SimTime shared_cause_at = 0;     ///< When no server can read its data for a while; 0 = never.
+  bool with_queues = false;        ///< Some clients use locks with a queue, and queues of tasks.
+  bool with_etcd = false;          ///< Some clients use the etcd keyspace.
+  bool with_large_delete = false;  ///< One of them makes a revision that takes several commands.
 };
 
 constexpr std::size_t copies_max = 4;

@@ -1,0 +1,1 @@
+conclave_library(HOT DEPS daemon_keyspace fmt::fmt)
