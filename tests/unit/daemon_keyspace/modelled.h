@@ -1,0 +1,48 @@
+#pragma once
+
+/// The state machine on rows in memory, beside the simulator's model. Every difference fails the
+/// test.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/core/rng.h"
+#include "daemon/command/command.h"
+#include "daemon/store/memory_rows.h"
+#include "tests/sim/keyspace/model.h"
+
+namespace conclave::daemon::etcd {
+
+struct Modelled {
+  Modelled();
+
+  /// Applies it to the rows alone.
+  Outcome apply_to_rows(CommandBody body);
+  Outcome run(const EtcdChange& change);
+  Outcome put(const std::string& key, const std::string& value, std::int64_t lease = 0);
+  void put_keys(const std::string& prefix, std::size_t count, std::int64_t lease = 0);
+  /// One slice of the pending revision.
+  void continue_job();
+  /// Returns the number of commands that it took.
+  int sweep();
+  void restore(const Modelled& backup);
+
+  void step(Rng& rng, const std::vector<std::string>& keys);
+  void expect_keys(std::int64_t revision = 0) const;
+  /// Watches all keys from that revision to the present.
+  void expect_events(std::int64_t from, std::size_t fragment_bytes = 0) const;
+  /// Compacts and sweeps everything. Then only the rows of keys and leases may be left.
+  void expect_no_garbage();
+
+  Summary summary() const { return read_summary(rows); }
+
+  MemoryRows rows;
+  KeyspaceModel model;
+};
+
+/// Keys at the edges of the byte order, and around the length at which row keys are shortened.
+std::vector<std::string> awkward_keys();
+
+}  // namespace conclave::daemon::etcd
