@@ -14,6 +14,7 @@
 The archived server was killed with entries in its log, so a check also replays that release's log.
 """
 
+import base64
 import json
 import os
 import pathlib
@@ -22,12 +23,14 @@ import sys
 import tarfile
 import tempfile
 import time
+import urllib.error
+import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
 JWT = HERE.parent / "oracle" / "jwt.json"
 sys.path.insert(0, str(HERE.parent / "support"))
 
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess, free_port, wait_until
 
 READS = [
     "/v1/kv/?recurse", "/v1/kv/?keys", "/v1/catalog/services", "/v1/catalog/node/db1",
@@ -60,6 +63,17 @@ SHELF_READS = ["/v1/operator/history", HISTORY, LOCKS + "bucket", "/v1/queue/fen
 STREAM = "/v1/stream?on=service:gone&after=1&once"
 # Since feature level 8.
 ONCE_READS = ["/v1/once/nightly", LOCKS + "labelled", "/v1/history/key/purged"]
+# Also since level 8: calls of the etcd gateway, as "/v3/PATH BODY". "AA==" to "AA==" is all keys.
+# A restore compacts the history.
+ETCD_LEASE = 7
+ETCD_READS = [
+    '/v3/kv/range {"key": "AA==", "range_end": "AA=="}',
+    f'/v3/lease/timetolive {{"ID": {ETCD_LEASE}, "keys": true}}',
+    '/v3/auth/user/get {"name": "ann"}', '/v3/auth/role/get {"role": "app"}',
+    '/v3/auth/authenticate {"name": "ann", "password": "secret"}',
+]
+ETCD_HISTORY = [f'/v3/kv/range {{"revision": {revision}, "key": "AA==", "range_end": "AA=="}}'
+                for revision in (2, 3, 12, 24)]
 # Fields that describe the running process, not the data. Secrets are not in snapshots; the reader
 # token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
@@ -70,7 +84,28 @@ WRITTEN_LAST = "last"  # Written after the responses were recorded, so it is onl
 class Server(ServerProcess):
     node = "released"
 
+    def __init__(self, paths, config, **options):
+        """It has an etcd port only if `paths` need one, because that raises the feature level."""
+        super().__init__(config, **options)
+        if ETCD_READS[0] in paths:
+            self.config["ports"] = {"etcd": free_port()}
+
+    def etcd(self, path, body):
+        """Returns the status and the response."""
+        url = f"http://127.0.0.1:{self.config['ports']['etcd']}{path}"
+        request = urllib.request.Request(url, json.dumps(body).encode(), {"Authorization": MANAGER})
+        try:
+            with urllib.request.urlopen(request, timeout=60) as response:
+                return response.status, json.load(response)
+        except urllib.error.HTTPError as error:
+            return error.code, json.load(error)
+
     def answer(self, path):
+        if path.startswith("/v3/"):
+            path, body = path.split(" ", 1)
+            status, response = self.etcd(path, json.loads(body))
+            return {"status": status, **{name: value for name, value in response.items()
+                                         if name not in ("header", "TTL", "token")}}
         answer = self.get(path)
         if answer.status not in (200, 404):
             sys.exit(f"{path}: {answer.status} {answer.text()[:300]}")
@@ -241,6 +276,33 @@ def run_jobs(server):
     server.change("DELETE", "/v1/history/key/purged")
 
 
+def fill_etcd(server):
+    def call(path, **body):
+        status, response = server.etcd(f"/v3/{path}", body)
+        if status != 200:
+            sys.exit(f"{path}: {status} {response}")
+
+    def text(value):
+        return base64.b64encode(value.encode("latin-1")).decode()
+
+    for number in range(20):
+        call("kv/put", key=text("app/often"), value=text(str(number)))
+    call("lease/grant", ID=ETCD_LEASE, TTL=9_000_000_000)
+    call("kv/put", key=text("app/leased"), lease=ETCD_LEASE)
+    call("kv/txn", success=[{"request_put": {"key": text(key), "value": text("\0\xff")}}
+                            for key in ("\0\xff", "long/" + "k" * 900, "app/gone")])
+    call("kv/put", key=text("app/gone"), value=text("soon"))
+    call("kv/deleterange", key=text("app/gone"))
+    call("kv/compaction", revision=3, physical=True)
+    for user, role in (("root", "root"), ("ann", "app")):
+        call("auth/role/add", name=role)
+        call("auth/user/add", name=user, password="secret")
+        call("auth/user/grant", user=user, role=role)
+    call("auth/role/grant", name="app",
+         perm={"permType": "READWRITE", "key": text("app/"), "range_end": text("app0")})
+    call("auth/enable")
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
@@ -250,13 +312,14 @@ def fill_all(server):
     fill_shelf(server)
     leave_trails(server)
     run_jobs(server)
+    fill_etcd(server)
     return leave_versions(server)
 
 
 # The parts of an archive: the function that writes each, and the reads that check it.
 PARTS = {
     "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
-                       STREAM, *ONCE_READS]),
+                       STREAM, *ONCE_READS, *ETCD_READS, *ETCD_HISTORY]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),
@@ -270,7 +333,7 @@ def make(name, part):
     write, paths = PARTS[part]
     with tempfile.TemporaryDirectory() as top:
         config = CLOSED if part == "all" else None
-        with Server(config=config, data_dir=pathlib.Path(top, "data")) as server:
+        with Server(paths, config, data_dir=pathlib.Path(top, "data")) as server:
             paths = paths + (write(server) or [])
             pathlib.Path(top, "snapshot.tgz").write_bytes(server.get("/v1/snapshot").body)
             answers = {path: server.answer(path) for path in paths}
@@ -325,7 +388,7 @@ def check(archive):
         if (settings := pathlib.Path(top, "settings.json")).exists():
             config = json.loads(settings.read_text())
             config["acl"]["tokens"]["default"] = config["acl"]["tokens"]["initial_management"]
-        with Server(config=config, data_dir=pathlib.Path(top, "data")) as server:
+        with Server(expected, config, data_dir=pathlib.Path(top, "data")) as server:
             differences = compare("data directory", expected, server)
             # Newer features work on the first attempt, because the feature level rises
             # automatically.
@@ -333,12 +396,13 @@ def check(archive):
             server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
             server.change("PUT", "/v1/operator/feature-level")
             wait_until(lambda: names_nodes(server))
-        with Server(config=config) as server:
+        with Server(expected, config) as server:
             server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
             own = {path: want for path, want in expected.items()
                    if not path.startswith(("/v1/agent/", SECURITY, "/v1/lock", "/v1/history/",
                                            STREAM))
-                   and not path.endswith(WRITTEN_LAST) and "at=" not in path}
+                   and not path.endswith(WRITTEN_LAST) and "at=" not in path
+                   and path not in ETCD_HISTORY}
             differences += compare("snapshot", own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")
     return differences
