@@ -68,7 +68,7 @@ def restart(run, node):
     may_cost = node is site.agent or site.has_earlier_release()
     with site.disturbance() if may_cost else contextlib.nullcontext():
         node.stop()
-        node.program = None
+        site.install(node)
         node.start(wait=False)
         eventually(node.known_leader, f"{node.node} does not come back", site.cluster)
         site.wait_until_healthy()
@@ -195,8 +195,9 @@ def upgrade(run):
     run.secure()
     follower = next(one for one in run.site.cluster.members if one is not run.site.leader())
     follower.stop()
-    follower.program = None
+    run.site.install(follower)
     follower.start(wait=False)
+    eventually(follower.known_leader, f"{follower.node} does not come back", run.site.cluster)
     run.site.wait_until_healthy()
     too_early = follower.run("operator", "feature-level", "-raise",
                              environment={"CONSUL_HTTP_TOKEN": run.site.manager})

@@ -1,5 +1,5 @@
-"""Runs every feature (workloads.py, coordination.py) in every circumstance (circumstances.py),
-followed each time by the manual's recipes (recipes.py).
+"""Runs every feature (workloads.py, coordination.py, etcd_workload.py) in every circumstance
+(circumstances.py), followed each time by the manual's recipes (recipes.py).
 
 CONCLAVE_CROSSINGS=all runs all circumstances; CONCLAVE_CROSSINGS=restore,upgrade runs those listed.
 By default a sample runs, chosen by CONCLAVE_CROSSINGS_SEED.
@@ -14,12 +14,13 @@ import unittest
 from circumstances import CIRCUMSTANCES, first_program, servers_restart, upgrade
 from cluster import eventually
 from coordination import Connections, Elections, Locks, Once, Queues, Streams
+from etcd_workload import EtcdKeyspace
 from recipes import run_recipes
 from site_under_test import DEADLINE_S, Site
 from workloads import History, Keys, Services, Sessions, Tokens
 
 WORKLOADS = (Keys, Sessions, Services, Tokens, History, Locks, Elections, Once, Connections, Queues,
-             Streams)
+             Streams, EtcdKeyspace)
 SAMPLE_SIZE = 2
 STEP_PAUSE_S = 0.05
 

@@ -11,6 +11,7 @@ import uuid
 from http.client import HTTPException
 
 from cluster import Cluster, eventually
+from etcd_client import open_etcd_port
 from server_process import ServerProcess, free_address
 
 DEADLINE_S = 120
@@ -68,12 +69,18 @@ class Site:
         self.agent = self.cluster.add_agent("agent")
         for node in self.nodes():
             node.extra = {"addresses": {"https": free_address()}}
-            node.program = self.program
+            self.install(node, self.program)
         self.manager = self.client_token = ""
         self.cluster.start()
         self.agent.start(wait=False)
         self.agent.wait_until_listed()
         self.enter_by(self.agent)
+
+    def install(self, node, program=None):
+        """Sets the binary of a node's next start. Earlier releases have no etcd port."""
+        node.program = program
+        if not program and node is not self.agent and "etcd" not in node.ports:
+            open_etcd_port(node)
 
     def lose_everything(self):
         for node in self.nodes():
