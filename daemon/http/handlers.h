@@ -40,6 +40,9 @@ Handler datacenters, nodes, services, service, node, node_services, register_nod
 namespace coordinate {
 Handler datacenters, nodes, node, update;
 }
+namespace etcd_view {
+Handler status, keys, key, leases, lease;
+}
 namespace event {
 Handler fire, list;
 }

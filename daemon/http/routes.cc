@@ -67,6 +67,12 @@ constexpr Endpoint server_endpoints[] = {
 
     {get, "/v1/stream", stream::watch, parts},
 
+    {get, "/v1/etcd/status", etcd_view::status, operator_read},
+    {get, "/v1/etcd/keys", etcd_view::keys, parts},
+    {get, "/v1/etcd/key", etcd_view::key, parts},
+    {get, "/v1/etcd/leases", etcd_view::leases, parts},
+    {get, "/v1/etcd/lease/", etcd_view::lease, parts},
+
     {get, "/v1/catalog/datacenters", catalog::datacenters, none, any},
     {get, "/v1/catalog/nodes", catalog::nodes, parts},
     {get, "/v1/catalog/services", catalog::services, parts},

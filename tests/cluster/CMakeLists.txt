@@ -75,6 +75,7 @@ conclave_cluster_test(cluster_watch_command commands/watch_command_test.py 300)
 conclave_cluster_test(cluster_monitor_command commands/monitor_command_test.py 300)
 conclave_cluster_test(cluster_event_command commands/event_command_test.py 300)
 conclave_cluster_test(cluster_doctor_command commands/doctor_command_test.py 300)
+conclave_cluster_test(cluster_etcd_view commands/etcd_view_test.py 300)
 conclave_cluster_test(cluster_prepared_query prepared_query_test.py 300)
 conclave_cluster_test(cluster_stream stream_test.py 300)
 conclave_cluster_test(cluster_securing securing_test.py 900

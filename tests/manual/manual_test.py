@@ -22,7 +22,7 @@ import described
 import openapi
 from cluster import Cluster, eventually
 from examples import EXAMPLE, Page
-from server_process import ServerProcess
+from server_process import ServerProcess, free_port
 
 # Encryption key for the servers of operator.md, whose examples remove it.
 KEY = "8rVZ6RUErVo7WMY69PLLvCg7F3xFdR9yIcwYSLOwPN8="
@@ -74,6 +74,14 @@ def closed_server():
 
 
 @contextlib.contextmanager
+def etcd_server():
+    """`conclave agent -dev -etcd-port 2379`."""
+    port = free_port()
+    with Server(dev=True, arguments=["-etcd-port", str(port)]) as server:
+        yield [("127.0.0.1:8500", server.address), ("127.0.0.1:2379", f"127.0.0.1:{port}")]
+
+
+@contextlib.contextmanager
 def three_servers():
     """Three servers, led by server-1. Their ids are fixed because lists are sorted by id."""
     cluster = Cluster(0, config={"encrypt": KEY}, expect=3)
@@ -104,7 +112,7 @@ def agent():
         yield [("127.0.0.1:8500", asked.address), server]
 
 
-SERVERS = {"acl.md": closed_server, "operator.md": three_servers}
+SERVERS = {"acl.md": closed_server, "etcd.md": etcd_server, "operator.md": three_servers}
 
 
 def run(path, asked=None):
@@ -125,7 +133,7 @@ class ManualTest(unittest.TestCase):
 
     def test_agents_give_the_same_responses(self):
         for path in described.PAGES:
-            if path.name not in ("acl.md", "agent.md", "operator.md"):
+            if path.name not in ("acl.md", "agent.md", "etcd.md", "operator.md"):
                 with self.subTest(page=path.name):
                     self.assertEqual(run(path, agent)[1], [])
 

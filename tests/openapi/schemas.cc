@@ -8,6 +8,7 @@
 
 #include "api/codec/json_string.h"
 #include "api/codec/writer.h"
+#include "api/etcd/reports.h"
 #include "api/model/agent_check.h"
 #include "api/model/agent_member.h"
 #include "api/model/agent_service.h"
@@ -124,6 +125,11 @@ std::string all_schemas() {
   schemas.add<AutopilotConfig>("AutopilotConfiguration");
   schemas.add<CheckDefinition>("CheckDefinition");
   schemas.add<CheckUpdate>("CheckUpdate");
+  schemas.add<etcd::KeyReport>("EtcdKey");
+  schemas.add<etcd::KeysReport>("EtcdKeys");
+  schemas.add<etcd::LeaseReport>("EtcdLease");
+  schemas.add<etcd::LeasesReport>("EtcdLeases");
+  schemas.add<etcd::StatusReport>("EtcdStatus");
   schemas.add<HealthCheck>("HealthCheck");
   schemas.add<KvEntry>("KvEntry");
   schemas.add<LockInfo>("LockInfo");

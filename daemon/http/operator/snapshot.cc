@@ -16,6 +16,7 @@
 #include "daemon/http/handlers.h"
 #include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/read.h"
+#include "daemon/keyspace/browsing.h"
 #include "daemon/members/operations.h"
 #include "daemon/replica/snapshot_service.h"
 #include "daemon/snapshot/access_rows.h"
@@ -98,6 +99,12 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
     arrived->plan.notes.push_back(
         "Stored but not used, for a later version or a migration back to Consul: " +
         list(arrived->unused));
+  }
+  if (arrived && arrived->etcd_keys == 0 && context->keyspace != nullptr) {
+    if (const std::uint64_t lost = etcd::count_all_keys(*context->keyspace); lost > 0) {
+      arrived->plan.notes.push_back(fmt::format(
+          "The snapshot has no etcd keys, so the restore deletes this cluster's ({}).", lost));
+    }
   }
   co_return arrived;
 }

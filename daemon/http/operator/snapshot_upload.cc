@@ -97,6 +97,11 @@ struct SnapshotUpload::Work {
                     .sessions = counts[Table::sessions],
                     .tasks = counts[Table::tasks],
                     .notes = std::move(access.notes)};
+    arrived.etcd_keys = counts[Table::etcd_keys];
+    if (arrived.etcd_keys > 0 || counts[Table::etcd_leases] > 0) {
+      arrived.plan.notes.push_back(fmt::format("Also restored: etcd keys ({}) and leases ({}).",
+                                               arrived.etcd_keys, counts[Table::etcd_leases]));
+    }
     note_losses(survey, seal.get(), arrived.plan.notes);
     if (consul && !consul->dropped_tokens().empty()) {
       arrived.plan.notes.push_back(fmt::format(

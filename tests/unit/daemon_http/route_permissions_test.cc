@@ -80,6 +80,13 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/stream", "/v1/stream?snapshot&once", ".-!!!"},
       {get_it, "/v1/stream", "/v1/stream?after=1&once", ".-!!!"},
 
+      // The fixture has no etcd keyspace: tests/cluster/commands/etcd_view_test.py has the rest.
+      {get_it, "/v1/etcd/status", "/v1/etcd/status", "--   "},
+      {get_it, "/v1/etcd/keys", "", "     "},
+      {get_it, "/v1/etcd/key", "", "     "},
+      {get_it, "/v1/etcd/leases", "", "     "},
+      {get_it, "/v1/etcd/lease/:", "", "     "},
+
       {get_it, "/v1/catalog/datacenters", "/v1/catalog/datacenters", "+++++"},
       {get_it, "/v1/catalog/nodes", "/v1/catalog/nodes", ".-!!!"},
       {get_it, "/v1/catalog/services", "/v1/catalog/services", ".-!!!"},
