@@ -12,6 +12,7 @@
 
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
+#include "api/etcd/reports.h"
 #include "api/model/catalog.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
@@ -146,10 +147,12 @@ class Examination {
     if (configuration) facts_.differences = configuration->differences;
     facts_.services = read<std::vector<ServiceState>>("/v1/internal/ui/services", "Services")
                           .value_or(std::vector<ServiceState>{});
-    // Ignore errors here: older releases lack the feature-level endpoint, and missing permissions
-    // were already reported.
+    // Ignore errors here: older releases lack these two endpoints, and missing permissions were
+    // already reported.
     const auto levels = client_.get<api::FeatureLevelReport>("/v1/operator/feature-level");
     if (levels) facts_.feature_level = *levels;
+    const auto etcd = client_.get<api::etcd::StatusReport>("/v1/etcd/status");
+    if (etcd) facts_.etcd = *etcd;
     const auto alive = client_.get<std::vector<api::HealthCheck>>(
         "/v1/health/state/passing", {{"filter", "CheckID == serfHealth"}});
     if (!alive) return;

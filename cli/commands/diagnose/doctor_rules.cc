@@ -7,12 +7,14 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "api/model/member.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/diagnose/doctor_certificates.h"
+#include "cli/commands/diagnose/doctor_etcd.h"
 #include "cli/commands/humanize.h"
 
 namespace conclave::cli {
@@ -421,6 +423,10 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
                           .command = fill_in(rule.command, about, shell_word)});
     }
   }
+  if (facts.etcd) {
+    for (Finding& finding : etcd_findings(*facts.etcd)) findings.push_back(std::move(finding));
+  }
+  std::ranges::stable_partition(findings, &Finding::is_urgent);
   return findings;
 }
 

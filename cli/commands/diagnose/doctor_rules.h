@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/etcd/reports.h"
 #include "api/model/agent_member.h"
 #include "api/model/field.h"
 #include "api/model/operator.h"
@@ -67,6 +68,7 @@ struct DoctorFacts {
   std::optional<api::SecurityReport> security;
   std::vector<api::SettingDifference> differences;  ///< Settings that differ by server.
   std::optional<api::FeatureLevelReport> feature_level;
+  std::optional<api::etcd::StatusReport> etcd;
   std::vector<ServiceState> services;
   std::vector<std::string> nodes_shown_alive;  ///< Nodes whose serfHealth is passing.
   std::vector<NodeState> nodes;                ///< The agent first, then the queried servers.

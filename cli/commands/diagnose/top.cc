@@ -10,6 +10,7 @@
 #include <iostream>
 #include <ostream>
 
+#include "api/etcd/reports.h"
 #include "base/core/printable.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
@@ -106,6 +107,7 @@ class TopRun {
     facts_.servers = co_await read<api::AutopilotState>("/v1/operator/autopilot/state");
     facts_.critical = (co_await read<std::vector<api::HealthCheck>>("/v1/health/state/critical"))
                           .value_or(std::vector<api::HealthCheck>{});
+    facts_.etcd = co_await read<api::etcd::StatusReport>("/v1/etcd/status");
     if (!facts_.agent.empty()) co_return;
     facts_.agent = "the agent";
     const auto self = co_await read<api::JsonValue>("/v1/agent/self");

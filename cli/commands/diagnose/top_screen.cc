@@ -121,6 +121,18 @@ std::string sizes_of(const MetricReadings& metrics) {
   return text;
 }
 
+/// Calls and watchers are those of the queried node, so they are missing on an agent.
+std::string etcd_line(const api::etcd::StatusReport& status, const MetricsInterval& metrics) {
+  std::string text = "  etcd: ";
+  const auto watchers = metrics.now.sum("conclave_etcd_watchers");
+  if (watchers) {
+    const double calls = metrics.rate("conclave_etcd_calls_started").value_or(0);
+    text += fmt::format("{:.0f} calls per second, {:.0f} watchers, ", calls, *watchers);
+  }
+  return text + fmt::format("{} keys, {} leases, revision {}", status.keys, status.leases,
+                            status.revision);
+}
+
 Rows critical_checks(const TopFacts& facts) {
   Rows rows;
   for (const api::HealthCheck& check : facts.critical) {
@@ -216,6 +228,7 @@ std::vector<std::string> top_lines(const TopFacts& facts) {
   lines.push_back(
       "  " + figures(amounts, [&](std::string_view name) { return facts.metrics.now.sum(name); }));
   lines.push_back("  " + sizes_of(facts.metrics.now));
+  if (facts.etcd && facts.etcd->is_in_use) lines.push_back(etcd_line(*facts.etcd, facts.metrics));
   const std::pair<std::string_view, std::string> changed[] = {
       {"Most written keys, per second:", most_changed(facts, "kv", &HistoryEvent::name)},
       {"Busiest writers, per second:", most_changed(facts, "", &HistoryEvent::by)},

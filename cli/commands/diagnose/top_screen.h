@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/etcd/reports.h"
 #include "api/model/catalog.h"
 #include "api/model/operator.h"
 #include "base/core/duration.h"
@@ -36,6 +37,7 @@ struct TopFacts {
   std::optional<api::AutopilotState> servers;
   std::vector<api::HealthCheck> critical;
   std::vector<HistoryEvent> changes;  ///< Cluster-wide changes between the two scrapes.
+  std::optional<api::etcd::StatusReport> etcd = {};
 };
 
 /// Returns the screen as lines without control characters. Titles end with a colon.

@@ -45,6 +45,11 @@ DoctorFacts good_facts() {
   facts.members.push_back(member("host-7", "node", api::MemberStatus::alive));
   facts.services = {{.name = "web", .instances = 3, .critical = 0}};
   facts.nodes = {{.name = "server-1", .metrics = MetricReadings("conclave_disk_free_bytes 5e9")}};
+  facts.etcd = api::etcd::StatusReport{.is_enabled = true,
+                                       .is_in_use = true,
+                                       .servers = {{"1", "server-1", "https://10.0.0.1:2379"},
+                                                   {"2", "server-2", "http://127.0.0.1:2379"},
+                                                   {"3", "server-3", "http://[::1]:2379"}}};
   return facts;
 }
 
@@ -134,6 +139,14 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
          f.servers->servers.erase("1");
        },
        "Add a third", "conclave agent -server -retry-join ADDRESS", false},
+      {[](auto& f) { f.etcd->is_importing = true; }, "An import from etcd has not finished",
+       "conclave import etcd://SOURCE etcd://DESTINATION", true},
+      {[](auto& f) { f.etcd->alarms = {{.type = "NOSPACE"}, {.type = "NOSPACE"}}; },
+       "because of the alarm NOSPACE.", "etcdctl alarm list", true},
+      {[](auto& f) { f.etcd->servers[1].client_url = "http://127.example:2379"; },
+       "The etcd port of server-2 has no TLS", "conclave tls cert create -server", false},
+      {[](auto& f) { f.etcd->servers[2].client_url = ""; }, "cannot fail over to server-3.",
+       "systemctl restart conclave-server", false},
       {[](auto& f) { f.failed_reads = {{.what = "Metrics", .why = "403", .is_denied = true}}; },
        "Metrics could not be checked: the token lacks permission",
        "export CONSUL_HTTP_TOKEN=SECRET", false},
@@ -160,6 +173,12 @@ TEST(Doctor, reports_the_most_urgent_first) {
   EXPECT_TRUE(findings[0].problem.contains("server-1"));
   EXPECT_TRUE(findings[1].problem.contains("web"));
   EXPECT_TRUE(findings[2].problem.contains("clock"));
+}
+
+TEST(Doctor, says_nothing_about_an_unused_etcd_api) {
+  DoctorFacts facts = good_facts();
+  facts.etcd = api::etcd::StatusReport{.servers = {{"1", "server-1"}}, .alarms = {{"NOSPACE"}}};
+  EXPECT_EQ(diagnose(facts), std::vector<Finding>{});
 }
 
 // Automatically renewed certificates are short-lived by design.

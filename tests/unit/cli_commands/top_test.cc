@@ -65,6 +65,23 @@ TEST(Top, screen_shows_the_key_figures) {
   EXPECT_FALSE(text.contains('\x1b'));
 }
 
+TEST(Top, etcd_has_a_line_only_while_it_is_in_use) {
+  TopFacts facts = some_facts();
+  facts.etcd = api::etcd::StatusReport{.revision = 9, .keys = 5, .leases = 2};
+  const auto line = [&] {
+    for (const std::string& one : top_lines(facts)) {
+      if (one.contains("etcd")) return one;
+    }
+    return std::string();
+  };
+  EXPECT_EQ(line(), "");
+  facts.etcd->is_in_use = true;
+  EXPECT_EQ(line(), "  etcd: 5 keys, 2 leases, revision 9");
+  facts.metrics = looks("conclave_etcd_calls_started 10\n",
+                        "conclave_etcd_calls_started 70\nconclave_etcd_watchers 3\n");
+  EXPECT_EQ(line(), "  etcd: 30 calls per second, 3 watchers, 5 keys, 2 leases, revision 9");
+}
+
 TEST(Top, drawing_fits_the_terminal_and_changes_no_modes) {
   const std::vector<std::string> lines = {"abcdef", "äöü", "c", "d"};
   EXPECT_EQ(draw_over(lines, 2, 4), "\x1b[Hab\x1b[K\r\näö\x1b[K\r\nc\x1b[K\r\n\x1b[J");
