@@ -2,6 +2,9 @@
 directory drive the browser. This file runs the servers and injects their failures.
 """
 
+import base64
+import contextlib
+import http.client
 import json
 import sys
 import unittest
@@ -9,7 +12,7 @@ import unittest
 from browser import browse, obstacle
 from cluster import Cluster
 from sample import Filler
-from server_process import ServerProcess, wait_until
+from server_process import ServerProcess, free_port, wait_until
 
 SKIPPED = 77
 TIMEOUT_S = 120
@@ -86,6 +89,22 @@ class WebTest(unittest.TestCase):
         server.start(wait=False)
         wait_until(is_ready)
         self.finish(self.browse("access.mjs", server), MANAGER + "\n")
+
+    def test_etcd_keys_and_leases_can_be_browsed(self):
+        port = free_port()
+        config = {"ui_config": {"enabled": True}, "ports": {"etcd": port}}
+        with (ServerProcess(config, dev=True) as server,
+              contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as etcd):
+            def call(path, **body):
+                text = json.dumps(body, default=lambda data: base64.b64encode(data).decode())
+                etcd.request("POST", f"/v3/{path}", text)
+                response = etcd.getresponse()
+                self.assertEqual(response.status, 200, response.read())
+            call("lease/grant", ID=255, TTL=600)
+            call("kv/put", key=b"raw\xff\0\\", value=b"k8s\0", lease=255)
+            for number in range(101):
+                call("kv/put", key=b"/pods/%03d" % number, value=b"<b>pod</b>")
+            self.finish(self.browse("etcd.mjs", server))
 
     def test_bulk_and_operator_actions_take_effect(self):
         self.finish(self.browse("operations.mjs"))

@@ -4,6 +4,7 @@
   import { connection } from '../api/connection.svelte';
   import { startHeartbeat } from '../api/heartbeat.svelte';
   import { token, type OwnToken } from '../api/token.svelte';
+  import { isEtcdInUse } from '../pages/etcd/keyspace';
   import Icon from '../parts/Icon.svelte';
   import { address, href } from '../state/address.svelte';
   import { notices } from '../state/notices.svelte';
@@ -12,7 +13,7 @@
   import Banner from './Banner.svelte';
   import Help from './Help.svelte';
   import Login from './Login.svelte';
-  import { pageNames, pages, type PageName } from './pages';
+  import { allPageNames, pageNames, pages, type PageName } from './pages';
   import { panels } from './panels.svelte';
   import Search from './Search.svelte';
   import Settings from './Settings.svelte';
@@ -21,7 +22,8 @@
 
   let datacenter = $state('');
   let isMenuOpen = $state(false);
-  const page = $derived(pageNames.find((name) => name === address.page));
+  let hasEtcd = $state(false);
+  const page = $derived(allPageNames.find((name) => name === address.page));
   const Page = $derived(page && pages[page]);
 
   async function findOwner() {
@@ -42,6 +44,10 @@
     if (connection.lostSince) return;
     void findOwner();
     findDatacenter().catch(() => undefined);
+    isEtcdInUse().then(
+      (isInUse) => (hasEtcd = isInUse),
+      () => (hasEtcd = false),
+    );
   });
   $effect(() => {
     void address.path;
@@ -139,6 +145,7 @@
 
   <nav id="menu" aria-label={t('nav.label')} class={{ open: isMenuOpen }}>
     {#each pageNames as name (name)}{@render link(name)}{/each}
+    {#if hasEtcd || page === 'etcd'}{@render link('etcd')}{/if}
   </nav>
 
   <main id="content">

@@ -3,6 +3,7 @@
 import type { Component } from 'svelte';
 import Access from '../pages/access/Access.svelte';
 import Changes from '../pages/changes/Changes.svelte';
+import Etcd from '../pages/etcd/Etcd.svelte';
 import Jobs from '../pages/jobs/Jobs.svelte';
 import Keys from '../pages/keys/Keys.svelte';
 import Locks from '../pages/locks/Locks.svelte';
@@ -20,7 +21,8 @@ export type PageName =
   | 'jobs'
   | 'changes'
   | 'access'
-  | 'operations';
+  | 'operations'
+  | 'etcd';
 
 export const pages: Record<PageName, Component> = {
   overview: Overview,
@@ -32,5 +34,8 @@ export const pages: Record<PageName, Component> = {
   changes: Changes,
   access: Access,
   operations: Operations,
+  etcd: Etcd,
 };
-export const pageNames = Object.keys(pages) as PageName[];
+export const allPageNames = Object.keys(pages) as PageName[];
+/** The pages that the menu always has. It has etcd only while that API is in use. */
+export const pageNames: PageName[] = allPageNames.filter((name) => name !== 'etcd');

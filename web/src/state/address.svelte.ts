@@ -34,6 +34,7 @@ const pages = new Set([
   'changes',
   'access',
   'operations',
+  'etcd',
 ]);
 
 /** Converts a Consul UI path by dropping the leading datacenter and a key's trailing "edit". */

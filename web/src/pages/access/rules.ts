@@ -12,6 +12,7 @@ export const resources = [
   'operator',
   'keyring',
   'mesh',
+  'etcd',
   'acl',
 ] as const;
 
@@ -33,7 +34,7 @@ export interface Permissions {
 }
 
 /** Resources whose rules take no name. */
-const nameless = ['acl', 'keyring', 'mesh', 'operator'];
+const nameless = ['acl', 'etcd', 'keyring', 'mesh', 'operator'];
 export const hasNames = (resource: string) => !nameless.includes(resource);
 
 /** Formats a rule in policy syntax. */

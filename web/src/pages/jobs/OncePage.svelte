@@ -6,12 +6,12 @@
   import Ago from '../../parts/Ago.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
+  import Table from '../../parts/Table.svelte';
   import Note from '../../parts/Note.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { count, duration, goDuration, t } from '../../texts/text.svelte';
   import { pollMilliseconds, runStatus } from './runs';
-  import Table from './Table.svelte';
 
   let { name }: { name: string } = $props();
 

@@ -7,10 +7,10 @@
   import Confirm from '../../parts/Confirm.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
+  import Table from '../../parts/Table.svelte';
   import { href } from '../../state/address.svelte';
   import { notices } from '../../state/notices.svelte';
   import { count, number, t } from '../../texts/text.svelte';
-  import Table from './Table.svelte';
 
   let { name }: { name: string } = $props();
 

@@ -1,0 +1,52 @@
+<script lang="ts">
+  // One page of the keys that begin with the prefix in the URL.
+  import { live } from '../../api/live.svelte';
+  import Filter from '../../parts/Filter.svelte';
+  import Loaded from '../../parts/Loaded.svelte';
+  import Note from '../../parts/Note.svelte';
+  import Table from '../../parts/Table.svelte';
+  import { address } from '../../state/address.svelte';
+  import { t } from '../../texts/text.svelte';
+  import { keyHref, leaseHref, nameOf, parameterOf, polled, type EtcdKeys } from './keyspace';
+  import Paging from './Paging.svelte';
+
+  const prefix = $derived(address.query('prefix'));
+  const after = $derived(address.query('after'));
+  const keys = live<EtcdKeys>(
+    () => `/v1/etcd/keys?prefix=${parameterOf(prefix)}&after=${parameterOf(after)}`,
+    polled,
+  );
+  const columns = $derived([
+    t('common.name'),
+    t('etcd.modified'),
+    t('etcd.version'),
+    t('etcd.lease'),
+  ]);
+</script>
+
+<!-- Another prefix starts at its first page. -->
+<div class="row" oninput={() => address.adjust({ after: '' })}>
+  <Filter label={t('etcd.prefix')} name="prefix" />
+</div>
+<Loaded from={keys}>
+  {#snippet children(page)}
+    {#if page.Keys.length === 0}
+      <Note title={prefix ? t('common.nothing', { text: prefix }) : t('keys.empty')} />
+    {:else}
+      <Table title={t('keys.title')} {columns}>
+        {#each page.Keys as key (key.Key)}
+          {const name = $derived(nameOf(key.Key))}
+          <tr>
+            <td><a class="name" href={keyHref(name)}>{name}</a></td>
+            <td class="number">{key.ModRevision}</td>
+            <td class="number">{key.Version}</td>
+            <td>
+              {#if key.Lease}<a class="code" href={leaseHref(key.Lease)}>{key.Lease}</a>{/if}
+            </td>
+          </tr>
+        {/each}
+      </Table>
+    {/if}
+    <Paging last={page.More ? nameOf(page.Keys.at(-1)?.Key ?? '') : undefined} query={{ prefix }} />
+  {/snippet}
+</Loaded>
