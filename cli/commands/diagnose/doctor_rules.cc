@@ -423,10 +423,12 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
                           .command = fill_in(rule.command, about, shell_word)});
     }
   }
-  if (facts.etcd) {
-    for (Finding& finding : etcd_findings(*facts.etcd)) findings.push_back(std::move(finding));
+  if (!facts.etcd) return findings;
+  for (Finding& finding : etcd_findings(*facts.etcd)) {
+    const auto at = finding.is_urgent ? std::ranges::find(findings, false, &Finding::is_urgent)
+                                      : findings.end();
+    findings.insert(at, std::move(finding));
   }
-  std::ranges::stable_partition(findings, &Finding::is_urgent);
   return findings;
 }
 
