@@ -36,7 +36,9 @@ def snapshots_received(member):
 
 class Histories(unittest.TestCase):
     def setUp(self):
-        self.cluster = EtcdCluster(3, {"etcd": {"progress_notify_interval": "200ms"}})
+        # On a busy machine, a follower is away for so long that autopilot would remove it.
+        self.cluster = EtcdCluster(3, {"etcd": {"progress_notify_interval": "200ms"},
+                                       "autopilot": {"cleanup_dead_servers": False}})
         self.addCleanup(self.cluster.close)
         self.cluster.start()
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
