@@ -63,9 +63,11 @@ constexpr FaultText fault_texts[] = {
     {Fault::too_many_requests, GrpcCode::resource_exhausted, "too many requests"},
     {Fault::busy, GrpcCode::resource_exhausted, "too many requests"},
     {Fault::importing, GrpcCode::failed_precondition,
-     "an import is under way; finish it with `conclave import -finish`"},
+     "an import is under way: end `conclave import` with Ctrl-C, or run it again if it has "
+     "stopped"},
     {Fault::import_not_empty, GrpcCode::failed_precondition,
-     "the destination has keys or leases; an import needs it empty"},
+     "the destination has keys or leases; an import needs it empty: delete its keys and revoke its "
+     "leases"},
 };
 static_assert(std::size(fault_texts) + 1 == enum_end<Fault>);
 

@@ -205,7 +205,7 @@ void fill_server(Filler& filler, AgentConfig& config) {
   filler.fill("storage.free_space_min_bytes", config.free_space_min_bytes);
 }
 
-void fill_etcd(Filler& filler, daemon::etcd::Options& etcd) {
+void fill_etcd(Filler& filler, api::etcd::Options& etcd) {
   filler.fill("etcd.advertise_url", etcd.client_url);
   filler.fill("etcd.auto_compaction_retention", etcd.retention);
   filler.fill("etcd.auto_compaction_revisions", etcd.retained_revisions);

@@ -12,6 +12,7 @@
 #include "agent/dns/options.h"
 #include "api/admission/options.h"
 #include "api/audit/options.h"
+#include "api/etcd/options.h"
 #include "api/model/agent_check.h"
 #include "api/model/agent_service.h"
 #include "api/model/autopilot.h"
@@ -20,7 +21,6 @@
 #include "base/net/options.h"
 #include "cli/config/settings.h"
 #include "cli/config/watches.h"
-#include "daemon/keyspace/options.h"
 
 namespace conclave::cli {
 
@@ -90,7 +90,7 @@ struct AgentConfig {
   Nanos https_handshake_timeout{std::chrono::seconds(5)};
 
   dns::DnsOptions dns;
-  daemon::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
+  api::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
   agent::AccessOptions acl;
 
   api::AuditOptions audit;

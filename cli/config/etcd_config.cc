@@ -10,21 +10,21 @@ namespace {
 
 struct EtcdNumberRule {
   std::string_view path;
-  std::int64_t daemon::etcd::Options::* member;
+  std::int64_t api::etcd::Options::* member;
   std::int64_t least;
   std::int64_t most;
 };
 
 constexpr EtcdNumberRule etcd_number_rules[] = {
-    {"etcd.auto_compaction_revisions", &daemon::etcd::Options::retained_revisions, 0,
+    {"etcd.auto_compaction_revisions", &api::etcd::Options::retained_revisions, 0,
      std::int64_t{1} << 50},
-    {"etcd.max_conns_per_client", &daemon::etcd::Options::connections_per_client_max, 0, 1 << 30},
-    {"etcd.max_history_bytes", &daemon::etcd::Options::history_bytes_max, 0, std::int64_t{1} << 50},
-    {"etcd.max_request_bytes", &daemon::etcd::Options::request_bytes_max, 1024, 3 << 20},
-    {"etcd.max_txn_ops", &daemon::etcd::Options::txn_operations_max, 1, 4096},
+    {"etcd.max_conns_per_client", &api::etcd::Options::connections_per_client_max, 0, 1 << 30},
+    {"etcd.max_history_bytes", &api::etcd::Options::history_bytes_max, 0, std::int64_t{1} << 50},
+    {"etcd.max_request_bytes", &api::etcd::Options::request_bytes_max, 1024, 3 << 20},
+    {"etcd.max_txn_ops", &api::etcd::Options::txn_operations_max, 1, 4096},
 };
 
-Result<void> check_etcd_limits(const Settings& settings, const daemon::etcd::Options& etcd) {
+Result<void> check_etcd_limits(const Settings& settings, const api::etcd::Options& etcd) {
   for (const EtcdNumberRule& rule : etcd_number_rules) {
     const std::int64_t value = etcd.*rule.member;
     if (value >= rule.least && value <= rule.most) continue;
@@ -54,6 +54,13 @@ Result<void> settle_etcd(const Settings& settings, AgentConfig& config) {
                   ": only servers have the etcd API; point its clients at them");
   }
   const TlsOptions& tls = config.etcd_tls;
+  if (config.ports.etcd == config.ports.http || config.ports.etcd == config.ports.https) {
+    return refuse(settings.place_of("ports.etcd") + ": the HTTP API has this port");
+  }
+  if (tls.certificate_file.empty() != tls.key_file.empty())
+    return refuse("the etcd port needs both tls.etcd.cert_file and key_file, or neither");
+  if (tls.verify && tls.ca_file.empty() && tls.ca_path.empty())
+    return refuse("the etcd port cannot check client certificates without tls.etcd.ca_file");
   // A CA that also signs the certificates of agents would let every host read all keys.
   const bool has_own_ca = !settings.text("tls.etcd.ca_file").value_or("").empty() ||
                           !settings.text("tls.etcd.ca_path").value_or("").empty();

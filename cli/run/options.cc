@@ -123,8 +123,8 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   return options;
 }
 
-daemon::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity) {
-  daemon::etcd::Options options = config.etcd;
+api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity) {
+  api::etcd::Options options = config.etcd;
   if (config.ports.etcd <= 0) {
     options.client_url.clear();
   } else if (options.client_url.empty()) {

@@ -45,7 +45,7 @@ ListenerLimits listener_limits(const AgentConfig& config);
 /// Without the datacenter.
 daemon::GrantSettings grant_settings(const agent::AccessOptions& acl);
 daemon::ServerSettings server_settings(const AgentConfig& config);
-daemon::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity);
+api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity);
 daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity);
 daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity);
 /// Autopilot promotes learners, because it knows how long they have been healthy.

@@ -36,10 +36,13 @@ struct EtcdCompact {
   static constexpr std::uint32_t record_tag = 2;
 
   std::int64_t revision = 0;
+  /// Also gives up the events of that revision, and so frees what it replaced or deleted.
+  bool drops_events = false;
 
   friend bool operator==(const EtcdCompact&, const EtcdCompact&) = default;
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "revision", &EtcdCompact::revision)};
+    return api::FieldTable{api::field(1, "revision", &EtcdCompact::revision),
+                           api::field(2, "drops_events", &EtcdCompact::drops_events)};
   }
 };
 

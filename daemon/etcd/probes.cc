@@ -51,11 +51,12 @@ bool is_excluded(const api::Request& request, std::string_view name) {
 }
 
 Task<bool> can_read_linearizably(Keyspace* keyspace) {
-  co_return is_in_contact(keyspace->context.replica) && co_await await_leader(keyspace);
+  co_return !keyspace->facts.awaits_upgrade && is_in_contact(keyspace->context.replica) &&
+      co_await await_leader(keyspace);
 }
 
 Task<void> serve_health(Keyspace* keyspace, api::Exchange* exchange) {
-  std::string reason;
+  std::string reason = keyspace->facts.awaits_upgrade ? "UPGRADE INCOMPLETE" : "";
   for (const AlarmMember& active : active_alarms(*keyspace)) {
     const std::string name = names_of(active.alarm).at(std::to_underlying(active.alarm));
     if (!is_excluded(exchange->request, name)) reason = "ALARM " + name;

@@ -160,7 +160,7 @@ void WatchStream::begin_watch(const WatchCreateRequest& request) {
   watch.wants_notifications = request.progress_notify;
   call_.grpc.send(
       WatchResponse{.header = keyspace_.header(summary.revision), .watch_id = id, .created = true});
-  const std::int64_t earliest = std::max(summary.compacted, summary.history_start);
+  const std::int64_t earliest = summary.first_watchable();
   if (request.start_revision != 0 && request.start_revision < earliest)
     return cancel_as_compacted(watch, earliest);
   watch.subscription.emplace(keyspace_.feed, interval_of(request), request.start_revision,

@@ -1,5 +1,6 @@
 #include "daemon/keyspace/authorization.h"
 
+#include <string>
 #include <utility>
 #include "api/audit/entry.h"
 #include "daemon/access/authorization/permissions.h"
@@ -71,7 +72,10 @@ Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Cli
     if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
       co_return std::unexpected(root.error());
   } else if (!check_permission(context, client->requester, resource, api::Level::write)) {
-    co_return fail_with(Fault::permission_denied);
+    co_return api::fail_call(GrpcCode::permission_denied,
+                             status_of(Fault::permission_denied).message +
+                                 ": this needs a Conclave token with " +
+                                 std::string(api::resource_name(resource)) + R"( = "write")");
   }
   if (!keyspace->options.is_http_restricted) co_return GrpcResult<void>();
   co_return api::fail_call(

@@ -40,8 +40,10 @@ std::optional<std::int64_t> CompactionPolicy::due(const Summary& summary, const 
   if (!summary.is_swept()) return std::nullopt;
   std::int64_t target = 0;
   if (summary.history_bytes > history_bytes_min && is_short_of_space(usage)) {
-    target = summary.revision - (summary.revision - summary.compacted) / 2;
-  } else if (now >= next_routine_) {
+    if (summary.history_start > summary.revision) return std::nullopt;
+    return summary.revision - (summary.revision - summary.compacted) / 2;
+  }
+  if (now >= next_routine_) {
     const bool is_large =
         (options_.history_bytes_max != 0 &&
          summary.history_bytes > static_cast<std::uint64_t>(options_.history_bytes_max)) ||

@@ -11,8 +11,8 @@
 #include <deque>
 #include <optional>
 
+#include "api/etcd/options.h"
 #include "base/core/duration.h"
-#include "daemon/keyspace/options.h"
 #include "daemon/store/store.h"
 #include "daemon/tables/etcd/keyspace.h"
 
@@ -30,8 +30,10 @@ class CompactionPolicy {
 
   /// Call it about once a second, on every server, so that a new leader knows the age of revisions.
   void note_revision(std::int64_t revision, Nanos now);
-  /// The revision to compact to now, if any.
+  /// The revision to compact to now, if any. If it is compacted already, its own events must go: a
+  /// delete frees nothing before that, and a full store gets no later revision.
   std::optional<std::int64_t> due(const Summary& summary, const Store::Usage& usage, Nanos now);
+  bool is_short_of_space(const Store::Usage& usage) const;
 
  private:
   struct Sample {
@@ -41,7 +43,6 @@ class CompactionPolicy {
 
   /// The latest revision that is known to be as old as that; 0 if there is none.
   std::int64_t revision_at(Nanos time) const;
-  bool is_short_of_space(const Store::Usage& usage) const;
 
   const Options options_;
   const SpaceLimits limits_;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "api/etcd/errors.h"
+#include "api/etcd/options.h"
 #include "api/grpc/call.h"
 #include "base/run/condition.h"
 #include "base/run/lru_cache.h"
@@ -16,7 +17,6 @@
 #include "daemon/access/requester.h"
 #include "daemon/expiry/leader_timers.h"
 #include "daemon/keyspace/feed.h"
-#include "daemon/keyspace/options.h"
 #include "daemon/keyspace/server_facts.h"
 #include "daemon/state/change_set.h"
 

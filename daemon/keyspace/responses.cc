@@ -172,7 +172,7 @@ EventBatch write_events(const ReadRows& rows, const EventQuery& query, ResponseW
   const Summary summary = read_summary(rows);
   EventBatch batch{.next = Place::after(query.through)};
   if (query.from < summary.oldest()) {
-    batch.compact_revision = std::max(summary.compacted, summary.history_start);
+    batch.compact_revision = summary.first_watchable();
     return batch;
   }
   std::size_t entries = 0;

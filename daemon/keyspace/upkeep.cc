@@ -16,7 +16,8 @@ namespace {
 
 constexpr Nanos tick_period = std::chrono::milliseconds(200);
 constexpr Nanos compaction_period = std::chrono::milliseconds(500);
-constexpr Nanos advertising_period_max = std::chrono::seconds(30);
+constexpr Nanos advertising_period_max = std::chrono::seconds(10);
+constexpr Nanos upgrade_patience = std::chrono::seconds(2);
 /// A new leader gives a long lease at least this much time, in which its client can reach it.
 constexpr Nanos long_lease_grace = std::chrono::minutes(1);
 
@@ -100,6 +101,8 @@ void Upkeep::stop() {
 
 void Upkeep::on_changes(const ChangeSet& changes) {
   if (facts_.cluster_id == 0) update_raft_facts();
+  if (facts_.awaits_upgrade && changes.feature_level >= EtcdCommand::feature_level)
+    facts_.awaits_upgrade = false;
   if (!leading_) return;
   if (changes.is_restore() || changes.finished_etcd_import) return restart_timers();
   if (changes.etcd_leases.empty()) return;
@@ -149,7 +152,8 @@ void Upkeep::count_leader_change() {
 }
 
 void Upkeep::update_sizes(const Summary& summary, const Store::Usage& usage) {
-  space_.sample(usage);
+  // Refused writes keep the state just below its limit, so ask whether one more would fit.
+  space_.sample(usage, static_cast<std::uint64_t>(setting_.options.request_bytes_max));
   facts_.is_out_of_space = space_.refusal().has_value();
   facts_.file_bytes = std::max(usage.file_bytes, usage.data_bytes);
   facts_.used_bytes = usage.data_bytes;
@@ -176,26 +180,33 @@ Task<std::optional<Outcome>> Upkeep::propose(EtcdChange change) {
   co_return std::move(*outcome);
 }
 
+Task<void> Upkeep::compact_if_due() {
+  const Summary summary = read_summary(reader_->open().rows());
+  const Store::Usage usage = store_.usage();
+  update_sizes(summary, usage);
+  policy_.note_revision(summary.revision, clock_.boot_now());
+  const auto target = leading_ ? policy_.due(summary, usage, clock_.boot_now()) : std::nullopt;
+  if (!target || !co_await propose(EtcdCompact{*target, *target == summary.compacted})) co_return;
+  compactions_.add();
+  if (policy_.is_short_of_space(usage)) {
+    log_warn("etcd", "Space is running out: compacted the history to revision {}", *target);
+  } else {
+    log_debug("etcd", "Compacted the history to revision {}", *target);
+  }
+}
+
 Task<void> Upkeep::keep_compacted() {
-  std::int64_t seen_compacted = 0;
-  while (!stopped_) {
+  for (std::int64_t seen = 0; !stopped_;) {
+    const Nanos end = clock_.boot_now() + compaction_period;
+    co_await compact_if_due();
     const Summary summary = read_summary(reader_->open().rows());
-    const Store::Usage usage = store_.usage();
-    update_sizes(summary, usage);
-    policy_.note_revision(summary.revision, clock_.boot_now());
-    const auto target = leading_ ? policy_.due(summary, usage, clock_.boot_now()) : std::nullopt;
-    if (target && co_await propose(EtcdCompact{*target})) {
-      compactions_.add();
-      log_debug("etcd", "Compacted the history to revision {}", *target);
-    }
     // A sweep begins only after a pause, in which servers read the results of earlier transactions
     // and watchers their events.
-    const Nanos end = clock_.boot_now() + compaction_period;
-    if (std::exchange(seen_compacted, summary.compacted) != summary.compacted)
+    if (std::exchange(seen, summary.first_watchable()) != summary.first_watchable())
       co_await sleep_for(main_, compaction_period / 4);
-    for (bool is_done = summary.is_swept(); !is_done && clock_.boot_now() < end;) {
+    for (bool is_done = summary.is_swept(); !is_done;) {
       const auto swept = co_await propose(EtcdSweep{});
-      is_done = !swept || swept->done;
+      is_done = !swept || swept->done || clock_.boot_now() >= end;
     }
     co_await sleep_for(main_, end - clock_.boot_now());
   }
@@ -210,8 +221,11 @@ Task<void> Upkeep::keep_advertised() {
     if (replica_.leader().leader_id.empty()) continue;
     pause = std::min(pause * 2, advertising_period_max);
     if (stored.value_or(ServerUrl{}).url == url) continue;
-    static_cast<void>(co_await replica_.propose(
-        {.body = EtcdCommand{EtcdAdvertise{setting_.node_id, url}}, .request_id = {}}));
+    const auto outcome = co_await replica_.propose(
+        {.body = EtcdCommand{EtcdAdvertise{setting_.node_id, url}}, .request_id = {}});
+    const bool is_refused = !outcome && outcome.error().code == ErrorCode::failed;
+    if (is_refused && pause > upgrade_patience && !facts_.awaits_upgrade.exchange(true))
+      log_warn("etcd", "{}", upgrade_needed);
   }
 }
 

@@ -55,6 +55,7 @@ class Upkeep {
   void update_sizes(const Summary& summary, const Store::Usage& usage);
   void count_leader_change();
   Task<void> keep_time();
+  Task<void> compact_if_due();
   Task<void> keep_compacted();
   Task<void> keep_advertised();
   /// nullopt if this server does not lead, or the command was refused.

@@ -1,6 +1,7 @@
 #include "daemon/keyspace/writing.h"
 
 #include <chrono>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -44,12 +45,16 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
   if (audit != nullptr && !std::holds_alternative<EtcdRenew>(*change)) audit->is_decision = true;
   const auto caller = co_await authorize(keyspace, client, is_permitted);
   if (!caller) co_return std::unexpected(caller.error());
+  if (keyspace->facts.awaits_upgrade)
+    co_return api::fail_call(GrpcCode::failed_precondition, std::string(upgrade_needed));
   for (Nanos deadline{};;) {
     auto outcome =
         co_await commit_decided(&keyspace->context, &client->requester,
                                 {.body = EtcdCommand{*change, *caller}, .request_id = {}});
     if (!outcome) co_return std::unexpected(status_of(outcome.error()));
     if (outcome->etcd.fault == Fault::none) {
+      if (audit != nullptr && audit->revision != 0)
+        audit->revision = static_cast<std::uint64_t>(outcome->etcd.revision);
       note_told(keyspace->facts, outcome->etcd.revision);
       co_return std::move(*outcome);
     }

@@ -69,7 +69,13 @@ Error EtcdStore::error_of(const api::GrpcStatus& status) const {
   const ErrorCode code = may_pass                                      ? ErrorCode::unavailable
                          : status.code == api::GrpcCode::unimplemented ? ErrorCode::not_found
                                                                        : ErrorCode::failed;
-  return {code, address_ + ": " + status.message};
+  const bool needs_credentials =
+      status == status_of(Fault::user_empty) || status == status_of(Fault::permission_denied);
+  const char* const hint = needs_credentials ? "; see -from-user, -from-token, -user and -token"
+                           : status.message.contains("larger than max")
+                               ? "; the destination needs a higher etcd.max_request_bytes"
+                               : "";
+  return {code, address_ + ": " + status.message + hint};
 }
 
 Result<api::etcd::ResponseHeader> EtcdStore::header() {

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <csignal>
 #include <ostream>
 #include <thread>
 
@@ -144,7 +145,7 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
   terminal.out << fmt::format("{} copied; in sync with {}", counted(changes, "change"), from)
                << std::endl;
   if (!once) {
-    catch_finish_request();
+    catch_finish_request({SIGINT, SIGTERM});
     terminal.out << "Copying further changes. Press Ctrl-C to finish." << std::endl;
     CONCLAVE_TRY(job.keep_in_sync());
     CONCLAVE_TRY(job.copy());
@@ -190,7 +191,7 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
        {"from-client-key", false, "its key [the value of -client-key]"},
        {"user", false, "NAME:PASSWORD for the etcd DESTINATION [$CONCLAVE_IMPORT_USER]"},
        {"finish", true, "open the etcd port at ADDRESS with what an unfinished import has copied"},
-       {"prefix", false, "copy only keys with this prefix"},
+       {"prefix", false, "copy only keys with this prefix; not from etcd"},
        {"once", true, "copy and compare once, without watching for changes"},
        {"allow-mass-deletion", true,
         "keep syncing even if more than half of the copied data is deleted"},

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <chrono>
+#include <csignal>
 #include <ostream>
 #include <thread>
 #include <type_traits>
@@ -53,7 +54,8 @@ std::invoke_result_t<Step&> with_retries(Terminal& terminal, Step step) {
 }
 
 Result<void> follow_etcd(Terminal& terminal, EtcdMirror& mirror) {
-  catch_finish_request();
+  // Not SIGTERM: a shutdown of this host must not open the destination.
+  catch_finish_request({SIGINT});
   terminal.out
       << "Copying further changes. Stop the old cluster's clients, then press Ctrl-C to finish."
       << std::endl;
@@ -130,7 +132,8 @@ Result<int> report_comparison(Terminal& terminal, EtcdStore& from, EtcdStore& to
   CONCLAVE_TRY_ASSIGN(const auto source, from.header());
   if (source.revision > copied.from) {
     terminal.out << fmt::format(
-        "{} has changed since: it is at revision {}. Those changes were not copied.\n",
+        "{} has changed since: it is at revision {}. Those changes were not copied. To copy them, "
+        "stop its clients, empty the destination and import again.\n",
         from.address(), source.revision);
   }
   if (comparison.differences > 0)
@@ -183,11 +186,17 @@ Result<int> import_from_etcd(Terminal& terminal, const ParsedFlags& flags) {
   const auto probe =
       to.call<api::etcd::ImportResponse>(api::etcd::import_path, api::etcd::ImportRequest{});
   if (!probe && probe.error().code != ErrorCode::not_found) return std::unexpected(probe.error());
-  CONCLAVE_TRY_ASSIGN(
-      const CopiedRevisions copied,
+  const auto copied =
       probe ? mirror_etcd(terminal, {from, to, source.cluster_id}, flags.is_on("once"))
-            : copy_to_etcd(terminal, from, source.revision, to));
-  return report_comparison(terminal, from, to, copied, probe.has_value());
+            : copy_to_etcd(terminal, from, source.revision, to);
+  if (copied) return report_comparison(terminal, from, to, *copied, probe.has_value());
+  if (probe && copied.error().code == ErrorCode::unavailable) {
+    terminal.err << fmt::format(
+        "{0} refuses writes until an import has finished. Run this one again, or if the old "
+        "cluster is gone for good: conclave import -finish {0}\n",
+        to.address());
+  }
+  return std::unexpected(copied.error());
 }
 
 }  // namespace conclave::cli

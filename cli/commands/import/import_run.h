@@ -3,6 +3,7 @@
 /// What the imports from Consul and from etcd have in common.
 
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -16,8 +17,9 @@ inline constexpr int exit_differs = 2;
 /// Formats a count with its noun: "1 change", "2 changes".
 std::string counted(std::uint64_t count, std::string_view what);
 
-/// From now on, the first Ctrl-C only sets is_finish_requested(). The second ends the program.
-void catch_finish_request();
+/// From now on, the first of these signals only sets is_finish_requested(). The second ends the
+/// program.
+void catch_finish_request(std::initializer_list<int> signals);
 bool is_finish_requested();
 
 /// `conclave import etcd://...` (import_etcd.cc). Returns the exit code.

@@ -114,14 +114,16 @@ void delete_pending(Writer& writer, Outcome& outcome) {
 
 Fault apply_change(Writer& writer, const EtcdCompact& compact, Outcome&) {
   Summary& summary = writer.summary();
-  if (compact.revision <= summary.compacted) return Fault::compacted;
+  if (compact.revision < summary.compacted + (compact.drops_events ? 0 : 1))
+    return Fault::compacted;
   if (compact.revision > summary.revision) return Fault::future_revision;
   summary.compacted = compact.revision;
+  if (compact.drops_events) summary.history_start = compact.revision + 1;
   writer.mark_changed();
   return Fault::none;
 }
 
-/// It stops before the compacted revision, which can still be watched from.
+/// It stops before the first revision that can still be watched from.
 Fault apply_change(Writer& writer, const EtcdSweep&, Outcome& outcome) {
   Summary& summary = writer.summary();
   if (summary.pending_revision != 0) return Fault::busy;
@@ -133,7 +135,7 @@ Fault apply_change(Writer& writer, const EtcdSweep&, Outcome& outcome) {
     std::string key;
   };
   std::vector<Swept> slice;
-  Place end{summary.compacted, 0};
+  Place end{summary.first_watchable(), 0};
   std::size_t bytes = 0;
   visit_log(writer.rows(), summary.swept, [&](Place place, const LogEntry& entry) {
     if (place >= end) return false;

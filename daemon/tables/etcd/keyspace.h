@@ -45,8 +45,9 @@ struct Place {
 struct Summary {
   std::int64_t revision = 1;  ///< The latest one that readers see.
   std::int64_t compacted = 0;
-  Place swept = {};                ///< The entries before it have erased what they replaced.
-  std::int64_t history_start = 0;  ///< A restore or an import left no events before this revision.
+  Place swept = {};  ///< The entries before it have erased what they replaced.
+  /// A restore, an import or lack of space left no events before this revision.
+  std::int64_t history_start = 0;
   std::int64_t pending_revision = 0;  ///< Of a delete that takes several commands. 0 = none.
   std::uint64_t pending_job = 0;      ///< Its id in ContinueJob.
   std::uint64_t keys = 0;
@@ -65,7 +66,9 @@ struct Summary {
   /// The earliest state that the rows can still show, and the first event that the log is sure to
   /// have.
   Place oldest() const { return std::max(swept, Place{history_start, 0}); }
-  bool is_swept() const { return swept.revision >= compacted; }
+  /// The first revision from which a client may watch.
+  std::int64_t first_watchable() const { return std::max(compacted, history_start); }
+  bool is_swept() const { return swept.revision >= first_watchable(); }
   bool is_importing() const { return import_revision != 0; }
   bool has_alarm(AlarmType type) const {
     return std::ranges::count(alarms, type, &AlarmMember::alarm) > 0;

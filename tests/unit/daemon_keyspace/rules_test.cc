@@ -221,6 +221,17 @@ TEST(CompactionPolicy, chooses_the_revision_by_the_strictest_rule) {
   }
 }
 
+TEST(CompactionPolicy, drops_the_events_of_the_last_revision_once_if_space_is_short) {
+  CompactionPolicy policy({}, {.quota_bytes = 100 << 20});
+  const Store::Usage full{.data_bytes = 100 << 20};
+  Summary summary{.revision = 7, .compacted = 7, .swept = {7, 0}, .history_bytes = 90 << 20};
+  EXPECT_EQ(policy.due(summary, {}, {}), std::nullopt);
+  EXPECT_EQ(policy.due(summary, full, {}), 7);
+  summary.history_start = 8;
+  summary.swept = {8, 0};
+  EXPECT_EQ(policy.due(summary, full, {}), std::nullopt);
+}
+
 TEST(CompactionPolicy, pauses_between_routine_compactions) {
   using std::chrono::seconds;
   CompactionPolicy policy({.retained_revisions = 10}, {});

@@ -8,7 +8,7 @@
 
 #include "base/core/duration.h"
 
-namespace conclave::daemon::etcd {
+namespace conclave::api::etcd {
 
 struct Options {
   std::string client_url;  ///< What other servers tell clients. "" = this server has no etcd port.
@@ -17,7 +17,7 @@ struct Options {
   std::int64_t connections_per_client_max = 4096;
   Nanos progress_interval{std::chrono::minutes(10)};
 
-  // Automatic compaction (compaction_policy.h). Zero turns a rule off.
+  // Automatic compaction (daemon/keyspace/compaction_policy.h). Zero turns a rule off.
   Nanos retention{};
   std::int64_t retained_revisions = 0;
   std::int64_t history_bytes_max = 1 << 30;
@@ -29,4 +29,4 @@ struct Options {
   bool is_http_restricted = false;
 };
 
-}  // namespace conclave::daemon::etcd
+}  // namespace conclave::api::etcd
