@@ -15,6 +15,7 @@
 #include <set>
 #include <sstream>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -95,13 +96,19 @@ void unset_later(api::ClusterSecurity& security) {
   security.next_sealed_key = {};
   security.rotated_at = 0;
 }
-void unset_later(daemon::Outcome& outcome) { outcome.is_conflict = false; }
+void unset_later(daemon::Outcome& outcome) {
+  outcome.is_conflict = false;
+  outcome.etcd = {};
+}
 void unset_later(api::KvEntry& entry) { entry.end_ms = entry.ttl_ms = 0; }
 
 template <class T>
 void fill(T& value, std::string_view name) {
   if constexpr (api::Described<T>) {
+    static bool is_filling = false;  // An etcd transaction can contain transactions.
+    if (std::exchange(is_filling, true)) return;
     api::for_each_field<T>([&](const auto& entry) { fill(value.*entry.member, entry.name); });
+    is_filling = false;
     if constexpr (requires { unset_later(value); }) unset_later(value);
   } else if constexpr (is_list<T>) {
     fill(value.emplace_back(), name);
