@@ -10,6 +10,7 @@
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
+#include "base/core/hash.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "daemon/access/authorization/permissions.h"
@@ -27,6 +28,8 @@ namespace conclave::daemon {
 
 namespace {
 
+/// How often a waiting take with one request ID may lose its task and wait again.
+constexpr int requeued_max = 8;
 constexpr Nanos task_wait_max = std::chrono::hours(24);
 constexpr std::uint64_t default_lease_ms = 60'000;
 
@@ -213,24 +216,26 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
   if (waits && !command->lock.empty()) {
     co_return api::text_response(400, "?lock and ?wait are mutually exclusive");
   }
-  const bool is_clients_id = !command->request_id.empty();
   const bool honours_ticket = !waits || current_feature_level(*context) >= release_0_3_level;
-  if (!is_clients_id && honours_ticket) command->request_id = ticket_of(request);
+  if (command->request_id.empty() && honours_ticket) command->request_id = ticket_of(request);
   const Nanos deadline = context->clock.boot_now() + *wait;
-  if (!waits || !command->request_id.empty()) {
-    // An earlier attempt with this request ID may already have taken a task.
+  if (waits && command->request_id.empty() && is_cut_off(context->replica)) {
+    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+    if (!barrier.has_value()) co_return api::error_response(barrier.error());
+  }
+  // An earlier attempt with this request ID may already have taken a task.
+  for (int requeued = 0; !waits || !command->request_id.empty(); ++requeued) {
     take.is_waiting = waits;
     command->body = take;
     const auto outcome = co_await commit(context, &requester, *command);
     if (!outcome.has_value()) co_return api::error_response(outcome.error());
+    if (waits && !outcome->done) break;
     Result<TakenTask> task = no_task(name);
     if (outcome->done) task = co_await read_taken_task(context, *outcome);
     api::Response response = task_response(std::move(task));
-    if (!waits || (outcome->done && (response.status != 409 || is_clients_id))) co_return response;
-    if (outcome->done) command->request_id.clear();  // That task was requeued.
-  } else if (is_cut_off(context->replica)) {
-    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
-    if (!barrier.has_value()) co_return api::error_response(barrier.error());
+    if (!waits || response.status != 409 || requeued == requeued_max) co_return response;
+    // That task was requeued. A later attempt derives the same ID, and so finds the next task.
+    command->request_id = encode_hex(hash128(command->request_id));
   }
   api::Response response;
   response.parked = std::make_unique<ParkedWorker>(

@@ -255,7 +255,7 @@ Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken) {
   const auto task = find_task(snapshot.rows(), taken.fence);
   if (!task || task->state != TaskState::taken || task->taken != taken.revision) {
     co_return fail(ErrorCode::conflict,
-                   "the task's lease expired before the task could be delivered");
+                   "the task that this request took has since been requeued or finished");
   }
   co_return TakenTask{.id = taken.fence,
                       .attempt = taken.revision,

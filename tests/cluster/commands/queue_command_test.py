@@ -35,6 +35,21 @@ class QueueCommands(unittest.TestCase):
                          (0, "two\none\n"))
         self.assertEqual(self.run_one("queue", "take", "jobs", "cat"), (124, ""))
 
+    def test_a_repeated_take_whose_task_was_requeued_waits_again(self):
+        def take():
+            taken = self.server.put("/v1/queue/again/take?wait=1m",
+                                    headers={"X-Conclave-Request-Id": "one"})
+            self.assertEqual((taken.status, taken.text()), (200, "task"))
+            return taken.headers["X-Conclave-Task"]
+        self.server.put("/v1/queue/again", "task")
+        first = take()
+        # As the server does when the worker's connection breaks.
+        returned = self.server.put(f"/v1/queue/again/return?task={first}&untried")
+        self.assertEqual(returned.status, 200)
+        second = take()
+        self.assertNotEqual(second, first)
+        self.assertEqual(take(), second)
+
     def test_dead_letters(self):
         self.run_one("queue", "put", "-attempts=1", "dead", "late")
         self.assertEqual(self.run_one("queue", "take", "dead", "false")[0], 1)
