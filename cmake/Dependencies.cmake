@@ -1,4 +1,4 @@
-# Every third-party library, found once. All come from Debian 12 packages (scripts/deps).
+# Every third-party library, found once. All come from the distribution (scripts/deps).
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED)
@@ -12,6 +12,8 @@ find_package(GTest REQUIRED CONFIG)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
+# For kubeconfig files.
+pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-cpp)
 pkg_check_modules(SYSTEMD IMPORTED_TARGET libsystemd)
 # bcrypt, for the passwords of etcd's users.
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)

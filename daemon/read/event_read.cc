@@ -41,7 +41,7 @@ class Filters {
   bool matches(const std::string& expression, std::string_view text) {
     const auto [at, made] = patterns_.try_emplace(expression);
     if (made) at->second = std::make_unique<RE2>(expression, RE2::Quiet);
-    return at->second->ok() && RE2::PartialMatch(text, *at->second);
+    return at->second->ok() && RE2::PartialMatch({text.data(), text.size()}, *at->second);
   }
 
   const ReadRows& rows_;

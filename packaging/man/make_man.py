@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The man page conclave(1), made of the program's own help texts:
 
-  make_man.py <conclave binary>  > conclave.1
+  make_man.py [emulator...] <conclave binary>  > conclave.1
 """
 
 import re
@@ -39,9 +39,9 @@ or
 """
 
 
-def help_of(binary: str, *command: str) -> str:
+def help_of(binary: list[str], *command: str) -> str:
     """What `conclave COMMAND -h` prints; some commands answer an asked-for help with a code."""
-    ran = subprocess.run([binary, *command, "-h"], capture_output=True, text=True, check=False)
+    ran = subprocess.run([*binary, *command, "-h"], capture_output=True, text=True, check=False)
     return ran.stdout or ran.stderr
 
 
@@ -90,9 +90,9 @@ def section_of(text: str) -> str:
     return "".join(out)
 
 
-def page(binary: str) -> str:
+def page(binary: list[str]) -> str:
     """The whole page."""
-    version = subprocess.run([binary, "version"], capture_output=True, text=True,
+    version = subprocess.run([*binary, "version"], capture_output=True, text=True,
                              check=True).stdout.splitlines()[0]
     out = [f'.TH CONCLAVE 1 "" "{escape(version)}" "User Commands"\n',
            ".SH NAME\nconclave \\- service discovery and distributed locks\n",
@@ -106,4 +106,4 @@ def page(binary: str) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(page(sys.argv[1]))
+    sys.stdout.write(page(sys.argv[1:]))

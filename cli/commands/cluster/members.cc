@@ -117,7 +117,7 @@ int run_members(Terminal& terminal, const Arguments& arguments) {
     return exit_failed;
   }
   std::erase_if(*members, [&](const AgentMember& member) {
-    return !RE2::PartialMatch(status_text(member), status);
+    return !RE2::PartialMatch(std::string(status_text(member)), status);
   });
   if (members->empty()) return exit_nothing_matched;
   std::ranges::sort(*members, [](const AgentMember& a, const AgentMember& b) {
