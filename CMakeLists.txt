@@ -18,14 +18,14 @@ foreach(folder
     base/core base/run base/net
     raft/core raft/wal raft/net raft/host
     api/model api/etcd api/codec api/msgpack api/query api/hcl api/acl api/http api/http2 api/grpc
-    api/audit api/admission api/rest api/ui api/rpc api/locks api/archive
+    api/audit api/admission api/rest api/ui api/rpc api/locks api/archive api/aws
     daemon/command daemon/store daemon/tables daemon/state daemon/read
     daemon/snapshot daemon/consul daemon/replica daemon/access daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/keyspace
     daemon/etcd daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns
-    cli/sockaddr cli/config cli/commands cli/offline cli/run
+    cli/sockaddr cli/discover cli/config cli/commands cli/offline cli/run
     packaging tests)
   if(EXISTS "${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt")
     add_subdirectory(${folder})

@@ -105,12 +105,25 @@ Publish CheckRunners::publisher(const std::string& id) {
   };
 }
 
-std::shared_ptr<TlsContext> CheckRunners::tls_of(const api::CheckDefinition& check) const {
-  return check.tls_skip_verify ? unverified_ : verifying_;
+void CheckRunners::use_tls(std::optional<AgentTls> tls) {
+  agent_tls_ = std::move(tls);
+  tls_contexts_.clear();
 }
 
-std::shared_ptr<TlsContext> CheckRunners::h2_tls_of(const api::CheckDefinition& check) const {
-  return check.tls_skip_verify ? h2_unverified_ : h2_verifying_;
+std::shared_ptr<TlsContext> CheckRunners::tls_of(const api::CheckDefinition& check, bool http2) {
+  std::shared_ptr<TlsContext>& context = tls_contexts_[{check.tls_skip_verify, http2}];
+  if (context != nullptr) return context;
+  TlsOptions options = agent_tls_ ? agent_tls_->options : TlsOptions{};
+  options.verify = !check.tls_skip_verify;
+  if (http2) options.protocols = {"h2"};
+  return context = std::make_shared<TlsContext>(std::move(options));
+}
+
+CheckRunners::Definition CheckRunners::with_server_name(Definition check) const {
+  if (!agent_tls_ || !check->tls_server_name.empty()) return check;
+  const auto named = std::make_shared<api::CheckDefinition>(*check);
+  named->tls_server_name = agent_tls_->server_name;
+  return named;
 }
 
 void CheckRunners::start(Entry& entry) {
@@ -124,13 +137,16 @@ void CheckRunners::start(Entry& entry) {
       return start_periodic(
           entry,
           [this, check, limit] {
-            return probe_http(loop_, check, limit, tls_of(*check),
+            return probe_http(loop_, with_server_name(check), limit, tls_of(*check, false),
                               local_.options().check_redirects_same_host);
           },
           check->interval);
     case CheckType::tcp:
       return start_periodic(
-          entry, [this, check] { return probe_tcp(loop_, check, tls_of(*check)); },
+          entry,
+          [this, check] {
+            return probe_tcp(loop_, with_server_name(check), tls_of(*check, false));
+          },
           check->interval);
     case CheckType::udp:
       return start_periodic(
@@ -138,11 +154,16 @@ void CheckRunners::start(Entry& entry) {
     case CheckType::grpc:
       return start_periodic(
           entry,
-          [this, check, limit] { return probe_grpc(loop_, *check, limit, h2_tls_of(*check)); },
+          [this, check, limit] {
+            return probe_grpc(loop_, *with_server_name(check), limit, tls_of(*check, true));
+          },
           check->interval);
     case CheckType::h2ping:
       return start_periodic(
-          entry, [this, check] { return probe_h2ping(loop_, *check, h2_tls_of(*check)); },
+          entry,
+          [this, check] {
+            return probe_h2ping(loop_, *with_server_name(check), tls_of(*check, true));
+          },
           check->interval);
     case CheckType::os_service:
       return start_periodic(
@@ -215,6 +236,7 @@ Task<void> CheckRunners::run_reaper(CheckRunners* self, std::shared_ptr<bool> st
   Loop& loop = self->loop_;
   while (!*stopped) {
     self->reap();
+    if (self->agent_tls_) self->tls_contexts_.clear();
     self->local_.mark_alive();
     co_await sleep_for(loop, reap_interval);
   }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -20,6 +21,12 @@
 
 namespace conclave::agent {
 
+/// enable_agent_tls_for_checks.
+struct AgentTls {
+  TlsOptions options;       ///< The CAs to trust, and the client certificate.
+  std::string server_name;  ///< For checks without a TLSServerName.
+};
+
 class CheckRunners final : public CheckObserver {
  public:
   /// Becomes the observer of `local`, which must outlive it. `lookup` is for alias checks of other
@@ -34,7 +41,10 @@ class CheckRunners final : public CheckObserver {
   /// output.
   Result<void> report(const std::string& id, CheckStatus status, std::string output);
 
-  /// Calls reap() every 30 s.
+  /// For all later probes. nullopt: the system's CAs, and no client certificate.
+  void use_tls(std::optional<AgentTls> tls);
+
+  /// Calls reap() every 30 s, and rereads the files of AgentTls as often.
   void start_reaper();
   /// Deregisters each service with a check that has been critical for longer than its
   /// DeregisterCriticalServiceAfter.
@@ -64,8 +74,10 @@ class CheckRunners final : public CheckObserver {
   void start_ttl(Entry& entry);
   void start_periodic(Entry& entry, Probe probe, Nanos interval);
   Publish publisher(const std::string& id);
-  std::shared_ptr<TlsContext> tls_of(const api::CheckDefinition& check) const;
-  std::shared_ptr<TlsContext> h2_tls_of(const api::CheckDefinition& check) const;
+  using Definition = std::shared_ptr<const api::CheckDefinition>;
+  /// A client must offer HTTP/2 in the TLS handshake.
+  std::shared_ptr<TlsContext> tls_of(const api::CheckDefinition& check, bool http2);
+  Definition with_server_name(Definition check) const;
   static Task<void> run_reaper(CheckRunners* self, std::shared_ptr<bool> stopped);
   static void stop(Entry& entry);
 
@@ -74,16 +86,9 @@ class CheckRunners final : public CheckObserver {
   LocalState& local_;
   const NodeLookup lookup_;
   Rng rng_;
-  /// Shared by all checks, so that CA certificates are loaded once. The second is for
-  /// TLSSkipVerify.
-  const std::shared_ptr<TlsContext> verifying_ = std::make_shared<TlsContext>();
-  const std::shared_ptr<TlsContext> unverified_ =
-      std::make_shared<TlsContext>(TlsOptions{.verify = false});
-  /// The same for HTTP/2, which a client must offer in the TLS handshake.
-  const std::shared_ptr<TlsContext> h2_verifying_ =
-      std::make_shared<TlsContext>(TlsOptions{.protocols = {"h2"}});
-  const std::shared_ptr<TlsContext> h2_unverified_ =
-      std::make_shared<TlsContext>(TlsOptions{.verify = false, .protocols = {"h2"}});
+  std::optional<AgentTls> agent_tls_;
+  /// By TLSSkipVerify and HTTP/2. Shared by all checks, so that CA certificates are loaded once.
+  std::map<std::pair<bool, bool>, std::shared_ptr<TlsContext>> tls_contexts_;
   std::map<std::string, Entry> entries_;
   std::map<CheckType, std::size_t> counts_;  ///< Number of entries of each type.
   /// The reaper keeps it when this object is gone.

@@ -43,6 +43,9 @@ CONCLAVE_AGENT_HANDLER(leave_cluster);
 CONCLAVE_AGENT_HANDLER(join_cluster);
 CONCLAVE_AGENT_HANDLER(force_leave);
 CONCLAVE_AGENT_HANDLER(set_token);
+// probe_handlers.cc
+CONCLAVE_AGENT_HANDLER(answer_live);
+CONCLAVE_AGENT_HANDLER(answer_ready);
 // info_handlers.cc
 CONCLAVE_AGENT_HANDLER(read_self);
 CONCLAVE_AGENT_HANDLER(list_members);

@@ -32,6 +32,9 @@ class Cluster {
   virtual Task<std::vector<api::Member>> members() = 0;
   virtual Task<std::size_t> count_members() = 0;
   virtual Task<ServerStats> stats() = 0;
+  /// Fails, with the reason, unless this node can serve reads and writes. A server must also vote
+  /// and be up to date, so that another server can be stopped. Takes at most a few seconds.
+  virtual Task<Result<void>> check_ready() = 0;
   /// Leaves the cluster. The process may exit as soon as the response is sent.
   virtual Task<Result<void>> leave() = 0;
   /// Joins the node at "host:port" or "host". Returns when that node lists this one as alive.

@@ -80,6 +80,7 @@ Result<void> check_need(const Need& need, const api::Grant& caller, const LocalS
                         const std::string& rest) {
   const LocalImage& image = local.image();
   switch (need.about) {
+    case About::nothing:
     case About::each_row:
     case About::body:
       return {};

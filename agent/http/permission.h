@@ -25,7 +25,8 @@ struct CallerRequest : api::Request {
 
 /// Where the resource name for the permission check comes from.
 enum class About : std::uint8_t {
-  whole,  ///< The resource has no name, such as `operator`.
+  nothing,  ///< No permission is needed, and the token is not looked up.
+  whole,    ///< The resource has no name, such as `operator`.
   this_node,
   service_id,    ///< The path ends with a service ID. An unknown ID needs no permission.
   service_name,  ///< The path ends with the name of a service.

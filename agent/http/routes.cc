@@ -33,6 +33,7 @@ constexpr Need named_service_read{About::service_name, api::Resource::service, a
 /// Of the check's service, or else of the node.
 constexpr Need check_write{About::check_id, api::Resource::service, api::Level::write};
 constexpr Need of_each_row{About::each_row, api::Resource::service, api::Level::read};
+constexpr Need no_token{About::nothing, api::Resource::agent, api::Level::read};
 constexpr Need of_body{About::body, api::Resource::service, api::Level::write};
 
 constexpr Endpoint endpoints[] = {
@@ -52,6 +53,8 @@ constexpr Endpoint endpoints[] = {
     {"/v1/agent/health/service/name/", get, service_health_by_name, named_service_read},
     {"/v1/agent/maintenance", put, node_maintenance, node_write},
     {"/v1/agent/self", get, read_self, agent_read},
+    {"/v1/agent/live", get, answer_live, no_token},
+    {"/v1/agent/ready", get, answer_ready, no_token},
     {"/v1/agent/members", get, list_members, of_each_row},
     {"/v1/agent/version", get, read_version, agent_read},
     {"/v1/agent/host", get, read_host, operator_read},
@@ -97,7 +100,7 @@ void add(api::Router& router, AgentContext& context, const Endpoint& endpoint) {
   route.methods = {endpoint.method};
   route.loop = &context.loop;
   route.handler = [at = &context, row = &endpoint](api::Request request, std::string rest) {
-    if (!is_access_on(*at)) {
+    if (!is_access_on(*at) || row->need.about == About::nothing) {
       return row->handler(at, {std::move(request), api::unlimited_grant(), {}}, std::move(rest));
     }
     std::string token(api::token_of(request));

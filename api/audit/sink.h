@@ -25,11 +25,6 @@ Result<std::unique_ptr<AuditSink>> open_audit_sink(const AuditSinkOptions& optio
 
 /// Creates the directory and the first file immediately.
 Result<std::unique_ptr<AuditSink>> open_file_sink(const AuditSinkOptions& options);
-/// Turns "audit.json" into "audit-1767225600000000000.json"; the number is Unix time in
-/// nanoseconds.
-std::string audit_file_name(std::string_view name, Nanos begun);
-/// The creation time in the name of `file`; 0 if it is not one of the files for `name`.
-Nanos audit_file_begun(std::string_view name, std::string_view file);
 
 /// Sends lines in journald's native protocol to the datagram socket at this path.
 std::unique_ptr<AuditSink> make_journal_sink(std::string socket);

@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 
+#include <openssl/hmac.h>
 #include <cstring>
 
 #include "base/core/assert.h"
@@ -83,6 +84,15 @@ struct Sha256::Context {
 
   EVP_MD_CTX* digest;
 };
+
+std::string hmac_sha256(std::string_view key, std::string_view bytes) {
+  std::string made(32, '\0');
+  const auto* result = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+                            reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
+                            reinterpret_cast<unsigned char*>(made.data()), nullptr);
+  CONCLAVE_ASSERT(result != nullptr);
+  return made;
+}
 
 Sha256::Sha256() : context_(std::make_unique<Context>()) {}
 Sha256::~Sha256() = default;

@@ -1,6 +1,6 @@
 #pragma once
 
-/// Two hashes with two purposes. Neither is used for secrets.
+/// Hashes: a fast one, and those based on SHA-256.
 
 #include <array>
 #include <cstdint>
@@ -19,6 +19,9 @@ std::string hash128(std::string_view bytes);
 
 /// SHA-256, 32 raw bytes.
 std::string sha256(std::string_view bytes);
+
+/// HMAC-SHA-256, 32 raw bytes.
+std::string hmac_sha256(std::string_view key, std::string_view bytes);
 
 /// SHA-256 of bytes that arrive in pieces.
 class Sha256 {

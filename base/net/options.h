@@ -30,6 +30,9 @@ struct TlsOptions {
   /// Our own certificate (chain) and its key, PEM; empty for none.
   std::string certificate_file;
   std::string key_file;
+  /// On clients, inline PEM of the certificate and its key, used instead of the files.
+  std::string certificate_text;
+  std::string key_text;
   /// On clients, false accepts any certificate, so the connection is encrypted but the peer is not
   /// authenticated. On servers, true requires every client to present a certificate from a trusted
   /// CA.

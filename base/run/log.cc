@@ -64,20 +64,36 @@ void append_json_escaped(std::string& out, std::string_view text) {
 }
 
 /// Runs on spdlog's one thread; lines come complete.
-class StandardOutputSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+class LineSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  explicit LineSink(std::vector<LogCopy> copies) : copies_(std::move(copies)) {}
+
  protected:
   void sink_it_(const spdlog::details::log_msg& message) override {
-    write_to(STDOUT_FILENO, {message.payload.data(), message.payload.size()});
+    const std::string_view line(message.payload.data(), message.payload.size());
+    write_to(STDOUT_FILENO, line);
+    for (const LogCopy& copy : copies_) copy(static_cast<LogLevel>(message.level), line);
   }
   void flush_() override {}
+
+ private:
+  const std::vector<LogCopy> copies_;
 };
 
+static_assert(std::to_underlying(LogLevel::trace) == spdlog::level::trace &&
+              std::to_underlying(LogLevel::error) == spdlog::level::err);
+
 struct Writer {
+  explicit Writer(std::vector<LogCopy> copies)
+      : logger(std::make_shared<spdlog::async_logger>(
+            "conclave", std::make_shared<LineSink>(std::move(copies)), pool,
+            spdlog::async_overflow_policy::overrun_oldest)) {
+    logger->set_level(spdlog::level::trace);
+  }
+
   std::shared_ptr<spdlog::details::thread_pool> pool =
       std::make_shared<spdlog::details::thread_pool>(queue_lines, 1);
-  std::shared_ptr<spdlog::async_logger> logger =
-      std::make_shared<spdlog::async_logger>("conclave", std::make_shared<StandardOutputSink>(),
-                                             pool, spdlog::async_overflow_policy::overrun_oldest);
+  std::shared_ptr<spdlog::async_logger> logger;
 };
 
 /// The process's log. Never destroyed: threads may log until the very end.
@@ -89,6 +105,7 @@ struct State {
   std::shared_mutex mutex;         ///< Held shared to write lines, exclusively to change the rest.
   std::vector<LogTap*> taps;       ///< Guarded by `mutex`.
   std::unique_ptr<Writer> writer;  ///< Guarded by `mutex`.
+  std::vector<LogCopy> copies;     ///< For the next writer. Guarded by `mutex`.
   std::uint64_t dropped_before = 0;  ///< Lines dropped by former writers. Guarded by `mutex`.
 };
 
@@ -154,7 +171,12 @@ void start_log(LogLevel level, bool json) {
   state().level.store(level);
   update_lowest();
   state().json.store(json);
-  if (!state().writer) state().writer = std::make_unique<Writer>();
+  if (!state().writer) state().writer = std::make_unique<Writer>(std::exchange(state().copies, {}));
+}
+
+void copy_log_to(std::vector<LogCopy> copies) {
+  const std::unique_lock lock(state().mutex);
+  state().copies = std::move(copies);
 }
 
 void stop_log() {
@@ -181,7 +203,7 @@ void write_log(LogLevel level, std::string_view component, std::string_view line
   const std::string bytes =
       format_log_line(now, level, component, line, state().json.load(std::memory_order_relaxed));
   if (state().writer) {
-    state().writer->logger->log(spdlog::level::info,
+    state().writer->logger->log(static_cast<spdlog::level::level_enum>(level),
                                 spdlog::string_view_t(bytes.data(), bytes.size()));
   } else {
     write_to(STDERR_FILENO, bytes);

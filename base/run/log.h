@@ -7,8 +7,10 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <functional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/core/duration.h"
 #include "base/core/result.h"
@@ -23,6 +25,11 @@ Result<LogLevel> parse_log_level(std::string_view text);
 /// Starts the writer, to standard output as Consul does; before that, and after stop_log(), lines
 /// go straight to standard error. `json`: one JSON object a line.
 void start_log(LogLevel level, bool json);
+/// Gets each line, line end included, on the writer's thread.
+using LogCopy = std::function<void(LogLevel level, std::string_view line)>;
+/// Until stop_log(), lines also go to `copies`. Call it before start_log().
+void copy_log_to(std::vector<LogCopy> copies);
+
 /// Writes out what is queued and stops the writer.
 void stop_log();
 void set_log_level(LogLevel level);

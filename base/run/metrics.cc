@@ -22,6 +22,7 @@
 #include "base/core/assert.h"
 #include "base/run/metric_totals.h"
 #include "base/run/metrics_json.h"
+#include "base/run/metrics_statsd.h"
 
 namespace conclave {
 namespace {
@@ -357,6 +358,23 @@ std::string Metrics::consul_json(const GaugeNames& names, Nanos wall_now) const 
       R"({{"Timestamp":"{:%Y-%m-%d %H:%M:%S} +0000 UTC","Gauges":[{}],"Points":[],"Counters":[{}],)"
       R"("Samples":[{}]}})",
       fmt::gmtime(seconds), gauges, counters, samples);
+}
+
+std::string Metrics::statsd_text(const StatsdFormat& format) const {
+  std::string text;
+  const std::lock_guard lock(impl_->mutex);
+  impl_->read_memory();
+  for (const auto& [first_name, family] : impl_->families) {
+    for (const std::string& name : family.names) {
+      for (const Series& series : family.series) {
+        const StatsdSeries lines(format, name, series.labels);
+        text += family.kind == gauge_kind     ? lines.gauge(series.gauge())
+                : family.kind == counter_kind ? lines.counter(series.last_interval)
+                                              : lines.timer(series.last_interval);
+      }
+    }
+  }
+  return text;
 }
 
 void Metrics::end_interval() {

@@ -76,6 +76,14 @@ struct GaugeNames {
   bool also_plain = false;  ///< Show each gauge a second time without the host.
 };
 
+/// How metrics are written for statsd.
+struct StatsdFormat {
+  /// DogStatsD gets labels as tags. Plain statsd gets their values appended to the name.
+  bool has_tags = false;
+  std::vector<std::string> tags;  ///< "name:value", added to every line if `has_tags`.
+  std::string host;               ///< As in GaugeNames.
+};
+
 /// Only registering and rendering take a lock. Cells live as long as the registry.
 class Metrics {
  public:
@@ -106,6 +114,9 @@ class Metrics {
   /// has not ended. `wall_now`: the time to show. Any thread.
   std::string consul_json(const GaugeNames& names = {},
                           Nanos wall_now = system_clock().wall_now()) const;
+  /// The last complete interval in statsd's protocol, one metric per line. Any thread.
+  std::string statsd_text(const StatsdFormat& format) const;
+
   /// Ends an interval of the JSON. cli/run calls it every `interval`.
   void end_interval();
   static constexpr Nanos interval = std::chrono::seconds{10};

@@ -45,13 +45,6 @@ void begin_entry(std::string& out, std::string_view name) {
   append_json_string(out, name);
 }
 
-/// Inserts the host into a metric name: "consul.kvs" on host "web1" becomes "consul.web1.kvs".
-std::string with_host(std::string_view name, std::string_view host) {
-  const std::size_t first_dot = name.find('.');
-  if (host.empty() || first_dot == std::string_view::npos) return std::string(name);
-  return fmt::format("{}.{}{}", name.substr(0, first_dot), host, name.substr(first_dot));
-}
-
 /// In Consul a counter is a sample whose values are all 1, so both have the same JSON fields.
 void append_aggregate(std::string& out, std::string_view name, const Totals& totals, double sum,
                       const Spread& spread, const std::vector<Label>& labels) {
@@ -66,6 +59,12 @@ void append_aggregate(std::string& out, std::string_view name, const Totals& tot
 }
 
 }  // namespace
+
+std::string with_host(std::string_view name, std::string_view host) {
+  const std::size_t first_dot = name.find('.');
+  if (host.empty() || first_dot == std::string_view::npos) return std::string(name);
+  return fmt::format("{}.{}{}", name.substr(0, first_dot), host, name.substr(first_dot));
+}
 
 void append_gauge(std::string& out, std::string_view name, std::string_view host, double value,
                   const std::vector<Label>& labels) {

@@ -11,6 +11,9 @@
 
 namespace conclave {
 
+/// Inserts the host into a metric name: "consul.kvs" on host "web1" becomes "consul.web1.kvs".
+std::string with_host(std::string_view name, std::string_view host);
+
 /// Appends a gauge. A non-empty `host` is inserted after the first segment of the name. A gauge
 /// whose value is NaN (unknown) is omitted.
 void append_gauge(std::string& out, std::string_view name, std::string_view host, double value,

@@ -129,7 +129,7 @@ int announce_and_exec(const ProcessOptions& options, char** argv, char** environ
   if (::write(options.announce_to, &pid, sizeof pid) < 0) return errno;
   if (input) ::dup2(input.get(), STDIN_FILENO);
   if (output) ::dup2(output.get(), STDOUT_FILENO);
-  if (output) ::dup2(output.get(), STDERR_FILENO);
+  if (output && options.capture_errors) ::dup2(output.get(), STDERR_FILENO);
   const int last = std::max(errors, last_descriptor(options));
   for (int one = STDERR_FILENO + 1; one < last; ++one) {
     if (one != errors && !std::ranges::binary_search(options.descriptors, one)) ::close(one);
@@ -169,8 +169,8 @@ Result<pid_t> spawn(ProcessOptions& options, const Descriptor& input, const Desc
   SpawnSettings settings;
   set_attributes(settings, options);
   if (input) posix_spawn_file_actions_adddup2(&settings.actions, input.get(), STDIN_FILENO);
-  if (output) {
-    posix_spawn_file_actions_adddup2(&settings.actions, output.get(), STDOUT_FILENO);
+  if (output) posix_spawn_file_actions_adddup2(&settings.actions, output.get(), STDOUT_FILENO);
+  if (output && options.capture_errors) {
     posix_spawn_file_actions_adddup2(&settings.actions, output.get(), STDERR_FILENO);
   }
   for (int one = STDERR_FILENO + 1; one < last_descriptor(options); ++one) {

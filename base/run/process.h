@@ -31,6 +31,8 @@ struct ProcessOptions {
   std::optional<std::string> input = std::string();
   /// True: standard output and error are collected together. False: they are ours.
   bool capture_output = true;
+  /// False: standard error stays ours even with `capture_output`.
+  bool capture_errors = true;
   /// True: the child leads a process group of its own and signals go to all of it. False: it stays
   /// in ours, which an interactive child needs to read from the terminal.
   bool own_group = true;

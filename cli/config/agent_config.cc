@@ -84,6 +84,7 @@ void fill_identity(Filler& filler, AgentConfig& config) {
   filler.fill("tagged_addresses", config.tagged_addresses);
   filler.fill("log_level", config.log_level);
   filler.fill("log_json", config.log_json);
+  filler.fill("auto_reload_config", config.auto_reload_config);
   config.datacenter = to_lower_ascii(config.datacenter);
 }
 
@@ -110,6 +111,9 @@ void fill_network(Filler& filler, const Settings& settings, AgentConfig& config)
   if (client.empty()) client = "127.0.0.1";
   const std::string http = settings.text("addresses.http").value_or("");
   config.http_addresses = split_addresses(http.empty() ? client : http);
+  if (const std::string path = settings.text("addresses.socket").value_or(""); !path.empty()) {
+    config.http_addresses.push_back(path.starts_with("unix://") ? path : "unix://" + path);
+  }
   const auto beside_http = [&](std::string_view path) {
     const std::string own = settings.text(path).value_or("");
     std::vector<std::string> addresses = split_addresses(own.empty() ? client : own);
@@ -167,6 +171,8 @@ void fill_agent(Filler& filler, AgentConfig& config) {
   filler.fill("enable_local_script_checks", config.enable_local_script_checks);
   filler.fill("discard_check_output", config.discard_check_output);
   filler.fill("check_redirects_same_host", config.check_redirects_same_host);
+  filler.fill("enable_agent_tls_for_checks", config.enable_agent_tls_for_checks);
+  filler.fill("server_name", config.server_name);
   filler.fill("check_output_max_size", config.check_output_max_size);
   filler.fill("check_update_interval", config.check_update_interval);
   config.leave_on_terminate = !config.server;
@@ -291,6 +297,18 @@ Result<void> settle_bootstrap(const Settings& settings, AgentConfig& config) {
   return {};
 }
 
+/// Sets the key at `path` to the first IPv4 address of an interface, as Consul's image does.
+Result<void> use_interface(const std::string& variable, const std::string& name,
+                           std::string_view path, const HostFacts& host, Settings& settings) {
+  if (name.empty()) return {};
+  for (const sockaddr::InterfaceAddress& one : host.interfaces) {
+    if (one.name != name || one.network.address.v6) continue;
+    return settings.set_text(path, one.network.address.text(), variable);
+  }
+  return refuse(fmt::format("{}: there is no interface \"{}\" with an IPv4 address; there are: {}",
+                            variable, name, describe(host.interfaces)));
+}
+
 Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig config) {
   CONCLAVE_TRY(settings.check_refused());
   CONCLAVE_TRY(expand_addresses(host.interfaces, settings));
@@ -303,6 +321,8 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   fill_etcd(filler, config.etcd);
   CONCLAVE_TRY(filler.result());
   CONCLAVE_TRY(settle_response_headers(settings, config.response_headers));
+  fill_process(settings, config);
+  CONCLAVE_TRY(fill_join_sources(settings, config));
   CONCLAVE_TRY(expand_joins(host.interfaces, settings, config));
   CONCLAVE_TRY(fill_dns(settings, host.interfaces, config));
   CONCLAVE_TRY(fill_tls(settings, config));
@@ -322,36 +342,6 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   return config;
 }
 
-/// -config-format applies to all files, wherever it occurs.
-Result<ForcedFormat> forced_format(std::span<const GivenFlag> flags) {
-  ForcedFormat format;
-  for (const GivenFlag& given : flags) {
-    if (find_agent_flag(given.name)->kind != AgentFlagKind::config_format) continue;
-    CONCLAVE_TRY_ASSIGN(format, parse_config_format(given.value));
-  }
-  return format;
-}
-
-Result<void> read_given_files(std::span<const GivenFlag> flags, Settings& settings) {
-  CONCLAVE_TRY_ASSIGN(const ForcedFormat format, forced_format(flags));
-  for (const GivenFlag& given : flags) {
-    switch (find_agent_flag(given.name)->kind) {
-      case AgentFlagKind::config_file:
-        CONCLAVE_TRY(read_config_path(given.value, format, settings));
-        break;
-      case AgentFlagKind::config_dir:
-        CONCLAVE_TRY(read_config_dir(given.value, format, settings));
-        break;
-      case AgentFlagKind::config_text:
-        CONCLAVE_TRY(read_config_text(given.value, api::hcl::Format::hcl, "flag -hcl", settings));
-        break;
-      default:
-        break;
-    }
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<AgentConfig> load_agent_config(std::span<const GivenFlag> flags, const HostFacts& host,
@@ -366,7 +356,13 @@ Result<AgentConfig> load_agent_config(std::span<const GivenFlag> flags, const Ho
     }
     if (flag->kind == AgentFlagKind::dev && given.value != "false") set_dev_defaults(config);
   }
-  CONCLAVE_TRY(read_given_files(flags, settings));
+  config.config_paths = config_paths_of(flags);
+  config.config_stamp = stamp_of(config.config_paths);
+  CONCLAVE_TRY(read_given_files(flags, host.local_config, settings));
+  CONCLAVE_TRY(
+      use_interface("CONSUL_BIND_INTERFACE", host.bind_interface, "bind_addr", host, settings));
+  CONCLAVE_TRY(use_interface("CONSUL_CLIENT_INTERFACE", host.client_interface, "client_addr", host,
+                             settings));
   for (const GivenFlag& given : flags) {
     const AgentFlag& flag = *find_agent_flag(given.name);
     if (flag.kind == AgentFlagKind::setting || flag.kind == AgentFlagKind::toggle ||

@@ -19,8 +19,10 @@
 #include "api/model/key_quota.h"
 #include "base/core/duration.h"
 #include "base/net/options.h"
+#include "base/run/options.h"
 #include "cli/config/settings.h"
 #include "cli/config/watches.h"
+#include "cli/discover/source.h"
 
 namespace conclave::cli {
 
@@ -54,9 +56,10 @@ struct AgentConfig {
   bool bootstrap = false;
   std::int64_t bootstrap_expect = 0;  ///< 0 or at least 2: 1 becomes `bootstrap`.
 
-  TextList start_join;  ///< host, host:port or [v6]:port.
-  TextList retry_join;
-  std::string join_token;  ///< "" = none.
+  TextList start_join;                         ///< host, host:port or [v6]:port.
+  TextList retry_join;                         ///< Its addresses.
+  std::vector<discover::Source> join_sources;  ///< The rest of retry_join.
+  std::string join_token;                      ///< "" = none.
   Nanos retry_interval{std::chrono::seconds(30)};
   std::int64_t retry_max = 0;  ///< 0 = unlimited.
   bool rejoin_after_leave = false;
@@ -97,6 +100,13 @@ struct AgentConfig {
 
   std::string log_level = "info";
   bool log_json = false;
+  LogFileOptions log_file;
+  std::optional<int> syslog_facility;  ///< LOG_LOCAL0, ...; nullopt = no syslog.
+  std::vector<StatsdOptions> statsd;
+  bool auto_reload_config = false;
+  TextList config_paths;     ///< The files and directories that the flags name.
+  std::string config_stamp;  ///< stamp_of(config_paths), from before they were read.
+  Nanos leave_drain_time{std::chrono::seconds(3)};
 
   bool leave_on_terminate = false;
   bool skip_leave_on_interrupt = true;
@@ -105,6 +115,8 @@ struct AgentConfig {
   bool enable_local_script_checks = false;
   bool discard_check_output = false;
   bool check_redirects_same_host = false;
+  bool enable_agent_tls_for_checks = false;
+  std::string server_name;  ///< "" = node_name.
   std::int64_t check_output_max_size = 4096;
   Nanos check_update_interval{std::chrono::minutes(5)};
 

@@ -10,8 +10,6 @@ using enum KeyType;
 
 constexpr std::string_view no_cache = "the agent has no cache";
 constexpr std::string_view no_measuring = "round-trip times are not measured";
-constexpr std::string_view no_client_certificate = "checks do not use client certificates";
-constexpr std::string_view log_to_stdout = "logs are written to standard output only";
 constexpr std::string_view no_ui = "the web interface does not support it";
 
 constexpr KeyEntry agent_entries[] = {
@@ -40,28 +38,31 @@ constexpr KeyEntry agent_entries[] = {
     {"disable_remote_exec", boolean, moot, "true", "there is no remote execution"},
     {"disable_update_check", boolean, moot, "false", "Conclave never checks for new versions"},
     {"discard_check_output", boolean, implemented, "false", "do not store check output"},
-    {"enable_agent_tls_for_checks", boolean, later, "false",
-     "use the agent's certificate as the client certificate for checks", no_client_certificate},
+    {"enable_agent_tls_for_checks", boolean, implemented, "false",
+     "checks use the CAs and the certificate of tls.internal_rpc"},
     {"enable_debug", boolean, implemented, "false", "serve /debug/pprof/*"},
     {"enable_local_script_checks", boolean, implemented, "false",
      "allow script checks that are defined in configuration files"},
     {"enable_script_checks", boolean, implemented, "false",
      "allow all script checks, including those registered over HTTP"},
-    {"enable_syslog", boolean, later, "false", "also log to syslog", log_to_stdout},
-    {"log_file", text, later, "", "also log to this file", log_to_stdout},
+    {"enable_syslog", boolean, implemented, "false", "also log to syslog"},
+    {"log_file", text, implemented, "",
+     "also log to this file, or to consul.log in this directory"},
     {"log_json", boolean, implemented, "false", "log in JSON, one object per line"},
     {"log_level", text, implemented, "\"info\"", "trace, debug, info, warn or error"},
-    {"log_rotate_bytes", integer, later, "0", "maximum size of a log file", log_to_stdout},
-    {"log_rotate_duration", duration, later, "\"24h\"", "maximum age of a log file", log_to_stdout},
-    {"log_rotate_max_files", integer, later, "0", "number of rotated log files to keep",
-     log_to_stdout},
+    {"log_rotate_bytes", integer, implemented, "0",
+     "size at which the log file is rotated; 0 for any size"},
+    {"log_rotate_duration", duration, implemented, "\"24h\"",
+     "age at which the log file is rotated"},
+    {"log_rotate_max_files", integer, implemented, "0",
+     "number of rotated log files to keep; 0 for all, -1 for none"},
     {"service", definitions, implemented, "", "a service definition, see below"},
     {"services", definitions, implemented, "", "services, see below"},
     {"sync_coordinate_interval_min", duration, later, "\"15s\"",
      "minimum interval between updates of coordinates", no_measuring},
     {"sync_coordinate_rate_target", any, later, "64",
      "rate of coordinate updates in the whole cluster", no_measuring},
-    {"syslog_facility", text, later, "\"LOCAL0\"", "syslog facility", log_to_stdout},
+    {"syslog_facility", text, implemented, "\"LOCAL0\"", "syslog facility"},
     {"ui", boolean, implemented, "false", "deprecated alias of ui_config.enabled"},
     {"ui_config.content_path", text, implemented, "\"/ui/\"", "path of the web interface"},
     {"ui_config.dashboard_url_templates", any, later, "", "links to dashboards", no_ui},

@@ -8,14 +8,13 @@ namespace {
 using enum KeyClass;
 using enum KeyType;
 
-constexpr std::string_view send_sighup = "send SIGHUP or run `reload` instead";
 constexpr std::string_view own_version = "the version is fixed when Conclave is built";
 constexpr std::string_view no_experiments = "there are no experimental features";
 constexpr std::string_view no_segments = "there are no network segments";
 
 constexpr KeyEntry identity_entries[] = {
-    {"auto_reload_config", boolean, later, "false", "reload the configuration when files change",
-     send_sighup},
+    {"auto_reload_config", boolean, implemented, "false",
+     "reload the configuration when its files change"},
     {"bootstrap", boolean, implemented, "false", "bootstrap a new cluster with only this server"},
     {"bootstrap_expect", integer, implemented, "0",
      "number of servers to wait for before bootstrapping a new cluster; 1 is the same as "

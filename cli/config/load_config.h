@@ -17,6 +17,10 @@ namespace conclave::cli {
 struct HostFacts {
   std::string name;                 ///< The default for node_name.
   sockaddr::Interfaces interfaces;  ///< For address templates.
+  /// The variables of Consul's container image; "" if they are not set.
+  std::string local_config = {};      ///< CONSUL_LOCAL_CONFIG
+  std::string bind_interface = {};    ///< CONSUL_BIND_INTERFACE
+  std::string client_interface = {};  ///< CONSUL_CLIENT_INTERFACE
 };
 
 /// Reads files and flags in the given order, expands address templates, sets defaults, and checks

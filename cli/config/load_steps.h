@@ -28,6 +28,14 @@ Result<void> fill_ui(const Settings& settings, AgentConfig& config);
 /// the credentials of an HTTP sink.
 Result<void> fill_audit(const Settings& settings, AgentConfig& config);
 
+/// Sets the copies of the log, the sinks of metrics and `config.leave_drain_time`. Release 0.2.0
+/// ignored these keys, so a value that cannot be used is a warning, and the agent still starts.
+void fill_process(Settings& settings, AgentConfig& config);
+
+/// Moves the entries of `config.retry_join` that are not addresses to `config.join_sources`. A
+/// provider that Conclave lacks is a warning, unless the node then has no way to join.
+Result<void> fill_join_sources(Settings& settings, AgentConfig& config);
+
 /// Sets `config.request_limits` from the key `limits.request_limits`.
 Result<void> fill_request_limits(const Settings& settings, AgentConfig& config);
 

@@ -20,6 +20,8 @@ constexpr KeyEntry network_entries[] = {
      "addresses for HTTP: IP addresses or unix:///path; by default client_addr"},
     {"addresses.https", text, implemented, "",
      "addresses for HTTPS: IP addresses or unix:///path; by default client_addr"},
+    {"addresses.socket", text, implemented, "",
+     "path of a UNIX socket for HTTP, in addition to addresses.http"},
     {"advertise_addr", text, implemented, "",
      "IP address to advertise to other nodes; by default derived from bind_addr"},
     {"advertise_addr_ipv4", text, implemented, "",

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <sys/stat.h>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -58,6 +59,58 @@ Result<void> read_entry(const std::string& file, ForcedFormat format, Settings& 
   return read_config_file(file, format, settings);
 }
 
+/// -config-format applies to all files, wherever it occurs.
+Result<ForcedFormat> forced_format(std::span<const GivenFlag> flags) {
+  ForcedFormat format;
+  for (const GivenFlag& given : flags) {
+    if (find_agent_flag(given.name)->kind != AgentFlagKind::config_format) continue;
+    CONCLAVE_TRY_ASSIGN(format, parse_config_format(given.value));
+  }
+  return format;
+}
+
+/// The sorted paths of a directory's entries, without subdirectories.
+Result<TextList> files_in(const std::string& path) {
+  std::error_code error;
+  TextList files;
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    std::error_code ignored;
+    if (!at->is_directory(ignored)) files.push_back(at->path().string());
+  }
+  if (error) {
+    return fail(ErrorCode::io, fmt::format("cannot read the configuration directory {}: {}", path,
+                                           error.message()));
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+Result<void> read_local_config(std::string_view text, Settings& settings) {
+  if (trim_spaces(text).empty()) return {};
+  return read_config_text(text, api::hcl::Format::json, "CONSUL_LOCAL_CONFIG", settings);
+}
+
+Result<void> read_config_dir(const std::string& path, ForcedFormat format,
+                             std::string_view local_config, Settings& settings) {
+  CONCLAVE_TRY_ASSIGN(TextList files, files_in(path));
+  const std::string local = local_config.empty() ? fs::path() : fs::path(path) / "local.json";
+  if (!local.empty() && !std::ranges::binary_search(files, local)) {
+    files.insert(std::ranges::lower_bound(files, local), local);
+  }
+  for (const std::string& file : files) {
+    CONCLAVE_TRY(file == local ? read_local_config(local_config, settings)
+                               : read_entry(file, format, settings));
+  }
+  return {};
+}
+
+std::string stamp_of_file(const std::string& path) {
+  struct stat facts{};
+  if (::stat(path.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode)) return {};
+  return fmt::format("{} {} {} {}.{}\n", path, facts.st_ino, facts.st_size, facts.st_ctim.tv_sec,
+                     facts.st_ctim.tv_nsec);
+}
+
 }  // namespace
 
 Result<api::hcl::Format> parse_config_format(std::string_view name) {
@@ -85,26 +138,54 @@ Result<void> read_config_file(const std::string& path, ForcedFormat format, Sett
       text, format.value_or(json ? api::hcl::Format::json : api::hcl::Format::hcl), path, settings);
 }
 
-Result<void> read_config_dir(const std::string& path, ForcedFormat format, Settings& settings) {
-  std::error_code error;
-  std::vector<std::string> files;
-  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
-    std::error_code ignored;
-    if (!at->is_directory(ignored)) files.push_back(at->path().string());
-  }
-  if (error) {
-    return fail(ErrorCode::io, fmt::format("cannot read the configuration directory {}: {}", path,
-                                           error.message()));
-  }
-  std::ranges::sort(files);
-  for (const std::string& file : files) CONCLAVE_TRY(read_entry(file, format, settings));
-  return {};
-}
-
 Result<void> read_config_path(const std::string& path, ForcedFormat format, Settings& settings) {
   std::error_code ignored;
-  if (fs::is_directory(path, ignored)) return read_config_dir(path, format, settings);
+  if (fs::is_directory(path, ignored)) return read_config_dir(path, format, {}, settings);
   return read_config_file(path, format, settings);
+}
+
+Result<void> read_given_files(std::span<const GivenFlag> flags, std::string_view local_config,
+                              Settings& settings) {
+  CONCLAVE_TRY_ASSIGN(const ForcedFormat format, forced_format(flags));
+  for (const GivenFlag& given : flags) {
+    switch (find_agent_flag(given.name)->kind) {
+      case AgentFlagKind::config_file:
+        CONCLAVE_TRY(read_config_path(given.value, format, settings));
+        break;
+      case AgentFlagKind::config_dir:
+        CONCLAVE_TRY(
+            read_config_dir(given.value, format, std::exchange(local_config, {}), settings));
+        break;
+      case AgentFlagKind::config_text:
+        CONCLAVE_TRY(read_config_text(given.value, api::hcl::Format::hcl, "flag -hcl", settings));
+        break;
+      default:
+        break;
+    }
+  }
+  return read_local_config(local_config, settings);
+}
+
+TextList config_paths_of(std::span<const GivenFlag> flags) {
+  TextList paths;
+  for (const GivenFlag& given : flags) {
+    const AgentFlagKind kind = find_agent_flag(given.name)->kind;
+    if (kind == AgentFlagKind::config_file || kind == AgentFlagKind::config_dir) {
+      paths.push_back(given.value);
+    }
+  }
+  return paths;
+}
+
+std::string stamp_of(const TextList& paths) {
+  std::string stamp;
+  for (const std::string& path : paths) {
+    stamp += stamp_of_file(path);
+    for (const std::string& file : files_in(path).value_or(TextList{})) {
+      if (is_configuration(file)) stamp += stamp_of_file(file);
+    }
+  }
+  return stamp;
 }
 
 }  // namespace conclave::cli

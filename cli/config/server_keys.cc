@@ -10,7 +10,6 @@ using enum KeyType;
 
 constexpr std::string_view other_rate_limit = "use limits.request_limits on servers";
 constexpr std::string_view own_timeouts = "timeouts between nodes are fixed";
-constexpr std::string_view drains_anyway = "connections always get 3 s to drain";
 constexpr std::string_view own_storage = "Conclave manages its log, snapshots and elections itself";
 
 constexpr KeyEntry server_entries[] = {
@@ -70,8 +69,8 @@ constexpr KeyEntry server_entries[] = {
      "interval between gRPC keepalive pings, in seconds", no_grpc},
     {"performance.grpc_keepalive_timeout", integer, later, "20",
      "timeout for gRPC keepalive pings, in seconds", no_grpc},
-    {"performance.leave_drain_time", duration, later, "\"5s\"",
-     "how long a leaving server waits for in-flight requests", drains_anyway},
+    {"performance.leave_drain_time", duration, implemented, "\"3s\"",
+     "how long a node that stops or leaves waits for in-flight requests"},
     {"performance.node_lease_ttl", duration, implemented, "\"13s\"",
      "Conclave only: a node is marked critical after this long without contact. Set the same value "
      "on servers and agents"},

@@ -3,8 +3,8 @@ conclave_library(
        api_http api_audit api_admission api_rest api_ui api_rpc api_etcd daemon_store daemon_tables
        daemon_state daemon_read daemon_snapshot daemon_replica daemon_expiry daemon_access
        daemon_members daemon_security daemon_keyspace daemon_etcd daemon_http agent_local agent_acl
-       agent_link agent_checks agent_sync agent_dns daemon_dns agent_http cli_sockaddr cli_config
-       cli_commands cli_offline fmt::fmt Threads::Threads)
+       agent_link agent_checks agent_sync agent_dns daemon_dns agent_http cli_sockaddr cli_discover
+       cli_config cli_commands cli_offline fmt::fmt Threads::Threads)
 if(TARGET PkgConfig::SYSTEMD)
   target_link_libraries(cli_run PUBLIC PkgConfig::SYSTEMD)
   target_compile_definitions(cli_run PRIVATE CONCLAVE_HAS_SYSTEMD)

@@ -8,6 +8,7 @@
 #include <ostream>
 
 #include "base/run/clock.h"
+#include "base/run/environment.h"
 #include "base/run/log.h"
 #include "cli/commands/flags.h"
 #include "cli/config/load_config.h"
@@ -30,7 +31,8 @@ std::vector<FlagSpec> agent_flag_specs() {
 HostFacts host_facts() {
   std::array<char, 256> name{};
   if (::gethostname(name.data(), name.size() - 1) != 0) name[0] = '\0';
-  return {name.data(), host_interfaces()};
+  return {name.data(), host_interfaces(), variable("CONSUL_LOCAL_CONFIG"),
+          variable("CONSUL_BIND_INTERFACE"), variable("CONSUL_CLIENT_INTERFACE")};
 }
 
 void say(Terminal& terminal, const std::string& sentence, bool json) {

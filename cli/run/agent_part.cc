@@ -9,6 +9,8 @@
 #include "base/run/random.h"
 #include "base/run/run_apart.h"
 #include "base/run/run_on.h"
+#include "base/run/sleep.h"
+#include "cli/config/read_files.h"
 #include "cli/run/options.h"
 
 namespace conclave::cli {
@@ -16,6 +18,7 @@ namespace conclave::cli {
 namespace {
 
 constexpr Nanos reload_patience = std::chrono::minutes(1);
+constexpr Nanos config_poll_period = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -44,7 +47,16 @@ AgentPart::AgentPart(const AgentConfig& config, const Identity& identity, Loop& 
 
 AgentPart::~AgentPart() { join(); }
 
-Result<void> AgentPart::load() { return local_.load({config_.services, config_.checks}); }
+Result<void> AgentPart::load() {
+  configure_check_tls();
+  return local_.load({config_.services, config_.checks});
+}
+
+void AgentPart::configure_check_tls() {
+  if (!config_.enable_agent_tls_for_checks) return checks_.use_tls(std::nullopt);
+  const std::string& name = config_.server_name.empty() ? config_.node_name : config_.server_name;
+  checks_.use_tls(agent::AgentTls{config_.rpc_tls.tls, name});
+}
 
 void AgentPart::add_routes(api::Router& router) {
   agent::add_agent_routes(router, context_);
@@ -56,6 +68,7 @@ void AgentPart::start() {
     checks_.start_reaper();
     syncer_.start();
     watches_.follow(config_.watches);
+    loop_.spawn("auto reload", reload_on_change());
   });
   thread_ = run_on_own_thread(loop_);
 }
@@ -67,6 +80,7 @@ void AgentPart::sync_soon() {
 Task<void> AgentPart::stop() { co_await run_on(loop_, stop_on_loop()); }
 
 Task<void> AgentPart::stop_on_loop() {
+  stopped_ = true;
   watches_.stop();
   syncer_.stop();
   checks_.stop();
@@ -141,10 +155,33 @@ Task<Result<void>> AgentPart::reload_now() {
     log_error("agent", "Cannot persist this agent's tokens: {}", kept.error().message);
   }
   if (tokens_.secret_for(agent::TokenUse::agent) != former_token) syncer_.sync_soon();
+  configure_check_tls();
   grants_.reconfigure(grant_options(config_));
   watches_.follow(config_.watches);
   callbacks_.reloaded(config_);
   co_return Result<void>();
+}
+
+/// Polls, because inotify misses the swapped links of a Kubernetes volume. Reloads once the files
+/// have stayed the same for one period, so that it does not read half of a change.
+Task<void> AgentPart::reload_on_change() {
+  std::string previous;
+  std::string refused = config_.config_stamp;
+  while (!stopped_) {
+    co_await sleep_for(loop_, config_poll_period);
+    if (!config_.auto_reload_config || stopped_) continue;
+    const std::string stamp = stamp_of(config_.config_paths);
+    const bool is_settled = std::exchange(previous, stamp) == stamp;
+    if (!is_settled || stamp == config_.config_stamp || stamp == refused) continue;
+    log_info("agent", "auto-reload config triggered");
+    const auto done = co_await reload();
+    if (!done) log_error("agent", "Failed to reload: {}", done.error().message);
+    refused = done ? config_.config_stamp : stamp;
+  }
+}
+
+Task<Result<void>> AgentPart::check_ready() {
+  co_return co_await run_on(main_, cluster_.check_ready());
 }
 
 Task<Result<void>> AgentPart::leave() {

@@ -70,6 +70,7 @@ class AgentPart final : public agent::AgentHost {
   Task<std::vector<api::Member>> members() override;
   Task<std::size_t> count_members() override;
   Task<agent::ServerStats> stats() override;
+  Task<Result<void>> check_ready() override;
   api::JsonValue debug_config() override;
   Task<Result<void>> reload() override;
   void tokens_changed() override { callbacks_.reloaded(config_); }
@@ -83,6 +84,8 @@ class AgentPart final : public agent::AgentHost {
 
   Task<void> stop_on_loop();
   Task<Result<void>> reload_now();
+  Task<void> reload_on_change();
+  void configure_check_tls();
   agent::AgentHttpOptions http_options() const;
 
   AgentConfig config_;
@@ -102,6 +105,7 @@ class AgentPart final : public agent::AgentHost {
   Watches watches_;
   Condition reloaded_{loop_};
   bool reloading_ = false;
+  bool stopped_ = false;
   std::thread thread_;
 };
 

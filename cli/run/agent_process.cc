@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/http/machine.h"
 #include "api/admission/request_limits.h"
 #include "api/audit/audit_log.h"
 #include "base/core/text.h"
@@ -26,14 +27,14 @@
 #include "cli/run/role.h"
 #include "cli/run/security/tls_part.h"
 #include "cli/run/surroundings.h"
+#include "cli/run/telemetry/log_copies.h"
+#include "cli/run/telemetry/statsd.h"
 
 namespace conclave::cli {
 namespace {
 
-/// How long connections may take to receive their last responses.
-constexpr Nanos drain_max = std::chrono::seconds(3);
-/// After this the process exits in any case, as Consul does.
-constexpr Nanos shutdown_max = std::chrono::seconds(15);
+/// After this and leave_drain_time, the process exits in any case.
+constexpr Nanos shutdown_max = std::chrono::seconds(12);
 
 void tell_places(const Listeners& listeners) {
   for (const ListeningPlace& place : listeners.places()) {
@@ -226,15 +227,22 @@ Task<void> AgentProcess::end_metric_intervals() {
                                "Free space on the file system of the data directory");
   Gauge& size =
       metrics_.gauge("conclave.disk.size_bytes", "Size of the file system of the data directory");
-  while (!ending_) {
+  std::vector<StatsdSink> sinks;
+  for (const StatsdOptions& options : config_.statsd) {
+    sinks.emplace_back(options, config_.metrics_without_host ? "" : agent::host_name());
+  }
+  for (Nanos end = clock_.boot_now(); !ending_;) {
     std::error_code unknown;
     const auto disk = std::filesystem::space(identity_.data_dir, unknown);
     if (!unknown) {
       free.set(static_cast<double>(disk.available));
       size.set(static_cast<double>(disk.capacity));
     }
-    co_await sleep_for(main_, Metrics::interval);
+    const Nanos now = clock_.boot_now();
+    end = std::max(end + Metrics::interval, now + Metrics::interval / 2);
+    co_await sleep_for(main_, end - now);
     metrics_.end_interval();
+    for (StatsdSink& sink : sinks) co_await sink.send(&main_, &metrics_);
   }
 }
 
@@ -295,7 +303,7 @@ void AgentProcess::give_up(const std::string& sentence) {
 }
 
 Task<void> AgentProcess::force_end() {
-  co_await sleep_for(main_, shutdown_max);
+  co_await sleep_for(main_, shutdown_max + config_.leave_drain_time);
   log_error("agent", "Shutdown took too long: exiting now");
   stop_log();
   std::_Exit(1);
@@ -309,7 +317,7 @@ Task<void> AgentProcess::shut_down(bool graceful) {
   exit_code_ = graceful ? 0 : 1;
   tls_->stop();
   co_await agent_->stop();
-  co_await role_->stop_fronts(drain_max);
+  co_await role_->stop_fronts(config_.leave_drain_time);
   role_->stop();
   signals_.cancel();
   // Main must still run, because the other threads may be waiting for it.
@@ -344,6 +352,12 @@ void AgentProcess::apply_reloaded(const AgentConfig& config) {
   if (config.audit.sinks.size() != config_.audit.sinks.size()) {
     log_warn("agent", "The `audit` settings have changed; restart the agent to apply them");
   }
+  if (config.log_file != config_.log_file || config.syslog_facility != config_.syslog_facility ||
+      config.statsd != config_.statsd) {
+    log_warn(
+        "agent",
+        "The settings of log_file, syslog or statsd have changed; restart the agent to apply them");
+  }
   limits_.configure(config.request_limits);
   role_->reconfigure(config);
   main_.post([this, config] {
@@ -365,6 +379,7 @@ void AgentProcess::serve_late_https() {
 
 Result<int> run_agent_process(AgentConfig config, LoadConfig load, std::ostream& out) {
   CONCLAVE_TRY_ASSIGN(const LogLevel level, parse_log_level(config.log_level));
+  copy_log_to(log_copies(config));
   start_log(level, config.log_json);
   auto ended = [&] {
     AgentProcess process(std::move(config), std::move(load), out);

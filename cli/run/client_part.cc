@@ -38,11 +38,12 @@ agent::LinkOptions link_options(const AgentConfig& config) {
 }
 
 daemon::AgentMembershipOptions membership_options(const AgentConfig& config,
-                                                  const Identity& identity) {
+                                                  const Identity& identity, Loop& main) {
   daemon::AgentMembershipOptions options;
   options.card = node_info(config, identity);
   options.start_join = config.start_join;
   options.retry_join = config.retry_join;
+  options.look_up = server_lookup(config, main);
   options.retry_interval = config.retry_interval;
   options.retry_max = config.retry_max;
   return options;
@@ -97,7 +98,7 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
       rpc_server_(
           main, {}, [this] { return rpc_identity(); },
           [this](const api::RpcIdentity& other) { met(other); }, metrics),
-      membership_(main, clock, rpc_client_, rpc_server_, membership_options(config, identity),
+      membership_(main, clock, rpc_client_, rpc_server_, membership_options(config, identity, main),
                   {.learnt =
                        [this](const std::vector<std::string>& addresses, bool all) {
                          servers_.learn(addresses, all);
@@ -230,6 +231,16 @@ Task<agent::ServerStats> ClientPart::stats() {
   agent::ServerStats stats;
   stats.known_servers = servers_.addresses().size();
   co_return stats;
+}
+
+Task<Result<void>> ClientPart::check_ready() {
+  if (!link_.is_connected()) co_return no_server();
+  if (!link_.is_listed()) {
+    co_return fail(ErrorCode::unavailable, "this node is not in the servers' member list yet");
+  }
+  const bool has_contact = clock_.boot_now() - link_.last_contact() < config_.node_lease_ttl;
+  if (!has_contact) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  co_return Result<void>();
 }
 
 Task<Result<void>> ClientPart::join(std::string address) {

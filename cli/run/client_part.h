@@ -45,6 +45,7 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   Task<std::vector<api::Member>> members() override;
   Task<std::size_t> count_members() override;
   Task<agent::ServerStats> stats() override;
+  Task<Result<void>> check_ready() override;
   Task<Result<void>> join(std::string address) override;
   Task<Result<void>> leave() override;
   Task<Result<void>> force_leave(std::string name, bool prune, std::string token) override;

@@ -10,6 +10,7 @@
 
 #include "api/http/client.h"
 #include "base/run/process.h"
+#include "base/run/process_one.h"
 #include "cli/commands/command.h"
 #include "cli/offline/commands.h"
 #include "cli/run/agent_command.h"
@@ -37,6 +38,7 @@ std::string_view program_name(std::string_view path) {
 int run(int argc, char** argv) {
   open_standard_descriptors();
   take_default_signals();
+  leave_process_one_to_init();
   // A closed pipe must show up as a write error, not as a signal.
   std::signal(SIGPIPE, SIG_IGN);
   Terminal terminal{std::cin,

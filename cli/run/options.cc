@@ -212,4 +212,33 @@ agent::GrantOptions grant_options(const AgentConfig& config) {
   return options;
 }
 
+namespace {
+
+Task<daemon::FoundServers> look_up_servers(Loop* main, std::vector<discover::Source> sources,
+                                           std::int64_t port) {
+  auto [addresses, failures] = co_await discover::find_servers(main, std::move(sources), port);
+  co_return daemon::FoundServers{std::move(addresses), std::move(failures)};
+}
+
+}  // namespace
+
+daemon::ServerLookup server_lookup(const AgentConfig& config, Loop& main) {
+  if (config.join_sources.empty()) return nullptr;
+  return [&main, sources = config.join_sources, port = config.ports.serf_lan] {
+    return look_up_servers(&main, sources, port);
+  };
+}
+
+discover::Found join_addresses_now(const AgentConfig& config) {
+  discover::Found found =
+      discover::find_servers_blocking(config.join_sources, config.ports.serf_lan);
+  for (const TextList* list : {&config.start_join, &config.retry_join}) {
+    for (const std::string& written : *list) {
+      const auto address = join_address(written, config.ports.serf_lan);
+      if (address) found.addresses.push_back(*address);
+    }
+  }
+  return found;
+}
+
 }  // namespace conclave::cli

@@ -14,6 +14,7 @@
 #include "cli/config/agent_config.h"
 #include "daemon/access/large_reads.h"
 #include "daemon/http/context.h"
+#include "daemon/members/server_lookup.h"
 #include "daemon/replica/options.h"
 #include "daemon/security/security_records.h"
 #include "daemon/store/store.h"
@@ -57,5 +58,12 @@ agent::LocalOptions local_options(const AgentConfig& config, const Identity& ide
 /// `DebugConfig` of /v1/agent/self: the current configuration under Consul's internal names,
 /// including those that clients are known to read. Without secrets.
 api::JsonValue debug_config(const AgentConfig& config, const Identity& identity);
+
+/// Looks up the providers and programs in retry_join, on `main`.
+daemon::ServerLookup server_lookup(const AgentConfig& config, Loop& main);
+
+/// The addresses of start_join and retry_join as "host:port", for the steps before the process has
+/// joined. Blocks while it looks them up.
+discover::Found join_addresses_now(const AgentConfig& config);
 
 }  // namespace conclave::cli

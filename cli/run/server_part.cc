@@ -63,12 +63,7 @@ Introducer introducer(const AgentConfig& config, const Identity& identity, NodeT
   result.self.name = config.node_name;
   result.self.datacenter = config.datacenter;
   result.self.is_server = true;
-  for (const auto* list : {&config.start_join, &config.retry_join}) {
-    for (const std::string& written : *list) {
-      const auto address = join_address(written, config.ports.serf_lan);
-      if (address) result.join_lists.push_back(*address);
-    }
-  }
+  result.join_lists = join_addresses_now(config).addresses;
   result.tls = std::move(tls);
   return result;
 }
@@ -367,6 +362,7 @@ daemon::MembershipOptions ServerPart::membership_options() const {
   options.copy_path = identity_.data_dir + "/raft/copy";
   options.start_join = config_.start_join;
   options.retry_join = config_.retry_join;
+  options.look_up = server_lookup(config_, main_);
   options.retry_interval = config_.retry_interval;
   options.retry_max = config_.retry_max;
   options.rejoin_after_leave = config_.rejoin_after_leave;

@@ -93,6 +93,7 @@ class ServerPart final : public agent::Cluster {
   Task<std::vector<api::Member>> members() override { co_return read_members(); }
   Task<std::size_t> count_members() override { co_return read_members().size(); }
   Task<agent::ServerStats> stats() override;
+  Task<Result<void>> check_ready() override;
   Task<Result<void>> join(std::string address) override {
     return membership_.join(std::move(address));
   }

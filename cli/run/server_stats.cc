@@ -1,4 +1,4 @@
-// What /v1/agent/self says about Raft on a server.
+// What /v1/agent/self and /v1/agent/ready say about Raft on a server.
 
 #include <algorithm>
 #include <cstddef>
@@ -49,6 +49,21 @@ Task<agent::ServerStats> ServerPart::stats() {
       {"protocol_version", "3"},
   };
   co_return stats;
+}
+
+Task<Result<void>> ServerPart::check_ready() {
+  if (!consensus_ || replica_.leader().leader_address.empty()) {
+    co_return fail(ErrorCode::no_leader, "No cluster leader");
+  }
+  const raft::Server* self = raft::find_member(consensus_->host().node().configuration(),
+                                               {identity_.node_id}, log_identity_.incarnation);
+  if (self == nullptr || self->suffrage != raft::Suffrage::voter) {
+    co_return fail(ErrorCode::unavailable, "this server is not a voter yet");
+  }
+  // A majority confirms the leader, and this server applies all that was committed.
+  const auto permit = co_await replica_.read_permit(api::Consistency::consistent);
+  if (!permit) co_return std::unexpected(permit.error());
+  co_return Result<void>();
 }
 
 }  // namespace conclave::cli

@@ -2,12 +2,12 @@
 
 #include <crypt.h>
 #include <openssl/crypto.h>
-#include <openssl/hmac.h>
 #include <array>
 #include <memory>
 
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
+#include "base/core/hash.h"
 #include "base/core/text.h"
 
 namespace conclave::daemon::etcd {
@@ -18,14 +18,6 @@ constexpr std::size_t signature_bytes = 32;
 constexpr unsigned long bcrypt_cost = 10;
 constexpr std::uint64_t bcrypt_cost_max = 15;
 constexpr std::size_t bcrypt_hash_bytes = 60;
-
-std::string signature_of(std::string_view payload, std::string_view key) {
-  std::string signature(signature_bytes, '\0');
-  CONCLAVE_ASSERT(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                       reinterpret_cast<const unsigned char*>(payload.data()), payload.size(),
-                       reinterpret_cast<unsigned char*>(signature.data()), nullptr) != nullptr);
-  return signature;
-}
 
 bool are_equal_secrets(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
@@ -49,7 +41,7 @@ std::string sign_token(const TokenClaims& claims, std::string_view key) {
   append_varint(payload, claims.password_epoch);
   append_varint(payload, static_cast<std::uint64_t>(claims.expires_at.count()));
   payload += claims.user;
-  return std::string(token_prefix) + encode_hex(signature_of(payload, key) + payload);
+  return std::string(token_prefix) + encode_hex(hmac_sha256(key, payload) + payload);
 }
 
 std::optional<TokenClaims> read_token(std::string_view token, std::string_view key) {
@@ -58,7 +50,7 @@ std::optional<TokenClaims> read_token(std::string_view token, std::string_view k
   if (key.empty() || !bytes) return std::nullopt;
   ByteReader reader(*bytes);
   const std::string_view signature = reader.take(signature_bytes);
-  if (!reader.ok() || !are_equal_secrets(signature, signature_of(reader.rest(), key)))
+  if (!reader.ok() || !are_equal_secrets(signature, hmac_sha256(key, reader.rest())))
     return std::nullopt;
   TokenClaims claims;
   claims.password_epoch = reader.varint();

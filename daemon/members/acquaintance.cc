@@ -124,6 +124,7 @@ std::vector<std::string> Discovery::addresses_to_try() const {
   std::set<std::string> addresses = told_;
   addresses.insert(start_join_.addresses.begin(), start_join_.addresses.end());
   addresses.insert(retry_join_.addresses.begin(), retry_join_.addresses.end());
+  addresses.insert(retry_join_.found.begin(), retry_join_.found.end());
   for (const auto& [id, known] : known_) addresses.insert(known.said.card.rpc_address);
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     addresses.insert(server.address);

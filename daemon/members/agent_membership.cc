@@ -68,7 +68,8 @@ Task<void> AgentMembership::keep_joining() {
       start_join_.running = true;
       main_.spawn("join", run_list(&start_join_, true));
     }
-    const bool wanted = !retry_join_.addresses.empty() && !callbacks_.connected();
+    const bool wanted =
+        (!retry_join_.addresses.empty() || options_.look_up) && !callbacks_.connected();
     if (wanted && !retry_join_.running && now >= retry_join_.next_at) {
       retry_join_.running = true;
       main_.spawn("retry join", run_list(&retry_join_, false));
@@ -79,10 +80,14 @@ Task<void> AgentMembership::keep_joining() {
 
 Task<void> AgentMembership::run_list(JoinList* list, bool once) {
   log_info("agent", "{}", once ? "Joining cluster..." : "Joining cluster...: cluster=LAN");
-  log_info("agent", "(LAN) joining: lan_addresses=[{}]", fmt::join(list->addresses, ", "));
+  FoundServers found;
+  if (!once && options_.look_up) found = co_await options_.look_up();
+  if (stopped_) co_return;
+  auto& [addresses, failures] = found;
+  addresses.insert(addresses.begin(), list->addresses.begin(), list->addresses.end());
+  log_info("agent", "(LAN) joining: lan_addresses=[{}]", fmt::join(addresses, ", "));
   std::size_t reached = 0;
-  std::vector<std::string> failures;
-  for (const std::string& address : list->addresses) {
+  for (const std::string& address : addresses) {
     const auto said = co_await greet(address);
     if (stopped_) co_return;
     if (said) {

@@ -15,6 +15,7 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "daemon/members/records.h"
+#include "daemon/members/server_lookup.h"
 
 namespace conclave::daemon {
 
@@ -22,6 +23,7 @@ struct AgentMembershipOptions {
   NodeInfo card;                        ///< `server` is false.
   std::vector<std::string> start_join;  ///< As written; tried once.
   std::vector<std::string> retry_join;  ///< Tried whenever no server is reached.
+  ServerLookup look_up;  ///< Adds to retry_join, whenever the cluster is not reached.
   Nanos retry_interval{std::chrono::seconds(30)};
   std::int64_t retry_max = 0;  ///< Until the first success; 0 = no end.
 };

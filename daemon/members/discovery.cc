@@ -64,6 +64,11 @@ void Discovery::tick() {
     next_seek_ = now + seek_period;
     parts_.main.spawn("membership", seek());
   }
+  if (!settled && parts_.options.look_up && retry_join_.done && !retry_join_.running &&
+      now >= retry_join_.next_at) {
+    retry_join_.running = true;
+    parts_.main.spawn("join", look_up_again());
+  }
   const LeaderInfo leader = parts_.replica.leader();
   if (!settled || leader.is_leader || leader.leader_address.empty()) return;
   const std::string to = fmt::format("{} {}", leader.leader_id, leader.term);
@@ -160,11 +165,29 @@ Task<Result<void>> Discovery::ask_at(std::string address) {
   co_return fail(ErrorCode::no_leader, "the servers do not agree on a leader");
 }
 
+Task<Discovery::Round> Discovery::try_list(JoinList* list, bool once) {
+  FoundServers found;
+  if (!once && parts_.options.look_up) found = co_await parts_.options.look_up();
+  if (!found.addresses.empty()) list->found = found.addresses;
+  std::vector<std::string> addresses = list->addresses;
+  addresses.insert(addresses.end(), list->found.begin(), list->found.end());
+  log_info("agent", "(LAN) joining: lan_addresses=[{}]", fmt::join(addresses, ", "));
+  Round round = co_await introduce_all(std::move(addresses));
+  round.failures.insert(round.failures.begin(), found.failures.begin(), found.failures.end());
+  list->running = false;
+  list->next_at = parts_.clock.boot_now() + parts_.options.retry_interval;
+  co_return round;
+}
+
+/// The others may have started later than this server, or come back with new addresses.
+Task<void> Discovery::look_up_again() {
+  const Round round = co_await try_list(&retry_join_, false);
+  if (round.reached == 0 && !round.failures.empty()) say("lookup", joined(round.failures));
+}
+
 Task<void> Discovery::run_list(JoinList* list, bool once) {
   log_info("agent", "{}", once ? "Joining cluster..." : "Joining cluster...: cluster=LAN");
-  log_info("agent", "(LAN) joining: lan_addresses=[{}]", fmt::join(list->addresses, ", "));
-  const Round round = co_await introduce_all(list->addresses);
-  list->running = false;
+  const Round round = co_await try_list(list, once);
   const bool only_own = round.own > 0 && round.failures.empty();
   if (round.reached > 0 || only_own) {
     list->done = true;
@@ -189,7 +212,6 @@ Task<void> Discovery::run_list(JoinList* list, bool once) {
     parts_.callbacks.give_up("max join retry exhausted, exiting: " + why);
     co_return;
   }
-  list->next_at = parts_.clock.boot_now() + parts_.options.retry_interval;
   log_warn("agent", "Join cluster failed, will retry: cluster=LAN retry_interval={} error={}",
            format_duration(parts_.options.retry_interval), why);
 }

@@ -59,6 +59,7 @@ class Discovery {
   };
   struct JoinList {
     std::vector<std::string> addresses;
+    std::vector<std::string> found;  ///< By the last lookup that found any.
     bool done = true;
     bool running = false;
     std::int64_t failures = 0;
@@ -106,7 +107,9 @@ class Discovery {
   bool knows_leader() const;
   Task<void> seek();
   Task<void> settle();
+  Task<Round> try_list(JoinList* list, bool once);
   Task<void> run_list(JoinList* list, bool once);
+  Task<void> look_up_again();
   Task<Result<void>> present();
   Task<Result<void>> ask_at(std::string address);
   Task<Result<void>> await_listing(std::string address);

@@ -169,6 +169,7 @@ Result<void> Discovery::start() {
       list->done = false;
     }
   }
+  if (parts_.options.look_up) retry_join_.done = false;
   NodeInfo& card = parts_.options.card;
   parts_.names.meet(card.node.id, card.node.node);
   leader_seen_ = parts_.clock.boot_now();

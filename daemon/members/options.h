@@ -16,6 +16,7 @@
 #include "daemon/members/node_leases.h"
 #include "daemon/members/reconcile.h"
 #include "daemon/members/records.h"
+#include "daemon/members/server_lookup.h"
 #include "daemon/store/rows.h"
 #include "raft/core/types.h"
 
@@ -38,6 +39,7 @@ struct MembershipOptions {
   raft::Configuration recorded;         ///< What the log says at the start; empty without one.
   std::vector<std::string> start_join;  ///< As written; tried once.
   std::vector<std::string> retry_join;  ///< Tried until one answers.
+  ServerLookup look_up;  ///< Adds to retry_join, whenever the cluster is not reached.
   Nanos retry_interval{std::chrono::seconds(30)};
   std::int64_t retry_max = 0;  ///< 0 = no end.
   bool rejoin_after_leave = false;

@@ -190,6 +190,26 @@ def crash_during_ca_rotation(run):
     run.work()
 
 
+def all_servers_move(run):
+    """A secured cluster comes back with new addresses, which its nodes must look up."""
+    site, cluster = run.site, run.site.cluster
+    run.secure()
+    listing = site.scratch / "servers"
+    cluster.join_addresses = lambda: [f"exec=cat {listing}"]
+    listing.write_text("")
+    run.work()
+    restart(run, site.agent)
+    with run.working(), site.disturbance():
+        for server in cluster.members:
+            server.kill()
+        for server in cluster.members:
+            server.ports.update(server=free_port(), serf_lan=free_port())
+            server.start(wait=False)
+        listing.write_text(" ".join(server.join_address for server in cluster.members))
+        run.wait_for_progress()
+    site.wait_until_healthy()
+
+
 def upgrade(run):
     """Rolling upgrade of a secured cluster from the release in CONCLAVE_OLD_BINARY."""
     run.secure()
@@ -221,4 +241,4 @@ CIRCUMSTANCES = (
     directly_at_the_servers, through_an_agent, behind_nginx, behind_haproxy, rolling_restart,
     leader_cut_off, restore, total_loss, secured_rolling_restart, secured_restore,
     secured_total_loss, open_backup_into_a_secured_cluster, narrow_token_withdrawn, ca_rotation,
-    crash_during_ca_rotation, servers_restart, upgrade)
+    crash_during_ca_rotation, all_servers_move, servers_restart, upgrade)

@@ -17,10 +17,10 @@ from coordination import Connections, Elections, Locks, Once, Queues, Streams
 from etcd_workload import EtcdKeyspace
 from recipes import run_recipes
 from site_under_test import DEADLINE_S, Site
-from workloads import History, Keys, Services, Sessions, Tokens
+from workloads import History, Keys, Probes, Services, Sessions, Tokens
 
 WORKLOADS = (Keys, Sessions, Services, Tokens, History, Locks, Elections, Once, Connections, Queues,
-             Streams, EtcdKeyspace)
+             Streams, EtcdKeyspace, Probes)
 SAMPLE_SIZE = 2
 STEP_PAUSE_S = 0.05
 

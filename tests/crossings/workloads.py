@@ -178,3 +178,16 @@ class History(Workload):
     def probe(self, token):
         target = "/v1/history/undo/past/none?to=-1ms"
         return self.client.call("PUT", target, b"", token=token).status
+
+
+class Probes(Workload):
+    """Probes need no token, and succeed again after every disturbance. Not in 0.2.0."""
+
+    def step(self):
+        if not self.site.has_earlier_release():
+            for probe in ("live", "ready"):
+                self.soon(lambda name=probe: self.site.entrance().get(
+                    f"/v1/agent/{name}", timeout=5).status == 200, f"not {probe}")
+
+    def probe(self, token):
+        return self.client.call("GET", "/v1/agent/self", token=token).status

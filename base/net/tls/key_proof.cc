@@ -2,7 +2,6 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 #include <optional>
@@ -10,6 +9,7 @@
 #include <string_view>
 
 #include "base/core/assert.h"
+#include "base/core/hash.h"
 #include "base/net/hello.h"
 
 namespace conclave {
@@ -21,14 +21,7 @@ constexpr std::size_t proof_bytes = 32;
 
 std::string proof(const FramedStream& stream, const TlsKeyring::Shared& key,
                   std::string_view label) {
-  const std::string secret = stream.tls()->shared_secret(label);
-  std::string made(proof_bytes, '\0');
-  unsigned int size = 0;
-  const auto* result = HMAC(EVP_sha256(), key.secret.data(), static_cast<int>(key.secret.size()),
-                            reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
-                            reinterpret_cast<unsigned char*>(made.data()), &size);
-  CONCLAVE_ASSERT(result != nullptr && size == proof_bytes);
-  return made;
+  return hmac_sha256(key.secret, stream.tls()->shared_secret(label));
 }
 
 bool is_proof(std::string_view given, const std::string& expected) {

@@ -7,12 +7,14 @@
 #include <openssl/ssl.h>
 
 #include <openssl/x509v3.h>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <memory>
 #include <vector>
 
 #include "base/core/bytes.h"
+#include "base/core/openssl_ptr.h"
 #include "base/core/pem.h"
 #include "base/net/tls/certified_node.h"
 #include "base/run/file.h"
@@ -135,6 +137,31 @@ Result<void> trust_directory(SSL_CTX* context, const std::string& path, TlsSide 
   return {};
 }
 
+/// Where distributions keep their CAs, as in Go's crypto/x509. OpenSSL knows only the place of the
+/// distribution that it was built for, and the archive carries it to others.
+constexpr const char* system_ca_files[] = {
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    "/etc/ssl/ca-bundle.pem",
+    "/etc/pki/tls/cacert.pem",
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+    "/etc/ssl/cert.pem",
+};
+
+Result<void> trust_system(SSL_CTX* context) {
+  if (SSL_CTX_set_default_verify_paths(context) != 1) {
+    return fail(ErrorCode::failed, "Error loading the system's CAs: " + last_fault().reason);
+  }
+  const bool is_chosen =
+      std::getenv("SSL_CERT_FILE") != nullptr || std::getenv("SSL_CERT_DIR") != nullptr;
+  if (is_chosen || path_exists(X509_get_default_cert_file())) return {};
+  for (const char* file : system_ca_files) {
+    if (SSL_CTX_load_verify_file(context, file) == 1) break;
+  }
+  ERR_clear_error();
+  return {};
+}
+
 Result<void> trust(SSL_CTX* context, const TlsOptions& options, TlsSide side) {
   const bool client = side == TlsSide::client;
   if (client && !options.verify) return {};
@@ -146,11 +173,30 @@ Result<void> trust(SSL_CTX* context, const TlsOptions& options, TlsSide side) {
     if (options.verify) return refuse("VerifyIncoming set but no CA certificates were provided");
     return {};
   }
-  if (SSL_CTX_set_default_verify_paths(context) == 1) return {};
-  return fail(ErrorCode::failed, "Error loading the system's CAs: " + last_fault().reason);
+  return trust_system(context);
+}
+
+Result<void> identify_by_text(SSL_CTX* context, const TlsOptions& options) {
+  const auto reading = [](const std::string& pem) {
+    return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  };
+  const auto chain = reading(options.certificate_text);
+  const auto next = [&] {
+    return CertificatePtr(PEM_read_bio_X509(chain.get(), nullptr, refuse_pass_phrase, nullptr));
+  };
+  const auto leaf = next();
+  const KeyPtr key(PEM_read_bio_PrivateKey(reading(options.key_text).get(), nullptr,
+                                           refuse_pass_phrase, nullptr));
+  const bool is_loaded =
+      leaf && key && SSL_CTX_use_cert_and_key(context, leaf.get(), key.get(), nullptr, 1) == 1;
+  while (const auto issuer = next()) SSL_CTX_add1_chain_cert(context, issuer.get());
+  ERR_clear_error();
+  if (is_loaded) return {};
+  return refuse("the client certificate and key are not PEM, or do not belong together");
 }
 
 Result<void> identify_client(SSL_CTX* context, const TlsOptions& options) {
+  if (!options.certificate_text.empty()) return identify_by_text(context, options);
   if (options.certificate_file.empty() != options.key_file.empty()) {
     return fail(ErrorCode::bad_request,
                 "both client cert and client key must be provided, or neither");

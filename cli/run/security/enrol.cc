@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "agent/acl/own_tokens.h"
@@ -22,6 +23,7 @@
 #include "cli/run/client_part.h"
 #include "cli/run/data_dir.h"
 #include "cli/run/host_interfaces.h"
+#include "cli/run/options.h"
 #include "cli/run/security/node_security.h"
 #include "daemon/security/certification.h"
 #include "daemon/security/enrolment.h"
@@ -178,19 +180,9 @@ Task<void> enrol_into(Loop* loop, Enrollee self, EnrolRequest request,
   loop->stop();
 }
 
-Task<void> enrol_until_done(Loop* loop, Enrollee self, EnrolRequest request,
-                            std::vector<std::string> servers,
-                            std::function<void(const std::string&)> on_retry) {
-  Repeats logged;
-  for (;;) {
-    const auto done = co_await enrol(loop, self, request, servers);
-    if (done) break;
-    const std::string& why = done.error().message;
-    if (logged.is_new(why, system_clock().boot_now())) {
-      on_retry("auto_encrypt: no certificate yet: " + why);
-    }
-    co_await sleep_for(*loop, retry_period);
-  }
+Task<void> enrol_once(Loop* loop, Enrollee self, EnrolRequest request,
+                      std::vector<std::string> servers, Result<void>* out) {
+  *out = co_await enrol(loop, std::move(self), std::move(request), std::move(servers));
   loop->stop();
 }
 
@@ -204,22 +196,6 @@ Task<Result<void>> renew(Loop* loop, Result<Enrollee> self, std::vector<std::str
   request->call.certificate = credentials->certificate.substr(
       0, credentials->certificate.find(end_of_certificate) + end_of_certificate.size());
   co_return co_await enrol(loop, std::move(*self), std::move(*request), std::move(servers));
-}
-
-/// Returns the previously known servers, followed by the configured join addresses.
-Result<std::vector<std::string>> servers_to_ask(const AgentConfig& config,
-                                                const std::string& data_dir) {
-  agent::ServerList known(known_servers_path(data_dir));
-  CONCLAVE_TRY(known.load());
-  std::vector<std::string> servers = known.addresses();
-  for (const TextList* list : {&config.start_join, &config.retry_join}) {
-    for (const std::string& text : *list) {
-      CONCLAVE_TRY_ASSIGN(std::string server, join_address(text, config.ports.serf_lan));
-      servers.push_back(std::move(server));
-    }
-  }
-  if (servers.empty()) return refuse("auto_encrypt.tls needs server addresses: set retry_join");
-  return servers;
 }
 
 /// Whether a certificate for `name` is stored. A renamed node needs a new one.
@@ -273,16 +249,38 @@ Result<bool> get_first_certificate(const AgentConfig& config,
   }
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config));
   CONCLAVE_TRY_ASSIGN(const DataDir data_dir, DataDir::open(config.data_dir, config.node_id));
-  CONCLAVE_TRY_ASSIGN(std::vector<std::string> servers, servers_to_ask(config, data_dir.path()));
+  agent::ServerList known(known_servers_path(data_dir.path()));
+  CONCLAVE_TRY(known.load());
+  if (known.addresses().empty() && config.start_join.empty() && config.retry_join.empty() &&
+      config.join_sources.empty()) {
+    return refuse("auto_encrypt.tls needs server addresses: set retry_join");
+  }
   CONCLAVE_TRY_ASSIGN(const Enrollee self,
                       enrollee_of(config, {data_dir.node_id(), address, data_dir.path()}));
   CONCLAVE_TRY_ASSIGN(std::string key, make_key());
   CONCLAVE_TRY_ASSIGN(EnrolRequest request, enrol_request_of(self, std::move(key), ""));
-  Loop loop("enrolment");
-  loop.spawn("enrolment",
-             enrol_until_done(&loop, self, std::move(request), std::move(servers), on_retry));
-  loop.run();
-  return true;
+  Repeats logged;
+  std::vector<std::string> servers;
+  for (Nanos next_lookup{};; std::this_thread::sleep_for(retry_period)) {
+    const Nanos now = system_clock().boot_now();
+    std::vector<std::string> failures;
+    if (now >= next_lookup) {
+      next_lookup = now + config.retry_interval;
+      discover::Found found = join_addresses_now(config);
+      servers = known.addresses();
+      servers.insert(servers.end(), found.addresses.begin(), found.addresses.end());
+      failures = std::move(found.failures);
+    }
+    Loop loop("enrolment");
+    Result<void> done;
+    loop.spawn("enrolment", enrol_once(&loop, self, request, servers, &done));
+    loop.run();
+    if (done) return true;
+    failures.push_back(done.error().message);
+    for (const std::string& why : failures) {
+      if (logged.is_new(why, now)) on_retry("auto_encrypt: no certificate yet: " + why);
+    }
+  }
 }
 
 void use_own_certificate(AgentConfig& config, const std::string& data_dir) {

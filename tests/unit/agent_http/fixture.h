@@ -23,6 +23,7 @@ class FakeHost final : public AgentHost {
   Task<std::vector<api::Member>> members() override { co_return known; }
   Task<std::size_t> count_members() override { co_return known.size(); }
   Task<ServerStats> stats() override { co_return server; }
+  Task<Result<void>> check_ready() override { co_return next; }
   api::JsonValue debug_config() override {
     return api::JsonValue(api::JsonValue::Object{
         {"SerfAdvertiseAddrLAN", api::JsonValue(std::string("tcp://10.0.0.1:8301"))}});

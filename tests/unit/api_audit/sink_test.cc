@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "base/run/file.h"
+#include "base/run/rotated_files.h"
 
 namespace conclave::api {
 namespace {
@@ -37,12 +38,12 @@ class AuditSinks : public testing::Test {
 };
 
 TEST_F(AuditSinks, file_is_named_after_its_start_time) {
-  EXPECT_EQ(audit_file_name("audit.json", Nanos(12)), "audit-12.json");
-  EXPECT_EQ(audit_file_name("audit", Nanos(12)), "audit-12");
-  EXPECT_EQ(audit_file_begun("audit.json", "audit-12.json"), Nanos(12));
+  EXPECT_EQ(rotated_name("audit.json", Nanos(12)), "audit-12.json");
+  EXPECT_EQ(rotated_name("audit", Nanos(12)), "audit-12");
+  EXPECT_EQ(rotated_time("audit.json", "audit-12.json"), Nanos(12));
   for (const char* other : {"audit.json", "audit-.json", "audit-x.json", "audit-12.json.gz",
                             "other-12.json", "audit-12"}) {
-    EXPECT_EQ(audit_file_begun("audit.json", other), Nanos{}) << other;
+    EXPECT_EQ(rotated_time("audit.json", other), Nanos{}) << other;
   }
 }
 

@@ -192,7 +192,7 @@ TEST_F(Config, every_mistake_is_named_in_one_sentence) {
       {R"({"server":true,"bootstrap":true,"bootstrap_expect":3})", "mutually exclusive"},
       {R"({"server":true,"bootstrap_expect":-1})", "bootstrap_expect cannot be negative"},
       {R"({"server":true,"bootstrap_expect":99})", "bootstrap_expect must be at most 64"},
-      {R"({"retry_join":["provider=aws tag_key=x"]})", "cloud auto-join is not supported"},
+      {R"({"retry_join":["provider=aws tag_key=x"]})", "provider=aws needs tag_value"},
       {R"({"start_join":["provider=aws tag_key=x"]})", "start_join"},
       {R"({"retry_max":-1})", "retry_max must be 0 to"},
       {R"({"reconnect_timeout":"1h"})", "reconnect_timeout must be at least 8h0m0s"},
@@ -261,10 +261,10 @@ TEST_F(Config, a_missing_data_directory_setting_is_an_error_unless_dev) {
 }
 
 TEST_F(Config, settings_without_effect_are_warned_of_once_each) {
-  auto config = load(R"({"serf_wan":"10.0.0.1","enable_syslog":true,"log_file":""})");
+  auto config = load(R"({"serf_wan":"10.0.0.1","ae_interval":"1s","ui_dir":""})");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   ASSERT_EQ(config->warnings.size(), 2u);
-  EXPECT_NE(config->warnings[0].find("enable_syslog has no effect: "), std::string::npos);
+  EXPECT_NE(config->warnings[0].find("ae_interval has no effect: "), std::string::npos);
 }
 
 TEST_F(Config, client_addr_is_a_list_and_addresses_http_may_be_a_socket) {

@@ -1,0 +1,75 @@
+#include "base/run/metrics_statsd.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+
+#include "base/run/metrics_json.h"
+
+namespace conclave {
+namespace {
+
+constexpr std::uint64_t statsd_samples_max = 100;
+
+/// Replaces the characters that structure a line.
+std::string statsd_word(std::string_view text, std::string_view reserved = ":|@#,") {
+  std::string word(text);
+  std::ranges::replace_if(
+      word, [&](char c) { return static_cast<unsigned char>(c) <= ' ' || reserved.contains(c); },
+      '_');
+  return word;
+}
+
+}  // namespace
+
+StatsdSeries::StatsdSeries(const StatsdFormat& format, std::string_view name,
+                           const std::vector<Label>& labels)
+    : name_(name) {
+  if (!format.has_tags) {
+    host_ = statsd_word(format.host);
+    for (const Label& label : labels) {
+      if (!label.value.empty()) name_ += "." + statsd_word(label.value);
+    }
+    return;
+  }
+  const auto add = [&](const std::string& tag) {
+    tags_ += (tags_.empty() ? "|#" : ",") + statsd_word(tag, "|#,");
+  };
+  for (const std::string& tag : format.tags) add(tag);
+  for (const Label& label : labels) {
+    add(label.value.empty() ? label.name : label.name + ":" + label.value);
+  }
+}
+
+std::string StatsdSeries::gauge(double value) const {
+  if (!std::isfinite(value)) return {};
+  const auto line = [&](double shown) {
+    return fmt::format("{}:{:f}|g{}\n", with_host(name_, host_), shown, tags_);
+  };
+  // For statsd, a sign means a change of the last value.
+  return value < 0 ? line(0) + line(value) : line(value);
+}
+
+std::string StatsdSeries::counter(const Totals& totals) const {
+  return totals.count == 0 ? "" : fmt::format("{}:{}|c{}\n", name_, totals.count, tags_);
+}
+
+std::string StatsdSeries::timer(const Totals& totals) const {
+  std::vector<double> samples(std::min(totals.count, statsd_samples_max));
+  if (samples.empty()) return {};
+  const auto sent = static_cast<double>(samples.size());
+  for (std::size_t i = 0; i < samples.size(); ++i) {
+    samples[i] = quantile_of(totals, (static_cast<double>(i) + 0.5) / sent);
+  }
+  const double rate = sent / static_cast<double>(totals.count);
+  const double scale = totals.sum * rate / std::accumulate(samples.begin(), samples.end(), 0.0);
+  const std::string sampled = rate < 1 ? fmt::format("|@{:.9f}", rate) : "";
+  std::string lines;
+  for (const double sample : samples) {
+    lines += fmt::format("{}:{:f}|ms{}{}\n", name_, in_ms(sample * scale), sampled, tags_);
+  }
+  return lines;
+}
+
+}  // namespace conclave

@@ -1,0 +1,25 @@
+#pragma once
+
+/// The names and the retention of rotated log files, as in Consul: a file of "audit.json" is called
+/// "audit-1767225600000000000.json", where the number is a Unix time in nanoseconds.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/core/duration.h"
+#include "base/core/result.h"
+
+namespace conclave {
+
+std::string rotated_name(std::string_view name, Nanos time);
+
+/// The time in the name of `file`; 0 if it is not one of the files of `name`.
+Nanos rotated_time(std::string_view name, std::string_view file);
+
+/// Of the files of `name` with a time before `until`, keeps the newest `kept`. As in Consul's
+/// settings, 0 keeps all, and a negative number keeps none.
+Result<void> remove_rotated(const std::string& directory, std::string_view name, Nanos until,
+                            std::int64_t kept);
+
+}  // namespace conclave

@@ -1,0 +1,21 @@
+#pragma once
+
+/// The entries of `retry_join` that are looked up, such as a cloud provider's.
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/run/loop.h"
+
+namespace conclave::daemon {
+
+struct FoundServers {
+  std::vector<std::string> addresses;  ///< "host:port"
+  std::vector<std::string> failures;   ///< Why a source gave none.
+};
+
+/// Asks every source once. Main thread. Empty if there are no sources.
+using ServerLookup = std::function<Task<FoundServers>()>;
+
+}  // namespace conclave::daemon
