@@ -17,6 +17,7 @@
 #include "api/rest/encodings.h"
 #include "api/rest/parameters.h"
 #include "api/rest/path_rules.h"
+#include "api/rest/proxy_prefix.h"
 #include "api/rest/respond.h"
 #include "api/rest/urgency.h"
 #include "base/core/assert.h"
@@ -96,7 +97,8 @@ Response moved_to(std::string_view path, const Request& request) {
   }
   Response moved = text_response(301, "");
   const std::size_t query = std::min(request.target.find('?'), request.target.size());
-  moved.set_header("Location", percent_encode_path(path) + request.target.substr(query));
+  moved.set_header(
+      "Location", proxy_prefix(request) + percent_encode_path(path) + request.target.substr(query));
   return moved;
 }
 
@@ -336,7 +338,7 @@ Response Router::answer_unrouted(const Request& request) const {
                            "the agent configuration and restart.");
     }
     Response moved = text_response(301, "");
-    moved.set_header("Location", options_.ui_path);
+    moved.set_header("Location", proxy_prefix(request) + options_.ui_path);
     return moved;
   }
   // "/v1/kv" is moved to "/v1/kv/", as Go's mux does for subtrees.

@@ -7,6 +7,7 @@
 #include "api/codec/gzip.h"
 #include "api/http/target.h"
 #include "api/rest/encodings.h"
+#include "api/rest/proxy_prefix.h"
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 
@@ -58,7 +59,8 @@ Response answer_ui(std::string_view path, std::span<const UiFile> files, const R
     return text_response(404, "File not found in this version of the UI: reload the page\n");
   }
   Response moved = text_response(302, "");
-  moved.set_header("Location", std::string(path) + "#/" + percent_encode_path(rest));
+  moved.set_header("Location",
+                   proxy_prefix(request) + std::string(path) + "#/" + percent_encode_path(rest));
   return moved;
 }
 

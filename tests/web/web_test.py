@@ -6,7 +6,12 @@ import base64
 import contextlib
 import http.client
 import json
+import pathlib
+import re
+import shutil
+import subprocess
 import sys
+import tempfile
 import unittest
 
 from browser import browse, obstacle
@@ -105,6 +110,23 @@ class WebTest(unittest.TestCase):
             for number in range(101):
                 call("kv/put", key=b"/pods/%03d" % number, value=b"<b>pod</b>")
             self.finish(self.browse("etcd.mjs", server))
+
+    def test_it_works_below_the_path_of_a_proxy(self):
+        port = free_port()
+        manual = (pathlib.Path(__file__).resolve().parents[2] / "docs/web.md").read_text()
+        location = re.search(r"(?s)location /conclave/ \{.*?\}", manual)[0]
+        scratch = self.enterContext(tempfile.TemporaryDirectory())
+        folders = "".join(f"{kind}_temp_path {scratch};"
+                          for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        config = pathlib.Path(scratch, "nginx.conf")
+        config.write_text(f"""daemon off; master_process off; pid {scratch}/pid; user root;
+            events {{}} http {{ access_log off; {folders} server {{ listen 127.0.0.1:{port};
+            {location.replace("127.0.0.1:8500", self.server.address)} }} }}""")
+        nginx = shutil.which("nginx") or "/usr/sbin/nginx"
+        proxy = self.enterContext(subprocess.Popen([nginx, "-e", "stderr", "-c", config]))
+        self.addCleanup(proxy.terminate)
+        wait_until(pathlib.Path(scratch, "pid").exists)
+        self.finish(browse("proxied.mjs", f"127.0.0.1:{port}/conclave"))
 
     def test_bulk_and_operator_actions_take_effect(self):
         self.finish(self.browse("operations.mjs"))

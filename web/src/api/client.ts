@@ -2,6 +2,7 @@
 
 import { connection } from './connection.svelte';
 import { token } from './token.svelte';
+import { apiRoot } from './root';
 
 /** A failed request, with the server's message. The status is 0 if there was no response. */
 export class Problem extends Error {
@@ -70,7 +71,7 @@ export async function send(
   }
   let response: Response;
   try {
-    response = await fetch(path + queryOf(options.query), request);
+    response = await fetch(apiRoot + path + queryOf(options.query), request);
   } catch (error) {
     // A request that the caller aborted is not a connection failure.
     if (signal?.aborted && signal.reason?.name !== 'TimeoutError') throw error;

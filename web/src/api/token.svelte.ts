@@ -2,6 +2,7 @@
 
 import { store, stored } from '../state/stored';
 import { anonymousId } from './refusal';
+import { apiRoot } from './root';
 
 export interface OwnToken {
   AccessorID: string;
@@ -10,8 +11,11 @@ export interface OwnToken {
   Roles?: { Name: string }[];
 }
 
+/** Clusters below different paths of one proxy share the storage, but not their tokens. */
+const tokenName = `token${apiRoot}`;
+
 class Token {
-  #secret = $state(stored('session', 'token') ?? stored('local', 'token') ?? '');
+  #secret = $state(stored('session', tokenName) ?? stored('local', tokenName) ?? '');
   /** The current token's details. Undefined if access control is disabled or they have not loaded
    * yet. */
   owner = $state.raw<OwnToken>();
@@ -27,8 +31,8 @@ class Token {
 
   /** Switches to this token. With `keep`, the token persists across browser restarts. */
   use(secret: string, keep: boolean): void {
-    store('session', 'token', secret || null);
-    store('local', 'token', keep && secret ? secret : null);
+    store('session', tokenName, secret || null);
+    store('local', tokenName, keep && secret ? secret : null);
     this.owner = undefined;
     this.#secret = secret;
   }

@@ -2,6 +2,7 @@
 
 import { Problem } from '../../api/client';
 import { token } from '../../api/token.svelte';
+import { apiRoot } from '../../api/root';
 
 export function upload(
   path: string,
@@ -10,7 +11,7 @@ export function upload(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    request.open('PUT', path);
+    request.open('PUT', apiRoot + path);
     if (token.secret) request.setRequestHeader('X-Consul-Token', token.secret);
     request.upload.onprogress = (event) => onProgress(event.loaded / event.total);
     request.onerror = () => reject(new Problem(0, ''));
