@@ -1,5 +1,12 @@
 # What is installed, and the two Debian packages that CPack makes of it (scripts/package):
 # `conclave`, and `conclave-consul` with the name consul.
+
+# For the archive (archive/make_archive.py).
+add_executable(launcher archive/launcher.cc)
+target_compile_options(launcher PRIVATE ${CONCLAVE_WARNINGS} -fno-sanitize=all)
+target_link_options(launcher PRIVATE -static-pie -nostdlib++ -fno-sanitize=all
+                    -Wno-unused-command-line-argument)
+
 if(NOT TARGET conclave OR CONCLAVE_SANITIZE)
   return()
 endif()
@@ -7,8 +14,8 @@ endif()
 set(man_page "${CMAKE_CURRENT_BINARY_DIR}/conclave.1.gz")
 add_custom_command(
   OUTPUT "${man_page}"
-  COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/man/make_man.py" $<TARGET_FILE:conclave>
-          | gzip -9n > "${man_page}"
+  COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/man/make_man.py"
+          ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:conclave> | gzip -9n > "${man_page}"
   DEPENDS conclave man/make_man.py
   VERBATIM)
 add_custom_target(man_page DEPENDS "${man_page}")

@@ -30,6 +30,14 @@ kubectl() {
   "${CLEAN[@]}" kubectl -s $KUBE_URL --token "$KUBE_TOKEN" --request-timeout 60s -n trial \
     --certificate-authority "$KUBE/certs/apiserver.crt" "$@"
 }
+write_kubeconfig() {  # path
+  local config=(command kubectl config --kubeconfig "$1")
+  "${config[@]}" set-cluster own --server "$KUBE_URL" --embed-certs \
+    --certificate-authority "$KUBE/certs/apiserver.crt"
+  "${config[@]}" set-credentials admin --token "$KUBE_TOKEN"
+  "${config[@]}" set-context own --cluster own --user admin --namespace trial
+  "${config[@]}" use-context own
+} >/dev/null
 kube() { "${KUBE_CURL[@]}" -m 60 "$KUBE_URL$1" "${@:2}"; }  # path [arguments of curl]
 ask() { kube "${@:2}" | jq -rc "$1"; }                      # filter path [arguments of curl]
 status() { kube "$@" -o /dev/null -w '%{http_code}'; }      # path [arguments of curl]

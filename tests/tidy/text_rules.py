@@ -10,7 +10,9 @@ FILES = 50
 CHECKED = (".cc", ".h", ".py", ".cmake", ".sh", ".ts", ".mjs", ".js")
 # In two parts, so that this file does not break its own rules.
 UNFINISHED = re.compile(r"\b(?:TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
-MACHINE_PATH = re.compile(r"(?<![\w.])/(?:ro" + r"ot|ho" + r"me|wo" + r"rk|Us" + r"ers)/\w")
+# The user consul is the one of the container image.
+MACHINE_PATH = re.compile(
+    r"(?<![\w.])/(?:ro" + r"ot|ho" + r"me|wo" + r"rk|Us" + r"ers)/(?!consul\b)\w")
 EMPTY_NAMES = {"util", "utils", "common", "helper", "helpers", "misc", "manager"}
 TOP_LEVEL = {
     ".ci", ".clang-format", ".clang-tidy", ".gitignore", "ARCHITECTURE.md", "CHANGELOG.md",

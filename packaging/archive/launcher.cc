@@ -1,0 +1,53 @@
+// bin/conclave of the archive. It is linked statically, and starts the program with the loader and
+// the libraries in ../lib/conclave. It sets no variable, so that script checks and the commands of
+// `lock` use the host's libraries.
+
+#include <alloca.h>
+#include <sys/auxv.h>
+#include <unistd.h>
+#include <cerrno>
+#include <climits>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+namespace {
+
+int give_up(const char* path) {
+  std::fprintf(stderr,
+               "conclave: cannot start %s: %s; unpack the whole archive, and link to its "
+               "bin/conclave instead of copying that file\n",
+               path, std::strerror(errno));
+  return 127;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  char prefix[PATH_MAX];
+  // AT_EXECFN works without /proc.
+  const auto* started_as = reinterpret_cast<const char*>(getauxval(AT_EXECFN));  // NOLINT(*-to-ptr)
+  if (realpath("/proc/self/exe", prefix) == nullptr && realpath(started_as, prefix) == nullptr) {
+    return give_up(started_as);
+  }
+  *std::strrchr(prefix, '/') = '\0';
+
+  char folder[PATH_MAX + 32];
+  char loader[PATH_MAX + 64];
+  char program[PATH_MAX + 64];
+  std::snprintf(folder, sizeof folder, "%s/../lib/conclave", prefix);
+  // The loader's name becomes the name of the process, which pgrep and top show.
+  std::snprintf(loader, sizeof loader, "%s/conclave", folder);
+  std::snprintf(program, sizeof program, "%s/program", folder);
+
+  const char* const first[] = {loader,    "--library-path",               folder,
+                               "--argv0", argc > 0 ? argv[0] : "conclave", program};
+  constexpr std::size_t first_count = sizeof first / sizeof *first;
+  const std::size_t rest = argc > 0 ? static_cast<std::size_t>(argc) - 1 : 0;
+  auto** words = static_cast<char**>(alloca((first_count + rest + 1) * sizeof(char*)));
+  std::memcpy(static_cast<void*>(words), static_cast<const void*>(first), sizeof first);
+  for (std::size_t i = 0; i < rest; ++i) words[first_count + i] = argv[i + 1];
+  words[first_count + rest] = nullptr;
+  execv(loader, words);
+  return give_up(loader);
+}

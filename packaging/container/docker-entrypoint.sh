@@ -1,0 +1,53 @@
+#!/bin/sh
+# Takes the arguments of Consul's image: a command of Conclave, or any other program. `agent` gets
+# the image's directories. The agent itself reads CONSUL_LOCAL_CONFIG and CONSUL_*_INTERFACE.
+set -eu
+
+data=${CONSUL_DATA_DIR:-/consul/data}
+config=${CONSUL_CONFIG_DIR:-/consul/config}
+
+# The directory of the socket for health-check, which cannot know the agent's addresses and ports.
+make_socket_directory() {
+  for place in /tmp/conclave /dev/shm/conclave; do
+    # shellcheck disable=SC2174  # The parent exists.
+    if mkdir -p -m 700 $place 2>/dev/null && [ -w $place ]; then
+      echo $place
+      return
+    fi
+  done
+}
+
+is_dev() {
+  for word in "$@"; do
+    case $word in -dev | --dev | -dev=true | --dev=true) return 0 ;; esac
+  done
+  return 1
+}
+
+sockets=
+case ${1-} in
+  agent)
+    shift
+    sockets=$(make_socket_directory)
+    set -- -config-dir="$config" ${sockets:+-http-socket="$sockets/http.sock"} "$@"
+    # As in Consul, a development server keeps nothing.
+    if ! is_dev "$@"; then set -- -data-dir="$data" "$@"; fi
+    set -- consul agent "$@"
+    ;;
+  '' | -*) set -- consul "$@" ;;
+  consul | conclave) ;;
+  # Busybox has a `watch` too, so the commands of Conclave come first.
+  *) if consul -h 2>&1 | grep -q "^ *$1 "; then set -- consul "$@"; fi ;;
+esac
+
+# Started with `--user root`, it takes over the data directory and drops its privileges.
+if [ "$1" = consul ] && [ "$(id -u)" = 0 ] &&
+  [ -z "${CONSUL_DISABLE_PERM_MGMT+set}${CONSUL_ALLOW_PRIVILEGED_PORTS+set}" ]; then
+  for directory in "$data" $sockets; do
+    mkdir -p "$directory"
+    if [ "$(stat -c %u "$directory")" != 100 ]; then chown -R consul:consul "$directory"; fi
+  done
+  shift
+  HOME=/home/consul exec start-stop-daemon -S -c consul:consul -p /dev/null -x /bin/consul -- "$@"
+fi
+exec "$@"
