@@ -3,7 +3,7 @@
 
 # For the archive (archive/make_archive.py).
 add_executable(launcher archive/launcher.cc)
-target_compile_options(launcher PRIVATE ${CONCLAVE_WARNINGS} -fno-sanitize=all)
+target_compile_options(launcher PRIVATE ${CONCLAVE_WARNINGS} -fno-exceptions -fno-sanitize=all)
 target_link_options(launcher PRIVATE -static-pie -nostdlib++ -fno-sanitize=all
                     -Wno-unused-command-line-argument)
 

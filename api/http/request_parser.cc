@@ -62,6 +62,7 @@ constexpr std::string_view kept_headers[] = {"accept",
                                              "sec-fetch-mode",
                                              "sec-fetch-site",
                                              "x-forwarded-for",
+                                             "x-forwarded-prefix",
                                              "grpc-metadata-hasleader"};
 
 bool is_kept(std::string_view name) {

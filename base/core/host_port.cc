@@ -81,12 +81,12 @@ bool is_misspelt_address(std::string_view host) {
 
 Result<std::string> join_address(std::string_view text, std::int64_t default_port) {
   const std::string written = without_blanks_at_colon(text);
-  if (written.contains("provider=") || written.starts_with("exec=")) {
+  if (written.contains('=')) {
     // Without the text, which may contain credentials.
     return conclave::refuse("cloud auto-join and exec= work only in retry_join");
   }
   const bool valid = std::ranges::none_of(
-      written, [](char c) { return c <= ' ' || c == '/' || c == '=' || c == '"' || c == 0x7f; });
+      written, [](char c) { return c <= ' ' || c == '/' || c == '"' || c == 0x7f; });
   if (written.empty() || !valid) return refuse(text, "expected host, host:port or [v6]:port");
   std::string_view host = written;
   std::int64_t port = default_port;

@@ -35,8 +35,9 @@ LogFile::LogFile(LogFileOptions options, const Clock& clock)
 
 Result<void> LogFile::open() {
   if (file_) return {};
-  std::error_code ignored;  // open_file() reports what is wrong.
-  std::filesystem::create_directories(directory_, ignored);
+  std::error_code error;
+  std::filesystem::create_directories(directory_, error);
+  if (error) return fail_errno("create", directory_, error.value());
   // O_NONBLOCK: a pipe without a reader must not stop the log.
   CONCLAVE_TRY_ASSIGN(file_, open_file(path_, O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK, 0640));
   const Nanos now = clock_.wall_now();

@@ -60,6 +60,7 @@ void add_statsd(Settings& settings, std::string_view path, StatsdOptions sink,
                 AgentConfig& config) {
   sink.address = settings.text(path).value_or("");
   if (sink.address.empty()) return;
+  if (sink.address.starts_with("udp://")) sink.address.erase(0, 6);
   if (sink.address.starts_with(':')) sink.address.insert(0, "127.0.0.1");  // As in Go.
   const auto target = split_host_port(sink.address);
   if (sink.address.starts_with("unix:///") ||

@@ -70,7 +70,7 @@ constexpr KeyEntry server_entries[] = {
     {"performance.grpc_keepalive_timeout", integer, later, "20",
      "timeout for gRPC keepalive pings, in seconds", no_grpc},
     {"performance.leave_drain_time", duration, implemented, "\"3s\"",
-     "how long a node that stops or leaves waits for in-flight requests"},
+     "how long a stopping node waits for in-flight requests; blocking queries are cut at once"},
     {"performance.node_lease_ttl", duration, implemented, "\"13s\"",
      "Conclave only: a node is marked critical after this long without contact. Set the same value "
      "on servers and agents"},

@@ -57,7 +57,8 @@ constexpr KeyEntry telemetry_entries[] = {
     {"telemetry.retry_failed_connection", boolean, moot, "true",
      "an unreachable metrics sink is always tried again"},
     {"telemetry.statsd_address", text, implemented, "", "sends metrics to statsd at host:port"},
-    {"telemetry.statsite_address", text, later, "", "sends metrics to statsite", scrape_metrics},
+    {"telemetry.statsite_address", text, later, "", "sends metrics to statsite",
+     "use telemetry.statsd_address, which statsite accepts too"},
     {"telemetry.statsite_prefix", text, later, "", "prefix for metric names in statsite",
      scrape_metrics},
 };

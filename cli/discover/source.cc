@@ -61,6 +61,13 @@ Result<std::vector<std::string>> split_words(std::string_view text) {
   return words;
 }
 
+/// Only such words are quoted in errors: anything else may be part of a secret.
+bool is_plain_name(std::string_view word) {
+  return !word.empty() && std::ranges::all_of(word, [](char c) {
+    return (c >= 'a' && c <= 'z') || is_digit(c) || c == '_';
+  });
+}
+
 std::unexpected<Error> not_built_in(std::string_view what) {
   return fail(ErrorCode::unavailable,
               fmt::format("{} is not supported: use provider=aws, k8s or srv, or exec=PROGRAM with "
@@ -77,11 +84,8 @@ Result<void> check_arguments(const Provider& provider, const Source& source) {
   std::ranges::copy(names_in(provider.optional), std::back_inserter(known));
   for (const auto& [name, value] : source.arguments) {
     if (std::ranges::find(known, name) != known.end()) continue;
-    // Half of a secret with a space in it could look like a name.
-    const bool is_name =
-        std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || c == '_'; });
     return refuse(fmt::format("provider={} has no argument {}: it has {}", provider.name,
-                              is_name ? name : "of that name", fmt::join(known, ", ")));
+                              is_plain_name(name) ? name : "of that name", fmt::join(known, ", ")));
   }
   const std::string type = source.argument("addr_type");
   if (!type.empty() && type != "private_v4" && type != "public_v4" && type != "public_v6") {
@@ -125,7 +129,8 @@ std::string Source::argument(std::string_view name) const {
 }
 
 bool is_source(std::string_view entry) {
-  return trim_spaces(entry).starts_with(exec_prefix) || entry.contains("provider=");
+  // Also a misspelt one, which must not be quoted in an error as an address would be.
+  return entry.contains('=') && !trim_spaces(entry).starts_with("{{");
 }
 
 Result<Source> parse_source(std::string_view entry) {
@@ -149,6 +154,11 @@ Result<Source> parse_source(std::string_view entry) {
   }
   source.provider = source.argument("provider");
   source.arguments.erase("provider");
+  if (!is_plain_name(source.provider)) {
+    return refuse(
+        "expected provider=NAME and name=value, separated by spaces and without quotes around the "
+        "whole entry");
+  }
   const Provider* provider = std::ranges::find(providers, source.provider, &Provider::name);
   if (provider == std::end(providers) || source.provider == "exec") {
     return not_built_in("provider=" + source.provider);

@@ -23,7 +23,7 @@ struct Source {
   std::string argument(std::string_view name) const;
 };
 
-/// False for an address.
+/// False for an address or an address template.
 bool is_source(std::string_view entry);
 
 /// Fails with `unavailable` for a provider that Conclave does not have, and with `bad_request` for

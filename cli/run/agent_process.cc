@@ -181,6 +181,9 @@ Result<void> AgentProcess::begin() {
   announce();
   tell_places(*listeners_);
   for (const std::string& warning : config_.warnings) log_warn("agent", "{}", warning);
+  if (config_.syslog_facility && !path_exists("/dev/log")) {
+    log_warn("agent", "enable_syslog is set, but no syslog daemon listens at /dev/log yet");
+  }
   wait_for_signal();
   main_.post([this, sockets = std::move(sockets)] {
     role_->serve(sockets);

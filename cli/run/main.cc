@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <sys/prctl.h>
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -36,6 +37,9 @@ std::string_view program_name(std::string_view path) {
 }
 
 int run(int argc, char** argv) {
+  const std::string name(program_name(argc > 0 ? argv[0] : "conclave"));
+  // From the archive, the process would have the name of its loader.
+  ::prctl(PR_SET_NAME, name.c_str());
   open_standard_descriptors();
   take_default_signals();
   leave_process_one_to_init();
@@ -54,8 +58,7 @@ int run(int argc, char** argv) {
                     ::isatty(STDOUT_FILENO) == 1};
   const Arguments arguments(argv + std::min(argc, 1), argv + argc);
   const std::vector<Command> commands = all_commands();
-  const int code =
-      dispatch(commands, program_name(argc > 0 ? argv[0] : "conclave"), terminal, arguments);
+  const int code = dispatch(commands, name, terminal, arguments);
   std::cout.flush();
   return code;
 }

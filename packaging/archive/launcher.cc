@@ -36,12 +36,13 @@ int main(int argc, char** argv) {
   char loader[PATH_MAX + 64];
   char program[PATH_MAX + 64];
   std::snprintf(folder, sizeof folder, "%s/../lib/conclave", prefix);
-  // The loader's name becomes the name of the process, which pgrep and top show.
-  std::snprintf(loader, sizeof loader, "%s/conclave", folder);
-  std::snprintf(program, sizeof program, "%s/program", folder);
+  std::snprintf(loader, sizeof loader, "%s/ld.so", folder);
+  // The program has both names, for its messages and for `pgrep -f 'consul agent'`.
+  const char* name = argc > 0 ? argv[0] : "conclave";
+  const bool is_consul = std::strcmp(::basename(name), "consul") == 0;
+  std::snprintf(program, sizeof program, "%s/%s", folder, is_consul ? "consul" : "conclave");
 
-  const char* const first[] = {loader,    "--library-path",               folder,
-                               "--argv0", argc > 0 ? argv[0] : "conclave", program};
+  const char* const first[] = {name, "--library-path", folder, program};
   constexpr std::size_t first_count = sizeof first / sizeof *first;
   const std::size_t rest = argc > 0 ? static_cast<std::size_t>(argc) - 1 : 0;
   auto** words = static_cast<char**>(alloca((first_count + rest + 1) * sizeof(char*)));

@@ -81,12 +81,13 @@ def add_program(build: Path, sysroot: Path, tree: Path) -> list[Path]:
     """Returns the libraries."""
     strip = "strip" if sysroot == Path("/") else "llvm-strip-19"
     for source, target in (("packaging/launcher", "bin/conclave"),
-                           ("conclave", "lib/conclave/program")):
+                           ("conclave", "lib/conclave/conclave")):
         (tree / target).parent.mkdir(parents=True)
         output_of(strip, "-o", tree / target, build / source)
+    (tree / "lib/conclave/consul").symlink_to("conclave")
     libraries = libraries_of(build / "conclave", sysroot)
     for name, path in libraries.items():
-        copy(path, tree / "lib/conclave" / ("conclave" if name.startswith("ld-linux") else name))
+        copy(path, tree / "lib/conclave" / ("ld.so" if name.startswith("ld-linux") else name))
     return list(libraries.values())
 
 

@@ -24,30 +24,35 @@ is_dev() {
   return 1
 }
 
-sockets=
 case ${1-} in
+  # With the program's name before it, `agent` gets no directories, as in Consul's image.
+  consul | conclave) shift ;;
   agent)
     shift
-    sockets=$(make_socket_directory)
-    set -- -config-dir="$config" ${sockets:+-http-socket="$sockets/http.sock"} "$@"
     # As in Consul, a development server keeps nothing.
     if ! is_dev "$@"; then set -- -data-dir="$data" "$@"; fi
-    set -- consul agent "$@"
+    set -- agent -config-dir="$config" "$@"
     ;;
-  '' | -*) set -- consul "$@" ;;
-  consul | conclave) ;;
-  # Busybox has a `watch` too, so the commands of Conclave come first.
-  *) if consul -h 2>&1 | grep -q "^ *$1 "; then set -- consul "$@"; fi ;;
+  '' | -*) ;;
+  # BusyBox has a `watch` too, so the commands of Conclave come first.
+  *) if command -v "$1" >/dev/null && ! consul -h 2>&1 | grep -q "^ *$1 "; then exec "$@"; fi ;;
 esac
 
+sockets=
+if [ "${1-}" = agent ]; then
+  shift
+  sockets=$(make_socket_directory)
+  set -- agent ${sockets:+-http-socket="$sockets/http.sock"} "$@"
+  if [ ! -w "${TMPDIR:-/tmp}" ]; then export TMPDIR="$data"; fi
+fi
+
 # Started with `--user root`, it takes over the data directory and drops its privileges.
-if [ "$1" = consul ] && [ "$(id -u)" = 0 ] &&
+if [ "$(id -u)" = 0 ] &&
   [ -z "${CONSUL_DISABLE_PERM_MGMT+set}${CONSUL_ALLOW_PRIVILEGED_PORTS+set}" ]; then
   for directory in "$data" $sockets; do
     mkdir -p "$directory"
     if [ "$(stat -c %u "$directory")" != 100 ]; then chown -R consul:consul "$directory"; fi
   done
-  shift
   HOME=/home/consul exec start-stop-daemon -S -c consul:consul -p /dev/null -x /bin/consul -- "$@"
 fi
-exec "$@"
+exec consul "$@"

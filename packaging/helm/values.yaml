@@ -4,6 +4,7 @@ image:
   # By default, the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
+  # As in a pod: [{name: my-registry}].
   pullSecrets: []
 
 datacenter: dc1
@@ -29,7 +30,10 @@ server:
   tolerations: []
   priorityClassName: ""
   podAnnotations: {}
-  # Any keys of docs/configuration.md. They override the chart's.
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  # Any keys of docs/configuration.md. They override the chart's; leave the ports as they are.
   config: {}
 
 # One agent on each node, behind a Service that keeps requests on that node.
@@ -41,6 +45,9 @@ agent:
   tolerations: []
   priorityClassName: ""
   podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
   config: {}
 
 # Needs the Prometheus Operator.

@@ -41,7 +41,7 @@ expect "a name from DNS, and the system's CAs" passing 30 state_of https
 check script '"Args": ["/bin/conclave", "version"]'
 expect "a script check" passing 30 state_of script
 
-children() { pgrep -c -r S,R -f 'program monitor$'; }
+children() { pgrep -c -r S,R -f 'lib/conclave/conclave monitor$'; }
 env -i /usr/sbin/chroot "$EMPTY" /bin/conclave lock -fair watched -- /bin/conclave monitor \
   >/dev/null &
 PID[lock]=$!

@@ -9,7 +9,7 @@ mount -t binfmt_misc none /proc/sys/fs/binfmt_misc || exit
 grep -v '^#' /usr/lib/binfmt.d/qemu-aarch64.conf >/proc/sys/fs/binfmt_misc/register
 tar -C "$WORK" --strip-components=1 -xzf build/packages/conclave_*_linux_arm64.tar.gz
 same "the program's architecture" AArch64 \
-  "$(readelf --file-header "$WORK/lib/conclave/program" | grep -o AArch64)"
+  "$(readelf --file-header "$WORK/lib/conclave/conclave" | grep -o AArch64)"
 
 cli() { "${CLEAN[@]}" "$WORK/bin/conclave" "$@"; }
 start() {

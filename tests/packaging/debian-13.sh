@@ -8,8 +8,9 @@ succeeds "as documented" booted sh -ec "$(documented Archive)"
 same "configuration file" "root:conclave 640" "$(mode_of /etc/conclave/conclave.hcl)"
 echo 'ui = true' >>"$TREE/etc/conclave/conclave.hcl"
 main_job conclave
-same "the name of the process" conclave \
-  "$(booted sh -c 'cat /proc/$(systemctl show -P MainPID conclave-server)/comm')"
+main=$(booted systemctl show -P MainPID conclave-server)
+same "the name of the process" "conclave $main" \
+  "$(booted cat "/proc/$main/comm") $(booted pidof conclave)"
 succeeds "upgraded" booted sh -ec "$(documented Archive)"
 same "my line after an upgrade" 'ui = true' "$(tail -1 "$TREE/etc/conclave/conclave.hcl")"
 restart

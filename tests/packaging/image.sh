@@ -29,7 +29,18 @@ for command in version 'consul version' -version; do
   same "$command" Consul "$(podman run --rm conclave $command | grep -o -m1 '^Consul')"
 done
 same "other programs" 7 "$(podman run --rm conclave sh -c 'curl -V >/dev/null && jq -n 7')"
-NODE=$(podman run -d conclave)
+same "a command that Conclave lacks" 0 \
+  "$(podman run --rm conclave connect 2>&1 | grep -c 'not found')"
+for form in "consul agent" "sh -c 'consul agent"; do
+  for servers in 1 3; do
+    words="$form -server -bootstrap-expect=$servers -data-dir=/consul/data${form//[^\']/}"
+    NODE=$(xargs podman run -d conclave <<<"$words")
+    expect "it runs" ok 30 http agent/live
+    expect "$words" "$( ((servers == 1)) || printf un)healthy" 30 health_of "$NODE"
+    podman rm -f -t 0 "$NODE" >/dev/null
+  done
+done
+NODE=$(podman run -d --read-only --read-only-tmpfs=false conclave)
 expect "without arguments, a development server" true 30 http kv/a -X PUT
 restart
 expect "which keeps nothing" 404 30 http kv/a -w '%{http_code}'

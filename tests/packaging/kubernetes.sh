@@ -5,7 +5,10 @@ source tests/consumers/kube_apiserver.sh
 source tests/packaging/podman.sh
 source tests/packaging/kubelet.sh
 
-ALL=(--set agent.enabled=true --set serviceMonitor.enabled=true)
+ALL=(--set agent.enabled=true --set serviceMonitor.enabled=true
+  --set-json 'server.extraEnv=[{"name": "A", "value": "b"}]'
+  --set-json 'agent.extraVolumes=[{"name": "more", "emptyDir": {}}]'
+  --set-json 'agent.extraVolumeMounts=[{"name": "more", "mountPath": "/more"}]')
 succeeds "helm lint" helm lint --strict packaging/helm "${ALL[@]}"
 
 background etcd "$CONCLAVE_BINARY" agent -dev -log-level=info -etcd-port=2379
@@ -23,7 +26,7 @@ post /apis/apiextensions.k8s.io/v1/customresourcedefinitions '{
 start_registry
 succeeds "the image" scripts/image || exit
 start_node
-add_volumes 3
+add_volumes 5
 
 export REGISTRY
 succeeds "as documented" sh -ec "$(documented Kubernetes)" || exit
@@ -111,4 +114,17 @@ expect "members" 4 60 members
 expect "no discovery without a token" 0 60 instances consul
 same "no container was restarted" 0 \
   "$(ask '[.items[].status.containerStatuses[].restartCount] | add' "$SERVER_PODS")"
+
+succeeds "five servers" upgrade --set server.replicas=5 || explain
+expect "five voters" 5 60 voters
+same "fewer servers are refused" 1 "$(upgrade --set server.replicas=3 2>&1 | grep -c 'the quorum')"
+managed server "/v1/acl/token/$(https server /v1/acl/token/self \
+  -H "X-Consul-Token: $(secret metrics-token)" | jq -r .AccessorID)" -X DELETE >/dev/null
+succeeds "back to three, as documented" env "token=$TOKEN" sh -ec \
+  "$(sed -n '/^kubectl scale/,/^helm upgrade/p' docs/kubernetes.md)"
+succeeds "they are updated" kubectl rollout status statefulset conclave-server
+expect "three voters" 3 60 voters
+same "a write" true "$(managed agent /v1/kv/a -X PUT)"
+expect "an upgrade creates a lost token again" 200 60 code_of server /metrics \
+  -H "X-Consul-Token: $(secret metrics-token)"
 passed || explain

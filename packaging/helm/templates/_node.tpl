@@ -79,6 +79,9 @@ containers:
       - {name: CONSUL_DATA_DIR, value: /consul/data/conclave}
       # For `kubectl exec`.
       - {name: CONSUL_HTTP_ADDR, value: "unix:///tmp/conclave/http.sock"}
+      {{- range $values.extraEnv }}
+      - {{ toJson . }}
+      {{- end }}
     ports:
       - {name: https, containerPort: 8501}
       - {name: dns-tcp, containerPort: 8600}
@@ -112,7 +115,13 @@ containers:
       - {name: config, mountPath: /consul/config, readOnly: true}
       - {name: tls, mountPath: /consul/tls, readOnly: true}
       - {name: tmp, mountPath: /tmp}
+      {{- range $values.extraVolumeMounts }}
+      - {{ toJson . }}
+      {{- end }}
 volumes:
+  {{- range $values.extraVolumes }}
+  - {{ toJson . }}
+  {{- end }}
   - {name: tmp, emptyDir: {}}
   {{- if not $isServer }}
   - {name: data, emptyDir: {}}

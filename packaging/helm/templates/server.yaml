@@ -1,5 +1,9 @@
 {{- $name := include "conclave.name" . }}
 {{- $server := list . "server" }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-server") }}
+{{- if and $live (gt (int $live.spec.replicas) (int .Values.server.replicas)) }}
+{{- fail "Lowering server.replicas would cost the quorum: follow docs/kubernetes.md first" }}
+{{- end }}
 {{- include "conclave.configMap" $server }}
 ---
 apiVersion: apps/v1

@@ -19,7 +19,8 @@ TEST(JoinSource, a_mistake_is_explained_without_any_value) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"provider=aws tag_key=s3cret", "needs tag_value"},
       {"provider=aws tag_key=a tag_value=b regoin=s3cret", "has no argument regoin: it has"},
-      {"provider=aws tag_key=a tag_value=b secret_access_key= s3cret=", "no argument of that name"},
+      {"provider=aws tag_key=a tag_value=b secret_access_key= s3cret/=",
+       "no argument of that name"},
       {"provider=aws tag_key=a tag_value=b secret_access_key=s3cret", "must be given together"},
       {"provider=aws tag_key=a tag_value=b addr_type=s3cret", "addr_type must be"},
       {"provider=k8s host_network=s3cret", "must be true or false"},
@@ -27,9 +28,14 @@ TEST(JoinSource, a_mistake_is_explained_without_any_value) {
       {"provider=k8s namespace=\"s3cret", "a quote is not closed"},
       {"provider=k8s namespace=a namespace=s3cret", "given twice"},
       {"provider=srv domain=s3cret", "needs service"},
+      {"provder=aws secret_access_key=s3cret", "expected provider=NAME"},
+      {"provider=aws,secret_access_key=s3cret", "separated by spaces"},
+      {"\"provider=aws secret_access_key=s3cret\"", "without quotes"},
+      {"provider = aws secret_access_key=s3cret", "expected name=value"},
       {"exec= ", "needs a program"},
   };
   for (const auto& [entry, part] : cases) {
+    EXPECT_TRUE(is_source(entry));
     const auto source = parse_source(entry);
     ASSERT_FALSE(source) << entry;
     EXPECT_EQ(source.error().code, ErrorCode::bad_request) << entry;
