@@ -44,6 +44,7 @@ Task<void> Discovery::find_cluster() {
     co_return;
   }
   if (is_committed_by(promise_.accepted, cluster->cluster_id)) {
+    // NOLINTNEXTLINE(bugprone-unused-return-value): it reports its own failure.
     static_cast<void>(become_member(log_of(*promise_.accepted)));
     co_return;
   }
@@ -58,6 +59,7 @@ Task<void> Discovery::find_cluster() {
     co_return;
   }
   log_info("server", "joining cluster {} of {}", id_text(cluster->cluster_id), cluster->node.node);
+  // NOLINTNEXTLINE(bugprone-unused-return-value): it reports its own failure.
   static_cast<void>(become_member({.cluster_id = id_from(cluster->cluster_id),
                                    .incarnation = promise_.incarnation,
                                    .recovery_epoch = cluster->recovery_epoch,

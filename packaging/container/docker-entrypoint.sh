@@ -43,7 +43,8 @@ if [ "${1-}" = agent ]; then
   shift
   sockets=$(make_socket_directory)
   set -- agent ${sockets:+-http-socket="$sockets/http.sock"} "$@"
-  if [ ! -w "${TMPDIR:-/tmp}" ]; then export TMPDIR="$data"; fi
+  # /tmp is read-only.
+  if [ "$sockets" != /tmp/conclave ]; then export TMPDIR="${TMPDIR:-$data}"; fi
 fi
 
 # Started with `--user root`, it takes over the data directory and drops its privileges.

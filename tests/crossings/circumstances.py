@@ -197,8 +197,9 @@ def all_servers_move(run):
     listing = site.scratch / "servers"
     cluster.join_addresses = lambda: [f"exec=cat {listing}"]
     listing.write_text("")
-    run.work()
-    restart(run, site.agent)
+    with run.working():
+        run.wait_for_progress()
+        restart(run, site.agent)
     with run.working(), site.disturbance():
         for server in cluster.members:
             server.kill()

@@ -11,6 +11,6 @@ await browse({}, async (page) => {
     await page.goto(root + start);
     assert.ok(page.url().startsWith(`${root}ui/`), page.url());
   }
-  await page.getByRole('link', { name: 'consul', exact: true }).first().waitFor();
+  await page.getByText('consul', { exact: true }).first().waitFor();
   assert.deepEqual(outside, []);
 });

@@ -9,13 +9,14 @@ function pathsAbove(pathname: string): string[] {
     .reverse();
 }
 
-/** The probe has no token, because another application may answer it. */
+/** The probe has no token, because another application may answer it. An agent that is down for
+ * a moment does not count as absent. */
 async function hasAgent(path: string): Promise<boolean> {
   try {
     const response = await fetch(`${path}/v1/agent/live`, { signal: AbortSignal.timeout(5000) });
-    return response.headers.has('X-Consul-Default-Acl-Policy');
+    return response.status >= 500 || response.headers.has('X-Consul-Default-Acl-Policy');
   } catch {
-    return false;
+    return true;
   }
 }
 
