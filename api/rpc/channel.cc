@@ -35,6 +35,7 @@ Task<Result<RpcReply>> Channel::call(std::shared_ptr<Channel> self, RpcMethod me
     co_return fail(ErrorCode::too_many,
                    fmt::format("too many calls to {} are in flight", self->address_));
   }
+  if (self->peer_is_stopping_) co_return fail(ErrorCode::io, "this node is stopping");
   if (self->stream_ != nullptr && self->is_beyond_peer(method)) {
     co_return fail(ErrorCode::io, self->address_ + ": " + no_server_certificate(self->tls_));
   }
@@ -74,6 +75,7 @@ Task<void> Channel::run(std::shared_ptr<Channel> self) {
   if (self->stream_ != nullptr) self->stream_->close();
   self->stream_.reset();
   self->running_ = false;
+  self->peer_is_stopping_ = false;
   self->fail_all(ended ? Error{ErrorCode::io, "the connection was closed"} : ended.error());
 }
 
@@ -159,6 +161,11 @@ Result<void> Channel::take(std::string_view bytes) {
       end_body(frame.id, {});
       return {};
     case RpcFrameKind::error:
+      if (frame.id == rpc_goodbye_id) {
+        peer_is_stopping_ = true;
+        outbox_.push({.kind = RpcFrameKind::cancel, .id = rpc_goodbye_id}, {});  // After the calls.
+        stream_->wake();
+      }
       end_body(frame.id, fail(frame.code, std::string(frame.bytes)));
       answer(frame.id, fail(frame.code, std::string(frame.bytes)));
       return {};

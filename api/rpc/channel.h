@@ -69,6 +69,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   std::uint64_t heard_ = 0;    ///< Number of receives.
   bool wants_server_ = false;  ///< A call that waits for the connection is a server's work.
   bool suspected_ = false;
+  bool peer_is_stopping_ = false;
   bool running_ = false;
   Nanos last_call_;
 };

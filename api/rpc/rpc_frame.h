@@ -32,6 +32,10 @@ inline constexpr std::size_t rpc_frame_bytes_max = rpc_piece_bytes_max + 64;
 /// How much of a body that follows a reply may be sent before the first window frame.
 inline constexpr std::uint64_t rpc_window_bytes = std::uint64_t{256} * 1024;
 
+/// No call has this ID. An error frame with it says that the called node is stopping, and a cancel
+/// frame with it replies that no more calls follow. Nodes of 0.2.0 and earlier ignore both.
+inline constexpr std::uint64_t rpc_goodbye_id = 0;
+
 struct RpcFrame {
   RpcFrameKind kind = RpcFrameKind::ping;
   std::uint64_t id = 0;    ///< Of the call; ascends on a connection, from 1.

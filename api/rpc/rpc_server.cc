@@ -83,7 +83,7 @@ void RpcServer::add_lasting(RpcMethod method, LastingHandler handler) {
 void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello) {
   CONCLAVE_ASSERT(hello.purpose == Purpose::rpc);
   RpcSetting& setting = *state_->setting;
-  if (setting.stopped) {
+  if (setting.stopped || setting.refuses_calls) {
     return setting.loop.spawn(
         "refuse", refuse(std::move(stream), {RefusalCode::not_ready, "this node is stopping"}));
   }
@@ -108,7 +108,14 @@ void RpcServer::accept(std::shared_ptr<FramedStream> stream, const Hello& hello)
                                                                 std::move(stream), *caller)));
 }
 
-void RpcServer::refuse_calls() { state_->setting->refuses_calls = true; }
+void RpcServer::refuse_calls() {
+  state_->setting->refuses_calls = true;
+  for (const auto& caller : state_->served) caller->say_goodbye();
+}
+
+bool RpcServer::expects_calls() const {
+  return std::ranges::any_of(state_->served, [](const auto& one) { return one->may_call(); });
+}
 
 bool RpcServer::has_replies() const {
   return std::ranges::any_of(state_->served, [](const auto& one) { return one->has_replies(); });

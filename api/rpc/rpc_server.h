@@ -26,8 +26,11 @@ class RpcServer final : public RpcHandlers {
   /// Judges and answers a hello for Purpose::rpc, and serves the connection until it ends.
   void accept(std::shared_ptr<FramedStream> stream, const Hello& hello);
   /// Answers new calls with ErrorCode::io, so that they are made elsewhere: this node is stopping.
-  /// Calls under way go on.
+  /// Calls under way go on, and callers are told to make no more.
   void refuse_calls();
+  /// After refuse_calls(): a call may still arrive. Its caller would not learn that it was not
+  /// executed if the connection were closed now.
+  bool expects_calls() const;
   /// Some replies have not been sent completely. Bodies without an end do not count.
   bool has_replies() const;
   /// Closes all connections, so that callers do not learn the outcome of their calls. Handlers that

@@ -114,6 +114,7 @@ Result<void> Served::take(std::string_view bytes) {
     case RpcFrameKind::more:
       return begin(frame);
     case RpcFrameKind::cancel:
+      if (frame.id == rpc_goodbye_id) may_call_ = false;
       if (auto given_up = running_.extract(frame.id)) given_up.mapped()->abandon();
       inbox_.drop(frame.id);
       outbox_.withdraw(frame.id);
@@ -278,6 +279,8 @@ void Served::refuse_call(std::uint64_t id, ErrorCode code, std::string text) {
   outbox_.push_now({.kind = RpcFrameKind::error, .id = id, .code = code, .bytes = text});
   stream_->wake();
 }
+
+void Served::say_goodbye() { refuse_call(rpc_goodbye_id, ErrorCode::io, "this node is stopping"); }
 
 void Served::sweep() {
   if (stream_->is_revoked()) {

@@ -37,6 +37,9 @@ class Served : public std::enable_shared_from_this<Served> {
   bool has_replies() const {
     return stream_->is_open() && (outbox_.bytes() > 0 || finite_bodies_ > 0);
   }
+  void say_goodbye();
+  /// The caller has not yet replied to say_goodbye(), so calls may be on their way.
+  bool may_call() const { return stream_->is_open() && may_call_; }
   void close(const std::string& reason);
 
  private:
@@ -64,6 +67,7 @@ class Served : public std::enable_shared_from_this<Served> {
   std::map<std::uint64_t, DepartingBody*> bodies_;             ///< By call.
   std::size_t finite_bodies_ = 0;
   std::size_t tasks_ = 0;  ///< Running handlers, including those of abandoned calls.
+  bool may_call_ = true;
   Condition drained_;
 };
 

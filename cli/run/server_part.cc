@@ -25,6 +25,8 @@ namespace {
 
 /// An election or two.
 constexpr Nanos hand_over_max = std::chrono::seconds(2);
+/// For callers to confirm that they make no more calls. Dead and older ones never do.
+constexpr Nanos goodbye_max = std::chrono::seconds(1);
 constexpr Nanos look_for_leader_again = std::chrono::milliseconds(5);
 
 raft::WalOptions wal_options(const Identity& identity) {
@@ -257,10 +259,14 @@ Task<void> ServerPart::hand_over() {
 
 Task<void> ServerPart::settle(Nanos patience) {
   rpc_server_.refuse_calls();
-  const Nanos deadline = clock_.boot_now() + patience;
-  while ((replica_.has_proposals() || rpc_server_.has_replies()) && clock_.boot_now() < deadline) {
-    co_await sleep_for(main_, look_for_leader_again);
-  }
+  const Nanos began = clock_.boot_now();
+  const auto is_busy = [&] {
+    const Nanos waited = clock_.boot_now() - began;
+    const bool expects_calls = waited < goodbye_max && rpc_server_.expects_calls();
+    return waited < patience &&
+           (expects_calls || replica_.has_proposals() || rpc_server_.has_replies());
+  };
+  while (is_busy()) co_await sleep_for(main_, look_for_leader_again);
   // Who was answered just now passes it on.
   co_await sleep_for(main_, look_for_leader_again);
 }

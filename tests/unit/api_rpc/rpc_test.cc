@@ -171,6 +171,18 @@ TEST_F(Calls, to_who_is_stopping_are_not_carried_out_and_earlier_ones_are_answer
   EXPECT_EQ(**earlier, "x");
 }
 
+TEST_F(Calls, are_not_sent_once_the_caller_has_confirmed_a_stop) {
+  start();
+  EXPECT_EQ(call("x"), "x");
+  server->refuse_calls();
+  EXPECT_TRUE(server->expects_calls());
+  ASSERT_TRUE(until([&] { return !server->expects_calls(); }));
+  const auto late = begin("y");
+  server->stop();
+  ASSERT_TRUE(until([&] { return late->has_value(); }));
+  EXPECT_EQ((*late)->error().code, ErrorCode::io);
+}
+
 TEST_F(Calls, leave_no_idle_connections) {
   options.silence_ms_max = 200;
   options.idle_ms_max = 100;
