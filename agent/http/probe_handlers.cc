@@ -1,6 +1,7 @@
 // For Kubernetes, container runtimes and load balancers, which have no token.
 
 #include "agent/http/handlers.h"
+#include "api/rest/respond.h"
 
 namespace conclave::agent {
 

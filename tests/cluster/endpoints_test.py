@@ -82,6 +82,8 @@ STEPS = [
     ("GET", "/v1/agent/members", None, '"Name":"test-node"'),
     ("GET", "/v1/agent/host", None, '"Memory":'),
     ("GET", "/v1/agent/version", None, '"HumanVersion":'),
+    ("GET", "/v1/agent/live", None, "ok"),
+    ("GET", "/v1/agent/ready", None, "ok"),
     ("GET", "/v1/agent/metrics", None, "runtime.alloc_bytes"),
     ("PUT", "/v1/agent/reload", None, ""),
     ("PUT", "/v1/agent/join/127.0.0.1:{port}", None, ""),

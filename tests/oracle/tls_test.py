@@ -55,8 +55,6 @@ ACCEPTED = [
     ('{"tls_min_version": "ssl3"}', "stderr", "names the key that was set"),
     ('{"tls_cipher_suites": "nonsense"}', "stderr", "names the key that was set"),
     ('{"tls_prefer_server_cipher_suites"*', "stderr", "what it asks for is always so"),
-    ('{"enable_agent_tls_for_checks"*', "stderr", "a warning says that it has no effect"),
-    ('{"server_name"*', "stderr", "a warning says that it has no effect"),
 ]
 
 

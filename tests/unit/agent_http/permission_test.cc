@@ -129,8 +129,18 @@ TEST_F(AgentPermissions, every_request_needs_its_permission) {
   }
 }
 
+constexpr const char* probes[] = {"/v1/agent/live", "/v1/agent/ready"};
+
+TEST_F(AgentPermissions, probes_need_no_token) {
+  for (const char* target : probes) {
+    EXPECT_EQ(get(target).body, "ok\n") << target;
+    EXPECT_EQ(get(with(target, "wrong")).body, "ok\n") << target;
+  }
+}
+
 TEST_F(AgentPermissions, no_route_is_left_out_of_these_tests) {
   std::set<std::string> tried(std::begin(lists), std::end(lists));
+  tried.insert(std::begin(probes), std::end(probes));
   for (const Asked& one : requests()) {
     const std::string path = std::string(one.target).substr(0, std::string(one.target).find('?'));
     tried.insert(path);
