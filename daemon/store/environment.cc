@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sys/mman.h>
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -73,6 +74,24 @@ Result<void> make_lock_file(const std::string& directory, const StoreOptions& op
              others.l_pid);
   }
   return write_file_atomically(path, std::string(size, '\0'));
+}
+
+/// `wanted`, or less where that cannot be mapped: under `ulimit -v`, and in emulators such as
+/// qemu-user, which map no more than the machine has memory.
+std::uint64_t mappable_bytes(const std::string& path, std::uint64_t wanted) {
+  constexpr std::uint64_t map_bytes_min = 1 << 30;
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  for (std::uint64_t bytes = wanted; bytes >= map_bytes_min; bytes /= 2) {
+    void* const map = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, file.get(), 0);
+    if (map == MAP_FAILED && errno == ENOMEM) continue;
+    if (map != MAP_FAILED) ::munmap(map, bytes);
+    if (bytes < wanted) {
+      log_warn("store", "this process cannot map {} GiB, so the state is limited to {} GiB",
+               wanted >> 30, bytes >> 30);
+    }
+    return bytes;
+  }
+  return wanted;
 }
 
 }  // namespace
@@ -183,7 +202,7 @@ Result<void> Environment::open_file(const StoreOptions& options) {
   if (const int code = mdb_env_create(&env_); code != 0) {
     return fail_lmdb("create an LMDB environment", directory_, code);
   }
-  mdb_env_set_mapsize(env_, options.map_bytes);
+  mdb_env_set_mapsize(env_, mappable_bytes(directory_ + "/data.mdb", options.map_bytes));
   mdb_env_set_maxreaders(env_, options.readers_max);
   mdb_env_set_maxdbs(env_, 3);
   // Never MDB_WRITEMAP: a full disk would be a SIGBUS, and a stray pointer a damaged database.
