@@ -263,8 +263,8 @@ Task<void> ServerPart::settle(Nanos patience) {
   const auto is_busy = [&] {
     const Nanos waited = clock_.boot_now() - began;
     const bool expects_calls = waited < goodbye_max && rpc_server_.expects_calls();
-    return waited < patience &&
-           (expects_calls || replica_.has_proposals() || rpc_server_.has_replies());
+    return waited < patience && (expects_calls || forwarded_writes_ > 0 ||
+                                 replica_.has_proposals() || rpc_server_.has_replies());
   };
   while (is_busy()) co_await sleep_for(main_, look_for_leader_again);
   // Who was answered just now passes it on.

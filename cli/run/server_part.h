@@ -89,6 +89,8 @@ class ServerPart final : public agent::Cluster {
   CertificateRenewer& security() { return security_; }
   api::LastingRpc& rpc() { return rpc_client_; }
   api::RpcServer& rpc_server() { return rpc_server_; }
+  /// See daemon::forwarded_handler().
+  std::size_t& forwarded_writes() { return forwarded_writes_; }
   // agent::Cluster: the member table as applied here.
   Task<std::vector<api::Member>> members() override { co_return read_members(); }
   Task<std::size_t> count_members() override { co_return read_members().size(); }
@@ -169,6 +171,7 @@ class ServerPart final : public agent::Cluster {
   std::unique_ptr<Consensus> consensus_;
   Listener listener_;
   ServerGauges gauges_;
+  std::size_t forwarded_writes_ = 0;
 };
 
 }  // namespace conclave::cli

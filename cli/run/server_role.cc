@@ -119,7 +119,8 @@ void ServerRole::build_fronts(RoleParts& parts) {
           parts.main, server_->replica(),
           [at = &*upstream_](api::Request request, std::shared_ptr<api::CallEnd> end) {
             return at->call_until(std::move(request), std::move(end));
-          }));
+          },
+          server_->forwarded_writes()));
 }
 
 std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const AgentConfig& config) {

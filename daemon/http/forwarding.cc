@@ -35,6 +35,7 @@ struct Answering {
   Loop& main;
   Replica& replica;
   const AnswerForwarded answer;
+  std::size_t& writes;
 };
 
 Task<bool> find_leader(Loop* main, Replica* replica) {
@@ -62,13 +63,17 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
     call->request.headers.push_back({std::string(api::asked_node_id_header), caller.node_id});
   }
   const bool may_go_elsewhere = !call->node.empty() && !api::is_read(call->request);
+  const std::size_t write = may_go_elsewhere && !call->request.has_parameter("wait") ? 1 : 0;
+  with->writes += write;
   if (may_go_elsewhere && !co_await find_leader(&with->main, &with->replica)) {
+    with->writes -= write;
     co_return fail(ErrorCode::io, std::string(api::no_cluster_leader));
   }
   // A request from a server is served here; one from an agent may be forwarded to the leader.
   if (call->node.empty()) call->request.headers.push_back({std::string(forwarded_mark), "1"});
   const bool takes_body = !call->request.header(api::takes_body_header).empty();
   api::Response response = co_await with->answer(std::move(call->request), end);
+  with->writes -= write;
   if (!takes_body) {
     if (const auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {
       end->on_abandoned([body = stream->get()] { body->client_gone(); });
@@ -133,8 +138,9 @@ Task<Result<api::Response>> LeaderForwarder::call(std::string address, std::stri
   co_return response;
 }
 
-api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer) {
-  return [with = std::make_shared<const Answering>(main, replica, std::move(answer))](
+api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer,
+                                      std::size_t& writes) {
+  return [with = std::make_shared<const Answering>(main, replica, std::move(answer), writes)](
              const api::RpcPeer& caller, std::string body, std::shared_ptr<api::CallEnd> end) {
     return answer_call(with, caller, std::move(end), std::move(body));
   };

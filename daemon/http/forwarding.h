@@ -55,7 +55,9 @@ using AnswerForwarded =
     std::function<Task<api::Response>(api::Request request, std::shared_ptr<api::CallEnd> end)>;
 
 /// Serves requests forwarded by other nodes, on `main`. A write from an agent waits only a second
-/// for a leader, then fails with ErrorCode::io so that the agent tries another server.
-api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer);
+/// for a leader, then fails with ErrorCode::io so that the agent tries another server. `writes`
+/// counts those under way that do not wait for a lock or a task; a stop lets them finish.
+api::LastingHandler forwarded_handler(Loop& main, Replica& replica, AnswerForwarded answer,
+                                      std::size_t& writes);
 
 }  // namespace conclave::daemon

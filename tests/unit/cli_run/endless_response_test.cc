@@ -154,11 +154,13 @@ struct Server {
                 }});
     rpc = std::make_unique<api::RpcServer>(
         main, api::RpcOptions{}, [name] { return node(name, true); }, nullptr, metrics);
-    rpc->add_lasting(
-        api::RpcMethod::http,
-        daemon::forwarded_handler(main, replica, [this](api::Request request, const auto& end) {
-          return upstream.call_until(std::move(request), end);
-        }));
+    rpc->add_lasting(api::RpcMethod::http, daemon::forwarded_handler(
+                                               main, replica,
+                                               [this](api::Request request, const auto& end) {
+                                                 return upstream.call_until(std::move(request),
+                                                                            end);
+                                               },
+                                               writes));
     listener = std::make_unique<Listener>(
         main, ListenerLimits{}, nullptr,
         [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {
@@ -192,6 +194,7 @@ struct Server {
   InProcessUpstream upstream{front, router};
   std::unique_ptr<api::RpcServer> rpc;
   std::unique_ptr<Listener> listener;
+  std::size_t writes = 0;
   std::string address;
   std::array<std::thread, 2> threads;
 };

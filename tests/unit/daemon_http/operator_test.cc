@@ -161,7 +161,8 @@ class OperatorTest : public ServerTest {
     add_server_routes(router_, context_);
     rpc_.handler = forwarded_handler(
         context().loop, replica_,
-        [this](api::Request request, const auto&) { return leader_.call(std::move(request)); });
+        [this](api::Request request, const auto&) { return leader_.call(std::move(request)); },
+        writes_);
   }
   Answer ask(api::Method method, std::string_view target, std::string body = {}) {
     api::Request request;
@@ -188,6 +189,7 @@ class OperatorTest : public ServerTest {
   FakeRpc rpc_;
   FollowingReplica following_{replica_};
   LeaderForwarder forwarder_{context().loop, context().loop, following_, rpc_, Nanos{0}};
+  std::size_t writes_ = 0;
   ServerContext context_{
       {context().loop, context().replica, context().reader, context().hub, context().clock,
        context().metrics, context().settings, Rng(1), context().renewals},
