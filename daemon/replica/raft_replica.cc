@@ -88,11 +88,7 @@ void RaftReplica::leadership_changed(raft::Role role, raft::Term term,
                                      const raft::NodeId& leader_id) {
   if (role == raft::Role::leader) context_.metrics.leaderships.add();
   if (role == raft::Role::candidate) context_.metrics.candidacies.add();
-  const std::string before = context_.leader.address();
   publish_leader();
-  const bool is_replaced = !before.empty() && before != context_.leader.address();
-  if (is_replaced && context_.rpc != nullptr)
-    context_.rpc->suspect(before, lost_leader_silence_max);
   log_debug("raft", "term {}: {}", term.value,
             role == raft::Role::leader ? std::string("this server is the leader")
             : leader_id.value.empty()  ? std::string("no leader")
@@ -125,6 +121,11 @@ void RaftReplica::publish_leader() {
   const raft::Node& node = context_.host->node();
   const raft::Server* server = find_server(node.configuration(), node.leader());
   std::string address = server == nullptr ? "" : server->address;
+  // Another server leads, or the leader has moved.
+  const std::string& before = context_.leader.address();
+  if (!before.empty() && before != address && context_.rpc != nullptr) {
+    context_.rpc->suspect(before, lost_leader_silence_max);
+  }
   context_.leader.found_at(address, node.current_term().value);
   const std::lock_guard lock(leader_mutex_);
   leader_info_ = {node.role() == raft::Role::leader, node.leader().value, std::move(address),

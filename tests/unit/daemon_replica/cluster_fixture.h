@@ -201,7 +201,8 @@ class ReplicaClusterTest : public testing::Test {
   std::set<std::string> lost_answers;
   std::set<std::string> earlier_versions;
   std::set<std::pair<std::string, std::string>> silent_links;
-  int heartbeats = 0;  ///< Sent, by all together.
+  std::set<std::string> suspected;  ///< Addresses.
+  int heartbeats = 0;               ///< Sent, by all together.
 
  private:
   std::set<std::string> cut_off_;
@@ -212,6 +213,7 @@ class ReplicaClusterTest : public testing::Test {
 
 /// Who is cut off says nothing more, and calls on their way there end.
 inline void MemoryCalls::suspect(const std::string& address, Nanos) {
+  test_.suspected.insert(address);
   const std::string to = address.substr(0, address.find(':'));
   if (!test_.is_cut(from_, to)) return;
   test_.given_up_.insert(to);
