@@ -22,7 +22,7 @@ foreach(folder
     daemon/command daemon/store daemon/tables daemon/state daemon/read
     daemon/snapshot daemon/consul daemon/replica daemon/access daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/keyspace
-    daemon/etcd daemon/http
+    daemon/federation daemon/etcd daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns
     cli/sockaddr cli/discover cli/config cli/commands cli/offline cli/run

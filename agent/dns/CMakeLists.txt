@@ -1,1 +1,2 @@
-conclave_library(DEPS base_core base_run base_net api_model api_http api_rpc agent_link fmt::fmt)
+conclave_library(
+  DEPS base_core base_run base_net api_model api_query api_http api_rpc agent_link fmt::fmt)

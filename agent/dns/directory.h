@@ -21,13 +21,16 @@ namespace conclave::dns {
 /// What can be asked about.
 struct Subject {
   enum class Kind : std::uint8_t {
-    service,  ///< The instances of a service, by its name in lower case.
-    node,     ///< A node, by its name in lower case.
-    query,    ///< The result of a prepared query, by its ID or name in lower case.
-    owner,    ///< The node or service with an IP address, in the form of inet_ntop().
+    service,   ///< The instances of a service, by its name in lower case.
+    node,      ///< A node, by its name in lower case.
+    query,     ///< The result of a prepared query, by its ID or name in lower case.
+    owner,     ///< The node or service with an IP address, in the form of inet_ntop().
+    failover,  ///< "<tag>.<service>": its instances in the nearest other datacenter that has any.
   };
   Kind kind = Kind::service;
   std::string name;
+  std::string datacenter = {};  ///< "" = this one.
+  bool only_passing = false;    ///< For `failover`.
   friend auto operator<=>(const Subject&, const Subject&) = default;
 };
 
@@ -82,6 +85,8 @@ struct Finding {
   std::uint64_t revision = 0;
   /// monostate if nothing has that name, or if a service has no usable instances.
   std::variant<std::monostate, ServiceFinding, NodeFinding, OwnerFinding> what;
+  /// Not "": it depends on other datacenters, whose changes nobody reports, and is of this one.
+  std::string datacenter = {};
 
   bool is_nothing() const { return std::holds_alternative<std::monostate>(what); }
 };

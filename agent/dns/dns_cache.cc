@@ -34,7 +34,9 @@ void DnsCache::forget_all() {
 }
 
 DnsCache::Entries& DnsCache::entries_for(const Subject& subject, const Known& known) {
-  return known->is_nothing() || subject.kind == Subject::Kind::owner ? fleeting_ : found_;
+  const bool is_unwatched =
+      subject.kind == Subject::Kind::owner || subject.kind == Subject::Kind::failover;
+  return known->is_nothing() || is_unwatched ? fleeting_ : found_;
 }
 
 DnsCache::Entry* DnsCache::peek(const Subject& subject) {
@@ -76,7 +78,11 @@ Task<Result<Known>> DnsCache::look(Subject subject, std::shared_ptr<Look> look) 
     settle(*found, only_passing_ && subject.kind == Subject::Kind::service);
     const auto known = std::make_shared<const Finding>(std::move(*found));
     // A change reported during the lookup is either in the finding or makes it useless.
-    if (!look->useless && look->changed_at <= known->revision) keep(subject, known);
+    if (!known->datacenter.empty() && subject.kind != Subject::Kind::failover) {
+      if (const Entry* const old = peek(subject)) erase(*old);
+    } else if (!look->useless && look->changed_at <= known->revision) {
+      keep(subject, known);
+    }
     if (peek(subject) == nullptr) directory_.let_go(subject);
     look->result = known;
   } else {

@@ -81,11 +81,13 @@ struct FindingRecord {
   std::optional<ServiceRecord> service;
   std::optional<NodeRecord> node;
   std::optional<OwnerRecord> owner;
+  std::string datacenter;
   static constexpr auto fields() {
     using R = FindingRecord;
     return api::FieldTable{api::field(1, "Revision", &R::revision),
                            api::field(2, "Service", &R::service), api::field(3, "Node", &R::node),
-                           api::field(4, "Owner", &R::owner)};
+                           api::field(4, "Owner", &R::owner),
+                           api::field(5, "Datacenter", &R::datacenter)};
   }
 };
 
@@ -142,7 +144,7 @@ ServiceFinding service_of(ServiceRecord record) {
 }  // namespace
 
 std::string encode_finding(const Finding& finding) {
-  FindingRecord record{.revision = finding.revision};
+  FindingRecord record{.revision = finding.revision, .datacenter = finding.datacenter};
   if (const auto* service = std::get_if<ServiceFinding>(&finding.what)) {
     ServiceRecord& found = record.service.emplace();
     found.service = service->service;
@@ -166,7 +168,8 @@ Result<Finding> decode_finding(std::string_view bytes) {
   if (record.service.has_value() + record.node.has_value() + record.owner.has_value() > 1) {
     return fail(ErrorCode::corrupt, "a DNS lookup result must have exactly one kind");
   }
-  Finding finding{.revision = record.revision, .what = {}};
+  Finding finding{
+      .revision = record.revision, .what = {}, .datacenter = std::move(record.datacenter)};
   if (record.service) {
     finding.what = service_of(std::move(*record.service));
   } else if (record.node) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agent/dns/finding_record.h"
+#include "agent/dns/finding_request.h"
 #include "api/http/body_stream.h"
 #include "api/http/target.h"
 #include "base/core/assert.h"
@@ -20,41 +21,11 @@ namespace {
 /// How long one wait for a server lasts.
 constexpr Nanos server_wait = std::chrono::minutes(1);
 
-std::string_view word_of(Subject::Kind kind) {
-  switch (kind) {
-    case Subject::Kind::service:
-      return "service";
-    case Subject::Kind::node:
-      return "node";
-    case Subject::Kind::query:
-      return "query";
-    case Subject::Kind::owner:
-      return "owner";
-  }
-  return "";
-}
-
-std::string target_of(const Subject& subject, const Freshness& freshness, std::string_view part) {
-  std::string target = finding_path(subject);
-  char separator = '?';
-  if (freshness.allow_stale) {
-    target += fmt::format("?max_stale={}", format_duration(freshness.max_stale));
-    separator = '&';
-  }
-  if (!part.empty()) target += fmt::format("{}part={}", separator, part);
-  return target;
-}
-
 std::uint64_t number_in(const api::Response& response, std::string_view name) {
   for (const api::Header& header : response.headers) {
     if (equal_ignoring_case(header.name, name)) return parse_u64(header.value).value_or(0);
   }
   return 0;
-}
-
-std::string text_of(api::Response& response) {
-  if (auto* text = std::get_if<std::string>(&response.body)) return std::move(*text);
-  return {};
 }
 
 bool is_part(const Result<Finding>& finding) {
@@ -64,11 +35,6 @@ bool is_part(const Result<Finding>& finding) {
 }
 
 }  // namespace
-
-std::string finding_path(const Subject& subject) {
-  return fmt::format("/v1/internal/dns/{}/{}", word_of(subject.kind),
-                     api::percent_encode(subject.name));
-}
 
 LinkDirectory::LinkDirectory(Loop& main, Loop& dns_loop, const Clock& clock, agent::Link& link,
                              LinkDirectoryOptions options, Rng rng)
@@ -83,13 +49,7 @@ LinkDirectory::LinkDirectory(Loop& main, Loop& dns_loop, const Clock& clock, age
 }
 
 api::Request LinkDirectory::request_for(std::string_view target) const {
-  api::Request request;
-  request.method = api::Method::get;
-  request.method_text = "GET";
-  CONCLAVE_ASSERT_WHY(api::parse_target(target, request), "names are escaped");
-  std::string token = options_.token ? options_.token() : std::string();
-  if (!token.empty()) request.headers.push_back({"x-consul-token", std::move(token)});
-  return request;
+  return finding_request(target, options_.token ? options_.token() : std::string());
 }
 
 Nanos LinkDirectory::last_contact() const {
@@ -103,7 +63,11 @@ bool LinkDirectory::may_be_old(const Freshness& freshness) const {
 Task<Result<Finding>> LinkDirectory::find(Subject subject, Freshness freshness) {
   if (const auto kept = kept_.find(subject); kept != kept_.end()) {
     const std::string news = take_kept_news(kept->second);
-    if (!news.empty() && may_be_old(freshness)) co_return decode_finding(news);
+    if (!news.empty() && may_be_old(freshness)) {
+      // A blocking query does not fail over: it only says that this is needed.
+      Result<Finding> finding = decode_finding(news);
+      if (!finding || finding->datacenter.empty()) co_return finding;
+    }
   }
   std::string target = target_of(subject, freshness, "");
   Result<ServerAnswer> answer = co_await run_on(main_, ask(target));
@@ -116,8 +80,10 @@ Task<Result<Finding>> LinkDirectory::find(Subject subject, Freshness freshness) 
     if (!answer) co_return std::unexpected(std::move(answer).error());
     finding = decode_finding(answer->body);
   }
-  const bool is_kept = freshness.allow_stale && subject.kind != Subject::Kind::owner;
-  if (is_kept && finding && !finding->is_nothing()) keep(subject, std::move(target), answer->index);
+  if (finding && finding->datacenter.empty()) finding->datacenter = subject.datacenter;
+  const bool is_kept = freshness.allow_stale && subject.kind != Subject::Kind::owner && finding &&
+                       finding->datacenter.empty();
+  if (is_kept && !finding->is_nothing()) keep(subject, std::move(target), answer->index);
   co_return finding;
 }
 
@@ -190,14 +156,14 @@ Task<Result<LinkDirectory::ServerAnswer>> LinkDirectory::ask(std::string target)
 }
 
 Result<LinkDirectory::ServerAnswer> LinkDirectory::read_answer(api::Response response) {
-  if (response.status == 403) return fail(ErrorCode::denied, text_of(response));
-  if (response.status != 200) return fail(ErrorCode::unavailable, text_of(response));
+  const std::uint64_t index = number_in(response, "X-Consul-Index");
   const Nanos contact =
       clock_.boot_now() - std::chrono::milliseconds(number_in(response, "X-Consul-LastContact"));
+  CONCLAVE_TRY_ASSIGN(std::string body, finding_in(std::move(response)));
   if (contact.count() > contact_.load(std::memory_order_relaxed)) {
     contact_.store(contact.count(), std::memory_order_relaxed);
   }
-  return ServerAnswer{number_in(response, "X-Consul-Index"), text_of(response)};
+  return ServerAnswer{index, std::move(body)};
 }
 
 Task<void> LinkDirectory::keep_fresh(Subject subject, std::shared_ptr<Watch> watch) {

@@ -123,7 +123,4 @@ class LinkDirectory final : public Directory {
   std::uint64_t news_bytes_ = 0;
 };
 
-/// The path of the server's endpoint for a subject, without parameters.
-std::string finding_path(const Subject& subject);
-
 }  // namespace conclave::dns

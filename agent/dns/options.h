@@ -21,6 +21,7 @@ struct DnsOptions {
   bool allow_stale = true;
   Nanos max_stale = std::chrono::hours(87600);
   bool only_passing = false;
+  bool fails_over = false;  ///< A service without instances is looked up in other datacenters.
   bool node_meta_txt = true;
 
   std::uint32_t node_ttl_s = 0;

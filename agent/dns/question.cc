@@ -33,17 +33,20 @@ std::string join(const Labels& labels, std::size_t begin, std::size_t end) {
   return text;
 }
 
-/// True if the labels between keyword and domain are valid: none, this datacenter, or "dc1.dc".
-bool is_here(const Labels& labels, std::size_t begin, const std::string& datacenter) {
+/// Reads the labels between keyword and domain: none, a datacenter, or "dc1.dc". False if they are
+/// not valid.
+bool read_place(const Labels& labels, std::size_t begin, Asked& asked) {
   const std::size_t count = labels.size() - begin;
-  if (count == 0) return true;
-  if (count == 1) return labels[begin] == datacenter;
+  if (count == 1) asked.datacenter = labels[begin];
+  if (count <= 1) return true;
   if (count % 2 != 0) return false;
   for (std::size_t i = begin; i < labels.size(); i += 2) {
     const std::string& kind = labels[i + 1];
-    const bool known = (kind == "dc" && labels[i] == datacenter) ||
-                       ((kind == "ns" || kind == "ap") && labels[i] == "default");
-    if (!known) return false;
+    if (kind == "dc") {
+      asked.datacenter = labels[i];
+    } else if ((kind != "ns" && kind != "ap") || labels[i] != "default") {
+      return false;
+    }
   }
   return true;
 }
@@ -112,7 +115,7 @@ void read_ours(const Labels& labels, Type type, const std::string& datacenter, A
     // Consul does not know "pick", so there may be a datacenter of that name.
     const bool is_datacenter = label == "pick" && label == datacenter;
     if (!is_datacenter && std::ranges::find(keywords, label) != keywords.end()) {
-      if (!is_here(labels, i + 1, datacenter)) return;
+      if (!read_place(labels, i + 1, asked)) return;
       if (label == "service" || label == "pick") read_service(labels, i, asked);
       asked.picks = label == "pick";
       if (label == "node" && i > 0) {
@@ -125,7 +128,7 @@ void read_ours(const Labels& labels, Type type, const std::string& datacenter, A
     }
     // RFC 2782 names without the word "service".
     if (type == Type::srv && label.starts_with('_')) {
-      if (is_here(labels, i + 1, datacenter)) read_service(labels, i + 1, asked);
+      if (read_place(labels, i + 1, asked)) read_service(labels, i + 1, asked);
       return;
     }
   }
@@ -183,15 +186,16 @@ Asked read_question(const Query& query, const Zone& zone) {
   return asked;
 }
 
-std::optional<Subject> subject_of(const Asked& asked) {
+std::optional<Subject> subject_of(const Asked& asked, const Zone& zone) {
+  const std::string elsewhere = asked.datacenter == zone.datacenter ? "" : asked.datacenter;
   switch (asked.kind) {
     case Asked::Kind::zone:
     case Asked::Kind::service:
-      return Subject{Subject::Kind::service, asked.name};
+      return Subject{Subject::Kind::service, asked.name, elsewhere};
     case Asked::Kind::node:
-      return Subject{Subject::Kind::node, asked.name};
+      return Subject{Subject::Kind::node, asked.name, elsewhere};
     case Asked::Kind::query:
-      return Subject{Subject::Kind::query, asked.name};
+      return Subject{Subject::Kind::query, asked.name, elsewhere};
     case Asked::Kind::reverse:
       return Subject{Subject::Kind::owner, asked.name};
     case Asked::Kind::outside:

@@ -36,16 +36,17 @@ struct Asked {
     reverse,  ///< in-addr.arpa, ip6.arpa.
   };
   Kind kind = Kind::outside;
-  std::string name;     ///< In lower case; an address in the form of inet_ntop().
-  std::string tag;      ///< For services; "" = any.
-  bool picks = false;   ///< Only one instance, as /v1/pick does.
-  std::string address;  ///< 4 or 16 bytes, for `address` and `reverse`.
-  std::string domain;   ///< The end of the question that is our domain, in its original case.
+  std::string name;        ///< In lower case; an address in the form of inet_ntop().
+  std::string datacenter;  ///< If the name has one.
+  std::string tag;         ///< For services; "" = any.
+  bool picks = false;      ///< Only one instance, as /v1/pick does.
+  std::string address;     ///< 4 or 16 bytes, for `address` and `reverse`.
+  std::string domain;      ///< The end of the question that is our domain, in its original case.
 };
 
 Asked read_question(const Query& query, const Zone& zone);
 
 /// What to look up for the answer; nullopt if nothing is needed.
-std::optional<Subject> subject_of(const Asked& asked);
+std::optional<Subject> subject_of(const Asked& asked, const Zone& zone);
 
 }  // namespace conclave::dns

@@ -17,7 +17,9 @@ std::string target_of(std::string_view labels, std::string_view keyword, const A
   const auto front = name_from_text(labels);
   if (!front || front->size() == 1) return {};
   std::string name = front->substr(0, front->size() - 1);
-  name += prepend_label(keyword, prepend_label(zone.datacenter, asked.domain));
+  name += prepend_label(
+      keyword,
+      prepend_label(asked.datacenter.empty() ? zone.datacenter : asked.datacenter, asked.domain));
   return is_name(name) ? name : std::string();
 }
 

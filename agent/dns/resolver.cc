@@ -17,6 +17,8 @@ constexpr int depth_max = 3;
 constexpr std::size_t plain_extras_max = 5;
 /// How many names in one answer are looked up.
 constexpr std::size_t names_max = 16;
+/// Half of DnsLimits::pending_max, so that a silent datacenter leaves room for local questions.
+constexpr std::size_t remote_lookups_max = 512;
 constexpr std::uint16_t class_in = 1;
 constexpr std::uint16_t class_any = 255;
 
@@ -79,7 +81,13 @@ Answer Resolver::compose(const Query& query, const Asked& asked, const Finding* 
   const Answerer answerer{setting_->zone, setting_->options,
                           static_cast<std::uint32_t>(seconds.count()),
                           answers_worth_having(query, transport, setting_->options)};
-  return compose_answer(query, asked, finding, answerer, rng_);
+  if (finding == nullptr || finding->datacenter.empty()) {
+    return compose_answer(query, asked, finding, answerer, rng_);
+  }
+  // Targets name the datacenter of the instances.
+  Asked there = asked;
+  there.datacenter = finding->datacenter;
+  return compose_answer(query, there, finding, answerer, rng_);
 }
 
 std::string Resolver::finish(const Query& query, const Asked& asked, Reply reply,
@@ -123,8 +131,9 @@ Resolver::Now Resolver::now(std::string_view message, const Asker& asker) {
     return {.bytes = encode_reply(*query, reply, true)};
   }
   Known known;
-  if (const auto subject = subject_of(asked)) {
+  if (const auto subject = subject_of(asked, setting_->zone)) {
     known = views_.at_hand(*subject);
+    if (known && needs_failover(asked, *known)) known = views_.at_hand(failover_of(asked));
     if (!known) return {.known = false};
     const bool pass_on = asked.kind == Asked::Kind::reverse && known->is_nothing();
     if (pass_on && !setting_->options.recursors.empty()) return {.known = false};
@@ -154,15 +163,42 @@ Task<std::string> Resolver::later(std::string message, Asker asker) {
   co_return bytes;
 }
 
+bool Resolver::needs_failover(const Asked& asked, const Finding& finding) const {
+  if (!setting_->options.fails_over || asked.kind != Asked::Kind::service ||
+      !asked.datacenter.empty()) {
+    return false;
+  }
+  const auto* found = std::get_if<ServiceFinding>(&finding.what);
+  return found == nullptr || std::ranges::none_of(found->instances, [&](const Instance& one) {
+           return has_tag(one, asked.tag);
+         });
+}
+
+Subject Resolver::failover_of(const Asked& asked) const {
+  return {
+      Subject::Kind::failover, asked.tag + "." + asked.name, {}, setting_->options.only_passing};
+}
+
+Task<Result<Known>> Resolver::look_up(Subject subject) {
+  if (Known known = views_.at_hand(subject)) co_return known;
+  const std::size_t remote =
+      !subject.datacenter.empty() || subject.kind == Subject::Kind::failover ? 1 : 0;
+  if (remote_lookups_ + remote > remote_lookups_max) {
+    co_return fail(ErrorCode::too_many, "too many lookups");
+  }
+  remote_lookups_ += remote;
+  Result<Known> found = co_await views_.find(std::move(subject));
+  remote_lookups_ -= remote;
+  co_return found;
+}
+
 Task<Reply> Resolver::resolve(Query query, Asked asked, Transport transport, int depth) {
   Known known;
-  if (const auto subject = subject_of(asked)) {
-    known = views_.at_hand(*subject);
-    if (!known) {
-      Result<Known> found = co_await views_.find(*subject);
-      if (!found) co_return Reply{.rcode = Rcode::server_failure};
-      known = std::move(*found);
-    }
+  if (const auto subject = subject_of(asked, setting_->zone)) {
+    Result<Known> found = co_await look_up(*subject);
+    if (found && needs_failover(asked, **found)) found = co_await look_up(failover_of(asked));
+    if (!found) co_return Reply{.rcode = Rcode::server_failure};
+    known = std::move(*found);
   }
   Answer answer = compose(query, asked, known.get(), transport);
   if (!answer.names.empty()) co_await add_names(&answer, std::move(query), transport, depth);

@@ -65,6 +65,9 @@ class Resolver {
   Answer compose(const Query& query, const Asked& asked, const Finding* finding,
                  Transport transport);
   std::string finish(const Query& query, const Asked& asked, Reply reply, Transport transport);
+  bool needs_failover(const Asked& asked, const Finding& finding) const;
+  Subject failover_of(const Asked& asked) const;
+  Task<Result<Known>> look_up(Subject subject);
   Task<Reply> resolve(Query query, Asked asked, Transport transport, int depth);
   Task<std::vector<Record>> resolve_name(std::string name, Query query, Transport transport,
                                          int depth);
@@ -80,6 +83,7 @@ class Resolver {
   Histogram& domain_time_;
   Histogram& ptr_time_;
   Counter& refused_;
+  std::size_t remote_lookups_ = 0;
   Repeats said_;
 };
 

@@ -66,10 +66,12 @@ Task<api::Response> leave_cluster(AgentContext* context, CallerRequest request, 
   co_return api::empty_response();
 }
 
-/// There is only one datacenter, so ?wan makes no difference.
 Task<api::Response> join_cluster(AgentContext* context, CallerRequest request, std::string rest) {
-  static_cast<void>(request);
   if (rest.empty()) co_return api::text_response(400, "Missing address to join");
+  if (!request.parameter("wan").value_or("").empty()) {
+    const Result<void> linked = co_await context->host.join_wan(std::move(rest));
+    co_return linked ? api::empty_response() : api::text_response(500, linked.error().message);
+  }
   const Result<void> done = co_await context->host.join(std::move(rest));
   if (!done) co_return api::text_response(500, "Error joining " + done.error().message);
   co_return api::empty_response();
@@ -83,6 +85,15 @@ Task<api::Response> force_leave(AgentContext* context, CallerRequest request, st
     // With ?wan the name includes the datacenter.
     const std::string suffix = "." + context->local.image().node.datacenter;
     if (name.ends_with(suffix)) name.resize(name.size() - suffix.size());
+    for (const api::Member& server : co_await context->host.wan_servers()) {
+      const std::string& datacenter = server.tags.at("dc");
+      if (server.name + "." + datacenter != name) continue;
+      co_return api::text_response(500,
+                                   "only " + datacenter +
+                                       " can remove its servers: run force-leave there, or remove "
+                                       "the whole datacenter with `conclave cluster unlink " +
+                                       datacenter + "`");
+    }
   }
   std::string token = is_access_on(*context) ? std::move(request.token) : "";
   const Result<void> done =

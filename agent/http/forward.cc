@@ -9,12 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "agent/http/held_upload.h"
-#include "agent/http/lock_calls.h"
 #include "agent/http/relay.h"
-#include "agent/link/repeat.h"
 #include "api/audit/entry.h"
+#include "api/http/held_upload.h"
 #include "api/rest/respond.h"
+#include "api/rpc/repeat.h"
 
 namespace conclave::agent {
 
@@ -26,29 +25,12 @@ constexpr std::uint64_t body_bytes_max = 512 * 1024;
 
 /// Path prefixes that are forwarded whole, with any method: the servers know which exist.
 constexpr const char* families[] = {
-    "/v1/acl/",
-    "/v1/catalog/",
-    "/v1/connect/",
-    "/v1/coordinate/",
-    "/v1/etcd/",
-    "/v1/event/",
-    "/v1/health/",
-    "/v1/history/",
-    "/v1/internal/acl/",
-    "/v1/internal/ui/",
-    "/v1/lock/",
-    "/v1/locks",
-    "/v1/once",
-    "/v1/once/",
-    "/v1/operator/",
-    "/v1/pick/",
-    "/v1/queues",
-    "/v1/query",
-    "/v1/query/",
-    "/v1/session/",
-    "/v1/status/",
-    "/v1/stream",
-    "/v1/agent/connect/ca/roots",
+    "/v1/acl/",         "/v1/catalog/",      "/v1/connect/",     "/v1/coordinate/",
+    "/v1/datacenters/", "/v1/etcd/",         "/v1/event/",       "/v1/health/",
+    "/v1/history/",     "/v1/internal/acl/", "/v1/internal/ui/", "/v1/lock/",
+    "/v1/locks",        "/v1/once",          "/v1/once/",        "/v1/operator/",
+    "/v1/pick/",        "/v1/queues",        "/v1/query",        "/v1/query/",
+    "/v1/session/",     "/v1/status/",       "/v1/stream",       "/v1/agent/connect/ca/roots",
 };
 
 bool is_blocking(const api::Request& request) {
@@ -81,7 +63,7 @@ void allow_stale_discovery(api::Request& request, Nanos max_stale) {
 Task<api::Response> forward(ForwardContext* context, api::Request request, std::string rest) {
   static_cast<void>(rest);
   if (request.sink) {
-    auto body = static_cast<HeldUpload&>(*request.sink).finish();
+    auto body = static_cast<api::HeldUpload&>(*request.sink).finish();
     if (!body) {
       co_return api::text_response(503,
                                    "too many snapshot uploads through this agent: try again, or "
@@ -92,9 +74,7 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
   // The request may live on as a shared query.
   if (auto* entry = std::exchange(request.audit, nullptr)) entry->is_forwarded = true;
   allow_stale_discovery(request, context->discovery_max_stale);
-  if (waits_in_line(request))
-    co_return co_await take_for_client(&context->link, context->connection_locks.get(),
-                                       std::move(request));
+  if (api::waits_in_line(request)) co_return co_await context->locks.take(std::move(request));
   if (is_blocking(request)) co_return context->queries.park(std::move(request));
   if (ReadCache::serves(request)) co_return co_await context->views.read(std::move(request));
   if (request.path == "/v1/stream") {
@@ -138,7 +118,7 @@ void add_forward_routes(api::Router& router, ForwardContext& context) {
                 .handler = forwarding(context),
                 .body_bytes_max = snapshot_bytes_max,
                 .make_sink = [room](const api::Request&) -> std::shared_ptr<api::BodySink> {
-                  return std::make_shared<HeldUpload>(room);
+                  return std::make_shared<api::HeldUpload>(room);
                 }});
   }
 }

@@ -10,7 +10,7 @@
 #include "agent/link/link.h"
 #include "agent/link/read_cache.h"
 #include "agent/link/shared_queries.h"
-#include "api/locks/connection_locks.h"
+#include "api/locks/remote_locks.h"
 #include "api/rest/router.h"
 #include "base/core/duration.h"
 
@@ -24,7 +24,9 @@ struct ForwardContext {
   std::uint64_t txn_bytes_max = 512 * 1024;
   /// How old catalog and health reads without a consistency mode may be; 0: the leader answers.
   Nanos discovery_max_stale{};
-  std::unique_ptr<api::ConnectionLocks> connection_locks{};
+  api::RemoteLocks locks{link.loop(), system_clock(), [to = &link](auto request, auto cancel) {
+                           return to->call_until(std::move(request), std::move(cancel));
+                         }};
   SharedStreams streams{};
 };
 

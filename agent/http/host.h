@@ -18,6 +18,7 @@ struct ServerStats {
   bool leader = false;
   std::string leader_address;     ///< "ip:8300", "" if unknown.
   std::size_t known_servers = 0;  ///< Only on agents that are not servers.
+  std::size_t datacenters = 1;    ///< Only on servers.
   /// state, term, last_log_index, commit_index, applied_index, num_peers, ...
   api::StringMap raft;
 };
@@ -42,6 +43,12 @@ class Cluster {
   /// Marks a failed node as left; with `prune`, removes it from the member table. `token`: secret
   /// of whoever wants that.
   virtual Task<Result<void>> force_leave(std::string node, bool prune, std::string token) = 0;
+  /// Links this datacenter to that of the server at "host:port" or "host".
+  virtual Task<Result<void>> join_wan(std::string /*address*/) {
+    co_return fail(ErrorCode::failed, "Must be a server to join WAN cluster");
+  }
+  /// The servers of all datacenters (FederationView::servers); none if this one was never linked.
+  virtual Task<std::vector<api::Member>> wan_servers() { co_return std::vector<api::Member>(); }
 };
 
 /// The cluster and this process, for the endpoints: called on the agent's loop.

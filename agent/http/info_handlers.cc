@@ -75,6 +75,29 @@ Task<std::vector<api::AgentMember>> all_members(AgentContext* context) {
   co_return members;
 }
 
+/// The servers of all datacenters, at their WAN addresses.
+Task<std::vector<api::AgentMember>> wan_members(AgentContext* context) {
+  const std::string datacenter = context->local.image().node.datacenter;
+  std::vector<api::AgentMember> members = co_await all_members(context);
+  std::erase_if(members, [](api::AgentMember& member) { return member.tags["role"] != "consul"; });
+  for (api::AgentMember& member : members) {
+    member.port = context->options.wan_port;
+    member.tags["dc"] = datacenter;
+    member.tags.erase("wan_join_port");
+  }
+  for (const api::Member& server : co_await context->host.wan_servers()) {
+    const auto own = std::ranges::find_if(
+        members, [&](api::AgentMember& member) { return member.tags["id"] == server.id; });
+    if (own != members.end()) {
+      own->address = server.address;
+      own->port = server.port;
+    } else if (server.tags.at("dc") != datacenter) {
+      members.push_back(as_serf_shows(server, context->options));
+    }
+  }
+  co_return members;
+}
+
 std::string config_json(const AgentContext& context) {
   const api::Node& node = context.local.image().node;
   const AgentHttpOptions& options = context.options;
@@ -130,7 +153,7 @@ std::map<std::string, api::StringMap> stats_of(const AgentContext& context,
                        {"leader", std::string(bool_text(server.leader))},
                        {"leader_addr", server.leader_address},
                        {"bootstrap", std::string(bool_text(context.options.bootstrap))},
-                       {"known_datacenters", "1"}};
+                       {"known_datacenters", number(server.datacenters)}};
     stats["raft"] = server.raft;
   } else {
     stats["consul"] = {{"server", "false"}, {"known_servers", number(server.known_servers)}};
@@ -169,21 +192,14 @@ Task<api::Response> list_members(AgentContext* context, CallerRequest request, s
   static_cast<void>(rest);
   const auto filter = filter_parameter<api::AgentMember>(request);
   if (!filter) co_return api::error_response(filter.error());
-  std::vector<api::AgentMember> members = co_await all_members(context);
+  const bool is_wan = !request.parameter("wan").value_or("").empty();
+  std::vector<api::AgentMember> members =
+      co_await (is_wan ? wan_members(context) : all_members(context));
   const std::size_t filtered = std::erase_if(members, [&](const api::AgentMember& member) {
     return !request.caller->allows(api::Resource::node, api::Level::read, member.name);
   });
-  if (!request.parameter("wan").value_or("").empty()) {
-    // Across datacenters only servers are members, and their names include the datacenter.
-    std::erase_if(members, [](const api::AgentMember& member) {
-      const auto role = member.tags.find("role");
-      return role == member.tags.end() || role->second != "consul";
-    });
-    for (api::AgentMember& member : members) {
-      member.name += "." + context->local.image().node.datacenter;
-      member.port = context->options.wan_port;
-      member.tags.erase("wan_join_port");
-    }
+  for (api::AgentMember& member : members) {
+    if (is_wan) member.name += "." + member.tags["dc"];
   }
   filter->keep_accepted(members);
   api::Response response = api::json_response(api::to_json(members));

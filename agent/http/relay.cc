@@ -16,38 +16,6 @@ namespace conclave::agent {
 
 namespace {
 
-class WaitingRequest final : public api::Parked {
- public:
-  WaitingRequest(Link& link, api::Request request) : link_(link), request_(std::move(request)) {}
-  ~WaitingRequest() override { waiting_->cancel.cancel(); }
-
-  void start(std::function<void(api::Response)> complete) override {
-    waiting_->complete = std::move(complete);
-    link_.loop().spawn("connected call", run(&link_, waiting_, std::move(request_)));
-  }
-
- private:
-  struct Waiting {
-    std::function<void(api::Response)> complete;
-    api::CallCancel cancel;
-  };
-
-  static Task<void> run(Link* link, std::shared_ptr<Waiting> waiting, api::Request request) {
-    const std::shared_ptr<api::CallCancel> cancel(waiting, &waiting->cancel);
-    api::Response response = co_await link->call_until(std::move(request), cancel);
-    // If the client has disconnected, destroying the response also cancels its body.
-    if (waiting->cancel.is_cancelled()) co_return;
-    response.watches_client =
-        std::holds_alternative<std::unique_ptr<api::BodyStream>>(response.body);
-    const auto complete = std::move(waiting->complete);
-    complete(std::move(response));
-  }
-
-  Link& link_;
-  api::Request request_;
-  const std::shared_ptr<Waiting> waiting_ = std::make_shared<Waiting>();
-};
-
 using Body = std::unique_ptr<api::BodyStream>;
 
 /// Converts the headers of Server-Sent Events to query parameters for the server. If a parameter is
@@ -138,13 +106,6 @@ class RelayedStream final : public api::LiveStream {
 };
 
 }  // namespace
-
-api::Response relay_waiting(Link& link, api::Request request) {
-  api::Response response;
-  response.parked = std::make_unique<WaitingRequest>(link, std::move(request));
-  response.watches_client = true;
-  return response;
-}
 
 Task<api::Response> relay_stream(Link* link, SharedStreams* streams, api::Request request) {
   move_headers_to_query(request);

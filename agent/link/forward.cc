@@ -7,11 +7,12 @@
 #include <utility>
 
 #include "agent/link/link.h"
-#include "agent/link/repeat.h"
 #include "agent/link/stall_detector.h"
+#include "agent/link/under_way.h"
 #include "api/http/body_stream.h"
 #include "api/model/agent_catalog.h"
 #include "api/rpc/forwarded.h"
+#include "api/rpc/repeat.h"
 #include "base/run/run_on.h"
 
 namespace conclave::agent {
@@ -103,11 +104,13 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
   }
   const UnderWay counted(requests_, under_way_);
   request.headers.push_back({std::string(api::takes_body_header), "1"});
+  if (translates_) request.set_header(api::translate_header, "1");
   const Nanos began = clock_.boot_now();
   // A request that the agent carries itself is answered at once.
   const bool is_carried = !request.header(api::lease_header).empty();
-  const std::optional<Nanos> wait = is_carried ? std::nullopt : wait_of(request, options_.waits);
-  const bool repeats = may_be_repeated(request);
+  const std::optional<Nanos> wait =
+      is_carried ? std::nullopt : api::wait_of(request, options_.waits);
+  const bool repeats = api::may_be_repeated(request);
   std::optional<Nanos> failing_since;
   while (!stopped_) {
     const Nanos now = clock_.boot_now();
@@ -129,7 +132,7 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
     if (wait) {
       const Nanos rest = std::max(*wait - (now - began), Nanos(std::chrono::milliseconds(1)));
       // The first attempt has the target as the client wrote it.
-      if (failing_since) request.target = with_wait(request.target, rest);
+      if (failing_since) request.target = api::with_wait(request.target, rest);
       timeout += rest + rest / 16;
     }
     const std::uint64_t seen = looks_;

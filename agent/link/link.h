@@ -83,6 +83,9 @@ class Link final : public api::Upstream {
   /// For callers that may give up, and that accept a stream as the body. Main.
   Task<api::Response> call_until(api::Request request, std::shared_ptr<api::CallCancel> cancel);
 
+  /// Asks for WAN addresses in results from other datacenters.
+  void translate_addresses(bool is_on) { translates_ = is_on; }
+
   Loop& loop() { return main_; }
   bool is_connected() const { return !server_.empty(); }
   /// "ip:port", "" = none.
@@ -155,6 +158,7 @@ class Link final : public api::Upstream {
   std::string refusal_;  ///< Why the last presentation failed.
   bool is_duplicate_ = false;
   bool listed_ = false;
+  bool translates_ = false;
   bool paused_ = false;
   bool poked_ = false;
   bool stopped_ = false;

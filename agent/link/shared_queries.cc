@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "agent/link/repeat.h"
 #include "api/http/body_stream.h"
+#include "api/rpc/repeat.h"
 
 namespace conclave::agent {
 
@@ -119,7 +119,7 @@ Task<void> SharedQueries::run(std::shared_ptr<State> state, std::shared_ptr<Quer
       state->forget(query);
       co_return;
     }
-    request.target = with_wait(request.target, std::chrono::milliseconds(1));
+    request.target = api::with_wait(request.target, std::chrono::milliseconds(1));
   }
   state->forget(query);
   if (auto* text = std::get_if<std::string>(&response.body)) {

@@ -16,4 +16,9 @@ std::string_view Request::header(std::string_view name) const {
   return {};
 }
 
+void Request::set_header(std::string_view name, std::string value) {
+  std::erase_if(headers, [&](const Header& header) { return header.name == name; });
+  if (!value.empty()) headers.push_back({std::string(name), std::move(value)});
+}
+
 }  // namespace conclave::api

@@ -66,6 +66,8 @@ struct Request {
   bool has_parameter(std::string_view name) const { return parameter(name).has_value(); }
   /// Value of the header of that (lower-case) name, "" when absent.
   std::string_view header(std::string_view name) const;
+  /// Replaces the header of that (lower-case) name; "" removes it.
+  void set_header(std::string_view name, std::string value);
 };
 
 /// A body shared by several responses: identical blocking queries are serialised once.

@@ -1,5 +1,6 @@
 #include "api/http/target.h"
 
+#include <utility>
 #include "base/core/percent.h"
 #include "base/core/text.h"
 
@@ -78,6 +79,27 @@ bool parse_target(std::string_view target, Request& request) {
   request.query_valid =
       mark == std::string_view::npos || parse_query(target.substr(mark + 1), request.query);
   return true;
+}
+
+void set_parameter(Request& request, std::string_view name, std::string_view value) {
+  std::erase_if(request.query, [&](const QueryParameter& one) { return one.name == name; });
+  request.query.push_back({std::string(name), std::string(value)});
+  request.target = percent_encode_path(request.path);
+  char separator = '?';
+  for (const QueryParameter& one : request.query) {
+    request.target.append(1, std::exchange(separator, '&')).append(percent_encode(one.name));
+    if (!one.value.empty()) request.target.append(1, '=').append(percent_encode(one.value));
+  }
+}
+
+Request make_request(Method method, std::string_view path) {
+  constexpr const char* names[] = {"GET", "PUT", "POST", "DELETE", "HEAD", "OPTIONS", ""};
+  Request request;
+  request.method = method;
+  request.method_text = names[static_cast<std::size_t>(method)];
+  request.path = path;
+  request.target = percent_encode_path(path);
+  return request;
 }
 
 }  // namespace conclave::api

@@ -22,4 +22,10 @@ std::string percent_encode_path(std::string_view path);
 /// cannot be decoded only clears query_valid; like Go since 1.17, we reject one with a ';'.
 bool parse_target(std::string_view target, Request& request);
 
+/// Replaces all parameters of that name with one, in `query` and in `target`.
+void set_parameter(Request& request, std::string_view name, std::string_view value);
+
+/// A request for `path`, which is not escaped.
+Request make_request(Method method, std::string_view path);
+
 }  // namespace conclave::api

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The cluster calls that ConnectionLocks (connection_locks.h) makes. A server handles them locally
-/// (daemon/http/lock_calls.h) and an agent sends them to any server (agent/http/lock_calls.h), so
+/// (daemon/http/lock_calls.h) and an agent sends them to any server (api/locks/remote_locks.h), so
 /// every call is safe to retry.
 ///
 /// ErrorCode::unknown_outcome and ErrorCode::unavailable mean "retry". Any other error is returned

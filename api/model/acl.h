@@ -105,6 +105,8 @@ struct AclToken {
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
   std::vector<AclTemplatedPolicy> templated_policies;
+  /// The cluster ID of the primary datacenter, if this is a copy of its object.
+  std::string copied_from = {};
 
   friend bool operator==(const AclToken&, const AclToken&) = default;
   static constexpr auto fields() {
@@ -126,6 +128,7 @@ struct AclToken {
         field(14, "CreateIndex", &T::create_index),
         field(15, "ModifyIndex", &T::modify_index),
         field(16, "TemplatedPolicies", &T::templated_policies, Show::omit_empty),
+        field(17, "CopiedFrom", &T::copied_from, Show::never),
     };
   }
 };
@@ -141,6 +144,7 @@ struct AclPolicy {
   Bytes hash;
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
+  std::string copied_from = {};  ///< As in AclToken.
 
   friend bool operator==(const AclPolicy&, const AclPolicy&) = default;
   static constexpr auto fields() {
@@ -154,6 +158,7 @@ struct AclPolicy {
         field(6, "Hash", &P::hash),
         field(7, "CreateIndex", &P::create_index),
         field(8, "ModifyIndex", &P::modify_index),
+        field(9, "CopiedFrom", &P::copied_from, Show::never),
     };
   }
 };
@@ -172,6 +177,7 @@ struct AclRole {
   std::uint64_t create_index = 0;
   std::uint64_t modify_index = 0;
   std::vector<AclTemplatedPolicy> templated_policies;
+  std::string copied_from = {};  ///< As in AclToken.
 
   friend bool operator==(const AclRole&, const AclRole&) = default;
   static constexpr auto fields() {
@@ -187,6 +193,7 @@ struct AclRole {
         field(8, "CreateIndex", &R::create_index),
         field(9, "ModifyIndex", &R::modify_index),
         field(10, "TemplatedPolicies", &R::templated_policies, Show::omit_empty),
+        field(11, "CopiedFrom", &R::copied_from, Show::never),
     };
   }
 };

@@ -17,8 +17,8 @@ struct AutopilotConfig {
   std::uint64_t max_trailing_logs = 250;
   std::uint64_t min_quorum = 0;  ///< Autopilot keeps at least this many voters; 0 = no limit.
   Nanos server_stabilization_time{std::chrono::seconds(10)};
+  std::string redundancy_zone_tag;  ///< The node_meta key with a server's zone; "" = no zones.
   // Stored and shown without effect: they belong to features that Conclave does not have.
-  std::string redundancy_zone_tag;
   bool disable_upgrade_migration = false;
   std::string upgrade_version_tag;
   std::uint64_t create_index = 0;  ///< Set by apply, like the next.

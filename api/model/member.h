@@ -32,6 +32,10 @@ constexpr std::string_view status_text(MemberStatus status) {
   return "unknown";
 }
 
+/// In the metadata of a server's node, with any value: it never votes. Servers of 0.2.0 accept no
+/// new field in a join, but they do accept metadata.
+inline constexpr const char* read_replica_meta = "conclave-read-replica";
+
 struct Member {
   std::string id;  ///< Node UUID.
   std::string name;

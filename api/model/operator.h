@@ -102,6 +102,8 @@ struct AutopilotHealthServer {
   bool healthy = false;
   bool voter = false;
   std::string stable_since;  ///< RFC 3339.
+  bool read_replica = false;
+  std::string redundancy_zone = {};
 
   static constexpr auto fields() {
     using S = AutopilotHealthServer;
@@ -116,7 +118,9 @@ struct AutopilotHealthServer {
                       field(0, "LastIndex", &S::last_index),
                       field(0, "Healthy", &S::healthy),
                       field(0, "Voter", &S::voter),
-                      field(0, "StableSince", &S::stable_since)};
+                      field(0, "StableSince", &S::stable_since),
+                      field(0, "ReadReplica", &S::read_replica, Show::omit_empty),
+                      field(0, "RedundancyZone", &S::redundancy_zone, Show::omit_empty)};
   }
 };
 
@@ -149,7 +153,8 @@ struct AutopilotStateServer {
   std::string status;  ///< leader, voter, staging or non-voter.
   std::map<std::string, std::string> meta;
   std::string node_type;
-  std::optional<std::uint64_t> percent_received;  ///< Only for a non-voter.
+  std::optional<std::uint64_t> percent_received;  ///< Only for a server that is joining.
+  std::string redundancy_zone = {};
 
   static constexpr auto fields() {
     using S = AutopilotStateServer;
@@ -167,7 +172,8 @@ struct AutopilotStateServer {
                       field(0, "Status", &S::status),
                       field(0, "Meta", &S::meta),
                       field(0, "NodeType", &S::node_type),
-                      field(0, "PercentReceived", &S::percent_received, Show::omit_empty)};
+                      field(0, "PercentReceived", &S::percent_received, Show::omit_empty),
+                      field(0, "RedundancyZone", &S::redundancy_zone, Show::omit_empty)};
   }
 };
 
@@ -178,7 +184,7 @@ struct AutopilotState {
   std::map<std::string, AutopilotStateServer> servers;  ///< By ID.
   std::string leader;                                   ///< The leader's ID.
   std::vector<std::string> voters;                      ///< The voters' IDs.
-  std::vector<std::string> read_replicas;               ///< Always empty.
+  std::vector<std::string> read_replicas;               ///< By ID.
   std::uint64_t feature_level = 0;
 
   static constexpr auto fields() {

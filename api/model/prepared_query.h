@@ -35,7 +35,7 @@ struct QueryFailoverTarget {
   }
 };
 
-/// Other datacenters to ask. Stored and shown without effect: there is only one.
+/// Other datacenters to ask if there is no instance here.
 struct QueryFailover {
   std::int64_t nearest_n = 0;
   std::vector<std::string> datacenters;

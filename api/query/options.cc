@@ -107,9 +107,13 @@ Result<ReadOptions> parse_read_options(
   return options;
 }
 
+Error no_path_error() {
+  return {ErrorCode::failed, "No path to datacenter", Reason::no_such_datacenter};
+}
+
 Result<void> check_datacenter(std::string_view asked, std::string_view own) {
   if (asked.empty() || asked == own) return {};
-  return fail(ErrorCode::failed, Reason::no_such_datacenter, "No path to datacenter");
+  return std::unexpected(no_path_error());
 }
 
 Nanos with_jitter(Nanos wait, std::uint64_t random) {

@@ -36,6 +36,9 @@ Result<ReadOptions> parse_read_options(
     const std::vector<std::pair<std::string_view, std::string_view>>& parameters,
     const WaitLimits& limits);
 
+/// For a datacenter that is not known, in Consul's words.
+Error no_path_error();
+
 /// Refuses every datacenter but this one, `own`; "" means this one. ErrorCode::failed with Consul's
 /// text.
 Result<void> check_datacenter(std::string_view asked, std::string_view own);

@@ -17,8 +17,9 @@ constexpr std::string_view own_routes[] = {"/v1/etcd/", "/v1/history/", "/v1/loc
                                            "/v1/pick/", "/v1/queue",    "/v1/stream"};
 /// Conclave-only operator routes that are exempt from the check for unknown parameters.
 constexpr std::string_view own_operator_routes[] = {
-    "/v1/operator/feature-level", "/v1/operator/history", "/v1/operator/restore-plan",
-    "/v1/operator/security"};
+    "/v1/operator/feature-level", "/v1/operator/history",     "/v1/operator/restore-plan",
+    "/v1/operator/security",      "/v1/operator/datacenters", "/v1/operator/link",
+    "/v1/operator/mirror/",       "/v1/operator/primary"};
 
 /// Boolean parameters of our own routes. Consul's routes treat any value as true.
 constexpr std::string_view switches[] = {"all",    "batches",  "consistent", "dead",    "ids",

@@ -41,7 +41,7 @@ Task<Result<RpcReply>> Channel::call(std::shared_ptr<Channel> self, RpcMethod me
   }
   self->wants_server_ = self->wants_server_ || method != RpcMethod::introduce;
   self->setting_->calls.add();
-  const std::uint64_t id = ++self->last_id_;
+  const std::uint64_t id = self->last_id_ += self->is_duplex_ ? 2 : 1;
   Call call{Timer(self->setting_->loop.executor(), std::max(timeout, Nanos{}))};
   self->calls_.emplace(id, &call);
   self->outbox_.push({.kind = RpcFrameKind::call, .id = id, .method = method}, std::move(body));

@@ -33,6 +33,8 @@ class Channel : public std::enable_shared_from_this<Channel> {
   bool is_idle() const { return !running_ && is_unused(); }
 
  private:
+  friend class Duplex;
+
   /// On the frame of its caller.
   struct Call {
     Timer timer;
@@ -41,7 +43,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
 
   /// The peer may not act as a server, and this is a server's work.
   bool is_beyond_peer(RpcMethod method) const {
-    return method != RpcMethod::introduce && !stream_->peer_may_serve();
+    return !is_duplex_ && method != RpcMethod::introduce && !stream_->peer_may_serve();
   }
   bool is_unused() const { return calls_.empty() && bodies_.empty(); }
 
@@ -68,6 +70,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   std::uint64_t last_id_ = 0;
   std::uint64_t heard_ = 0;    ///< Number of receives.
   bool wants_server_ = false;  ///< A call that waits for the connection is a server's work.
+  bool is_duplex_ = false;     ///< Both ends call, each with every second ID.
   bool suspected_ = false;
   bool peer_is_stopping_ = false;
   bool running_ = false;

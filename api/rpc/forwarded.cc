@@ -1,5 +1,6 @@
 #include "api/rpc/forwarded.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <tuple>
@@ -16,10 +17,11 @@
 namespace conclave::api {
 namespace {
 
-constexpr std::array<std::string_view, 11> headers_that_matter = {
+constexpr std::array<std::string_view, 13> headers_that_matter = {
     "authorization",   agent_write_header,      "cache-control",      "content-type",
     takes_body_header, "x-conclave-request-id", "x-consul-namespace", "x-consul-token",
-    "x-forwarded-for", ticket_header,           lease_header};
+    "x-forwarded-for", ticket_header,           lease_header,         origin_header,
+    translate_header};
 
 struct Pair {
   std::string name;
@@ -103,6 +105,7 @@ Result<Forwarded> decode_forwarded(std::string_view bytes) {
   request.method_text = std::move(call.method);
   request.client_address = std::move(call.client_address);
   for (Pair& header : call.headers) {
+    if (std::ranges::count(headers_that_matter, header.name) == 0) continue;
     request.headers.push_back({std::move(header.name), std::move(header.value)});
   }
   if (!call.node.empty()) request.headers.push_back({std::string(asked_node_header), call.node});

@@ -29,6 +29,12 @@ inline constexpr std::string_view ticket_header = "x-conclave-ticket";
 /// (api/locks/calls.h).
 inline constexpr std::string_view lease_header = "x-conclave-carrier";
 
+/// Names the datacenter in which the client asked, if that is not this one.
+inline constexpr std::string_view origin_header = "x-conclave-origin";
+
+/// Says, with any value, that the node which the client asked has translate_wan_addrs.
+inline constexpr std::string_view translate_header = "x-conclave-translate";
+
 /// What clients are told when nothing was done because there is no leader.
 inline constexpr std::string_view no_cluster_leader = "No cluster leader";
 
@@ -45,7 +51,8 @@ struct Forwarded {
 
 /// Method, target, body, the client's address, and the headers that matter to handlers of servers.
 std::string encode_forwarded(const Request& request, std::string_view node);
-/// Drops `pretty`, because the forwarding node indents. ErrorCode::corrupt or bad_request.
+/// Drops `pretty`, because the forwarding node indents, and headers that encode_forwarded() would
+/// not send. ErrorCode::corrupt or bad_request.
 Result<Forwarded> decode_forwarded(std::string_view bytes);
 
 /// Status, content type, headers and body, without what a router adds to every response. A stream

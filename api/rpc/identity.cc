@@ -67,8 +67,8 @@ Result<RpcIdentity> decode_rpc_identity(std::string_view bytes) {
 std::optional<Refusal> judge(const RpcIdentity& other, const RpcIdentity& self) {
   if (other.datacenter != self.datacenter) {
     return Refusal{RefusalCode::other_datacenter,
-                   fmt::format("{} belongs to datacenter {}, {} to datacenter {}; multiple "
-                               "datacenters are not supported",
+                   fmt::format("{} belongs to datacenter {}, {} to datacenter {}; link "
+                               "datacenters with `conclave join -wan`",
                                name_of(other), other.datacenter, name_of(self), self.datacenter)};
   }
   constexpr UuidBytes none{};

@@ -31,6 +31,8 @@ enum class RpcMethod : std::uint8_t {
   list_security = 17,     ///< What nodes have told this server; for the leader.
   enrol = 18,             ///< A node without a certificate wants one; passed on to the leader.
   renew_etcd_lease = 19,  ///< daemon/keyspace/upkeep.h.
+  link_ping = 20,         ///< Only between datacenters, like the next; daemon/federation/links.h.
+  link_request = 21,
 };
 
 /// The caller, as it introduced itself.

@@ -1,7 +1,7 @@
 #pragma once
 
-/// State shared by all connections of one RpcClient or RpcServer. Tasks keep it alive. Internal to
-/// api/rpc.
+/// State shared by all connections of one RpcClient or RpcServer, or by several Duplex
+/// connections. Tasks keep it alive.
 
 #include <functional>
 #include <memory>

@@ -43,6 +43,8 @@ class Served : public std::enable_shared_from_this<Served> {
   void close(const std::string& reason);
 
  private:
+  friend class Duplex;
+
   static Task<void> answer(std::shared_ptr<Served> self, Inbox::Whole call,
                            std::shared_ptr<CallEnd> end);
   Task<Result<void>> read_calls();

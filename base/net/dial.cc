@@ -23,7 +23,7 @@ Task<Result<HelloAnswer>> introduce(std::shared_ptr<FramedStream> stream, DialOp
       if (!shown) co_return std::unexpected(shown.error());
     }
   }
-  if (wish.hello.purpose != Purpose::rpc && !stream->peer_may_serve()) {
+  if (is_between_own_servers(wish.hello.purpose) && !stream->peer_may_serve()) {
     co_return fail(ErrorCode::denied, no_server_certificate(wish.tls));
   }
   if (wish.examine) {

@@ -39,7 +39,7 @@ std::expected<Purpose, Refusal> decode_preamble(std::string_view bytes) {
                             version, protocol_version)});
   }
   const auto purpose = static_cast<std::uint8_t>(bytes[purpose_at]);
-  if (purpose < 1 || purpose > static_cast<std::uint8_t>(Purpose::enrol)) {
+  if (purpose < 1 || purpose > static_cast<std::uint8_t>(Purpose::keyed_link)) {
     return std::unexpected(
         Refusal{RefusalCode::version,
                 fmt::format("unknown connection purpose {}; upgrade this server", purpose)});

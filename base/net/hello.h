@@ -19,7 +19,18 @@ enum class Purpose : std::uint8_t {
   raft_snapshot = 2,  ///< The same, for snapshots.
   rpc = 3,            ///< Calls of api/rpc.
   enrol = 4,          ///< One question of a node that has no certificate yet; daemon/members.
+  link = 5,           ///< Calls between servers of two datacenters; daemon/federation.
+  keyed_link = 6,     ///< The same, with TLS under the link's own key after this hello.
 };
+
+constexpr bool is_link(Purpose purpose) {
+  return purpose == Purpose::link || purpose == Purpose::keyed_link;
+}
+
+/// True if both ends must have a server certificate of this datacenter.
+constexpr bool is_between_own_servers(Purpose purpose) {
+  return purpose != Purpose::rpc && purpose != Purpose::link;
+}
 
 struct Hello {
   Purpose purpose = Purpose::rpc;

@@ -136,7 +136,7 @@ Task<Greeting> protect(std::shared_ptr<FramedStream> stream, NodeTls tls) {
                            "this cluster has verify_incoming set, and the caller presented no "
                            "certificate (a new node of a secured cluster needs a join token)"}};
   }
-  if (greeting.hello->purpose != Purpose::rpc && !stream->peer_may_serve()) {
+  if (is_between_own_servers(greeting.hello->purpose) && !stream->peer_may_serve()) {
     co_return Greeting{.refusal = Refusal{RefusalCode::certificate, no_server_certificate(tls)}};
   }
   co_return greeting;
@@ -154,6 +154,9 @@ Task<Greeting> greet(std::shared_ptr<FramedStream> stream, NodeTls tls) {
             "the caller has `encrypt` set but this server does not: both must have the same key"};
   }
   if (is_tls) co_return co_await protect(stream, std::move(tls));
+  Greeting greeting = co_await read_hello(stream);
+  // Its handler starts TLS, with a key that only the two datacenters have.
+  if (greeting.hello && greeting.hello->purpose == Purpose::keyed_link) co_return greeting;
   if (tls.keyring != nullptr) {
     co_return Greeting{
         .refusal = Refusal{RefusalCode::encrypt,
@@ -165,7 +168,6 @@ Task<Greeting> greet(std::shared_ptr<FramedStream> stream, NodeTls tls) {
                            "this cluster has verify_incoming set, and the connection is not "
                            "encrypted (a new node of a secured cluster needs a join token)"}};
   }
-  Greeting greeting = co_await read_hello(stream);
   if (greeting.hello && greeting.hello->purpose == Purpose::enrol) {
     co_return Greeting{
         .refusal = Refusal{RefusalCode::encrypt,
@@ -178,14 +180,16 @@ Task<Greeting> greet(std::shared_ptr<FramedStream> stream, NodeTls tls) {
 
 std::shared_ptr<void> Listener::State::count(const std::string& address) {
   ++per_address[address];
-  open.set(++total);
+  ++total;
+  open.set(open.value() + 1);  // A server has two listeners.
   // The count falls when the stream releases this.
   return {nullptr, [weak = weak_from_this(), address](void*) {
             const auto self = weak.lock();
             if (!self) return;
             const auto at = self->per_address.find(address);
             if (--at->second == 0) self->per_address.erase(at);
-            self->open.set(--self->total);
+            --self->total;
+            self->open.set(self->open.value() - 1);
           }};
 }
 

@@ -39,7 +39,8 @@ Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
   const int status = response->status;
   if (status == 200 || status == 404 || status == 409) co_return response;
   Error error = unexpected_response(*response);
-  if (status >= 500 || status == 429) error.code = ErrorCode::unavailable;
+  const bool is_mistake = response->body.starts_with("No path to datacenter");
+  if ((status >= 500 && !is_mistake) || status == 429) error.code = ErrorCode::unavailable;
   co_return std::unexpected(std::move(error));
 }
 

@@ -66,6 +66,13 @@ class AgentClient {
     client.options_.token = std::move(token);
     return client;
   }
+  /// The same agent, asked about that datacenter.
+  AgentClient in_datacenter(std::string datacenter) const {
+    AgentClient client = *this;
+    client.options_.datacenter = std::move(datacenter);
+    return client;
+  }
+
   /// Another agent at that host, asked in the same way.
   AgentClient at_host(std::string_view host) const;
   /// Where it is, without a password: "http://127.0.0.1:8500".

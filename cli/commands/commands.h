@@ -47,6 +47,12 @@ CommandFunction run_join;
 CommandFunction run_cluster_open;
 CommandFunction run_cluster_rotate_ca;
 CommandFunction run_cluster_secure;
+// datacenters.cc
+CommandFunction run_cluster_link;
+CommandFunction run_cluster_link_token;
+CommandFunction run_cluster_move_primary;
+CommandFunction run_cluster_unlink;
+
 // doctor.cc
 CommandFunction run_doctor;
 // elect.cc
@@ -79,6 +85,12 @@ CommandFunction run_logout;
 CommandFunction run_maint;
 // members.cc
 CommandFunction run_members;
+// mirror.cc
+CommandFunction run_mirror_add;
+CommandFunction run_mirror_list;
+CommandFunction run_mirror_remove;
+CommandFunction run_mirror_resync;
+
 // monitor.cc
 CommandFunction run_monitor;
 CommandFunction run_once;

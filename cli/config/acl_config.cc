@@ -87,19 +87,6 @@ bool is_acl_enabled(const Settings& settings) {
   return settings.boolean("acl.enabled").value_or(by_datacenter);
 }
 
-/// Rejects a different primary datacenter, because token replication is not supported.
-Result<void> check_primary(const Settings& settings, const AgentConfig& config) {
-  for (const std::string_view path : {"primary_datacenter", "acl_datacenter"}) {
-    const std::string primary = to_lower_ascii(settings.text(path).value_or(""));
-    if (primary.empty() || primary == config.datacenter) continue;
-    return refuse(
-        fmt::format("{} must be \"{}\", this datacenter, when ACLs are enabled: tokens cannot be "
-                    "replicated from another datacenter",
-                    settings.place_of(path), config.datacenter));
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<void> fill_acl(const Settings& settings, AgentConfig& config) {
@@ -116,8 +103,7 @@ Result<void> fill_acl(const Settings& settings, AgentConfig& config) {
     std::string secret = settings.text(key.path).value_or("");
     if (!secret.empty()) options.tokens[key.use] = std::move(secret);
   }
-  if (!options.enabled) return {};
-  return check_primary(settings, config);
+  return {};
 }
 
 }  // namespace conclave::cli

@@ -75,6 +75,7 @@ void fill_identity(Filler& filler, AgentConfig& config) {
   filler.fill("server", config.server);
   filler.fill("bootstrap", config.bootstrap);
   filler.fill("datacenter", config.datacenter);
+  filler.fill("acl_datacenter", config.primary_datacenter);
   filler.fill("primary_datacenter", config.primary_datacenter);
   filler.fill("node_name", config.node_name);
   filler.fill("node_id", config.node_id);
@@ -86,6 +87,7 @@ void fill_identity(Filler& filler, AgentConfig& config) {
   filler.fill("log_json", config.log_json);
   filler.fill("auto_reload_config", config.auto_reload_config);
   config.datacenter = to_lower_ascii(config.datacenter);
+  config.primary_datacenter = to_lower_ascii(config.primary_datacenter);
 }
 
 void fill_network(Filler& filler, const Settings& settings, AgentConfig& config) {
@@ -335,6 +337,7 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   CONCLAVE_TRY(fill_encrypt(settings, config));
   CONCLAVE_TRY(fill_definitions(settings, config));
   CONCLAVE_TRY(settle_bootstrap(settings, config));
+  fill_wan(settings, host.interfaces, config);
   for (std::string& warning : settings.warnings()) config.warnings.push_back(std::move(warning));
   CONCLAVE_TRY(settle_etcd(settings, config));
   CONCLAVE_TRY(check_config(config, settings));

@@ -50,9 +50,20 @@ struct AutoEncrypt {
   TextList addresses;      ///< ip_san
 };
 
+/// How a server reaches other datacenters, and they reach it.
+struct WanConfig {
+  std::string advertise_addr;  ///< "" = the LAN's.
+  std::string bind_addr;       ///< For the serf_wan port; "" = bind_addr.
+  TextList join;               ///< "host:port"
+  std::vector<discover::Source> join_sources;
+  Nanos retry_interval{std::chrono::seconds(30)};
+  std::int64_t retry_max = 0;  ///< 0 = unlimited.
+};
+
 struct AgentConfig {
   bool dev = false;
   bool server = false;
+  bool read_replica = false;
   bool bootstrap = false;
   std::int64_t bootstrap_expect = 0;  ///< 0 or at least 2: 1 becomes `bootstrap`.
 
@@ -72,6 +83,7 @@ struct AgentConfig {
 
   std::string datacenter = "dc1";
   std::string primary_datacenter;  ///< "" = this one.
+  WanConfig wan;
   std::string node_name;
   std::string node_id;   ///< "" = from the data directory.
   std::string data_dir;  ///< "" only with dev.

@@ -20,12 +20,6 @@ namespace {
 /// Nobody runs a larger quorum.
 constexpr std::int64_t bootstrap_expect_max = 64;
 
-bool is_ip_address(const std::string& text) {
-  std::array<unsigned char, sizeof(in6_addr)> bytes{};
-  return inet_pton(AF_INET, text.c_str(), bytes.data()) == 1 ||
-         inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1;
-}
-
 Result<void> check_address(const std::string& address, const std::string& place) {
   if (!is_ip_address(address)) {
     return refuse(fmt::format("{}: \"{}\" is not an IP address", place, address));
@@ -252,6 +246,12 @@ Result<void> check_config(const AgentConfig& config, const Settings& settings) {
     return fail(settings.place_of("node_meta"), meta.error());
   }
   return {};
+}
+
+bool is_ip_address(const std::string& text) {
+  std::array<unsigned char, sizeof(in6_addr)> bytes{};
+  return inet_pton(AF_INET, text.c_str(), bytes.data()) == 1 ||
+         inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1;
 }
 
 }  // namespace conclave::cli

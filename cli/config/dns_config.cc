@@ -130,6 +130,7 @@ Result<void> fill_dns(const Settings& settings, const sockaddr::Interfaces& inte
   };
   flag("dns_config.allow_stale", options.allow_stale);
   flag("dns_config.only_passing", options.only_passing);
+  flag("dns_config.datacenter_failover", options.fails_over);
   flag("dns_config.enable_truncate", options.enable_truncate);
   flag("dns_config.disable_compression", options.disable_compression);
   flag("dns_config.node_meta_txt", options.node_meta_txt);

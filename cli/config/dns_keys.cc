@@ -16,6 +16,8 @@ constexpr KeyEntry dns_entries[] = {
      "allow stale reads from any server, not only the leader"},
     {"dns_config.cache_max_age", duration, moot, "\"0s\"",
      "maximum age of cached answers, which Conclave keeps up to date"},
+    {"dns_config.datacenter_failover", boolean, implemented, "false",
+     "answer for a service without instances with those of the nearest datacenter that has any"},
     {"dns_config.disable_compression", boolean, implemented, "false", "do not compress names"},
     {"dns_config.enable_additional_node_meta_txt", boolean, implemented, "true",
      "add TXT records with the node's metadata"},

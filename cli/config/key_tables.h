@@ -14,7 +14,6 @@ inline constexpr std::string_view enterprise = "it is a feature of Consul Enterp
 inline constexpr std::string_view fixed_timing = "the time is fixed";
 inline constexpr std::string_view no_grpc = "there is no gRPC";
 inline constexpr std::string_view no_mesh = "there is no service mesh";
-inline constexpr std::string_view one_datacenter = "there is only one datacenter";
 inline constexpr std::string_view other_program = "it belongs to another program";
 
 std::span<const KeyEntry> identity_keys();

@@ -28,6 +28,10 @@ Result<void> fill_ui(const Settings& settings, AgentConfig& config);
 /// the credentials of an HTTP sink.
 Result<void> fill_audit(const Settings& settings, AgentConfig& config);
 
+/// Sets `config.wan` and `config.read_replica`. Release 0.2.0 ignored these keys, so a value that
+/// cannot be used is a warning. Requires the ports and the bootstrap settings.
+void fill_wan(Settings& settings, const sockaddr::Interfaces& interfaces, AgentConfig& config);
+
 /// Sets the copies of the log, the sinks of metrics and `config.leave_drain_time`. Release 0.2.0
 /// ignored these keys, so a value that cannot be used is a warning, and the agent still starts.
 void fill_process(Settings& settings, AgentConfig& config);
@@ -58,5 +62,7 @@ Result<void> settle_response_headers(Settings& settings, TextMap& headers);
 /// Checks the values before anything is opened. Each error is one sentence; `settings` tells where
 /// the value was set.
 Result<void> check_config(const AgentConfig& config, const Settings& settings);
+
+bool is_ip_address(const std::string& text);
 
 }  // namespace conclave::cli

@@ -197,6 +197,14 @@ Task<Result<void>> AgentPart::join(std::string address) {
   co_return co_await run_on(main_, cluster_.join(std::move(address)));
 }
 
+Task<Result<void>> AgentPart::join_wan(std::string address) {
+  co_return co_await run_on(main_, cluster_.join_wan(std::move(address)));
+}
+
+Task<std::vector<api::Member>> AgentPart::wan_servers() {
+  co_return co_await run_on(main_, cluster_.wan_servers());
+}
+
 Task<Result<void>> AgentPart::force_leave(std::string node, bool prune, std::string token) {
   co_return co_await run_on(main_, cluster_.force_leave(std::move(node), prune, std::move(token)));
 }

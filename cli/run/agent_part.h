@@ -76,6 +76,8 @@ class AgentPart final : public agent::AgentHost {
   void tokens_changed() override { callbacks_.reloaded(config_); }
   Task<Result<void>> leave() override;
   Task<Result<void>> join(std::string address) override;
+  Task<Result<void>> join_wan(std::string address) override;
+  Task<std::vector<api::Member>> wan_servers() override;
   Task<Result<void>> force_leave(std::string node, bool prune, std::string token) override;
 
  private:

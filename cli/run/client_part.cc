@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "api/codec/reader.h"
+#include "api/http/target.h"
 #include "api/model/record.h"
 #include "base/core/host_port.h"
 #include "base/core/version.h"
@@ -223,6 +225,14 @@ Task<std::vector<api::Member>> ClientPart::members() {
     if (list) seen_ = std::move(*list);
   }
   co_return seen_;
+}
+
+Task<std::vector<api::Member>> ClientPart::wan_servers() {
+  const api::Response response =
+      co_await link_.call(api::make_request(api::Method::get, "/v1/internal/wan-members"));
+  const auto* body = std::get_if<std::string>(&response.body);
+  if (response.status != 200 || body == nullptr) co_return std::vector<api::Member>();
+  co_return api::decode_body<std::vector<api::Member>>(*body).value_or(std::vector<api::Member>());
 }
 
 Task<std::size_t> ClientPart::count_members() { co_return link_.members(); }

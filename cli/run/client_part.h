@@ -47,6 +47,7 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   Task<agent::ServerStats> stats() override;
   Task<Result<void>> check_ready() override;
   Task<Result<void>> join(std::string address) override;
+  Task<std::vector<api::Member>> wan_servers() override;
   Task<Result<void>> leave() override;
   Task<Result<void>> force_leave(std::string name, bool prune, std::string token) override;
 

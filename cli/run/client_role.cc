@@ -5,7 +5,6 @@
 #include "agent/acl/default_token.h"
 #include "agent/dns/link_directory.h"
 #include "agent/http/forward.h"
-#include "agent/http/lock_calls.h"
 #include "agent/link/read_cache.h"
 #include "agent/link/shared_queries.h"
 #include "api/http/server.h"
@@ -73,8 +72,7 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                   views_,
                   static_cast<std::uint64_t>(parts.config.kv_max_value_size),
                   static_cast<std::uint64_t>(parts.config.txn_max_req_len),
-                  parts.config.discovery_max_stale,
-                  agent::make_connection_locks(client_.link(), parts.clock)},
+                  parts.config.discovery_max_stale},
       router_(std::move(parts.routes)),
       default_token_(parts.tokens, router_),
       server_(parts.main, http_limits(parts.config), default_token_, parts.metrics),
@@ -85,6 +83,7 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
           Rng(random_u64())),
       dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, view_limits,
            parts.clock, parts.metrics) {
+  client_.link().translate_addresses(parts.config.translate_wan_addrs);
   agent::add_forward_routes(router_, forwarding_);
 }
 
@@ -109,9 +108,9 @@ void ClientRole::add(std::vector<std::vector<HttpSocket>> sockets) {
 
 Task<void> ClientRole::stop_fronts(Nanos grace) {
   co_await dns_.stop();
-  forwarding_.connection_locks->stop();
+  forwarding_.locks.stop();
   co_await server_.stop(grace);
-  co_await forwarding_.connection_locks->settle(grace);
+  co_await forwarding_.locks.settle(grace);
 }
 
 void ClientRole::reconfigure(const AgentConfig& config) {
@@ -120,6 +119,7 @@ void ClientRole::reconfigure(const AgentConfig& config) {
   dns_.reconfigure(config.dns);
   main_.post([this, options = *options, limits = http_limits(config)] {
     router_.reconfigure(options);
+    client_.link().translate_addresses(options.translate_addresses);
     server_.limit_connections_per_client(limits.connections_per_client_max);
   });
 }

@@ -20,6 +20,12 @@ Result<ClusterPorts> ClusterPorts::open(const AgentConfig& config) {
     CONCLAVE_TRY_ASSIGN(const int socket, listen_on(ip, static_cast<std::uint16_t>(port), setting));
     ports.sockets.emplace_back(socket);
   }
+  if (config.server && config.ports.serf_wan > 0) {
+    const std::string& ip = config.wan.bind_addr.empty() ? config.bind_addr : config.wan.bind_addr;
+    const auto socket =
+        listen_on(ip, static_cast<std::uint16_t>(config.ports.serf_wan), "ports.serf_wan");
+    ports.wan = socket ? Result<Descriptor>(Descriptor(*socket)) : std::unexpected(socket.error());
+  }
   return ports;
 }
 

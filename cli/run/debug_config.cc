@@ -47,7 +47,7 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   const std::string serf = join_host_port(identity.address, config.ports.serf_lan);
   add("ACLsEnabled", JsonValue(config.acl.enabled));
   add("AdvertiseAddrLAN", text(identity.address));
-  add("AdvertiseAddrWAN", text(identity.address));
+  add("AdvertiseAddrWAN", text(wan_address(config, identity)));
   add("BindAddr", text(config.bind_addr));
   add("Bootstrap", JsonValue(config.bootstrap));
   add("CheckOutputMaxSize", JsonValue(config.check_output_max_size));

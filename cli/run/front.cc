@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/locks/remote_locks.h"
 #include "base/run/loop_thread.h"
 #include "base/run/random.h"
 #include "base/run/run_on.h"
@@ -45,6 +46,8 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
       server_(loop_, shared.limits, default_token_, shared.metrics) {
   router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
   context_.keyspace = &keyspace_;
+  context_.federation = &shared.federation;
+  context_.ask_self = shared.ask_http;
   daemon::add_server_routes(router_, context_);
   if (shared.etcd.options.client_url.empty()) return;
   api::HttpLimits limits = shared.limits;
@@ -106,10 +109,12 @@ Task<void> Front::stop(Nanos grace) {
 
 Task<void> Front::stop_here(Nanos grace) {
   daemon::connection_locks_of(context_).stop();
+  if (context_.remote_locks) context_.remote_locks->stop();
   std::vector<Task<bool>> stops;
   stops.push_back(stop_server(&server_, grace));
   if (etcd_server_) stops.push_back(stop_server(&*etcd_server_, grace));
   co_await run_together(&loop_, "stop serving", std::move(stops));
+  if (context_.remote_locks) co_await context_.remote_locks->settle(grace);
 }
 
 void Front::join() {

@@ -50,9 +50,10 @@ struct FrontShared {
   Nanos leader_hold;  ///< A request for the leader waits so long for one.
   const agent::OwnTokens& tokens;
   std::shared_ptr<Seal> seal;
+  daemon::Federation& federation;
   daemon::etcd::Shared etcd;
   std::vector<std::string> host_names;
-  /// daemon::etcd::Services::ask_http.
+  /// daemon::ServerContext::ask_self, and daemon::etcd::Services::ask_http.
   std::function<Task<api::Response>(api::Request)> ask_http;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/model/member.h"
 #include "api/rest/origins.h"
 #include "base/core/hash.h"
 #include "base/core/host_port.h"
@@ -99,6 +100,7 @@ daemon::ServerSettings server_settings(const AgentConfig& config) {
   settings.txn_bytes_max = static_cast<std::uint64_t>(config.txn_max_req_len);
   settings.session_ttl_min = config.session_ttl_min;
   settings.discovery_max_stale = config.discovery_max_stale;
+  settings.translates_addresses = config.translate_wan_addrs;
   settings.coordinates = !config.disable_coordinates;
   settings.waits = {config.default_query_time, config.max_query_time};
   settings.data_dir = config.data_dir;
@@ -177,15 +179,17 @@ agent::LocalOptions local_options(const AgentConfig& config, const Identity& ide
   options.node.node = config.node_name;
   options.node.address = identity.address;
   options.node.datacenter = config.datacenter;
-  const bool v6 = identity.address.contains(':');
-  for (const char* tag : {"lan", "wan"}) {
-    options.node.tagged_addresses[tag] = identity.address;
-    options.node.tagged_addresses[std::string(tag) + (v6 ? "_ipv6" : "_ipv4")] = identity.address;
+  for (const auto& [tag, address] :
+       {std::pair("lan", identity.address), std::pair("wan", wan_address(config, identity))}) {
+    options.node.tagged_addresses[tag] = address;
+    options.node.tagged_addresses[std::string(tag) + (address.contains(':') ? "_ipv6" : "_ipv4")] =
+        address;
   }
   for (const auto& [name, address] : config.tagged_addresses) {
     options.node.tagged_addresses[name] = address;
   }
   for (const auto& [key, value] : config.node_meta) options.node.meta[key] = value;
+  if (config.read_replica) options.node.meta[api::read_replica_meta] = "true";
   options.node.meta["consul-network-segment"] = "";
   options.node.meta["consul-version"] = std::string(compatible_version);
   options.scripts = {.everybody = config.enable_script_checks,
@@ -227,6 +231,33 @@ daemon::ServerLookup server_lookup(const AgentConfig& config, Loop& main) {
   return [&main, sources = config.join_sources, port = config.ports.serf_lan] {
     return look_up_servers(&main, sources, port);
   };
+}
+
+std::string wan_address(const AgentConfig& config, const Identity& identity) {
+  return config.wan.advertise_addr.empty() ? identity.address : config.wan.advertise_addr;
+}
+
+daemon::FederationOptions federation_options(const AgentConfig& config, const Identity& identity,
+                                             Loop& main, bool has_wan_port) {
+  daemon::FederationOptions options;
+  options.datacenter = config.datacenter;
+  options.primary = config.primary_datacenter;
+  options.domain = domain_of(config);
+  options.server = {.id = identity.node_id,
+                    .name = config.node_name,
+                    .address = wan_address(config, identity),
+                    .port = config.ports.server,
+                    .wan_port = has_wan_port ? config.ports.serf_wan : 0,
+                    .build = std::string(compatible_version) + ":"};
+  options.join = config.wan.join;
+  if (!config.wan.join_sources.empty()) {
+    options.look_up = [&main, sources = config.wan.join_sources] {
+      return look_up_servers(&main, sources, Ports{}.serf_wan);
+    };
+  }
+  options.retry_interval = config.wan.retry_interval;
+  options.retry_max = config.wan.retry_max;
+  return options;
 }
 
 discover::Found join_addresses_now(const AgentConfig& config) {

@@ -13,6 +13,7 @@
 #include "base/net/listener.h"
 #include "cli/config/agent_config.h"
 #include "daemon/access/large_reads.h"
+#include "daemon/federation/parts.h"
 #include "daemon/http/context.h"
 #include "daemon/members/server_lookup.h"
 #include "daemon/replica/options.h"
@@ -65,5 +66,10 @@ daemon::ServerLookup server_lookup(const AgentConfig& config, Loop& main);
 /// The addresses of start_join and retry_join as "host:port", for the steps before the process has
 /// joined. Blocks while it looks them up.
 discover::Found join_addresses_now(const AgentConfig& config);
+
+/// The IP address at which other datacenters reach this node.
+std::string wan_address(const AgentConfig& config, const Identity& identity);
+daemon::FederationOptions federation_options(const AgentConfig& config, const Identity& identity,
+                                             Loop& main, bool has_wan_port);
 
 }  // namespace conclave::cli

@@ -70,6 +70,10 @@ Introducer introducer(const AgentConfig& config, const Identity& identity, NodeT
   return result;
 }
 
+daemon::ClusterIdentity cluster_identity(const raft::LogIdentity& log) {
+  return {log.cluster_id == UuidBytes{} ? "" : format_uuid(log.cluster_id), log.recovery_epoch};
+}
+
 /// Rows of a later version would be kept, and not understood.
 Result<void> check_feature_level(const Identity& identity, daemon::GenerationStore& store) {
   if (store.applied().index == 0) return {};
@@ -181,12 +185,24 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       snapshot_service_(
           main, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
           raft::NodeId{identity.node_id}),
+      federation_({.main = main,
+                   .clock = clock,
+                   .metrics = metrics,
+                   .replica = replica_,
+                   .reader = *reader_,
+                   .seal = seal_,
+                   .tls = node_tls(),
+                   .options = federation_options(config, identity, main, ports_.wan.has_value()),
+                   .cluster = [this] { return cluster_identity(log_identity_); },
+                   .has_acl = [this] { return acl_.enabled; }}),
       listener_(
           main, listener_limits(config), node_tls(),
           [this](std::shared_ptr<FramedStream> stream, Hello hello) {
             accept(std::move(stream), std::move(hello));
           },
           metrics),
+      wan_listener_(main, listener_limits(config), node_tls(),
+                    std::bind_front(&ServerPart::accept_link, this), metrics),
       gauges_(main, clock, metrics, {*store_, replica_, raft_, membership_}, config) {
   if (keyring_) {
     keyring_changes_.emplace(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
@@ -204,6 +220,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       [this](raft::Index index) { return consensus_->host().node().configuration_at(index); });
   certificates_->on_tightened([this] {
     rpc_client_.renew_connections();
+    federation_.renew_links();
     if (consensus_) consensus_->links().reconnect();
   });
   replica_.on_feature_wanted([this](std::uint64_t level) { feature_demand_.want(level); });
@@ -225,6 +242,13 @@ Result<void> ServerPart::start() {
   main_.spawn("history",
               daemon::keep_history_trimmed(&main_, &clock_, &replica_, &*store_, &*reader_, quota));
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
+  if (ports_.wan) {
+    wan_listener_.serve(ports_.wan->release());
+  } else if (!ports_.wan.error().message.empty()) {
+    log(config_.wan.join.empty() ? LogLevel::info : LogLevel::warn, "wan",
+        "other datacenters must use the RPC port: {}", ports_.wan.error().message);
+  }
+  federation_.start();
   if (keyring_changes_) keyring_changes_->start();
   gauges_.start();
   CONCLAVE_TRY(security_.start(config_.against_cluster));
@@ -259,10 +283,12 @@ Task<void> ServerPart::hand_over() {
 
 Task<void> ServerPart::settle(Nanos patience) {
   rpc_server_.refuse_calls();
+  federation_.links().say_goodbye();
   const Nanos began = clock_.boot_now();
   const auto is_busy = [&] {
     const Nanos waited = clock_.boot_now() - began;
-    const bool expects_calls = waited < goodbye_max && rpc_server_.expects_calls();
+    const bool expects_calls =
+        waited < goodbye_max && (rpc_server_.expects_calls() || federation_.links().is_busy());
     return waited < patience && (expects_calls || forwarded_writes_ > 0 ||
                                  replica_.has_proposals() || rpc_server_.has_replies());
   };
@@ -280,10 +306,19 @@ void ServerPart::stop() {
   etcd_.stop();
   deadline_timer_.stop();
   replica_.stop();
+  federation_.stop();
   listener_.stop();
+  wan_listener_.stop();
   rpc_client_.stop();
   rpc_server_.stop();
   if (consensus_) consensus_->stop();
+}
+
+Task<Result<void>> ServerPart::leave() {
+  co_await federation_.leave();
+  const Result<void> done = co_await membership_.leave();
+  if (!done) federation_.stay();
+  co_return done;
 }
 
 void ServerPart::close() { store_->close(); }
@@ -329,7 +364,16 @@ Task<void> ServerPart::enrol(std::shared_ptr<FramedStream> stream, std::string d
   co_await FramedStream::close_with(std::move(stream), answer);
 }
 
+void ServerPart::accept_link(std::shared_ptr<FramedStream> stream, Hello hello) {
+  if (is_link(hello.purpose)) return federation_.accept(std::move(stream), std::move(hello));
+  main_.spawn("refusal",
+              refuse(std::move(stream),
+                     {RefusalCode::other_datacenter,
+                      "this port only accepts links from other datacenters (`join -wan`)"}));
+}
+
 void ServerPart::accept(std::shared_ptr<FramedStream> stream, Hello hello) {
+  if (is_link(hello.purpose)) return accept_link(std::move(stream), std::move(hello));
   if (hello.purpose == Purpose::enrol) {
     return main_.spawn("enrolment", enrol(std::move(stream), std::move(hello.details)));
   }
@@ -338,55 +382,6 @@ void ServerPart::accept(std::shared_ptr<FramedStream> stream, Hello hello) {
   main_.spawn("refusal",
               refuse(std::move(stream),
                      {RefusalCode::not_ready, "this server does not belong to a cluster yet"}));
-}
-
-api::RpcIdentity ServerPart::rpc_identity() const {
-  api::RpcIdentity self;
-  self.node_id = identity_.node_id;
-  self.name = config_.node_name;
-  self.datacenter = config_.datacenter;
-  self.cluster_id = log_identity_.cluster_id;
-  self.recovery_epoch = log_identity_.recovery_epoch;
-  self.is_server = true;
-  return self;
-}
-
-daemon::MembershipOptions ServerPart::membership_options() const {
-  daemon::MembershipOptions options;
-  daemon::NodeInfo& card = options.card;
-  card = node_info(config_, identity_);
-  card.expect = static_cast<std::uint64_t>(config_.bootstrap_expect);
-  card.bootstrap = config_.bootstrap;
-  if (log_) {
-    card.incarnation = daemon::id_bytes(log_identity_.incarnation);
-    card.cluster_id = daemon::id_bytes(log_identity_.cluster_id);
-    card.recovery_epoch = log_identity_.recovery_epoch;
-    options.recorded = recorded_servers(log_->recovered);
-  }
-  options.promise_path = identity_.data_dir + "/raft/bootstrap";
-  options.left_path = identity_.data_dir + "/raft/left";
-  options.copy_path = identity_.data_dir + "/raft/copy";
-  options.start_join = config_.start_join;
-  options.retry_join = config_.retry_join;
-  options.look_up = server_lookup(config_, main_);
-  options.retry_interval = config_.retry_interval;
-  options.retry_max = config_.retry_max;
-  options.rejoin_after_leave = config_.rejoin_after_leave;
-  if (rejoin_) {
-    card.expect = 0;
-    card.bootstrap = false;
-    options.retry_join.insert(options.retry_join.end(), rejoin_->begin(), rejoin_->end());
-  }
-  options.autopilot = config_.autopilot;
-  options.upkeep.reap_after = config_.reconnect_timeout;
-  options.leases.ttl = config_.node_lease_ttl;
-  options.domain = domain_of(config_);
-  options.certifies_agents = config_.auto_encrypt.allow_tls;
-  options.access.enabled = config_.acl.enabled;
-  options.access.seal = seal_;
-  const auto first = config_.acl.tokens.find(agent::TokenUse::initial_management);
-  if (first != config_.acl.tokens.end()) options.access.initial_management = first->second;
-  return options;
 }
 
 daemon::LeaseBasis ServerPart::read_basis() {

@@ -34,6 +34,7 @@
 #include "cli/run/server_gauges.h"
 #include "daemon/expiry/deadline_timer.h"
 #include "daemon/expiry/leases.h"
+#include "daemon/federation/federation.h"
 #include "daemon/keyspace/upkeep.h"
 #include "daemon/members/feature_demand.h"
 #include "daemon/members/membership.h"
@@ -78,6 +79,7 @@ class ServerPart final : public agent::Cluster {
   daemon::RaftReplica& replica() { return replica_; }
   daemon::Leases& leases() { return leases_; }
   daemon::etcd::Upkeep& etcd() { return etcd_; }
+  daemon::Federation& federation() { return federation_; }
   daemon::Membership& membership() { return membership_; }
   daemon::SnapshotService& snapshots() { return snapshot_service_; }
   /// nullptr: nodes talk in the clear.
@@ -99,7 +101,11 @@ class ServerPart final : public agent::Cluster {
   Task<Result<void>> join(std::string address) override {
     return membership_.join(std::move(address));
   }
-  Task<Result<void>> leave() override { return membership_.leave(); }
+  Task<Result<void>> join_wan(std::string address) override {
+    return federation_.join(std::move(address));
+  }
+  Task<std::vector<api::Member>> wan_servers() override { co_return federation_.view()->servers; }
+  Task<Result<void>> leave() override;
   Task<Result<void>> force_leave(std::string name, bool prune, std::string) override {
     return membership_.force_leave(std::move(name), prune);
   }
@@ -135,6 +141,7 @@ class ServerPart final : public agent::Cluster {
   void enter(raft::Wal::Opened log);
   NodeTls node_tls() const { return {keyring_ ? keyring_->tls() : nullptr, certificates_}; }
   void accept(std::shared_ptr<FramedStream> stream, Hello hello);
+  void accept_link(std::shared_ptr<FramedStream> stream, Hello hello);
   Task<void> enrol(std::shared_ptr<FramedStream> stream, std::string details);
 
   const AgentConfig config_;
@@ -169,7 +176,9 @@ class ServerPart final : public agent::Cluster {
   std::optional<daemon::KeyringChanges> keyring_changes_;
   daemon::SnapshotService snapshot_service_;
   std::unique_ptr<Consensus> consensus_;
+  daemon::Federation federation_;
   Listener listener_;
+  Listener wan_listener_;
   ServerGauges gauges_;
   std::size_t forwarded_writes_ = 0;
 };

@@ -98,6 +98,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
       config.rpc_hold_timeout,
       parts.tokens,
       server_->seal(),
+      server_->federation(),
       server_->etcd().shared(),
       config.http_host_names,
       [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
@@ -112,7 +113,14 @@ void ServerRole::build_fronts(RoleParts& parts) {
   daemon::add_server_routes(*upstream_router_, fronts_.front()->context());
   daemon::add_dns_routes(*upstream_router_, fronts_.front()->context());
   daemon::add_lock_call_routes(*upstream_router_, fronts_.front()->context());
+  daemon::add_federation_routes(*upstream_router_, fronts_.front()->context());
   upstream_.emplace(fronts_.front()->loop(), *upstream_router_);
+  dns_directory_.ask_elsewhere_through(*upstream_);
+  daemon::Federation& federation = server_->federation();
+  federation.links().serve_with(std::bind_front(&InProcessUpstream::call_until, &*upstream_));
+  federation.parts().replication_token = [tokens = &tokens_] {
+    return tokens->secret_for(agent::TokenUse::replication);
+  };
   server_->rpc_server().add_lasting(
       api::RpcMethod::http,
       daemon::forwarded_handler(

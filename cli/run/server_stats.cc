@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "cli/run/server_part.h"
+#include "daemon/tables/single_rows.h"
 
 namespace conclave::cli {
 namespace {
@@ -31,6 +32,7 @@ Task<agent::ServerStats> ServerPart::stats() {
   agent::ServerStats stats;
   stats.leader = leader.is_leader;
   stats.leader_address = leader.leader_address;
+  stats.datacenters = federation_.view()->others.size() + 1;
   if (!consensus_) {
     stats.raft = {{"state", "Follower"}, {"num_peers", "0"}, {"protocol_version", "3"}};
     co_return stats;
@@ -57,7 +59,11 @@ Task<Result<void>> ServerPart::check_ready() {
   }
   const raft::Server* self = raft::find_member(consensus_->host().node().configuration(),
                                                {identity_.node_id}, log_identity_.incarnation);
-  if (self == nullptr || self->suffrage != raft::Suffrage::voter) {
+  const std::string zone_tag = daemon::read_autopilot(reader_->open().rows())
+                                   .value_or(api::AutopilotConfig{})
+                                   .redundancy_zone_tag;
+  const bool may_stand_by = config_.read_replica || config_.node_meta.contains(zone_tag);
+  if (self == nullptr || (self->suffrage != raft::Suffrage::voter && !may_stand_by)) {
     co_return fail(ErrorCode::unavailable, "this server is not a voter yet");
   }
   // A majority confirms the leader, and this server applies all that was committed.

@@ -5,6 +5,7 @@
 namespace conclave::daemon {
 
 Result<void> route(const AccessContext& context, const Requester& requester) {
+  if (requester.reads_mirror) return {};
   return api::check_datacenter(requester.datacenter, context.settings->datacenter);
 }
 

@@ -119,6 +119,8 @@ class Changes {
   /// Not audited: heartbeats, and commands that servers propose on their own.
   void note(const UpdateCoordinates&) {}
   void note(const MemberUpdate&) {}
+  void note(const SetFederation&) {}
+  void note(const ChangeMirror&) {}
   void note(const ReapTombstones&) {}
   void note(const ContinueJob&) {}
   void note(const ReapLockDelays&) {}

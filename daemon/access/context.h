@@ -44,8 +44,9 @@ struct ServerSettings {
   /// Maximum staleness of catalog and health reads that specify no consistency mode; zero = they
   /// use the default mode.
   Nanos discovery_max_stale{};
-  bool coordinates = true;  ///< False: coordinate reads and updates are disabled.
-  GrantSettings acl;        ///< Its datacenter is unset; use grant_settings().
+  bool translates_addresses = false;  ///< translate_wan_addrs
+  bool coordinates = true;            ///< False: coordinate reads and updates are disabled.
+  GrantSettings acl;                  ///< Its datacenter is unset; use grant_settings().
   /// The settings that should match on all servers, by configuration key. Contains no secrets.
   std::map<std::string, std::string> shared;
   std::string data_dir;                   ///< Where an operator puts acl-bootstrap-reset.

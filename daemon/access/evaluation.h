@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/core/duration.h"
 #include "base/core/result.h"
 #include "daemon/access/list_output.h"
 #include "daemon/store/rows.h"
@@ -33,8 +34,9 @@ struct Evaluation {
   std::uint64_t fence = 0;           ///< Fencing token of the key that was read; 0 = never locked.
   bool is_filtered = false;          ///< ACLs filtered out results, and a token was sent.
   bool permissions_changed = false;  ///< Notify subscribers regardless of the index.
-  std::optional<Error> error;        ///< If set, all other fields are meaningless.
-  ListBody body;                     ///< Set by the caller; queries write to a ListOutput.
+  Nanos mirrored_at{};         ///< If it is from a mirror: when that was current, in Unix time.
+  std::optional<Error> error;  ///< If set, all other fields are meaningless.
+  ListBody body;               ///< Set by the caller; queries write to a ListOutput.
 
   std::uint64_t shown_index() const { return std::max<std::uint64_t>(index, 1); }
   static Evaluation refused(Error error) {

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "daemon/access/read.h"
+#include "daemon/access/write.h"
 #include "daemon/read/prepared_query_read.h"
+#include "daemon/tables/acl.h"
 
 namespace conclave::daemon {
 
@@ -24,6 +26,27 @@ Evaluation evaluate_for_query(AccessContext& context, const Requester& requester
   const auto grant = grant_of_reference(snapshot.rows(), query.token, settings, now);
   if (!grant) return Evaluation::refused(grant.error());
   return evaluate_permitted(PermittedRows(snapshot.rows(), **grant, settings, now), true, ask);
+}
+
+std::string secret_for_query(const AccessContext& context, const Requester& requester,
+                             const api::PreparedQuery& query) {
+  if (query.token.empty()) return requester.token;
+  if (!is_token_reference(query.token)) return query.token;
+  const auto token = find_referenced_token(whole_state(context).rows(), query.token);
+  const auto secret =
+      token && context.seal ? context.seal->reveal(token->sealed_secret.data) : std::nullopt;
+  return secret.value_or(requester.token);
+}
+
+Task<void> remember_secret(AccessContext* context, std::string secret) {
+  if (secret.empty() || !context->settings->acl.enabled) co_return;
+  auto token = find_acl_token_by_secret(whole_state(*context).rows(), secret);
+  if (!token || token->copied_from.empty() || !token->sealed_secret.data.empty()) co_return;
+  auto sealed = context->seal->close(secret);
+  if (!sealed) co_return;
+  token->sealed_secret.data = std::move(*sealed);
+  co_await commit_as_server(context,
+                            {.body = WriteAcl{.objects = {std::move(*token)}}, .request_id = {}});
 }
 
 }  // namespace conclave::daemon

@@ -21,6 +21,14 @@ struct ResolvedQuery {
 Result<ResolvedQuery> resolve_prepared_query(const AccessContext& context,
                                              std::string_view id_or_name);
 
+/// The secret that other datacenters get for this query: its own if this one knows that, else the
+/// requester's.
+std::string secret_for_query(const AccessContext& context, const Requester& requester,
+                             const api::PreparedQuery& query);
+
+/// Stores the encrypted secret with a token that was copied without it, for secret_for_query().
+Task<void> remember_secret(AccessContext* context, std::string secret);
+
 /// Evaluates with the query's token if it has one, else with the requester's.
 Evaluation evaluate_for_query(AccessContext& context, const Requester& requester,
                               const api::PreparedQuery& query,

@@ -21,6 +21,9 @@ struct Requester {
   std::string certificate = {};
   /// The datacenter that the request is for; "" = this one. See route() in admitted.h.
   std::string datacenter = {};
+  bool is_remote = false;     ///< The client asked in another datacenter.
+  bool translates = false;    ///< The node that the client asked has translate_wan_addrs.
+  bool reads_mirror = false;  ///< A mirror of `datacenter` answers the request.
   /// The request's audit entry, valid while the request is served; nullptr = no audit log.
   api::AuditEntry* audit = nullptr;
 };

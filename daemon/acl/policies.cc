@@ -10,6 +10,7 @@
 #include "base/core/text.h"
 #include "base/core/uuid.h"
 #include "base/run/random.h"
+#include "daemon/acl/ownership.h"
 #include "daemon/acl/validation.h"
 #include "daemon/tables/acl.h"
 
@@ -36,11 +37,6 @@ std::unexpected<Error> name_is_taken(std::string_view kind, const std::string& n
                                   : fmt::format("A {} with name", to_lower_ascii(kind));
   return fail(ErrorCode::failed,
               fmt::format("Invalid {}: {} {} already exists", kind, text, in_quotes(name)));
-}
-
-/// Built-in policies cannot be deleted, and their rules cannot be changed.
-bool is_built_in(std::string_view policy_id) {
-  return policy_id == api::management_policy_id || policy_id == api::read_only_policy_id;
 }
 
 Result<void> check_built_in(const api::AclPolicy& policy, const api::AclPolicy& before) {

@@ -152,6 +152,7 @@ Result<WriteAcl> clone_acl_token(const AclView& view, const std::string& id,
   token->accessor_id = random_uuid();
   CONCLAVE_TRY(set_secret(view, random_uuid(), *token));
   token->created_at = view.now;
+  token->copied_from.clear();
   token->create_index = token->modify_index = 0;
   if (!body.description.empty()) token->description = body.description;
   api::set_hash(*token);

@@ -29,6 +29,7 @@
 #include "daemon/command/cluster_commands.h"
 #include "daemon/command/etcd_commands.h"
 #include "daemon/command/feature_level.h"
+#include "daemon/command/federation_commands.h"
 #include "daemon/command/lock_commands.h"
 #include "daemon/command/once_commands.h"
 #include "daemon/command/operation.h"
@@ -47,7 +48,8 @@ using CommandVariant =
                  UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
                  Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
                  Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, BeginRun, EndRun,
-                 ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>>;
+                 ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
+                 Boxed<ChangeMirror>>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "agent/dns/finding_record.h"
+#include "api/codec/reader.h"
 #include "base/core/text.h"
 #include "daemon/access/prepared_queries.h"
 #include "daemon/dns/look.h"
 #include "daemon/dns/store_directory.h"
+#include "daemon/http/federation/failover.h"
 #include "daemon/http/read.h"
 #include "daemon/http/routes.h"
 #include "daemon/read/prepared_query_read.h"
@@ -33,8 +35,9 @@ Sight sight_of(const std::optional<api::PreparedQuery>& query) {
 
 struct LookUp {
   static constexpr ReadStyle style{};
+  static constexpr bool has_views = true;
   dns::Subject subject;
-  std::string agent_node;
+  Viewer viewer;
   std::uint32_t part = 0;
   Sight sight;  ///< For a prepared query: as it was when the request arrived.
 
@@ -53,6 +56,8 @@ struct LookUp {
       }
       case Kind::owner:
         return wait_for_tables({TopicKind::nodes, TopicKind::services});
+      case Kind::failover:
+        break;
     }
     return {};
   }
@@ -72,6 +77,8 @@ struct LookUp {
         const Meta meta = read_meta(rows);
         return std::max(meta.nodes_index, meta.services_index);
       }
+      case Kind::failover:
+        break;
     }
     return 0;
   }
@@ -79,27 +86,83 @@ struct LookUp {
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
     // Everybody who shares this result gets the same order. DNS shuffles it for each answer.
     Rng rng(stored_revision(rows));
-    dns::Finding finding = look_up(rows, subject, agent_node, rng);
+    dns::Finding finding = look_up(rows, subject, viewer, rng);
     if (auto* found = std::get_if<dns::ServiceFinding>(&finding.what)) take_part(*found, part);
     output.text() = dns::encode_finding(finding);
     return {.index = index(rows), .form = Form::binary};
   }
 };
 
+/// Responds with the instances that another datacenter has.
+Task<api::Response> look_elsewhere(ServerContext* context, Requester requester,
+                                   api::Request request, api::PreparedQuery query) {
+  const FailedOver result = co_await fail_over(context, &request, query.service,
+                                               secret_for_query(*context, requester, query));
+  const auto json = api::parse_json(result.nodes, {.bytes_max = result.nodes.size()});
+  std::vector<api::ServiceEntry> entries;
+  const auto read = json ? api::read_json(*json, entries) : std::unexpected(json.error());
+  if (!read) co_return api::text_response(500, read.error().message);
+  dns::ServiceFinding found = finding_of(entries, requester.translates);
+  found.service = query.service.service;
+  found.ttl = query.dns.ttl;
+  take_part(found, 0);
+  found.is_part = false;
+  dns::Finding finding{.revision = 0, .what = {}, .datacenter = result.datacenter};
+  if (!entries.empty()) finding.what = std::move(found);
+  co_return api::text_response(200, dns::encode_finding(finding));
+}
+
+Task<api::Response> look_here_first(ServerContext* context, Requester requester,
+                                    api::Request request, LookUp lookup, api::PreparedQuery query) {
+  const Evaluation here =
+      evaluate_as(*context, requester, [&](const PermittedRows& rows) -> Evaluation {
+        return {.found =
+                    look_up(rows, lookup.subject, lookup.viewer, context->rng).datacenter.empty()};
+      });
+  if (here.found) {
+    return serve_read(context, std::move(requester), std::move(request), std::move(lookup));
+  }
+  return look_elsewhere(context, std::move(requester), std::move(request), std::move(query));
+}
+
+/// `name` is "<tag>.<service>".
+Task<api::Response> look_nearest(ServerContext* context, Requester requester, api::Request request,
+                                 std::string name) {
+  const std::size_t dot = name.rfind('.');
+  if (dot == std::string::npos) return refused(ErrorCode::bad_request, "Missing name");
+  api::PreparedQuery query;
+  query.service.service = name.substr(dot + 1);
+  if (dot > 0) query.service.tags = {name.substr(0, dot)};
+  query.service.only_passing = request.has_parameter("passing");
+  query.service.failover.nearest_n = INT64_MAX;
+  return look_elsewhere(context, std::move(requester), std::move(request), std::move(query));
+}
+
 template <Kind kind>
 Task<api::Response> look(ServerContext* context, Requester requester, api::Request request,
                          std::string name) {
   if (name.empty()) return refused(ErrorCode::bad_request, "Missing name");
-  LookUp query{.subject = {kind, to_lower_ascii(name)}, .agent_node = {}, .sight = {}};
+  LookUp query{.subject = {kind, to_lower_ascii(name)},
+               .viewer = {.agent_node = {},
+                          .has_wan_addresses = requester.translates && has_view(requester)},
+               .sight = {}};
   const auto part = parse_u64(request.parameter("part").value_or("0"));
   if (!part || *part >= dns::parts) return refused(ErrorCode::bad_request, "Invalid part");
   query.part = static_cast<std::uint32_t>(*part);
   if constexpr (kind == Kind::query) {
-    query.agent_node = requester.node;
+    query.viewer.agent_node = near_agent(requester);
+    if (request.has_parameter("failover")) query.viewer.datacenter = context->settings->datacenter;
     const auto resolved = resolve_prepared_query(*context, query.subject.name);
     if (resolved) query.sight = sight_of(resolved->query);
     // Requests are shared if their parameters are equal, but the result depends on the node.
-    request.query.push_back({"node", query.agent_node});
+    request.query.push_back({"node", query.viewer.agent_node});
+    const bool may_fail_over = resolved && resolved->query &&
+                               has_failover(resolved->query->service) &&
+                               !query.viewer.datacenter.empty();
+    if (may_fail_over && !request.has_parameter("index")) {
+      return look_here_first(context, std::move(requester), std::move(request), std::move(query),
+                             *resolved->query);
+    }
   }
   return serve_read(context, std::move(requester), std::move(request), std::move(query));
 }
@@ -110,6 +173,7 @@ constexpr Endpoint dns_endpoints[] = {
     {api::Method::get, "/v1/internal/dns/node/", look<Kind::node>, Permission::parts},
     {api::Method::get, "/v1/internal/dns/query/", look<Kind::query>, Permission::parts},
     {api::Method::get, "/v1/internal/dns/owner/", look<Kind::owner>, Permission::parts},
+    {api::Method::get, "/v1/internal/dns/failover/", look_nearest, Permission::parts},
 };
 
 }  // namespace

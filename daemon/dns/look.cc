@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "daemon/http/federation/failover.h"
 #include "daemon/read/catalog_read.h"
 #include "daemon/read/prepared_query_read.h"
 #include "daemon/state/state_machine.h"
@@ -38,12 +39,19 @@ std::uint16_t to_u16(std::int64_t number) {
 
 dns::Meta meta_of(const api::Node& node) { return {node.meta.begin(), node.meta.end()}; }
 
-dns::Instance instance_of(const api::Node& node, const api::NodeService& service, Health health) {
+dns::Instance instance_of(const api::Node& node, const api::NodeService& service, Health health,
+                          bool has_wan_addresses) {
   dns::Instance instance;
   instance.node = node.node;
   instance.node_address = node.address;
   instance.node_meta = meta_of(node);
   instance.address = service.address;
+  // A client's resolver may ask a node that does not translate for the address of "<node>.node".
+  const auto lan = node.tagged_addresses.find("lan");
+  if (has_wan_addresses && service.address.empty() && lan != node.tagged_addresses.end() &&
+      lan->second != node.address) {
+    instance.address = node.address;
+  }
   instance.port = to_u16(service.port);
   instance.warning = health == Health::warning;
   instance.weight = to_u16(instance.warning ? service.weights.warning : service.weights.passing);
@@ -51,46 +59,45 @@ dns::Instance instance_of(const api::Node& node, const api::NodeService& service
   return instance;
 }
 
-dns::ServiceFinding look_up_service(const ReadRows& rows, const std::string& name) {
+dns::ServiceFinding look_up_service(const ReadRows& rows, const std::string& name,
+                                    bool has_wan_addresses) {
   dns::ServiceFinding found;
   found.service = name;
-  visit_wanted_instances(rows, name, {},
-                         [&](const api::Node& node, const api::NodeService& service) {
-                           const Health health = health_of(rows, node.node, service.id);
-                           if (health == Health::critical) return;
-                           found.instances.push_back(instance_of(node, service, health));
-                         });
+  visit_wanted_instances(
+      rows, name, {}, [&](const api::Node& node, const api::NodeService& service) {
+        const Health health = health_of(rows, node.node, service.id);
+        if (health == Health::critical) return;
+        found.instances.push_back(instance_of(node, service, health, has_wan_addresses));
+      });
   return found;
 }
 
 dns::ServiceFinding carry_out(const ReadRows& rows, const api::PreparedQuery& prepared,
-                              std::string_view agent_node, Rng& rng) {
-  dns::ServiceFinding found;
+                              const Viewer& viewer, Rng& rng) {
+  QueryExecution how;
+  how.agent_node = viewer.agent_node;
+  std::vector<api::ServiceEntry> entries;
+  for (const StoredEntry& stored : execute_query(rows, prepared.service, how, rng)) {
+    entries.push_back(stored.read());
+  }
+  dns::ServiceFinding found = finding_of(entries, viewer.has_wan_addresses);
   found.service = prepared.service.service;
   found.ttl = prepared.dns.ttl;
   found.nearest_first = !prepared.service.near.empty();
-  QueryExecution how;
-  how.agent_node = agent_node;
-  for (const StoredEntry& stored : execute_query(rows, prepared.service, how, rng)) {
-    const api::ServiceEntry entry = stored.read();
-    Health health = Health::passing;
-    for (const api::HealthCheck& check : entry.checks) health = worse(health, check.status);
-    found.instances.push_back(instance_of(entry.node, entry.service, health));
-  }
   return found;
 }
 
 /// nullopt if there is no such query, or if its template does not match. Everybody may carry it
 /// out; with a token in it, it finds what that one's holder may see.
 std::optional<dns::ServiceFinding> look_up_query(const PermittedRows& rows, const std::string& name,
-                                                 std::string_view agent_node, Rng& rng) {
+                                                 const Viewer& viewer, Rng& rng) {
   const auto query = resolve_query(rows.all(), name);
   if (!query || !*query) return std::nullopt;
   const api::PreparedQuery& prepared = **query;
-  if (prepared.token.empty()) return carry_out(rows, prepared, agent_node, rng);
+  if (prepared.token.empty()) return carry_out(rows, prepared, viewer, rng);
   const auto grant = rows.grant_of_token(prepared.token);
   if (!grant) return std::nullopt;
-  return carry_out(rows.for_holder(**grant), prepared, agent_node, rng);
+  return carry_out(rows.for_holder(**grant), prepared, viewer, rng);
 }
 
 /// The node with that address, or else a service with an instance there.
@@ -111,13 +118,14 @@ dns::OwnerFinding look_up_owner(const ReadRows& rows, const std::string& address
 
 }  // namespace
 
-dns::Finding look_up(const PermittedRows& rows, const dns::Subject& subject,
-                     std::string_view agent_node, Rng& rng) {
+dns::Finding look_up(const PermittedRows& rows, const dns::Subject& subject, const Viewer& viewer,
+                     Rng& rng) {
   using Kind = dns::Subject::Kind;
   dns::Finding finding{.revision = stored_revision(rows), .what = {}};
   switch (subject.kind) {
     case Kind::service:
-      if (auto found = look_up_service(rows, subject.name); !found.instances.empty()) {
+      if (auto found = look_up_service(rows, subject.name, viewer.has_wan_addresses);
+          !found.instances.empty()) {
         finding.what = std::move(found);
       }
       break;
@@ -127,10 +135,15 @@ dns::Finding look_up(const PermittedRows& rows, const dns::Subject& subject,
       }
       break;
     case Kind::query:
-      if (auto found = look_up_query(rows, subject.name, agent_node, rng);
+      if (auto found = look_up_query(rows, subject.name, viewer, rng);
           found && !found->instances.empty()) {
         finding.what = std::move(*found);
+      } else if (found && has_failover((*resolve_query(rows.all(), subject.name))->service)) {
+        finding.datacenter = viewer.datacenter;
       }
+      break;
+    case Kind::failover:
+      finding.datacenter = viewer.datacenter;
       break;
     case Kind::owner: {
       dns::OwnerFinding owner = look_up_owner(rows, subject.name);
@@ -139,6 +152,17 @@ dns::Finding look_up(const PermittedRows& rows, const dns::Subject& subject,
     }
   }
   return finding;
+}
+
+dns::ServiceFinding finding_of(const std::vector<api::ServiceEntry>& entries,
+                               bool has_wan_addresses) {
+  dns::ServiceFinding found;
+  for (const api::ServiceEntry& entry : entries) {
+    Health health = Health::passing;
+    for (const api::HealthCheck& check : entry.checks) health = worse(health, check.status);
+    found.instances.push_back(instance_of(entry.node, entry.service, health, has_wan_addresses));
+  }
+  return found;
 }
 
 }  // namespace conclave::daemon

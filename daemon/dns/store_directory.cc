@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "agent/dns/finding_record.h"
+#include "agent/dns/finding_request.h"
 #include "base/run/run_on.h"
 #include "daemon/dns/look.h"
 
@@ -87,24 +89,40 @@ void StoreDirectory::pass_on(const ChangeSet& changes) {
 }
 
 Task<Result<dns::Finding>> StoreDirectory::find(dns::Subject subject, dns::Freshness freshness) {
+  if (!subject.datacenter.empty()) {
+    co_return co_await run_on(main_, ask(std::move(subject), freshness));
+  }
   const Nanos silence = clock_.boot_now() - last_contact();
   if (!freshness.allow_stale || silence > freshness.max_stale) {
     const auto permit = co_await replica_.read_permit(Consistency::standard);
     if (!permit) co_return std::unexpected(permit.error());
   }
-  co_return co_await run_on(main_, look(std::move(subject)));
+  Result<dns::Finding> finding = co_await run_on(main_, look(subject));
+  if (!finding || finding->datacenter.empty()) co_return finding;
+  co_return co_await run_on(main_, ask(std::move(subject), freshness));
+}
+
+Task<Result<dns::Finding>> StoreDirectory::ask(dns::Subject subject, dns::Freshness freshness) {
+  if (upstream_ == nullptr) co_return dns::Finding{};
+  api::Request request =
+      dns::finding_request(dns::target_of(subject, freshness), token_ ? token_() : std::string());
+  const auto body = dns::finding_in(co_await upstream_->call(std::move(request)));
+  auto finding = body ? dns::decode_finding(*body) : std::unexpected(body.error());
+  if (finding && finding->datacenter.empty()) finding->datacenter = subject.datacenter;
+  co_return finding;
 }
 
 Task<Result<dns::Finding>> StoreDirectory::look(dns::Subject subject) {
   const ReadSnapshot snapshot = reader_.open();
   const ReadRows& rows = snapshot.rows();
-  if (!settings_->acl.enabled) co_return look_up(PermittedRows(rows), subject, node_name_, rng_);
+  const Viewer viewer{.agent_node = node_name_, .datacenter = settings_->datacenter};
+  if (!settings_->acl.enabled) co_return look_up(PermittedRows(rows), subject, viewer, rng_);
   const GrantSettings settings = settings_->grant_settings();
   const Nanos now = clock_.wall_now();
   const auto granted = grant(rows, settings, now);
   if (!granted.has_value()) co_return std::unexpected(granted.error());
   const PermittedRows permitted(rows, **granted, settings, now);
-  co_return look_up(permitted, subject, node_name_, rng_);
+  co_return look_up(permitted, subject, viewer, rng_);
 }
 
 Result<api::SharedGrant> StoreDirectory::grant(const ReadRows& rows, const GrantSettings& settings,

@@ -9,6 +9,7 @@
 
 #include "agent/dns/directory.h"
 #include "api/rest/router.h"
+#include "api/rpc/upstream.h"
 #include "base/core/rng.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -38,6 +39,9 @@ class StoreDirectory final : public dns::Directory {
   /// With access control DNS shows what the holder of `token()` may see, or of the anonymous one.
   /// Before the first find(), and again when settings or token have changed. Any loop.
   void permit(std::shared_ptr<const ServerSettings> settings, std::function<std::string()> token);
+  /// What depends on other datacenters is asked there. Before the first find().
+  void ask_elsewhere_through(api::Upstream& upstream) { upstream_ = &upstream; }
+
   /// Call on main after each committed batch.
   void publish(const std::shared_ptr<const ChangeSet>& changes);
 
@@ -49,6 +53,7 @@ class StoreDirectory final : public dns::Directory {
 
  private:
   Task<Result<dns::Finding>> look(dns::Subject subject);
+  Task<Result<dns::Finding>> ask(dns::Subject subject, dns::Freshness freshness);
   Result<api::SharedGrant> grant(const ReadRows& rows, const GrantSettings& settings, Nanos now);
   void pass_on(const ChangeSet& changes);
 
@@ -58,6 +63,7 @@ class StoreDirectory final : public dns::Directory {
   Replica& replica_;
   Reader& reader_;
   const std::string node_name_;
+  api::Upstream* upstream_ = nullptr;
   // All of them are main's.
   Rng rng_;
   std::shared_ptr<const ServerSettings> settings_ = std::make_shared<const ServerSettings>();

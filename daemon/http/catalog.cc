@@ -8,7 +8,9 @@
 #include "api/codec/writer.h"
 #include "api/model/agent_catalog.h"
 #include "base/core/text.h"
+#include "daemon/federation/federation.h"
 #include "daemon/http/bodies.h"
+#include "daemon/http/federation/routing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
@@ -185,8 +187,12 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
 
 Task<api::Response> catalog::datacenters(ServerContext* context, Requester, api::Request,
                                          std::string) {
-  return answered(
-      api::json_response(api::to_json(std::vector<std::string>{context->settings->datacenter})));
+  std::vector<std::string> names{context->settings->datacenter};
+  if (context->federation != nullptr) {
+    const auto view = context->federation->view();
+    for (const api::DatacenterStatus& other : view->others) names.push_back(other.name);
+  }
+  return answered(api::json_response(api::to_json(names)));
 }
 
 Task<api::Response> catalog::nodes(ServerContext* context, Requester requester,
@@ -230,14 +236,14 @@ Task<api::Response> catalog::node_services(ServerContext* context, Requester req
 Task<api::Response> catalog::register_node(ServerContext* context, Requester requester,
                                            api::Request request, std::string) {
   auto command = parse_register(request.body, *context->settings);
-  if (!command.has_value()) return answered(api::error_response(command.error()));
+  if (!command.has_value()) return refuse_or_pass_on(context, std::move(request), command.error());
   return commit_body(context, std::move(requester), std::move(request), std::move(*command));
 }
 
 Task<api::Response> catalog::deregister_node(ServerContext* context, Requester requester,
                                              api::Request request, std::string) {
   auto command = parse_deregister(request.body, *context->settings);
-  if (!command.has_value()) return answered(api::error_response(command.error()));
+  if (!command.has_value()) return refuse_or_pass_on(context, std::move(request), command.error());
   return commit_body(context, std::move(requester), std::move(request), std::move(*command));
 }
 

@@ -3,10 +3,12 @@
 /// What every handler of the servers' endpoints works with. One per loop, built by cli/run;
 /// handlers hold a pointer.
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
+#include "api/http/message.h"
 #include "api/model/coordinate.h"
 #include "base/run/metrics.h"
 #include "daemon/access/context.h"
@@ -17,13 +19,15 @@
 
 namespace conclave::api {
 class ConnectionLocks;
-}
+class RemoteLocks;
+}  // namespace conclave::api
 
 namespace conclave::daemon {
 
 namespace etcd {
 struct Keyspace;
 }
+class Federation;
 class LeaderForwarder;
 class SecurityOperations;
 class SnapshotService;
@@ -41,11 +45,15 @@ struct ServerContext : AccessContext {
   KeyringOperations* keyring = nullptr;    ///< None: nodes talk in the clear.
   SecurityOperations* security = nullptr;  ///< Null only in tests.
   etcd::Keyspace* keyspace = nullptr;      ///< Null only in tests.
+  Federation* federation = nullptr;        ///< Null only in tests, like the next.
+  /// Answers a request as one of this server's own agent. The response is never parked.
+  std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
   GatheredCoordinates coordinates = {};
   PickMemories picks = {};
   std::shared_ptr<KnownServices> known_services = std::make_shared<KnownServices>();
   /// Made when it is first needed (lock_calls.h).
   std::shared_ptr<api::ConnectionLocks> connection_locks = nullptr;
+  std::shared_ptr<api::RemoteLocks> remote_locks = nullptr;  ///< Those in other datacenters.
   Histogram& txn_reads = metrics.histogram("consul.txn.read", "Duration of read-only transactions");
 };
 

@@ -10,7 +10,10 @@
 #include "base/core/text.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "daemon/federation/federation.h"
+#include "daemon/http/federation/routing.h"
 #include "daemon/http/handlers.h"
+#include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/small_tables.h"
@@ -105,7 +108,7 @@ Task<api::Response> coordinate::update(ServerContext* context, Requester request
                                        api::Request request, std::string) {
   if (!context->settings->coordinates) return answered(coordinates_disabled());
   auto parsed = parse_update(*context, request);
-  if (!parsed.has_value()) return answered(api::error_response(parsed.error()));
+  if (!parsed.has_value()) return refuse_or_pass_on(context, std::move(request), parsed.error());
   const auto allowed =
       check_permission(*context, requester, api::Resource::node, api::Level::write, parsed->node);
   if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
@@ -138,23 +141,38 @@ Task<api::Response> coordinate::node(ServerContext* context, Requester requester
                     GetCoordinate{std::move(node)});
 }
 
-/// The servers of this datacenter. Nobody measures the ways between datacenters here.
+/// All servers of a datacenter have the same coordinate, fitted to the links' round-trip times.
 Task<api::Response> coordinate::datacenters(ServerContext* context, Requester, api::Request,
                                             std::string) {
   if (!context->settings->coordinates) co_return coordinates_disabled();
   const RaftConfigurationView view = co_await context->cluster.raft_configuration();
-  const std::string& datacenter = context->settings->datacenter;
-  std::vector<api::NodeCoordinate> servers;
-  for (const RaftServerView& server : view.servers) {
-    servers.push_back({.node = server.name, .coord = api::unmeasured_coordinate()});
+  const auto known = context->federation != nullptr ? context->federation->view()
+                                                    : std::make_shared<const FederationView>();
+  const auto points = fit_coordinates(known->others.size() + 1, known->distances);
+  ListOutput output;
+  JsonList list(output);
+  for (std::size_t n = 0; n < points.size(); ++n) {
+    const std::string& datacenter =
+        n == 0 ? context->settings->datacenter : known->others[n - 1].name;
+    std::vector<api::NodeCoordinate> servers;
+    const auto add = [&](const std::string& name) {
+      servers.push_back({.node = name, .coord = points[n]});
+    };
+    for (const RaftServerView& server : view.servers) {
+      if (n == 0) add(server.name);
+    }
+    for (const api::Member& server : known->servers) {
+      const bool has_left = server.status == static_cast<std::uint64_t>(api::MemberStatus::left);
+      if (n > 0 && server.tags.at("dc") == datacenter && !has_left) add(server.name);
+    }
+    api::JsonObject(list.next())
+        .add("Datacenter", datacenter)
+        .add("AreaID", std::string_view("wan"))
+        .add("Coordinates", servers)
+        .end();
   }
-  std::string body = "[";
-  api::JsonObject(body)
-      .add("Datacenter", datacenter)
-      .add("AreaID", std::string_view("wan"))
-      .add("Coordinates", servers)
-      .end();
-  co_return api::json_response(body + "]");
+  list.end();
+  co_return api::json_response(std::move(output.text()));
 }
 
 }  // namespace conclave::daemon

@@ -46,6 +46,12 @@ Handler status, keys, key, leases, lease;
 namespace event {
 Handler fire, list;
 }
+namespace federation {
+Handler report, create_link_token, link, unlink, set_primary, add_mirror, remove_mirror, service;
+// For other servers and agents.
+Handler export_objects, feed_mirror, execute, servers;
+}  // namespace federation
+
 namespace health {
 Handler service, checks, node, state;
 }

@@ -9,6 +9,7 @@
 #include "api/http/target.h"
 #include "api/rest/path_rules.h"
 #include "base/core/text.h"
+#include "daemon/access/mirrored.h"
 #include "daemon/access/size_limits.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
@@ -35,6 +36,10 @@ struct GetKey {
   Interest interest() const { return {.topics = {{TopicKind::key, key}}, .key_prefixes = {}}; }
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
+    return with_mirrored_keys(rows.all(), keys(), false, [&] { return evaluate(rows, output); });
+  }
+
+  Evaluation evaluate(const PermittedRows& rows, ListOutput& output) const {
     // Also where there is no such key.
     auto allowed = rows.check(api::Resource::key, api::Level::read, key);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
@@ -71,6 +76,10 @@ struct ListEntries {
   Interest interest() const { return {.topics = {}, .key_prefixes = {prefix}}; }
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
+    return with_mirrored_keys(rows.all(), keys(), true, [&] { return evaluate(rows, output); });
+  }
+
+  Evaluation evaluate(const PermittedRows& rows, ListOutput& output) const {
     auto allowed = check_listing(rows, needs_list, prefix);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
     JsonList list(output);
@@ -95,6 +104,10 @@ struct ListKeys {
   Interest interest() const { return {.topics = {}, .key_prefixes = {prefix}}; }
 
   Evaluation operator()(const PermittedRows& rows, ListOutput& output) const {
+    return with_mirrored_keys(rows.all(), keys(), true, [&] { return evaluate(rows, output); });
+  }
+
+  Evaluation evaluate(const PermittedRows& rows, ListOutput& output) const {
     auto allowed = check_listing(rows, needs_list, prefix);
     if (!allowed) return Evaluation::refused(std::move(allowed).error());
     JsonList list(output);

@@ -101,6 +101,10 @@ Requester requester_of(const api::Request& request, const ServerSettings& settin
           .token = std::string(api::token_of(request)),
           .certificate = request.client_certificate,
           .datacenter = std::string(request.parameter("dc").value_or("")),
+          .is_remote = !request.header(api::origin_header).empty(),
+          .translates = agent.empty() ? settings.translates_addresses
+                                      : !request.header(api::translate_header).empty(),
+          .reads_mirror = !request.header(mirror_header).empty(),
           .audit = request.audit};
 }
 
@@ -147,11 +151,15 @@ InstanceFilter instance_filter(const api::Request& request) {
   return filter;
 }
 
+std::string near_agent(const Requester& requester) {
+  return requester.is_remote || requester.reads_mirror ? "" : requester.node;
+}
+
 Viewpoint take_viewpoint(api::Request& request, const Requester& requester) {
   const auto parameter = std::ranges::find(request.query, "near", &api::QueryParameter::name);
   if (parameter == request.query.end()) return {};
   // Rewrite the parameter too, because it is part of the query identity.
-  if (parameter->value == "_agent") parameter->value = requester.node;
+  if (parameter->value == "_agent") parameter->value = near_agent(requester);
   Viewpoint from{.near = parameter->value, .client_address = {}};
   if (from.near != "_ip") return from;
   from.client_address = address_of_client(request);

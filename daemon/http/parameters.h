@@ -23,6 +23,13 @@ namespace conclave::daemon {
 /// in this order.
 Requester requester_of(const api::Request& request, const ServerSettings& settings);
 
+/// Names the service of a request that a mirror answers (federation/routing.h). No client or other
+/// node can send it.
+inline constexpr std::string_view mirror_header = "x-conclave-mirror";
+
+/// The node that `_agent` stands for; "" if it is in another datacenter than the results.
+std::string near_agent(const Requester& requester);
+
 /// Refuses other datacenters (500), and the namespaces and partitions of Consul Enterprise (400).
 Result<void> check_scope(const AccessContext& context, const Requester& requester,
                          const api::Request& request);

@@ -10,8 +10,10 @@
 #include "api/codec/writer.h"
 #include "base/run/random.h"
 #include "daemon/access/authorization/value_permissions.h"
+#include "daemon/access/mirrored.h"
 #include "daemon/access/prepared_queries.h"
 #include "daemon/http/bodies.h"
+#include "daemon/http/federation/failover.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
@@ -109,7 +111,7 @@ struct ExecuteParameters {
 Result<ExecuteParameters> execute_parameters(const Requester& requester, api::Request& request) {
   ExecuteParameters parameters;
   parameters.how.from = take_viewpoint(request, requester);
-  parameters.how.agent_node = requester.node;
+  parameters.how.agent_node = near_agent(requester);
   const auto limit = request.parameter("limit").value_or("");
   if (!limit.empty()) {
     auto number = parse_int(limit);
@@ -153,37 +155,51 @@ api::Response not_found_response(std::uint64_t index, const ReadBarrier& barrier
 
 /// Any client that knows the ID or name of a query may execute it. The results are filtered by the
 /// query's token if it has one, else by the client's.
-api::Response execute_now(ServerContext& context, const Requester& requester,
-                          const ReadBarrier& barrier, std::string_view id_or_name,
-                          const ExecuteParameters& parameters) {
-  auto resolved = resolve_prepared_query(context, id_or_name);
-  if (!resolved) return failed(resolved.error(), barrier);
-  if (!resolved->query) return not_found_response(resolved->index, barrier);
+Task<api::Response> execute_query_for(ServerContext* context, Requester requester,
+                                      api::Request request, ReadBarrier barrier,
+                                      std::string id_or_name, ExecuteParameters parameters) {
+  auto resolved = resolve_prepared_query(*context, id_or_name);
+  if (!resolved) co_return failed(resolved.error(), barrier);
+  if (!resolved->query) co_return not_found_response(resolved->index, barrier);
   api::PreparedQuery& found = *resolved->query;
   found.service.only_passing = found.service.only_passing || parameters.only_passing;
   ListOutput nodes;
   const auto carry_out = [&](const PermittedRows& rows) -> Evaluation {
     JsonList list(nodes);
     for (const StoredEntry& entry :
-         execute_query(rows, found.service, parameters.how, context.rng)) {
-      list.add(entry);
+         execute_query(rows, found.service, parameters.how, context->rng)) {
+      if (has_view(requester)) {
+        api::ServiceEntry shown = entry.read();
+        translate(shown.node);
+        translate(shown.service);
+        list.add(shown);
+      } else {
+        list.add(entry);
+      }
     }
     list.end();
     return {.index = std::max(query_index(rows), service_index(rows, found.service.service))};
   };
-  const Evaluation result = evaluate_for_query(context, requester, found, carry_out);
-  if (result.error) return api::error_response(*result.error);
+  const Evaluation result = evaluate_for_query(*context, requester, found, carry_out);
+  if (result.error) co_return api::error_response(*result.error);
+  FailedOver instances{context->settings->datacenter, std::move(nodes.text())};
+  if (instances.nodes == "[]" && has_failover(found.service)) {
+    api::ServiceQuery elsewhere = found.service;
+    elsewhere.connect = elsewhere.connect || parameters.how.connect;
+    instances = co_await fail_over(context, &request, std::move(elsewhere),
+                                   secret_for_query(*context, requester, found));
+  }
   std::string body;
   api::JsonObject object(body);
   object.add("Service", found.service.service)
-      .add_raw("Nodes", nodes.text())
+      .add_raw("Nodes", instances.nodes)
       .add("DNS", found.dns)
-      .add("Datacenter", context.settings->datacenter)
+      .add("Datacenter", instances.datacenter)
       .add("PeerName", std::string_view())
-      .add("Failovers", 0);  // There is no other datacenter to ask.
+      .add("Failovers", instances.attempts);
   add_query_meta(object, result, barrier);
   object.end();
-  return make_response(result, std::move(body), barrier, query_style);
+  co_return make_response(result, std::move(body), barrier, query_style);
 }
 
 api::Response explain_now(ServerContext& context, const Requester& requester,
@@ -216,6 +232,7 @@ Task<api::Response> query::create(ServerContext* context, Requester requester, a
     co_return api::text_response(500, "ID must be empty when creating a new prepared query");
   }
   query->id = random_uuid();
+  co_await remember_secret(context, query->token);
   hide_secret(*context, *query);
   const auto outcome = co_await write(context, &requester, &request,
                                       {.op = QueryOp::create, .query = std::move(*query)});
@@ -231,6 +248,7 @@ Task<api::Response> query::update(ServerContext* context, Requester requester, a
   auto query = parse_prepared_query(request.body);
   if (!query.has_value()) co_return api::error_response(query.error());
   query->id = std::move(id);
+  co_await remember_secret(context, query->token);
   hide_secret(*context, *query);
   const auto outcome = co_await write(context, &requester, &request,
                                       {.op = QueryOp::update, .query = std::move(*query)});
@@ -263,7 +281,8 @@ Task<api::Response> query::execute(ServerContext* context, Requester requester,
   if (!parameters.has_value()) co_return api::error_response(parameters.error());
   const auto barrier = co_await begin_read(context, &requester, &request);
   if (!barrier.has_value()) co_return api::error_response(barrier.error());
-  co_return execute_now(*context, requester, *barrier, id_or_name, *parameters);
+  co_return co_await execute_query_for(context, std::move(requester), std::move(request), *barrier,
+                                       std::move(id_or_name), *parameters);
 }
 
 Task<api::Response> query::explain(ServerContext* context, Requester requester,

@@ -56,6 +56,18 @@ api::Response begin_response(const Evaluation& found) {
   return response;
 }
 
+void add_headers_of(api::Response& response, const Evaluation& found, const ReadBarrier& barrier,
+                    ReadStyle style) {
+  if (found.mirrored_at == Nanos{}) return add_read_headers(response, found.index, barrier, style);
+  const Nanos age = std::max(system_clock().wall_now() - found.mirrored_at, Nanos{});
+  const auto age_ms = static_cast<std::uint64_t>(age / std::chrono::milliseconds(1));
+  response.set_header("X-Conclave-Mirror-Age", std::to_string(age_ms));
+  // Mirrored keys are this datacenter's, but a mirrored service stands in for another one.
+  ReadBarrier shown = barrier;
+  if (style.effective_consistency) shown.permit.last_contact_ms = age_ms;
+  add_read_headers(response, found.index, shown, style);
+}
+
 std::string_view name_of(api::Consistency mode) {
   switch (mode) {
     case api::Consistency::consistent:
@@ -185,7 +197,7 @@ api::Response make_response(const Evaluation& found, std::string body, const Rea
                             ReadStyle style) {
   api::Response response = begin_response(found);
   response.body = std::move(body);
-  add_read_headers(response, found.index, barrier, style);
+  add_headers_of(response, found, barrier, style);
   return response;
 }
 
@@ -196,7 +208,7 @@ api::Response make_response(const Evaluation& found, const ReadBarrier& barrier,
   } else {
     response.body = found.body.text;
   }
-  add_read_headers(response, found.index, barrier, style);
+  add_headers_of(response, found, barrier, style);
   return response;
 }
 

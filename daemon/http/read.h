@@ -25,6 +25,8 @@
 ///   static constexpr bool is_cacheable = true;
 ///       Caches the response until its data changes (daemon/access/response_cache.h). Only for
 ///       queries on nodes, services and checks that depend on the visible rows, not on the token.
+///   static constexpr bool has_views = true;
+///       Like cacheable queries, it can be evaluated on a mirror or with WAN addresses.
 ///   bool allows_caching() const;
 ///       Returns false to bypass the cache for this request.
 ///   std::vector<Topic> unwatched() const;
@@ -176,6 +178,19 @@ template <ReadQuery Query>
 Task<api::Response> serve_read(ServerContext* context, Requester requester, api::Request request,
                                Query query);
 
+/// Whether the requester gets other rows than this datacenter's: a mirror, or WAN addresses.
+inline bool has_view(const Requester& requester) {
+  return requester.reads_mirror || (requester.translates && requester.is_remote);
+}
+
+/// serve_read() for such a requester. federation/view_read.cc
+Task<api::Response> serve_view(ServerContext* context, Requester requester, api::Request request,
+                               ReadStyle style, Interest interest, AnyQuery query);
+
+template <ReadQuery Query>
+Task<api::Response> serve_view(ServerContext* context, Requester requester, api::Request request,
+                               Query query);
+
 /// Queries that support `?at=`. Cacheable queries do, since they read only nodes, services and
 /// checks.
 template <class T>
@@ -194,8 +209,9 @@ Task<api::Response> serve_historical(ServerContext* context, Requester requester
         {ErrorCode::bad_request,
          "?at and ?index are mutually exclusive: a historical read cannot block"});
   }
-  if (auto taken = take_filter(request, query); !taken)
+  if (auto taken = take_filter(request, query); !taken) {
     co_return api::error_response(taken.error());
+  }
   co_return co_await serve_read(context, std::move(requester), std::move(request),
                                 historical_query(std::move(query), *at));
 }
@@ -208,6 +224,12 @@ Task<api::Response> serve_read(ServerContext* context, Requester requester, api:
     if (request.has_parameter("at")) {
       co_return co_await serve_historical(context, std::move(requester), std::move(request),
                                           std::move(query));
+    }
+  }
+  if constexpr (CacheableQuery<Query> || requires { requires Query::has_views; }) {
+    if (has_view(requester) && !request.has_parameter("at")) {
+      co_return co_await serve_view(context, std::move(requester), std::move(request),
+                                    std::move(query));
     }
   }
   auto options = read_options(request, *context->settings);
@@ -227,5 +249,17 @@ Task<api::Response> serve_read(ServerContext* context, Requester requester, api:
 /// Wraps a ready response in the task that a handler returns.
 Task<api::Response> answered(api::Response response);
 Task<api::Response> refused(ErrorCode code, std::string message);
+
+template <ReadQuery Query>
+Task<api::Response> serve_view(ServerContext* context, Requester requester, api::Request request,
+                               Query query) {
+  if (auto taken = take_filter(request, query); !taken) {
+    return answered(api::error_response(taken.error()));
+  }
+  if constexpr (requires { query.known; }) query.known = nullptr;
+  Interest interest = query.interest();
+  return serve_view(context, std::move(requester), std::move(request), Query::style,
+                    std::move(interest), std::move(query));
+}
 
 }  // namespace conclave::daemon

@@ -7,9 +7,13 @@
 #include <string_view>
 #include <utility>
 
+#include "api/http/held_upload.h"
 #include "api/rest/respond.h"
 #include "base/core/assert.h"
 #include "daemon/access/authorization/permissions.h"
+#include "daemon/federation/federation.h"
+#include "daemon/http/federation/failover.h"
+#include "daemon/http/federation/routing.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/parameters.h"
@@ -87,12 +91,13 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/health/node/", health::node, parts},
     {get, "/v1/health/state/", health::state, parts},
 
+    {get, "/v1/datacenters/service/", federation::service, parts, here},
     {get, "/v1/pick/", pick::instance, parts},
 
     {get, "/v1/internal/ui/services", interface::services, parts},
 
     {put, "/v1/event/fire/", event::fire, parts},
-    {get, "/v1/event/list", event::list, parts},
+    {get, "/v1/event/list", event::list, parts, here},
 
     {get, "/v1/query", query::list, parts},
     {post, "/v1/query", query::create, parts},
@@ -139,29 +144,36 @@ constexpr Endpoint server_endpoints[] = {
     {put, "/v1/operator/security", security::change, acl_write, own, leader},
     {post, "/v1/operator/security/pass", security::create_join_token, acl_write, own, leader},
     {del, "/v1/operator/security/pass/", security::remove_join_token, acl_write, own, leader},
+    {get, "/v1/operator/datacenters", federation::report, operator_read, own, leader_unless_stale},
+    {del, "/v1/operator/datacenters/", federation::unlink, operator_write, own, leader},
+    {post, "/v1/operator/link-token", federation::create_link_token, acl_write, own, leader},
+    {put, "/v1/operator/link", federation::link, acl_write, own, leader},
+    {put, "/v1/operator/primary", federation::set_primary, acl_write, own, leader},
+    {put, "/v1/operator/mirror/", federation::add_mirror, acl_write, own, leader},
+    {del, "/v1/operator/mirror/", federation::remove_mirror, acl_write, own, leader},
     {get, "/v1/operator/keyring", keyring::list, keyring_read, own, leader},
     {post, "/v1/operator/keyring", keyring::install, keyring_write, own, leader},
     {put, "/v1/operator/keyring", keyring::use, keyring_write, own, leader},
     {del, "/v1/operator/keyring", keyring::remove, keyring_write, own, leader},
 
     // These look at the token themselves, so that everything is of one state.
-    {put, "/v1/acl/bootstrap", acl::bootstrap, none, own, leader},
+    {put, "/v1/acl/bootstrap", acl::bootstrap, none, primary, leader},
     {post, "/v1/acl/login", acl::login, none},
-    {post, "/v1/acl/logout", acl::logout, parts},
+    {post, "/v1/acl/logout", acl::logout, parts, primary},
     {post, "/v1/acl/oidc/auth-url", acl::begin_oidc, none},
     {post, "/v1/acl/oidc/callback", acl::finish_oidc, none},
     {get, "/v1/acl/replication", acl::replication, none},
     {get, "/v1/acl/policies", acl::list_policies, parts},
-    {put, "/v1/acl/policy", acl::create_policy, parts},
+    {put, "/v1/acl/policy", acl::create_policy, parts, primary},
     {get, "/v1/acl/policy/", acl::get_policy, parts},
-    {put, "/v1/acl/policy/", acl::update_policy, parts},
-    {del, "/v1/acl/policy/", acl::delete_policy, parts},
+    {put, "/v1/acl/policy/", acl::update_policy, parts, primary},
+    {del, "/v1/acl/policy/", acl::delete_policy, parts, primary},
     {get, "/v1/acl/policy/name/", acl::get_policy_by_name, parts},
     {get, "/v1/acl/roles", acl::list_roles, parts},
-    {put, "/v1/acl/role", acl::create_role, parts},
+    {put, "/v1/acl/role", acl::create_role, parts, primary},
     {get, "/v1/acl/role/", acl::get_role, parts},
-    {put, "/v1/acl/role/", acl::update_role, parts},
-    {del, "/v1/acl/role/", acl::delete_role, parts},
+    {put, "/v1/acl/role/", acl::update_role, parts, primary},
+    {del, "/v1/acl/role/", acl::delete_role, parts, primary},
     {get, "/v1/acl/role/name/", acl::get_role_by_name, parts},
     {get, "/v1/acl/binding-rules", acl::list_binding_rules, parts},
     {put, "/v1/acl/binding-rule", acl::create_binding_rule, parts},
@@ -174,12 +186,12 @@ constexpr Endpoint server_endpoints[] = {
     {put, "/v1/acl/auth-method/", acl::update_auth_method, parts},
     {del, "/v1/acl/auth-method/", acl::delete_auth_method, parts},
     {get, "/v1/acl/tokens", acl::list_tokens, parts},
-    {put, "/v1/acl/token", acl::create_token, parts},
+    {put, "/v1/acl/token", acl::create_token, parts, primary},
     {get, "/v1/acl/token/self", acl::get_own_token, parts},
     {get, "/v1/acl/token/", acl::get_token, parts},
     {get, "/v1/acl/token/*/rights", acl::permissions, parts},
-    {put, "/v1/acl/token/", acl::update_token, parts},
-    {del, "/v1/acl/token/", acl::delete_token, parts},
+    {put, "/v1/acl/token/", acl::update_token, parts, primary},
+    {del, "/v1/acl/token/", acl::delete_token, parts, primary},
     {get, "/v1/acl/templated-policies", acl::list_templates, parts},
     {get, "/v1/acl/templated-policy/name/", acl::get_template, parts},
     {post, "/v1/acl/templated-policy/preview/", acl::preview_template, parts},
@@ -194,6 +206,13 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/acl/list", acl::removed, none, any},
     {post, "/v1/acl/rules/translate", acl::removed, none, any},
     {get, "/v1/acl/rules/translate/", acl::removed, none, any},
+};
+
+constexpr Endpoint federation_endpoints[] = {
+    {get, acl_export_path, federation::export_objects, parts},
+    {get, mirror_feed_path, federation::feed_mirror, parts},
+    {get, remote_query_path, federation::execute, parts},
+    {get, "/v1/internal/wan-members", federation::servers, none, any},
 };
 
 /// The writes below these are made by make_command() (write.h).
@@ -220,6 +239,8 @@ constexpr std::pair<std::string_view, api::NameOf> named_paths[] = {
 
 /// The size of LMDB's map. Free disk space is checked separately.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
+/// A snapshot for another datacenter is held in memory.
+constexpr std::uint64_t passed_archive_bytes_max = 48 << 20;
 
 struct EndpointPermission {
   Permission permission;
@@ -266,8 +287,10 @@ void take_body(api::Route& route, const Endpoint& endpoint, ServerContext& conte
       return;
     case Body::archive:
       route.body_bytes_max = archive_bytes_max;
-      route.make_sink = [at = &context, permission = endpoint.need.permission](
+      route.make_sink = [at = &context, permission = endpoint.need.permission,
+                         room = std::make_shared<std::uint64_t>(passed_archive_bytes_max)](
                             const api::Request& head) -> std::shared_ptr<api::BodySink> {
+        if (is_for_elsewhere(*at, head)) return std::make_shared<api::HeldUpload>(room);
         if (!check_whole(permission, *at, requester_of(head, *at->settings))) {
           return std::make_shared<NoUpload>();
         }
@@ -280,7 +303,7 @@ void take_body(api::Route& route, const Endpoint& endpoint, ServerContext& conte
 /// What is decided before any handler: the scope and the right.
 Result<void> check(const Endpoint& endpoint, ServerContext& context, const Requester& requester,
                    const api::Request& request) {
-  if (endpoint.scope == Scope::own) {
+  if (endpoint.scope != Scope::any) {
     CONCLAVE_TRY(check_scope(context, requester, request));
   }
   return check_whole(endpoint.need.permission, context, requester);
@@ -300,24 +323,36 @@ Task<api::Response> check_and_handle(const Endpoint* endpoint, ServerContext* co
   return endpoint->handler(context, std::move(requester), std::move(request), std::move(rest));
 }
 
-/// A follower may not have applied the write that made the token. Reads catch up by themselves.
+bool is_secondary(const ServerContext& context) {
+  return context.federation != nullptr && context.federation->is_secondary();
+}
+
+/// A follower may not have applied the write that made the token, and a secondary datacenter may
+/// not have copied it. Reads catch up with the leader by themselves.
 Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext* context,
                                         Requester requester, api::Request request,
                                         std::string rest) {
-  const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
-  if (!barrier) co_return api::error_response(barrier.error());
+  if (endpoint->method != get) {
+    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+    if (!barrier) co_return api::error_response(barrier.error());
+  }
+  if (is_secondary(*context) && !grant_now(*context, requester)) {
+    co_await await_copied_token(context, &requester);
+  }
   co_return co_await check_and_handle(endpoint, context, std::move(requester), std::move(request),
                                       std::move(rest));
 }
 
-api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context) {
+api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& context) {
   api::HandlerFunction here = [row = &endpoint, at = &context](api::Request request,
                                                                std::string rest) {
     Requester requester = requester_of(request, *at->settings);
     if (row->need.permission == none) requester.token.clear();
-    const bool writes_with_unknown_token = row->method != get && at->settings->acl.enabled &&
-                                           !requester.token.empty() && !grant_now(*at, requester);
-    const auto handle = writes_with_unknown_token ? catch_up_and_handle : check_and_handle;
+    if (row->scope == Scope::here) requester.datacenter.clear();
+    const bool may_be_new = at->settings->acl.enabled && !requester.token.empty() &&
+                            !requester.reads_mirror && (row->method != get || is_secondary(*at));
+    const auto handle =
+        may_be_new && !grant_now(*at, requester) ? catch_up_and_handle : check_and_handle;
     return handle(row, at, std::move(requester), std::move(request), std::move(rest));
   };
   if (endpoint.by == AnsweredBy::any_server) return here;
@@ -327,6 +362,21 @@ api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context
                                                                     std::string rest) {
     const bool stale = request.has_parameter("stale");
     return (stale ? here : at_leader)(std::move(request), std::move(rest));
+  };
+}
+
+api::HandlerFunction handler_of(const Endpoint& endpoint, ServerContext& context) {
+  api::HandlerFunction local = local_handler_of(endpoint, context);
+  if (endpoint.scope == Scope::here || endpoint.scope == Scope::any) return local;
+  return [row = &endpoint, at = &context, local = std::move(local)](api::Request request,
+                                                                    std::string rest) {
+    if (is_for_elsewhere(*at, request) && !use_mirror(*at, row->path, rest, request)) {
+      return pass_on(at, std::move(request));
+    }
+    if (row->scope == primary && is_secondary(*at)) {
+      return change_acl_at_owner(at, &local, std::move(request), std::move(rest));
+    }
+    return local(std::move(request), std::move(rest));
   };
 }
 
@@ -350,6 +400,10 @@ void add_endpoints(api::Router& router, ServerContext& context,
 
 void add_server_routes(api::Router& router, ServerContext& context) {
   add_endpoints(router, context, server_endpoints);
+}
+
+void add_federation_routes(api::Router& router, ServerContext& context) {
+  add_endpoints(router, context, federation_endpoints);
 }
 
 }  // namespace conclave::daemon

@@ -14,8 +14,10 @@ namespace conclave::daemon {
 
 /// What becomes of ?dc, and of ?ns and ?partition.
 enum class Scope : std::uint8_t {
-  own,  ///< Another datacenter, namespace or partition than this one is refused.
-  any,  ///< The answer is the same whatever they say.
+  own,      ///< ?dc chooses the datacenter. Another namespace or partition is refused.
+  primary,  ///< The same, but a secondary datacenter passes on what concerns a global ACL object.
+  here,     ///< ?dc is ignored.
+  any,      ///< The answer is the same whatever they say.
 };
 
 enum class AnsweredBy : std::uint8_t {
@@ -62,5 +64,8 @@ void add_endpoints(api::Router& router, ServerContext& context,
 
 /// Everything that servers answer to clients. One router and context per loop.
 void add_server_routes(api::Router& router, ServerContext& context);
+
+/// What servers answer only to other nodes, about other datacenters.
+void add_federation_routes(api::Router& router, ServerContext& context);
 
 }  // namespace conclave::daemon

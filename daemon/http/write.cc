@@ -122,6 +122,7 @@ api::Response fenced_refusal(const Outcome& outcome) {
   if (reason == Reason::index_mismatch || reason == Reason::key_not_found) {
     return api::json_response("false");
   }
+  if (what.contains(" is mirrored from datacenter ")) return api::text_response(409, what);
   if (reason == Reason::lock_not_held) return api::text_response(409, what + "\n");
   return api::error_response({ErrorCode::failed, what});
 }

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 
 namespace conclave::daemon {
 namespace {
@@ -51,6 +53,68 @@ std::string objection(const AutopilotFacts& facts, std::size_t dead_voters) {
   return {};
 }
 
+bool may_vote(const ServerFacts& server, const AutopilotFacts& facts) {
+  if (server.is_read_replica() || !is_alive(server) || is_dead(server, facts)) return false;
+  return server.is_voter() || (server.caught_up_for >= facts.config.server_stabilization_time &&
+                               server.caught_up_for > Nanos{0});
+}
+
+struct Electorate {
+  std::vector<const ServerFacts*> voters;  ///< The living servers that are to vote.
+  bool is_complete = false;                ///< They are as many as wanted.
+};
+
+Electorate electorate_of(const AutopilotFacts& facts) {
+  constexpr std::size_t voters_min = 3;
+  std::set<std::string> zones;
+  std::vector<const ServerFacts*> candidates;
+  for (const ServerFacts& server : facts.servers) {
+    if (!server.zone.empty() && !server.is_read_replica()) zones.insert(server.zone);
+    if (may_vote(server, facts)) candidates.push_back(&server);
+  }
+  // A vote changes hands only if it must.
+  std::ranges::sort(candidates, {}, [](const ServerFacts* one) {
+    return std::tuple(!one->is_leader, !one->is_voter(), one);
+  });
+  Electorate chosen;
+  std::vector<const ServerFacts*> spares;
+  std::size_t wanted = zones.size();
+  for (const ServerFacts* server : candidates) {
+    if (server->zone.empty()) ++wanted;
+    (server->zone.empty() || zones.erase(server->zone) > 0 ? chosen.voters : spares)
+        .push_back(server);
+  }
+  wanted = std::max<std::size_t>({wanted, voters_min, facts.config.min_quorum});
+  for (const ServerFacts* server : spares) {
+    if (chosen.voters.size() < wanted) chosen.voters.push_back(server);
+  }
+  chosen.is_complete = chosen.voters.size() >= wanted;
+  return chosen;
+}
+
+/// Takes the votes of read replicas, and of the servers in zones that others have replaced.
+void plan_demotions(const AutopilotFacts& facts, const Electorate& chosen, AutopilotPlan& plan) {
+  // The change needs a majority of the new voters, so they must be known to respond.
+  const auto responds = [&](const ServerFacts* one) { return is_healthy(*one, facts); };
+  if (chosen.voters.empty() || !std::ranges::all_of(chosen.voters, responds)) return;
+  std::vector<const ServerFacts*> demoted;
+  std::size_t staying = chosen.voters.size();
+  for (const ServerFacts& server : facts.servers) {
+    if (!server.is_voter() || std::ranges::count(chosen.voters, &server) > 0) continue;
+    if (server.is_read_replica() || (!server.zone.empty() && chosen.is_complete)) {
+      demoted.push_back(&server);
+    } else {
+      ++staying;
+    }
+  }
+  if (chosen.voters.size() <= staying / 2 || staying < facts.config.min_quorum) return;
+  if (std::ranges::any_of(demoted, &ServerFacts::is_leader)) {
+    if (chosen.voters.front()->is_voter()) plan.successor = chosen.voters.front()->server.id.value;
+    return;
+  }
+  for (const ServerFacts* server : demoted) plan.changes.push_back({Kind::demote, server->server});
+}
+
 }  // namespace
 
 bool is_healthy(const ServerFacts& server, const AutopilotFacts& facts) {
@@ -70,6 +134,7 @@ std::int64_t failure_tolerance(const AutopilotFacts& facts) {
 
 AutopilotPlan autopilot_plan(const AutopilotFacts& facts) {
   AutopilotPlan plan;
+  const Electorate chosen = electorate_of(facts);
   std::vector<const ServerFacts*> dead_voters;
   const auto remove = [&](const ServerFacts& server) {
     plan.changes.push_back({Kind::remove, server.server});
@@ -82,16 +147,16 @@ AutopilotPlan autopilot_plan(const AutopilotFacts& facts) {
       } else {
         remove(server);
       }
-    } else if (!server.is_voter() && is_alive(server) &&
-               server.caught_up_for >= facts.config.server_stabilization_time &&
-               server.caught_up_for > Nanos{0}) {
+    } else if (!server.is_voter() && std::ranges::count(chosen.voters, &server) > 0) {
       plan.changes.push_back({Kind::promote, server.server});
     }
   }
-  if (dead_voters.empty()) return plan;
-  plan.blocked = objection(facts, dead_voters.size());
-  if (!plan.blocked.empty()) return plan;
-  for (const ServerFacts* server : dead_voters) remove(*server);
+  if (!dead_voters.empty()) plan.blocked = objection(facts, dead_voters.size());
+  if (dead_voters.empty() || !plan.blocked.empty()) {
+    plan_demotions(facts, chosen, plan);
+  } else {
+    for (const ServerFacts* server : dead_voters) remove(*server);
+  }
   return plan;
 }
 

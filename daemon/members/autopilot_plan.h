@@ -28,8 +28,10 @@ struct ServerFacts {
   std::uint64_t last_index = 0;
   Nanos caught_up_for{};  ///< Of a learner.
   std::uint64_t percent_received = 0;
+  std::string zone = {};  ///< Its redundancy zone; "" = none.
 
   bool is_voter() const { return server.suffrage == raft::Suffrage::voter; }
+  bool is_read_replica() const { return member && member->tags.contains("read_replica"); }
 };
 
 struct AutopilotFacts {
@@ -55,12 +57,16 @@ std::int64_t failure_tolerance(const AutopilotFacts& facts);
 struct AutopilotPlan {
   std::vector<raft::MembershipChange> changes;
   std::vector<std::string> removed;  ///< Names of members that have left with it.
-  std::string blocked;               ///< Why dead servers stay: one sentence, or "".
+  std::string successor;  ///< The leader is a read replica, and hands over to this server.
+  std::string blocked;    ///< Why dead servers stay: one sentence, or "".
 };
 
-/// Learners that were caught up for ServerStabilizationTime get their vote. Servers that left, and
-/// with CleanupDeadServers those that failed cleanup_grace ago, go: learners always, voters if
-/// those who stay are MinQuorum and have a majority that is alive.
+/// Learners that were caught up for ServerStabilizationTime get their vote, unless they are read
+/// replicas or spares. Each redundancy zone has one voter, and spares replace those that fail. They
+/// also make up for a zone that has none left, and for fewer than three zones.
+///
+/// Servers that left, and with CleanupDeadServers those that failed cleanup_grace ago, go: learners
+/// always, voters if those who stay are MinQuorum and have a majority that is alive.
 AutopilotPlan autopilot_plan(const AutopilotFacts& facts);
 
 /// When each server's health last changed, by id; wall time. In the leader's memory.

@@ -9,6 +9,7 @@
 
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "daemon/tables/nodes.h"
 #include "daemon/tables/single_rows.h"
 #include "raft/core/configuration.h"
 
@@ -76,6 +77,10 @@ Task<void> LeaderDuties::run_autopilot() {
     log_warn("autopilot", "{}", plan.blocked);
   }
   blocked_ = plan.blocked;
+  if (!plan.successor.empty() && !parts_.raft.is_transferring() &&
+      parts_.raft.transfer_leadership({plan.successor})) {
+    log_info("autopilot", "transferring leadership, because this server is a read replica");
+  }
   if (plan.changes.empty()) co_return;
   auto turn = co_await turns_.take();
   if (!turn || !leading_ || !is_settled()) co_return;
@@ -84,10 +89,12 @@ Task<void> LeaderDuties::run_autopilot() {
   plan = autopilot_plan(autopilot_facts());
   if (plan.changes.empty()) co_return;
   for (const raft::MembershipChange& change : plan.changes) {
-    const bool removes = change.kind == raft::MembershipChange::Kind::remove;
+    using Kind = raft::MembershipChange::Kind;
     const std::string& id = change.server.id.value;
     log_info("autopilot", "{}: name={} id={} address={}",
-             removes ? "Removing dead server" : "Promoting server to voter",
+             change.kind == Kind::remove   ? "Removing dead server"
+             : change.kind == Kind::demote ? "Demoting server to non-voter"
+                                           : "Promoting server to voter",
              parts_.names.name_of(id), id, change.server.address);
   }
   const auto changed = co_await change(plan.changes);
@@ -161,6 +168,10 @@ AutopilotFacts LeaderDuties::autopilot_facts() {
     ServerFacts one{.server = server, .is_leader = id == parts_.card().node.id};
     const auto member = std::ranges::find(members, id, &api::Member::id);
     if (member != members.end()) one.member = *member;
+    if (const std::string& tag = facts.config.redundancy_zone_tag; one.member && !tag.empty()) {
+      one.zone =
+          find_node(parts_.reader.open().rows(), member->name).value_or(api::Node{}).meta[tag];
+    }
     raft::Index last = parts_.raft.last_index();
     if (!one.is_leader) {
       one.heard = heard_of(id, peers);

@@ -35,6 +35,8 @@ struct ServerHealth {
   std::string version;
   bool leader = false;
   bool voter = true;
+  bool is_read_replica = false;
+  std::string zone;
   bool healthy = false;
   bool caught_up = false;              ///< Of a learner: on its way to a vote.
   std::uint64_t percent_received = 0;  ///< Of a learner, until it has caught up.

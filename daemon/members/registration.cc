@@ -52,6 +52,7 @@ api::Member member_of(const NodeInfo& card, api::MemberStatus status) {
   member.tags["port"] = std::to_string(card.server_port);
   member.tags["raft_vsn"] = raft_protocol;
   member.tags["wan_join_port"] = "8302";
+  if (card.node.meta.contains(api::read_replica_meta)) member.tags["read_replica"] = "1";
   if (card.bootstrap) member.tags["bootstrap"] = "1";
   if (card.expect > 0) member.tags["expect"] = std::to_string(card.expect);
   return member;
@@ -59,7 +60,11 @@ api::Member member_of(const NodeInfo& card, api::MemberStatus status) {
 
 Register registration_of(const NodeInfo& card) {
   Register registration{.node = card.node, .checks = {serf_health(card.node.node, true)}};
-  if (card.server) registration.service = consul_service(card.server_port);
+  if (!card.server) return registration;
+  registration.service = consul_service(card.server_port);
+  if (card.node.meta.contains(api::read_replica_meta)) {
+    registration.service->meta["non_voter"] = registration.service->meta["read_replica"] = "true";
+  }
   return registration;
 }
 

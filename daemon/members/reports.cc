@@ -28,6 +28,8 @@ ServerHealth health_of(const ServerFacts& server, const AutopilotFacts& facts) {
   }
   health.leader = server.is_leader;
   health.voter = server.is_voter();
+  health.is_read_replica = server.is_read_replica();
+  health.zone = server.zone;
   health.healthy = is_healthy(server, facts);
   health.caught_up = server.caught_up_for > Nanos{0};
   health.percent_received = server.percent_received;

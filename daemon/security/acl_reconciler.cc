@@ -10,6 +10,7 @@
 #include "daemon/consul/access_records.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/consul_records.h"
+#include "daemon/tables/federation.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"
 
@@ -85,7 +86,9 @@ void AclReconciler::set_leading(bool leading) {
 }
 
 bool AclReconciler::is_needed() {
-  return parts_.options.access.enabled || read_security(parts_.reader.open().rows());
+  const ReadSnapshot snapshot = parts_.reader.open();
+  return parts_.options.access.enabled || read_security(snapshot.rows()) ||
+         snapshot.rows().get(federation_key());
 }
 
 Task<void> AclReconciler::round() {

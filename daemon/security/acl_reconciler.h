@@ -38,7 +38,7 @@ class AclReconciler {
   Task<Result<std::string>> on_exchange(api::RpcPeer peer, std::string body);
 
  private:
-  /// Whether access control is on or the cluster has a CA.
+  /// Whether access control is on, or the cluster has a CA or links to other datacenters.
   bool is_needed();
   Task<void> reconcile();
   /// Fails if a server does not respond or does not support access control.

@@ -57,6 +57,7 @@ struct ChangeSet {
   /// The earliest deadline, in cluster time, that was set in this batch; 0 = none.
   std::uint64_t deadline_ms = 0;
 
+  bool changed_federation = false;
   bool changed_etcd = false;  ///< Anything in the etcd keyspace. It has no topics.
   bool finished_etcd_import = false;
   /// Leases of the etcd keyspace whose time began anew or that ended, in that order.

@@ -70,6 +70,10 @@ Outcome apply(const UpdateCoordinates& command, const ApplyTime& time, Rows& row
 /// Keeps the first root, because several servers may propose one concurrently. ca_root.cc
 Outcome apply(const SetCaRoot& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
+// federation.cc
+Outcome apply(const SetFederation& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+Outcome apply(const ChangeMirror& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
 /// security.cc
 Outcome apply(const SetSecurity& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 

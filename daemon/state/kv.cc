@@ -242,6 +242,9 @@ void arm_lock_delay(Step& step, const std::string& key, std::uint64_t until_ms) 
 
 Outcome apply(const KvOp& op, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
+  if (std::string error = mirror_objection(rows, op); !error.empty()) {
+    return step.finish({.error = std::move(error), .is_conflict = true}, changes);
+  }
   // Every check comes before the first write, so no overlay is needed.
   const KvRefusal refusal = write_kv(step, op);
   Outcome outcome;

@@ -47,6 +47,9 @@ bool is_never_refused(const KvOp& op);
 /// Carries out one writing verb. A tree that is to be removed is left in step.pending().
 KvRefusal write_kv(Step& step, const KvOp& op);
 
+/// Why a client may not write this: another datacenter owns the key. "" = it may. federation.cc
+std::string mirror_objection(const ReadRows& rows, const KvOp& op);
+
 /// The error text if the request itself was wrong; "" if only its condition did not hold.
 std::string refusal_error(const KvOp& op, KvRefusal refusal);
 

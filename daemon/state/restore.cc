@@ -11,6 +11,7 @@
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
+#include "api/model/federation.h"
 #include "api/model/history.h"
 #include "api/model/kv.h"
 #include "api/model/member.h"

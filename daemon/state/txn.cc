@@ -13,6 +13,7 @@
 #include "daemon/state/kv.h"
 #include "daemon/state/removal.h"
 #include "daemon/store/overlay.h"
+#include "daemon/tables/federation.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
@@ -158,6 +159,9 @@ void read_one(const ReadRows& rows, const KvOp& op, std::uint64_t op_index, Coll
 }
 
 void write_one(Step& step, const KvOp& op, std::uint64_t op_index, Collector& collector) {
+  if (std::string error = mirror_objection(step.rows(), op); !error.empty()) {
+    return collector.error(op_index, std::move(error));
+  }
   KvRefusal refusal = write_kv(step, op);
   run_removals(step);
   if (!step.pending().empty()) {
@@ -188,7 +192,8 @@ void note(CatalogAnswer answer, std::uint64_t op_index, Collector& collector) {
 Outcome apply(const Txn& txn, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   // What is sure to succeed need not be kept apart from the rows below.
   std::optional<Overlay> overlay;
-  const bool is_sure = txn.catalog_ops.empty() && std::ranges::all_of(txn.ops, is_never_refused);
+  const bool is_sure = txn.catalog_ops.empty() && std::ranges::all_of(txn.ops, is_never_refused) &&
+                       !rows.get(mirrors_key());
   if (!is_sure) overlay.emplace(rows);
   Step step(overlay ? *overlay : rows, time);
   Collector collector;

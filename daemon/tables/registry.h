@@ -35,6 +35,8 @@ namespace conclave::daemon {
   TABLE(0x08, history_floor,       "History",               scan,  dropped, HistoryFloor)         \
   TABLE(0x09, etcd_summary,        "EtcdState",             scan,  stamped, etcd::Summary)        \
   TABLE(0x0A, etcd_auth,           "EtcdState",             scan,  kept,    etcd::AuthState)      \
+  TABLE(0x0B, federation,          "Federation",            scan,  present, api::Federation)      \
+  TABLE(0x0C, mirrors,             "Mirror",                scan,  kept,    api::Mirrors)         \
   TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \
@@ -93,6 +95,7 @@ namespace conclave::daemon {
   TABLE(0xB4, tasks_by_order,      "Index",                 scan,  kept,    TaskRef)              \
   TABLE(0xB5, deadlines,           "Index",                 scan,  kept,    Deadline)             \
   TABLE(0xB6, finished_tasks,      "Index",                 scan,  kept,    FinishedTask)         \
+  TABLE(0xC0, mirrored_instances,  "MirroredService",       scan,  kept,    api::MirroredInstance)\
   TABLE(0xE0, etcd_pending,        "EtcdState",             scan,  kept,    etcd::PendingDeletions)\
   TABLE(0xE1, etcd_urls,           "EtcdState",             scan,  present, etcd::ServerUrl)      \
   TABLE(0xE2, etcd_users,          "EtcdUser",              scan,  kept,    etcd::UserRow)        \

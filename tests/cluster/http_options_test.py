@@ -133,7 +133,7 @@ class Words(unittest.TestCase):
     """What scripts look for in the output."""
 
     def test_banner_and_log_lines(self):
-        server = ServerProcess({"serf_wan": "10.0.0.1"}).start()
+        server = ServerProcess({"ae_interval": "1m"}).start()
         self.addCleanup(server.close)
         wait_until(lambda: "Synced node info" in server.log())
         log = server.log()
@@ -148,7 +148,7 @@ class Words(unittest.TestCase):
             self.assertIn(words, log)
         stamp = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}(Z|[+-]\d{4})"
         self.assertRegex(log, rf"(?m)^{stamp} \[INFO\]  agent: ")
-        self.assertTrue(re.search(r"\[WARN\]  agent: \S+: serf_wan has no effect: ", log), log)
+        self.assertTrue(re.search(r"\[WARN\]  agent: \S+: ae_interval has no effect: ", log), log)
 
 
 if __name__ == "__main__":

@@ -112,7 +112,15 @@ def agent():
         yield [("127.0.0.1:8500", asked.address), server]
 
 
-SERVERS = {"acl.md": closed_server, "etcd.md": etcd_server, "operator.md": three_servers}
+@contextlib.contextmanager
+def two_datacenters():
+    config = {"ports": {"serf_wan": -1}}
+    with Server(config) as first, Server({**config, "datacenter": "dc2"}) as second:
+        yield [("127.0.0.1:8500", first.address), ("127.0.0.2:8500", second.address)]
+
+
+SERVERS = {"acl.md": closed_server, "datacenters.md": two_datacenters, "etcd.md": etcd_server,
+           "operator.md": three_servers}
 
 
 def run(path, asked=None):
@@ -133,7 +141,7 @@ class ManualTest(unittest.TestCase):
 
     def test_agents_give_the_same_responses(self):
         for path in described.PAGES:
-            if path.name not in ("acl.md", "agent.md", "etcd.md", "operator.md"):
+            if path.name not in ("agent.md", *SERVERS):
                 with self.subTest(page=path.name):
                     self.assertEqual(run(path, agent)[1], [])
 

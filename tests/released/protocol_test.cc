@@ -100,6 +100,9 @@ void unset_later(daemon::Outcome& outcome) {
   outcome.is_conflict = false;
   outcome.etcd = {};
 }
+void unset_later(api::AclToken& token) { token.copied_from.clear(); }
+void unset_later(api::AclPolicy& policy) { policy.copied_from.clear(); }
+void unset_later(api::AclRole& role) { role.copied_from.clear(); }
 void unset_later(api::KvEntry& entry) { entry.end_ms = entry.ttl_ms = 0; }
 
 template <class T>

@@ -63,6 +63,7 @@ SHELF_READS = ["/v1/operator/history", HISTORY, LOCKS + "bucket", "/v1/queue/fen
 STREAM = "/v1/stream?on=service:gone&after=1&once"
 # Since feature level 8.
 ONCE_READS = ["/v1/once/nightly", LOCKS + "labelled", "/v1/history/key/purged"]
+MIRROR_READS = ["/v1/operator/datacenters", "/v1/kv/mirrored/a"]
 # Also since level 8: calls of the etcd gateway, as "/v3/PATH BODY". "AA==" to "AA==" is all keys.
 # A restore compacts the history.
 ETCD_LEASE = 7
@@ -77,7 +78,7 @@ ETCD_HISTORY = [f'/v3/kv/range {{"revision": {revision}, "key": "AA==", "range_e
 # Fields that describe the running process, not the data. Secrets are not in snapshots; the reader
 # token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
-            "Nodes", "Done", "Missed"}
+            "Nodes", "Done", "Missed", "AgeMilliseconds"}
 WRITTEN_LAST = "last"  # Written after the responses were recorded, so it is only in the log.
 
 
@@ -303,6 +304,17 @@ def fill_etcd(server):
     call("auth/enable")
 
 
+def mirror_another(server):
+    """Links to a datacenter that is gone afterwards, and mirrors a key and a service."""
+    with Server([], {**CLOSED, "datacenter": "dc2"}) as other:
+        other.change("PUT", "/v1/kv/mirrored/a?flags=7", b"from dc2")
+        token = other.change("POST", "/v1/operator/link-token", {"Independent": True}).json()
+        server.change("PUT", "/v1/operator/link", {"Token": token["Token"]})
+        server.change("PUT", "/v1/operator/mirror/dc2", {
+            "Subjects": ["kv:mirrored/*", "service:consul"], "Token": MANAGER})
+        wait_until(lambda: server.get("/v1/kv/mirrored/a").status == 200)
+
+
 def fill_all(server):
     fill(server)
     fill_access_control(server)
@@ -313,13 +325,14 @@ def fill_all(server):
     leave_trails(server)
     run_jobs(server)
     fill_etcd(server)
+    mirror_another(server)
     return leave_versions(server)
 
 
 # The parts of an archive: the function that writes each, and the reads that check it.
 PARTS = {
     "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
-                       STREAM, *ONCE_READS, *ETCD_READS, *ETCD_HISTORY]),
+                       STREAM, *ONCE_READS, *MIRROR_READS, *ETCD_READS, *ETCD_HISTORY]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),

@@ -36,7 +36,7 @@ constexpr std::string_view set_agent_token_usage =
     agent                     for registering the agent's node and keeping it up to date
     recovery                  for this agent's own endpoints while no server is reachable
     config_file_registration  for the services in its configuration
-    replication               accepted without effect: there is only one datacenter
+    replication               for copying ACL objects from the primary datacenter
 
       $ conclave acl set-agent-token agent c4d0f8df-3aba-4ab6-a7a0-35b760dc29a1)";
 

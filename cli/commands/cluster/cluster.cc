@@ -14,6 +14,7 @@
 #include "base/core/text.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/cluster_steps.h"
+#include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/columns.h"
 #include "cli/commands/commands.h"
 
@@ -37,7 +38,8 @@ constexpr std::string_view force_leave_usage = R"(Usage: conclave force-leave [f
 constexpr std::string_view status_usage = R"(Usage: conclave cluster status [flags]
 
   Shows the cluster's security step and, for each node, the step it has applied, when its
-  certificate expires, and what is blocking it. Exits with 2 while a live node is behind.
+  certificate expires, and what is blocking it. Then the links to other datacenters, and mirrors.
+  Exits with 2 while a live node is behind.
 
       $ conclave cluster status)";
 
@@ -54,7 +56,8 @@ constexpr std::string_view join_token_usage = R"(Usage: conclave cluster join-to
 int run_join(Terminal& terminal, const Arguments& arguments) {
   auto command = begin_client_command(
       terminal, join_usage,
-      {{"wan", true, "accepted without effect: there is only one datacenter"}}, arguments);
+      {{"wan", true, "link to the datacenter of these servers; the default port is 8302"}},
+      arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& addresses = command.flags->positionals();
   if (addresses.empty()) {
@@ -83,11 +86,10 @@ int run_join(Terminal& terminal, const Arguments& arguments) {
 }
 
 int run_force_leave(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, force_leave_usage,
-                           {{"prune", true, "remove the node from the list of members"},
-                            {"wan", true, "accepted without effect: there is only one datacenter"}},
-                           arguments);
+  auto command = begin_client_command(terminal, force_leave_usage,
+                                      {{"prune", true, "remove the node from the list of members"},
+                                       {"wan", true, "the name is <node>.<datacenter>"}},
+                                      arguments);
   if (command.exit_code) return *command.exit_code;
   const auto& names = command.flags->positionals();
   if (names.size() != 1) {
@@ -130,6 +132,12 @@ int run_cluster_status(Terminal& terminal, const Arguments& arguments) {
   if (!report->rotation.empty()) {
     terminal.out << "\nCA rotation is in phase \"" << printable(report->rotation)
                  << "\", and the old CA is still trusted: run `conclave cluster rotate-ca`.\n";
+  }
+  // Older releases lack this endpoint.
+  if (const auto others = read_federation_report(*command.client)) {
+    show_datacenters(terminal.out, *others);
+    if (!others->mirrors.empty()) terminal.out << "\n";
+    show_mirrors(terminal.out, *others);
   }
   return report->is_done ? exit_ok : exit_nothing_matched;
 }

@@ -18,6 +18,7 @@
 #include "base/run/file.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/cluster_steps.h"
+#include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/humanize.h"
 
@@ -362,6 +363,10 @@ int run_cluster_secure(Terminal& terminal, const Arguments& arguments) {
     terminal.out << fmt::format("The cluster has already reached step '{}': nothing to do.\n",
                                 api::step_text(*step));
     return exit_ok;
+  }
+  if (const auto safe = check_links_survive_securing(*command.client);
+      !safe && *step == SecurityStep::open) {
+    return complain(terminal, safe.error().message);
   }
   show_plan(terminal, *report, *step, plan);
   if (steps->is_dry) return exit_ok;

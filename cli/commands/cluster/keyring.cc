@@ -54,10 +54,11 @@ void print(std::ostream& out, const api::Keyring& ring, bool primary) {
 /// Agents learn a new key with the renewals of their leases, so a removal may have to wait for
 /// them.
 Result<std::string> send_change(const AgentClient& client, const Change& change,
-                                const std::string& key) {
+                                const std::string& key,
+                                const std::vector<AgentClient::Query>& scope) {
   constexpr int attempts_max = 45;
   for (int attempt = 1;; ++attempt) {
-    auto done = client.expect_ok(change.method, "/v1/operator/keyring", {},
+    auto done = client.expect_ok(change.method, "/v1/operator/keyring", scope,
                                  api::to_json(api::KeyringKey{key}));
     if (done || !done.error().message.contains("not all agents have the key") ||
         attempt == attempts_max)
@@ -66,10 +67,11 @@ Result<std::string> send_change(const AgentClient& client, const Change& change,
   }
 }
 
-int list_keys(Terminal& terminal, const AgentClient& client, bool primary) {
+int list_keys(Terminal& terminal, const AgentClient& client, bool primary,
+              const std::vector<AgentClient::Query>& scope) {
   terminal.out << (primary ? "==> Gathering installed primary encryption keys...\n"
                            : "==> Gathering installed encryption keys...\n");
-  const auto rings = client.get<std::vector<api::Keyring>>("/v1/operator/keyring");
+  const auto rings = client.get<std::vector<api::Keyring>>("/v1/operator/keyring", scope);
   if (!rings) return keyring_failed(terminal, rings.error());
   for (const api::Keyring& ring : *rings) print(terminal.out, ring, primary);
   return exit_ok;
@@ -85,10 +87,12 @@ int run_keyring(Terminal& terminal, const Arguments& arguments) {
        {"install", false, "install a key: 16, 24 or 32 bytes in base64"},
        {"use", false, "make an installed key the primary one"},
        {"remove", false, "remove an installed key"},
-       {"local-only", true, "accepted without effect: there is only one datacenter"},
+       {"local-only", true, "only this datacenter, not those that share its keys"},
        {"relay-factor", false, "accepted without effect: servers are queried directly"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
+  std::vector<AgentClient::Query> scope;
+  if (command.flags->is_on("local-only")) scope.push_back({"local-only", "true"});
   int actions = 0;
   for (const char* flag : {"list", "list-primary"}) actions += command.flags->is_on(flag);
   for (const Change& change : changes) actions += command.flags->value(change.flag).has_value();
@@ -102,10 +106,10 @@ int run_keyring(Terminal& terminal, const Arguments& arguments) {
     const auto key = command.flags->value(change.flag);
     if (!key) continue;
     terminal.out << "==> " << change.doing << "\n";
-    const auto done = send_change(*command.client, change, *key);
+    const auto done = send_change(*command.client, change, *key, scope);
     return done ? exit_ok : keyring_failed(terminal, done.error());
   }
-  return list_keys(terminal, *command.client, command.flags->is_on("list-primary"));
+  return list_keys(terminal, *command.client, command.flags->is_on("list-primary"), scope);
 }
 
 }  // namespace conclave::cli

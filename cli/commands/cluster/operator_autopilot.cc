@@ -35,6 +35,9 @@ void print_state(std::ostream& out, const api::AutopilotState& state) {
         id, printable(server.name), server.address, server.version, server.status, server.node_type,
         server.node_status, server.healthy, server.last_contact, server.last_term,
         server.last_index);
+    if (!server.redundancy_zone.empty()) {
+      out << "      Zone:            " << printable(server.redundancy_zone) << "\n";
+    }
     if (server.percent_received) {
       out << fmt::format("      Received:        {}%\n", *server.percent_received);
     }
@@ -123,7 +126,8 @@ int run_operator_autopilot_set_config(Terminal& terminal, const Arguments& argum
        {"min-quorum", false, "do not remove failed servers if fewer voters than this would remain"},
        {"server-stabilization-time", false,
         "how long a new server must be healthy before it becomes a voter"},
-       {"redundancy-zone-tag", false, "stored without effect"},
+       {"redundancy-zone-tag", false,
+        "node_meta key with a server's zone; each zone gets one voter"},
        {"disable-upgrade-migration", true, "stored without effect"},
        {"upgrade-version-tag", false, "stored without effect"}},
       arguments);

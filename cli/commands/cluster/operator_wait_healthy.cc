@@ -37,7 +37,10 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
     if (!server.healthy) unhealthy.push_back(printable(server.name));
   }
   if (!unhealthy.empty()) return fmt::format("unhealthy servers: {}", fmt::join(unhealthy, ", "));
-  const auto learner = std::ranges::find(health.servers, false, &api::AutopilotHealthServer::voter);
+  const auto learner =
+      std::ranges::find_if(health.servers, [](const api::AutopilotHealthServer& one) {
+        return !one.voter && !one.read_replica && one.redundancy_zone.empty();
+      });
   if (learner != health.servers.end()) return printable(learner->name) + " is not a voter yet";
   if (!health.healthy) return "autopilot reports the cluster as unhealthy";
   const auto leader = std::ranges::find(health.servers, true, &api::AutopilotHealthServer::leader);

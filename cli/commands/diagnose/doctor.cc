@@ -19,6 +19,7 @@
 #include "base/run/clock.h"
 #include "base/run/file.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/diagnose/doctor_rules.h"
 
@@ -147,12 +148,14 @@ class Examination {
     if (configuration) facts_.differences = configuration->differences;
     facts_.services = read<std::vector<ServiceState>>("/v1/internal/ui/services", "Services")
                           .value_or(std::vector<ServiceState>{});
-    // Ignore errors here: older releases lack these two endpoints, and missing permissions were
+    // Ignore errors here: older releases lack these endpoints, and missing permissions were
     // already reported.
     const auto levels = client_.get<api::FeatureLevelReport>("/v1/operator/feature-level");
     if (levels) facts_.feature_level = *levels;
     const auto etcd = client_.get<api::etcd::StatusReport>("/v1/etcd/status");
     if (etcd) facts_.etcd = *etcd;
+    const auto federation = read_federation_report(client_);
+    if (federation) facts_.federation = *federation;
     const auto alive = client_.get<std::vector<api::HealthCheck>>(
         "/v1/health/state/passing", {{"filter", "CheckID == serfHealth"}});
     if (!alive) return;
@@ -249,6 +252,9 @@ int run_doctor(Terminal& terminal, const Arguments& arguments) {
        {"format", false, "pretty or json [pretty]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto own = check_own_datacenter(*command.client, *command.flags); !own) {
+    return complain(terminal, own.error().message);
+  }
   const std::string format = command.flags->value("format").value_or("pretty");
   if (format != "pretty" && format != "json") {
     return complain(terminal, "-format must be pretty or json");

@@ -14,6 +14,7 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "cli/commands/diagnose/doctor_certificates.h"
+#include "cli/commands/diagnose/doctor_datacenters.h"
 #include "cli/commands/diagnose/doctor_etcd.h"
 #include "cli/commands/humanize.h"
 
@@ -423,8 +424,9 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
                           .command = fill_in(rule.command, about, shell_word)});
     }
   }
-  if (!facts.etcd) return findings;
-  for (Finding& finding : etcd_findings(*facts.etcd)) {
+  std::vector<Finding> more = datacenter_findings(facts);
+  if (facts.etcd) std::ranges::move(etcd_findings(*facts.etcd), std::back_inserter(more));
+  for (Finding& finding : more) {
     const auto at = finding.is_urgent ? std::ranges::find(findings, false, &Finding::is_urgent)
                                       : findings.end();
     findings.insert(at, std::move(finding));

@@ -9,6 +9,7 @@
 
 #include "api/etcd/reports.h"
 #include "api/model/agent_member.h"
+#include "api/model/federation_report.h"
 #include "api/model/field.h"
 #include "api/model/operator.h"
 #include "api/model/security_report.h"
@@ -69,6 +70,7 @@ struct DoctorFacts {
   std::vector<api::SettingDifference> differences;  ///< Settings that differ by server.
   std::optional<api::FeatureLevelReport> feature_level;
   std::optional<api::etcd::StatusReport> etcd;
+  api::FederationReport federation;
   std::vector<ServiceState> services;
   std::vector<std::string> nodes_shown_alive;  ///< Nodes whose serfHealth is passing.
   std::vector<NodeState> nodes;                ///< The agent first, then the queried servers.

@@ -15,6 +15,7 @@
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "cli/commands/agent_tasks.h"
+#include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/diagnose/top_screen.h"
 
@@ -164,6 +165,9 @@ int run_top(Terminal& terminal, const Arguments& arguments) {
        {"interval", false, "refresh interval [2s; with -once 1s]"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto own = check_own_datacenter(*command.client, *command.flags); !own) {
+    return complain(terminal, own.error().message);
+  }
   if (!command.flags->positionals().empty()) {
     return complain(terminal, "Too many arguments (expected 0)");
   }

@@ -13,6 +13,7 @@
 #include "base/core/text.h"
 #include "base/run/clock.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/diagnose/why_sentences.h"
 #include "cli/commands/humanize.h"
@@ -224,6 +225,9 @@ int run_why(Terminal& terminal, const Arguments& arguments) {
                                       {{"type", false, "service, node, key or lock [all of them]"}},
                                       arguments);
   if (command.exit_code) return *command.exit_code;
+  if (const auto own = check_own_datacenter(*command.client, *command.flags); !own) {
+    return complain(terminal, own.error().message);
+  }
   const auto& names = command.flags->positionals();
   const std::string type = command.flags->value("type").value_or("");
   constexpr std::array<std::string_view, 5> types = {"", "service", "node", "key", "lock"};

@@ -162,6 +162,8 @@ class CommandRules {
   Result<void> check(const SetSecurity&) { return write(Resource::acl); }
 
   Result<void> check(const MemberUpdate&) { return not_for_requesters(); }
+  Result<void> check(const SetFederation&) { return not_for_requesters(); }
+  Result<void> check(const ChangeMirror&) { return not_for_requesters(); }
   Result<void> check(const ReapTombstones&) { return not_for_requesters(); }
   Result<void> check(const TrimHistory&) { return not_for_requesters(); }
   Result<void> check(const ContinueJob&) { return not_for_requesters(); }

@@ -7,6 +7,7 @@
 #include "api/model/ca_root.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
+#include "api/model/federation.h"
 #include "api/model/history.h"
 #include "api/model/kv.h"
 #include "api/model/member.h"
@@ -84,6 +85,9 @@ struct RowRules {
   bool may_see(Stored<ConsulRecordRow>) const { return false; }
   bool may_see(Stored<AclTokenRef>) const { return false; }
   bool may_see(Stored<api::ClusterSecurity>) const { return false; }
+  bool may_see(Stored<api::Federation>) const { return false; }
+  bool may_see(Stored<api::Mirrors>) const { return false; }
+  bool may_see(Stored<api::MirroredInstance>) const { return false; }
 
   // The etcd keyspace has permissions of its own (daemon/keyspace/authorization.h).
   bool may_see(Stored<etcd::Summary>) const { return false; }

@@ -246,14 +246,4 @@ Task<api::Response> acl::bootstrap(ServerContext* context, Requester requester,
   co_return api::json_response(std::move(json));
 }
 
-/// There is only one datacenter, so replication is always off.
-Task<api::Response> acl::replication(ServerContext* context, Requester, api::Request, std::string) {
-  if (!context->settings->acl.enabled) return disabled(context, {}, {}, {});
-  return answered(api::json_response(
-      R"({"Enabled":false,"Running":false,"SourceDatacenter":"","ReplicationType":"",)"
-      R"("ReplicatedIndex":0,"ReplicatedRoleIndex":0,"ReplicatedTokenIndex":0,)"
-      R"("LastSuccess":"0001-01-01T00:00:00Z","LastError":"0001-01-01T00:00:00Z",)"
-      R"("LastErrorMessage":""})"));
-}
-
 }  // namespace conclave::daemon

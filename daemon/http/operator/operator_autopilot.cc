@@ -38,13 +38,26 @@ api::AutopilotHealthServer health_of(const ServerHealth& server) {
           .last_index = server.last_index,
           .healthy = server.healthy,
           .voter = server.voter,
-          .stable_since = rfc3339(server.stable_since)};
+          .stable_since = rfc3339(server.stable_since),
+          .read_replica = server.is_read_replica,
+          .redundancy_zone = server.zone};
+}
+
+/// It has caught up, and is meant to have no vote.
+bool is_standing_by(const ServerHealth& server) {
+  return !server.voter && server.caught_up && (server.is_read_replica || !server.zone.empty());
+}
+
+std::string_view type_text(const ServerHealth& server) {
+  if (server.is_read_replica) return "read-replica";
+  if (server.zone.empty()) return "voter";
+  return server.voter ? "zone-voter" : "zone-standby";
 }
 
 std::string_view role_text(const ServerHealth& server) {
   if (server.leader) return "leader";
   if (server.voter) return "voter";
-  return server.caught_up ? "staging" : "non-voter";
+  return server.caught_up && !is_standing_by(server) ? "staging" : "non-voter";
 }
 
 api::AutopilotStateServer state_of(const ServerHealth& server) {
@@ -58,10 +71,14 @@ api::AutopilotStateServer state_of(const ServerHealth& server) {
           .last_index = server.last_index,
           .healthy = server.healthy,
           .stable_since = rfc3339(server.stable_since),
+          .read_replica = server.is_read_replica,
           .status = std::string(role_text(server)),
           .meta = {{"consul-network-segment", ""}},
-          .node_type = "voter",
-          .percent_received = server.voter ? std::nullopt : std::optional(server.percent_received)};
+          .node_type = std::string(type_text(server)),
+          .percent_received = server.voter || is_standing_by(server)
+                                  ? std::nullopt
+                                  : std::optional(server.percent_received),
+          .redundancy_zone = server.zone};
 }
 
 Result<void> read_body(const std::string& body, api::AutopilotConfig& config) {
@@ -128,6 +145,10 @@ Task<api::Response> autopilot::state(ServerContext* context, Requester, api::Req
     state.servers.emplace(server.id, state_of(server));
     if (server.leader) state.leader = server.id;
     if (server.voter) state.voters.push_back(server.id);
+    if (server.is_read_replica) state.read_replicas.push_back(server.id);
+    // A spare can replace a voter, if they fail one at a time.
+    if (is_standing_by(server) && !server.is_read_replica && server.healthy)
+      ++state.optimistic_failure_tolerance;
   }
   co_return api::json_response(api::to_json(state));
 }

@@ -1,12 +1,19 @@
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
+#include "api/http/target.h"
 #include "api/model/operator.h"
+#include "base/core/parse_bool.h"
 #include "base/core/text.h"
+#include "base/run/run_together.h"
+#include "base/run/sleep.h"
+#include "daemon/federation/federation.h"
+#include "daemon/http/federation/routing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
@@ -16,6 +23,10 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::string_view not_encrypted = "keyring is empty (encryption not enabled)";
+
+/// Less than a follower waits for the leader's response.
+constexpr Nanos agents_wait_max = std::chrono::seconds(25);
+constexpr std::size_t keyring_bytes_max = 1 << 20;
 
 /// How many nodes have which key.
 using KeyCounts = std::map<std::string, std::uint64_t>;
@@ -38,20 +49,122 @@ Result<std::string> named_key(const ServerContext& context, const api::Request& 
   return std::move(*raw);
 }
 
+/// This datacenter and those that share its keys; none if the request is only for this one.
+std::vector<std::string> sharers_of_keys(const ServerContext& context,
+                                         const api::Request& request) {
+  std::vector<std::string> names;
+  const auto local_only = request.parameter("local-only").value_or("false");
+  if (context.federation == nullptr || context.keyring == nullptr ||
+      parse_bool(local_only).value_or(true)) {
+    return names;
+  }
+  const auto view = context.federation->view();
+  for (const api::DatacenterStatus& other : view->others) {
+    if (!other.has_own_keys) names.push_back(other.name);
+  }
+  if (!names.empty()) names.insert(names.begin(), context.settings->datacenter);
+  return names;
+}
+
+/// Waits for agents that have not fetched the last change, so that all datacenters end up alike.
+Task<Result<std::string>> ask_for_keys(ServerContext* context, api::Request request) {
+  const Nanos deadline = context->clock.boot_now() + agents_wait_max;
+  for (;;) {
+    auto body = co_await body_of(co_await context->ask_self(request), keyring_bytes_max);
+    const bool is_early = !body && body.error().message.contains("not all agents have the key");
+    if (!is_early || context->clock.boot_now() >= deadline) co_return body;
+    co_await sleep_for(context->loop, std::chrono::seconds(1));
+  }
+}
+
+/// The bodies of their responses, or the first error.
+Task<Result<std::vector<std::string>>> ask_sharers(ServerContext* context,
+                                                   const api::Request* client, api::Method method,
+                                                   std::vector<std::string> names) {
+  std::vector<Task<Result<std::string>>> calls;
+  for (const std::string& name : names) {
+    api::Request request = request_for(*context, *client, name, method, client->path);
+    api::set_parameter(request, "local-only", "true");
+    request.body = client->body;
+    calls.push_back(ask_for_keys(context, std::move(request)));
+  }
+  std::vector<std::string> bodies;
+  for (auto& body : co_await run_together(&context->loop, "keyring", std::move(calls))) {
+    if (!body) co_return fail(names[bodies.size()], body.error());
+    bodies.push_back(std::move(*body));
+  }
+  co_return bodies;
+}
+
+/// One ring for each datacenter, after one for all servers.
+Result<std::vector<api::Keyring>> joined_rings(const Result<std::vector<std::string>>& bodies) {
+  if (!bodies) return std::unexpected(bodies.error());
+  std::vector<api::Keyring> rings(1);
+  rings.front().wan = true;
+  for (const std::string& body : *bodies) {
+    CONCLAVE_TRY_ASSIGN(const auto own, api::decode_body<std::vector<api::Keyring>>(body));
+    for (const api::Keyring& ring : own) {
+      if (ring.wan) continue;
+      api::Keyring& all = rings.front();
+      if (all.datacenter.empty()) all.datacenter = ring.datacenter;
+      for (const auto& [node, message] : ring.messages) {
+        all.messages[node + "." + ring.datacenter] = message;
+      }
+      for (const auto& [key, count] : ring.keys) all.keys[key] += count;
+      for (const auto& [key, count] : ring.primary_keys) all.primary_keys[key] += count;
+      all.num_nodes += ring.num_nodes;
+      rings.push_back(ring);
+    }
+  }
+  return rings;
+}
+
+/// Changes the keys of several datacenters. A key is used or removed only if all of them have the
+/// primary key then, because otherwise they could not reconnect.
+Task<Result<void>> change_shared_keys(ServerContext* context, api::Request request,
+                                      std::vector<std::string> names, std::string key) {
+  if (request.method != api::Method::post) {
+    const auto rings =
+        joined_rings(co_await ask_sharers(context, &request, api::Method::get, names));
+    if (!rings) co_return std::unexpected(rings.error());
+    for (const api::Keyring& ring : std::span(*rings).subspan(1)) {
+      if (request.method == api::Method::put && !ring.keys.contains(key)) {
+        co_return fail(ErrorCode::failed, ring.datacenter + ": the key is not installed");
+      }
+      if (request.method == api::Method::del && ring.primary_keys.contains(key)) {
+        co_return fail(ErrorCode::failed,
+                       ring.datacenter + ": removing the primary key is not allowed");
+      }
+    }
+  }
+  const auto done = co_await ask_sharers(context, &request, request.method, std::move(names));
+  co_return done ? Result<void>() : std::unexpected(done.error());
+}
+
 using Change = Task<Result<void>> (KeyringOperations::*)(std::string key);
 
 Task<api::Response> change_keys(ServerContext* context, api::Request request, Change change) {
   auto key = named_key(*context, request);
   if (!key) co_return api::error_response(key.error());
-  const auto done = co_await (context->keyring->*change)(std::move(*key));
+  auto names = sharers_of_keys(*context, request);
+  const auto done =
+      co_await (names.empty() ? (context->keyring->*change)(std::move(*key))
+                              : change_shared_keys(context, std::move(request), std::move(names),
+                                                   encode_base64(*key)));
   co_return done ? api::empty_response() : api::error_response(done.error());
 }
 
 }  // namespace
 
-Task<api::Response> keyring::list(ServerContext* context, Requester, api::Request, std::string) {
+Task<api::Response> keyring::list(ServerContext* context, Requester, api::Request request,
+                                  std::string) {
   KeyringOperations* keyring = context->keyring;
   if (keyring == nullptr) co_return api::text_response(500, std::string(not_encrypted));
+  if (auto names = sharers_of_keys(*context, request); !names.empty()) {
+    const auto all =
+        joined_rings(co_await ask_sharers(context, &request, api::Method::get, std::move(names)));
+    co_return all ? api::json_response(api::to_json(*all)) : api::error_response(all.error());
+  }
   const KeyringReport report = co_await keyring->list_keys();
   std::vector<api::Keyring> rings;
   for (const bool wan : {true, false}) {

@@ -33,9 +33,9 @@ const Row rows[] = {
     {"v1.2.web.service.consul", Type::a, Kind::service, "web", "v1.2"},
     {"web.service.dc1.consul", Type::a, Kind::service, "web"},
     {"web.service.DC1.consul", Type::a, Kind::service, "web"},
-    {"web.service.dc2.consul", Type::a, Kind::nothing},
+    {"web.service.dc2.consul", Type::a, Kind::service, "web"},
     {"web.service.dc1.dc.consul", Type::a, Kind::service, "web"},
-    {"web.service.dc2.dc.consul", Type::a, Kind::nothing},
+    {"web.service.dc2.dc.consul", Type::a, Kind::service, "web"},
     {"web.service.default.ns.default.ap.dc1.dc.consul", Type::a, Kind::service, "web"},
     {"web.service.other.ns.consul", Type::a, Kind::nothing},
     {"web.service.dc1.dc1.consul", Type::a, Kind::nothing},
@@ -48,7 +48,7 @@ const Row rows[] = {
     {"_web._v1.service.consul", Type::a, Kind::service, "web", "v1"},
     {"_web._tcp.consul", Type::srv, Kind::service, "web"},
     {"_web._tcp.dc1.consul", Type::srv, Kind::service, "web"},
-    {"_web._tcp.dc2.consul", Type::srv, Kind::nothing},
+    {"_web._tcp.dc2.consul", Type::srv, Kind::service, "web"},
     {"_web._tcp.consul", Type::a, Kind::nothing},
     {"n1.node.consul", Type::a, Kind::node, "n1"},
     {"rack.N1.node.dc1.consul", Type::a, Kind::node, "rack.n1"},
@@ -103,9 +103,11 @@ TEST(Questions, keep_the_domain_as_it_is_written) {
 
 TEST(Questions, know_what_to_look_for) {
   const auto subject = [](const char* name, Type type) {
-    return subject_of(read_question(question(name, type), zone()));
+    return subject_of(read_question(question(name, type), zone()), zone());
   };
   EXPECT_EQ(subject("v1.web.service.consul", Type::a), (Subject{Subject::Kind::service, "web"}));
+  EXPECT_EQ(subject("web.service.dc1.consul", Type::a).value().datacenter, "");
+  EXPECT_EQ(subject("web.service.DC2.consul", Type::a).value().datacenter, "dc2");
   EXPECT_EQ(subject("4.3.2.1.in-addr.arpa", Type::ptr), (Subject{Subject::Kind::owner, "1.2.3.4"}));
   EXPECT_EQ(subject("7f000001.addr.consul", Type::a), std::nullopt);
 }

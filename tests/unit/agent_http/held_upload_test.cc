@@ -1,4 +1,4 @@
-#include "agent/http/held_upload.h"
+#include "api/http/held_upload.h"
 
 #include <gtest/gtest.h>
 
@@ -8,10 +8,10 @@ namespace {
 // CVE-2025-11374
 TEST(HeldUploads, total_memory_is_bounded) {
   const auto room = std::make_shared<std::uint64_t>(10);
-  auto first = std::make_unique<HeldUpload>(room);
+  auto first = std::make_unique<api::HeldUpload>(room);
   first->take("1234");
   first->take("56");
-  HeldUpload second(room);
+  api::HeldUpload second(room);
   second.take("1234");
   EXPECT_EQ(*room, 0u);
   second.take("5");

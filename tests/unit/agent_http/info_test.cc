@@ -127,7 +127,7 @@ TEST_F(AgentHttp, prometheus_text_is_always_at_metrics) {
 }
 
 TEST_F(AgentHttp, join_and_force_leave_do_what_the_host_does) {
-  put_ok("/v1/agent/join/10.0.0.2:8301?wan=1");
+  put_ok("/v1/agent/join/10.0.0.2:8301");
   EXPECT_EQ(host.joined, "10.0.0.2:8301");
   put_ok("/v1/agent/force-leave/web-1");
   EXPECT_EQ(host.forced, "web-1");

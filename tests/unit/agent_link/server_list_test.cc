@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <set>
 
-#include "agent/link/repeat.h"
 #include "api/http/target.h"
+#include "api/rpc/repeat.h"
 #include "base/run/file.h"
 
 namespace conclave::agent {
@@ -74,31 +74,34 @@ api::Request request(api::Method method, std::string_view target) {
 
 TEST(Repeating, only_the_wait_changes) {
   const Nanos wait = std::chrono::milliseconds(1500);
-  EXPECT_EQ(with_wait("/v1/kv/a", wait), "/v1/kv/a?wait=1500ms");
-  EXPECT_EQ(with_wait("/v1/kv/a?index=7&wait=5m&raw", wait), "/v1/kv/a?index=7&raw&wait=1500ms");
-  EXPECT_EQ(with_wait("/v1/kv/a?wait&waiter=%26", Nanos(1)), "/v1/kv/a?waiter=%26&wait=1ms");
+  EXPECT_EQ(api::with_wait("/v1/kv/a", wait), "/v1/kv/a?wait=1500ms");
+  EXPECT_EQ(api::with_wait("/v1/kv/a?index=7&wait=5m&raw", wait),
+            "/v1/kv/a?index=7&raw&wait=1500ms");
+  EXPECT_EQ(api::with_wait("/v1/kv/a?wait&waiter=%26", Nanos(1)), "/v1/kv/a?waiter=%26&wait=1ms");
 }
 
 TEST(Repeating, waits_have_the_limits_of_the_agent) {
   const api::WaitLimits limits;
   using api::Method;
-  EXPECT_EQ(wait_of(request(Method::get, "/v1/kv/a"), limits), std::nullopt);
-  EXPECT_EQ(wait_of(request(Method::get, "/v1/kv/a?index=0&wait=1s"), limits), std::nullopt);
-  EXPECT_EQ(wait_of(request(Method::put, "/v1/kv/a?index=3"), limits), std::nullopt);
-  EXPECT_EQ(wait_of(request(Method::get, "/v1/kv/a?index=3"), limits), limits.default_wait);
-  EXPECT_EQ(wait_of(request(Method::put, "/v1/lock/a"), limits), std::nullopt);
-  EXPECT_EQ(wait_of(request(Method::put, "/v1/lock/a?wait=1h"), limits), std::chrono::hours(1));
-  EXPECT_EQ(wait_of(request(Method::get, "/v1/kv/a?index=3&wait=10s"), limits),
+  EXPECT_EQ(api::wait_of(request(Method::get, "/v1/kv/a"), limits), std::nullopt);
+  EXPECT_EQ(api::wait_of(request(Method::get, "/v1/kv/a?index=0&wait=1s"), limits), std::nullopt);
+  EXPECT_EQ(api::wait_of(request(Method::put, "/v1/kv/a?index=3"), limits), std::nullopt);
+  EXPECT_EQ(api::wait_of(request(Method::get, "/v1/kv/a?index=3"), limits), limits.default_wait);
+  EXPECT_EQ(api::wait_of(request(Method::put, "/v1/lock/a"), limits), std::nullopt);
+  EXPECT_EQ(api::wait_of(request(Method::put, "/v1/lock/a?wait=1h"), limits),
+            std::chrono::hours(1));
+  EXPECT_EQ(api::wait_of(request(Method::get, "/v1/kv/a?index=3&wait=10s"), limits),
             std::chrono::seconds(10));
-  EXPECT_EQ(wait_of(request(Method::get, "/v1/kv/a?index=3&wait=1h"), limits), limits.max_wait);
+  EXPECT_EQ(api::wait_of(request(Method::get, "/v1/kv/a?index=3&wait=1h"), limits),
+            limits.max_wait);
 }
 
 TEST(Repeating, writes_need_a_request_id) {
-  EXPECT_TRUE(may_be_repeated(request(api::Method::get, "/v1/kv/a")));
+  EXPECT_TRUE(api::may_be_repeated(request(api::Method::get, "/v1/kv/a")));
   api::Request write = request(api::Method::put, "/v1/kv/a");
-  EXPECT_FALSE(may_be_repeated(write));
+  EXPECT_FALSE(api::may_be_repeated(write));
   write.headers.push_back({"x-conclave-request-id", "1"});
-  EXPECT_TRUE(may_be_repeated(write));
+  EXPECT_TRUE(api::may_be_repeated(write));
 }
 
 }  // namespace

@@ -280,7 +280,7 @@ TEST(RpcIdentity, refusals_name_both_sides) {
   other.datacenter = "dc2";
   EXPECT_EQ(judge(other, node("self", true))->sentence,
             "agent other (id-other) belongs to datacenter dc2, server self (id-self) to datacenter "
-            "dc1; multiple datacenters are not supported");
+            "dc1; link datacenters with `conclave join -wan`");
 }
 
 }  // namespace

@@ -202,7 +202,7 @@ TEST_F(Calls, are_refused_between_clusters_and_datacenters_in_plain_words) {
             std::string::npos);
   client_self = node("client");
   client_self.datacenter = "dc2";
-  EXPECT_NE(call("x").error().message.find("multiple datacenters are not supported"),
+  EXPECT_NE(call("x").error().message.find("link datacenters with `conclave join -wan`"),
             std::string::npos);
   client_self = node("client");
   EXPECT_EQ(call("x"), "x");

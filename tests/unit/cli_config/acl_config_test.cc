@@ -84,8 +84,6 @@ TEST_F(AclConfig, unsupported_settings_are_refused) {
       {R"({"acl":{"default_policy":"other"}})", "Unsupported default ACL policy: other"},
       {R"({"acl":{"down_policy":"other"}})", "Unsupported down ACL policy: other"},
       {R"({"acl":{"token_ttl":"nonsense"}})", "time: invalid duration \"nonsense\""},
-      {R"({"acl":{"enabled":true},"primary_datacenter":"dc2"})", "must be \"dc1\""},
-      {R"({"acl_datacenter":"dc2"})", "acl_datacenter must be \"dc1\""},
   };
   for (const auto& [text, sentence] : cases) {
     EXPECT_TRUE(error_of(text).contains(sentence)) << text << "\n -> " << error_of(text);

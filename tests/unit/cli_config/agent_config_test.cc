@@ -261,10 +261,21 @@ TEST_F(Config, a_missing_data_directory_setting_is_an_error_unless_dev) {
 }
 
 TEST_F(Config, settings_without_effect_are_warned_of_once_each) {
-  auto config = load(R"({"serf_wan":"10.0.0.1","ae_interval":"1s","ui_dir":""})");
+  auto config = load(R"({"reconnect_timeout_wan":"72h","ae_interval":"1s","ui_dir":""})");
   ASSERT_TRUE(config.has_value()) << config.error().message;
   ASSERT_EQ(config->warnings.size(), 2u);
   EXPECT_NE(config->warnings[0].find("ae_interval has no effect: "), std::string::npos);
+}
+
+TEST_F(Config, wan_settings_that_cannot_be_used_are_warnings) {
+  const auto config = load(R"({"server":true,"advertise_addr_wan":"a.example","retry_interval_wan":
+      "0s","retry_join_wan":["10.0.0.1","provider=aws nonsense"],"acl_datacenter":"DC2"})");
+  ASSERT_TRUE(config.has_value()) << config.error().message;
+  EXPECT_EQ(config->wan.join, TextList{"10.0.0.1:8302"});
+  EXPECT_EQ(config->primary_datacenter, "dc2");
+  EXPECT_EQ(std::ranges::count_if(config->warnings,
+                                  [](const auto& one) { return one.contains("is ignored"); }),
+            3);
 }
 
 TEST_F(Config, client_addr_is_a_list_and_addresses_http_may_be_a_socket) {

@@ -36,7 +36,7 @@ class Looking : public testing::Test {
     run(std::move(command));
   }
   dns::Finding look(Kind kind, const std::string& name) {
-    return look_up(PermittedRows(rows_), {kind, name}, "n1", rng_);
+    return look_up(PermittedRows(rows_), {kind, name}, {.agent_node = "n1"}, rng_);
   }
   std::vector<dns::Instance> instances(Kind kind, const std::string& name) {
     const dns::Finding finding = look(kind, name);

@@ -176,6 +176,40 @@ TEST_F(Autopilot, health_counts_contact_from_two_heartbeats_on) {
   EXPECT_TRUE(is_healthy(facts.servers[2], facts));
 }
 
+TEST_F(Autopilot, a_read_replica_gets_no_vote_and_loses_one_that_it_has) {
+  add(4, raft::Suffrage::learner);
+  facts.servers[3].caught_up_for = seconds(60);
+  facts.servers[3].member->tags["read_replica"] = "1";
+  EXPECT_TRUE(autopilot_plan(facts).changes.empty());
+  facts.servers[3].server.suffrage = raft::Suffrage::voter;
+  EXPECT_EQ(autopilot_plan(facts).changes.at(0).kind, raft::MembershipChange::Kind::demote);
+  facts.servers[0].is_leader = false;
+  facts.servers[3].is_leader = true;
+  EXPECT_TRUE(autopilot_plan(facts).changes.empty());
+  EXPECT_EQ(autopilot_plan(facts).successor, id(1));
+}
+
+TEST_F(Autopilot, the_spare_of_a_zone_replaces_its_voter) {
+  using Kind = raft::MembershipChange::Kind;
+  for (const int n : {4, 5}) add(n, raft::Suffrage::learner);
+  for (std::size_t n = 0; n < facts.servers.size(); ++n) {
+    facts.servers[n].zone = std::string(1, "abcbc"[n]);
+    facts.servers[n].caught_up_for = seconds(60);
+  }
+  EXPECT_TRUE(autopilot_plan(facts).changes.empty());
+  fail(3, seconds(1));
+  std::vector<std::pair<Kind, std::string>> changes;
+  for (const auto& one : autopilot_plan(facts).changes) {
+    changes.emplace_back(one.kind, one.server.id.value);
+  }
+  EXPECT_EQ(changes, (decltype(changes){{Kind::promote, id(5)}, {Kind::demote, id(3)}}));
+}
+
+TEST_F(Autopilot, one_zone_still_has_three_voters) {
+  for (ServerFacts& one : facts.servers) one.zone = "a";
+  EXPECT_TRUE(autopilot_plan(facts).changes.empty());
+}
+
 TEST_F(Autopilot, a_dead_server_is_removed_after_the_grace) {
   fail(3, seconds(59));
   EXPECT_TRUE(autopilot_plan(facts).changes.empty());

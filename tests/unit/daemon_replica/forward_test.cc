@@ -86,17 +86,6 @@ TEST_F(Forward, calls_to_a_leader_that_is_gone_are_not_in_the_way_of_the_next) {
   EXPECT_EQ(revision("b"), 3U);
 }
 
-TEST_F(Forward, calls_do_not_wait_at_the_old_address_of_a_leader_that_has_moved) {
-  start();
-  const std::string before = replica("c").leader().leader_address;
-  const std::vector<raft::MembershipChange> move{
-      {raft::MembershipChange::Kind::readdress, {.id = {"a"}, .address = "a:9"}}};
-  ASSERT_TRUE(servers.at("a")->host->change_membership(move));
-  tick();
-  EXPECT_EQ(replica("c").leader().leader_address, "a:9");
-  EXPECT_TRUE(suspected.contains(before));
-}
-
 TEST_F(Forward, a_call_that_hangs_is_no_leader) {
   options.forward_calls_max = 1;
   start();

@@ -5,6 +5,7 @@
 
 #include "daemon/replica/raft_replica.h"
 #include "daemon/state/state_machine.h"
+#include "tests/unit/daemon_replica/cluster_fixture.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
 namespace conclave::daemon {
@@ -249,6 +250,17 @@ TEST_F(ReplicaTest, a_new_leader_resumes_left_over_removals) {
   start_host();
   settle();
   EXPECT_TRUE(open_jobs(store.rows()).empty());
+}
+
+TEST_F(ReplicaClusterTest, calls_do_not_wait_at_the_old_address_of_a_leader_that_has_moved) {
+  start();
+  const std::string before = replica("c").leader().leader_address;
+  const std::vector<raft::MembershipChange> move{
+      {raft::MembershipChange::Kind::readdress, {.id = {"a"}, .address = "a:9"}}};
+  ASSERT_TRUE(servers.at("a")->host->change_membership(move));
+  tick();
+  EXPECT_EQ(replica("c").leader().leader_address, "a:9");
+  EXPECT_TRUE(suspected.contains(before));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "agent/link/repeat.h"
+#include "api/rpc/repeat.h"
 
 #include <fmt/format.h>
 
@@ -7,27 +7,27 @@
 
 #include "api/rpc/forwarded.h"
 
-namespace conclave::agent {
+namespace conclave::api {
 
-bool may_be_repeated(const api::Request& request) {
-  return api::is_read(request) || !request.header("x-conclave-request-id").empty() ||
-         !request.header(api::ticket_header).empty();
+bool may_be_repeated(const Request& request) {
+  return is_read(request) || !request.header("x-conclave-request-id").empty() ||
+         !request.header(ticket_header).empty();
 }
 
-bool waits_in_line(const api::Request& request) {
-  if (request.method != api::Method::put) return false;
+bool waits_in_line(const Request& request) {
+  if (request.method != Method::put) return false;
   const std::string_view path = request.path;
   return (path.starts_with("/v1/lock/") && !path.ends_with("/renew")) ||
          (path.starts_with("/v1/queue/") && path.ends_with("/take"));
 }
 
-std::optional<Nanos> wait_of(const api::Request& request, const api::WaitLimits& limits) {
+std::optional<Nanos> wait_of(const Request& request, const WaitLimits& limits) {
   if (waits_in_line(request)) {
     const auto wait = parse_duration(request.parameter("wait").value_or(""));
     return wait && *wait > Nanos{} ? std::optional(*wait) : std::nullopt;
   }
   const std::string_view index = request.parameter("index").value_or("");
-  if (request.method != api::Method::get || index.empty() || index == "0") return std::nullopt;
+  if (request.method != Method::get || index.empty() || index == "0") return std::nullopt;
   const std::string_view text = request.parameter("wait").value_or("");
   const auto wait = parse_duration(text);
   const Nanos wanted = wait && *wait > Nanos{} ? *wait : limits.default_wait;
@@ -50,4 +50,4 @@ std::string with_wait(std::string_view target, Nanos wait) {
   return out;
 }
 
-}  // namespace conclave::agent
+}  // namespace conclave::api

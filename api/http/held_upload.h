@@ -13,12 +13,12 @@
 
 #include "api/http/message.h"
 
-namespace conclave::agent {
+namespace conclave::api {
 
 /// Remaining byte budget, shared by all uploads.
 using UploadRoom = std::shared_ptr<std::uint64_t>;
 
-class HeldUpload final : public api::BodySink {
+class HeldUpload final : public BodySink {
  public:
   explicit HeldUpload(UploadRoom room) : room_(std::move(room)) {}
   /// Returns the upload's bytes to the shared budget.
@@ -47,4 +47,4 @@ class HeldUpload final : public api::BodySink {
   std::optional<std::string> body_{""};
 };
 
-}  // namespace conclave::agent
+}  // namespace conclave::api

@@ -1,0 +1,72 @@
+#include "agent/dns/finding_request.h"
+
+#include <fmt/format.h>
+
+#include "agent/dns/finding_record.h"
+#include "api/http/target.h"
+#include "api/query/options.h"
+#include "base/core/assert.h"
+
+namespace conclave::dns {
+namespace {
+
+std::string_view word_of(Subject::Kind kind) {
+  switch (kind) {
+    case Subject::Kind::service:
+      return "service";
+    case Subject::Kind::node:
+      return "node";
+    case Subject::Kind::query:
+      return "query";
+    case Subject::Kind::owner:
+      return "owner";
+    case Subject::Kind::failover:
+      return "failover";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string finding_path(const Subject& subject) {
+  return fmt::format("/v1/internal/dns/{}/{}", word_of(subject.kind),
+                     api::percent_encode(subject.name));
+}
+
+std::string target_of(const Subject& subject, const Freshness& freshness, std::string_view part) {
+  std::string target = finding_path(subject);
+  char separator = '?';
+  const auto add = [&](std::string_view name, std::string_view value) {
+    if (!value.empty()) {
+      target +=
+          fmt::format("{}{}={}", std::exchange(separator, '&'), name, api::percent_encode(value));
+    }
+  };
+  if (freshness.allow_stale) add("max_stale", format_duration(freshness.max_stale));
+  add("part", part);
+  add("dc", subject.datacenter);
+  if (subject.only_passing) add("passing", "true");
+  // Agents of 0.2.0 cannot read a finding with a datacenter.
+  if (subject.kind == Subject::Kind::query) add("failover", "true");
+  return target;
+}
+
+api::Request finding_request(std::string_view target, std::string token) {
+  api::Request request = api::make_request(api::Method::get, "/");
+  CONCLAVE_ASSERT_WHY(api::parse_target(target, request), "names are escaped");
+  request.set_header("x-consul-token", std::move(token));
+  return request;
+}
+
+Result<std::string> finding_in(api::Response response) {
+  std::string text;
+  if (auto* own = std::get_if<std::string>(&response.body)) text = std::move(*own);
+  if (auto* shared = std::get_if<api::SharedBody>(&response.body); shared && *shared) {
+    text = **shared;
+  }
+  if (response.status == 200) return text;
+  if (text == api::no_path_error().message) return encode_finding({});
+  return fail(response.status == 403 ? ErrorCode::denied : ErrorCode::unavailable, std::move(text));
+}
+
+}  // namespace conclave::dns

@@ -1,0 +1,47 @@
+#pragma once
+
+/// Lock and task requests that another node decides: a server for an agent, or another datacenter.
+/// This node holds its clients' locks under its own connection lease (connection_locks.h) and
+/// retries their requests, so they survive the loss of any one server. One object per loop.
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "api/locks/connection_locks.h"
+
+namespace conclave::api {
+
+/// Sends a request to the datacenter in its ?dc. Failures are responses. `cancel` may be null.
+using SendRequest =
+    std::function<Task<Response>(Request request, std::shared_ptr<CallCancel> cancel)>;
+
+/// Sends a request that may wait long, as a parked response. The request is cancelled if the client
+/// disconnects.
+Response relay_waiting(Loop& loop, SendRequest send, Request request);
+
+class RemoteLocks {
+ public:
+  /// References must outlive this object, which must outlive the loop's run().
+  RemoteLocks(Loop& loop, const Clock& clock, SendRequest send)
+      : loop_(loop), clock_(clock), send_(std::move(send)) {}
+
+  /// Requires: waits_in_line(request).
+  Task<Response> take(Request request);
+
+  /// See ConnectionLocks.
+  void stop();
+  Task<void> settle(Nanos timeout);
+
+ private:
+  /// nullptr if clients have named too many datacenters.
+  ConnectionLocks* locks_in(const std::string& datacenter);
+
+  Loop& loop_;
+  const Clock& clock_;
+  const SendRequest send_;
+  std::map<std::string, ConnectionLocks> by_datacenter_;  ///< A lease is valid in only one.
+};
+
+}  // namespace conclave::api

@@ -1,0 +1,303 @@
+#include "cli/commands/cluster/datacenters.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+
+#include "api/codec/writer.h"
+#include "api/model/security_report.h"
+#include "base/core/printable.h"
+#include "cli/commands/columns.h"
+#include "cli/commands/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view link_token_usage = R"(Usage: conclave cluster link-token [flags]
+
+  Creates a token with which one other datacenter links to this one. Both keep their own CA and
+  keys. The other copies this one's policies, roles and global tokens. The token is shown only once.
+
+      $ conclave cluster link-token -ttl 1h)";
+
+constexpr std::string_view link_usage = R"(Usage: conclave cluster link [flags] TOKEN
+
+  Links this datacenter to the one that created the token; "-" reads it from standard input. Only
+  that one needs an open port. If their ACL objects clash, the command lists the clashes and stops.
+  Nothing is deleted.
+
+      $ conclave cluster link -plan TOKEN
+      $ conclave cluster link TOKEN)";
+
+constexpr std::string_view unlink_usage = R"(Usage: conclave cluster unlink [flags] DATACENTER
+
+  Removes a datacenter from this one and all others, whether it runs or not. No data is deleted.
+  Run it again for datacenters that were down.
+
+      $ conclave cluster unlink dc3)";
+
+constexpr std::string_view move_primary_usage =
+    R"(Usage: conclave cluster move-primary [flags] DATACENTER
+
+  Makes that datacenter the owner of policies, roles and global tokens, in place of the present
+  primary. It overrides primary_datacenter. Run it again for datacenters that were down.
+
+      $ conclave cluster move-primary dc2)";
+
+/// Linking may have to try several addresses.
+constexpr Nanos operation_timeout = std::chrono::minutes(2);
+
+/// Sends an operation to a datacenter; "" = the agent's, or that of -datacenter.
+Result<std::string> operate_in(const AgentClient& client, const std::string& datacenter,
+                               const std::string& method, const std::string& path, std::string body,
+                               bool is_plan = false) {
+  std::vector<AgentClient::Query> query;
+  if (is_plan) query.push_back({.name = "plan", .value = "", .bare = true});
+  const AgentClient there = datacenter.empty() ? client : client.in_datacenter(datacenter);
+  api::ClientRequest request = there.request(method, path, std::move(query), std::move(body));
+  request.timeout = operation_timeout;
+  CONCLAVE_TRY_ASSIGN(api::ClientResponse response, there.send(request));
+  if (response.status == 200) return std::move(response.body);
+  return fail(response.status == 404 ? ErrorCode::not_found : ErrorCode::failed,
+              printable(unexpected_response(response).message));
+}
+
+Result<api::LinkPlan> link_with(const AgentClient& client, const api::LinkRequest& request,
+                                bool is_plan) {
+  CONCLAVE_TRY_ASSIGN(const std::string body, operate_in(client, "", "PUT", "/v1/operator/link",
+                                                         api::to_json(request), is_plan));
+  return decode_answer<api::LinkPlan>(body);
+}
+
+/// This datacenter, then the others.
+std::vector<std::string> names_in(const api::FederationReport& report) {
+  std::vector<std::string> names{report.datacenter};
+  for (const api::DatacenterStatus& other : report.datacenters) names.push_back(other.name);
+  return names;
+}
+
+/// The datacenters that share tokens with this one: first those that take themselves for the
+/// primary, so that they accept no more changes, and the new primary last.
+std::vector<std::string> move_order(Terminal& terminal, const AgentClient& client,
+                                    const api::FederationReport& report,
+                                    const std::string& primary) {
+  std::vector<std::tuple<bool, bool, std::string>> order;
+  for (const std::string& name : names_in(report)) {
+    const auto other = std::ranges::find(report.datacenters, name, &api::DatacenterStatus::name);
+    const auto its = read_federation_report(client.in_datacenter(name));
+    const bool is_apart = (other != report.datacenters.end() && !other->shares_tokens) ||
+                          (its && its->primary.empty());
+    if (name != primary && is_apart) continue;
+    if (name != primary && !its && its.error().message.contains("ACL not found")) {
+      terminal.err << printable(name) << " does not know this token, and keeps its primary.\n";
+      continue;
+    }
+    order.emplace_back(name == primary, !its || its->primary != name, name);
+  }
+  std::ranges::sort(order);
+  std::vector<std::string> names;
+  for (const auto& one : order) names.push_back(std::get<std::string>(one));
+  return names;
+}
+
+}  // namespace
+
+Result<api::FederationReport> read_federation_report(const AgentClient& client) {
+  return client.get<api::FederationReport>("/v1/operator/datacenters");
+}
+
+Result<void> check_links_survive_securing(const AgentClient& client) {
+  const auto report = read_federation_report(client).value_or(api::FederationReport{});
+  for (const api::DatacenterStatus& other : report.datacenters) {
+    if (other.has_own_keys) continue;
+    return fail(ErrorCode::failed,
+                fmt::format("A CA of this cluster's own would end its link to {0}. First link the "
+                            "two with `conclave cluster link-token` and `conclave cluster link`, "
+                            "or run `conclave cluster unlink {0}`.",
+                            printable(other.name)));
+  }
+  return {};
+}
+
+Result<void> check_own_datacenter(const AgentClient& client, const ParsedFlags& flags) {
+  const std::string asked = flags.value("datacenter").value_or("");
+  if (asked.empty()) return {};
+  const auto names = client.get<std::vector<std::string>>("/v1/catalog/datacenters");
+  if (!names || names->empty() || names->front() == asked) return {};
+  return fail(ErrorCode::failed,
+              "This command asks the agent about itself: run it at a node of " + printable(asked));
+}
+
+void show_datacenters(std::ostream& out, const api::FederationReport& report) {
+  if (report.datacenters.empty() && report.replication_problem.empty()) return;
+  std::vector<std::vector<std::string>> rows = {
+      {"Datacenter", "Status", "Round Trip", "Servers", "Link", "Problem"}};
+  for (const api::DatacenterStatus& other : report.datacenters) {
+    rows.push_back({other.name, other.is_up ? "up" : "down",
+                    other.is_up ? fmt::format("{:.1f} ms", other.rtt_ms) : "-",
+                    fmt::format("{}/{}", other.servers_up, other.servers),
+                    !other.via.empty()   ? "via " + other.via
+                    : other.has_own_keys ? "token"
+                                         : "direct",
+                    other.problem.empty() ? "-" : other.problem});
+  }
+  out << "\nThis datacenter: " << printable(report.datacenter) << "\n";
+  if (!report.primary.empty()) out << "Primary: " << printable(report.primary) << "\n";
+  if (!report.replication_problem.empty()) {
+    out << "ACL replication: " << printable(report.replication_problem) << "\n";
+  }
+  out << "\n" << align_columns(std::move(rows));
+}
+
+bool show_mirrors(std::ostream& out, const api::FederationReport& report) {
+  if (report.mirrors.empty()) return true;
+  std::vector<std::vector<std::string>> rows = {
+      {"Mirror Of", "Status", "Age", "Subjects", "Problem"}};
+  for (const api::MirrorStatus& mirror : report.mirrors) {
+    rows.push_back({mirror.datacenter, mirror.status,
+                    format_duration(std::chrono::seconds(mirror.age_ms / 1000)),
+                    fmt::format("{}", fmt::join(mirror.subjects, " ")),
+                    mirror.problem.empty() ? "-" : mirror.problem});
+  }
+  out << align_columns(std::move(rows));
+  return std::ranges::all_of(report.mirrors,
+                             [](const auto& mirror) { return mirror.status == "following"; });
+}
+
+int run_cluster_link_token(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, link_token_usage,
+      {{"ttl", false, "how long the token can be used, e.g. 1h [24h]"},
+       {"independent", true, "do not let the other datacenter copy ACL objects"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  if (const auto alone = refuse_arguments(*command.flags); !alone) {
+    return complain(terminal, alone.error().message);
+  }
+  const api::LinkTokenRequest request{command.flags->value("ttl").value_or(""),
+                                      command.flags->is_on("independent")};
+  const auto body =
+      operate_in(*command.client, "", "POST", "/v1/operator/link-token", api::to_json(request));
+  const auto made = body ? decode_answer<api::NewJoinToken>(*body) : std::unexpected(body.error());
+  if (!made) return complain(terminal, made.error().message);
+  terminal.out << printable(made->token) << "\n";
+  terminal.err << "Valid for one datacenter until " << printable(made->expires)
+               << ". There: conclave cluster link TOKEN\n";
+  return exit_ok;
+}
+
+int run_cluster_link(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, link_usage,
+      {{"plan", true, "only show what would happen"},
+       {"accept-clashes", true, "link although ACL objects clash"},
+       {"independent", true, "do not copy the other datacenter's ACL objects"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const ParsedFlags& flags = *command.flags;
+  if (flags.positionals().size() != 1) {
+    return complain(terminal, "Expected one argument: the link token");
+  }
+  api::LinkRequest request{flags.positionals().front(), flags.is_on("independent")};
+  if (request.token == "-") std::getline(terminal.in, request.token);
+  const auto plan = link_with(*command.client, request, true);
+  if (!plan) return complain(terminal, plan.error().message);
+  const std::string other = printable(plan->datacenter);
+  terminal.out
+      << (plan->copies_tokens
+              ? fmt::format("{0} becomes the primary: its policies, roles and global tokens become "
+                            "valid here. The tokens of this datacenter stay, as local tokens.\n",
+                            other)
+              : "No ACL objects change.\n");
+  for (const std::string& clash : plan->clashes) {
+    terminal.out << "Clash: " << printable(clash) << "\n";
+  }
+  if (flags.is_on("plan")) return exit_ok;
+  if (!plan->clashes.empty() && !flags.is_on("accept-clashes")) {
+    return complain(terminal, "Not linked. Rename what clashes, or use -accept-clashes.");
+  }
+  if (const auto done = link_with(*command.client, request, false); !done) {
+    return complain(terminal, done.error().message);
+  }
+  terminal.out << "Linked to " << other << ".\n";
+  return exit_ok;
+}
+
+int run_cluster_unlink(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, unlink_usage,
+      {{"force", true, "also unlink the primary; the others keep their copies of its ACL objects"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  if (command.flags->positionals().size() != 1) {
+    return complain(terminal, "Expected one argument: the datacenter");
+  }
+  const std::string& removed = command.flags->positionals().front();
+  const auto report = read_federation_report(*command.client);
+  if (!report) return complain(terminal, printable(report.error().message));
+  if (removed == report->primary && !report->datacenters.empty() &&
+      !command.flags->is_on("force")) {
+    return complain(
+        terminal, printable(removed) +
+                      " is the primary: run `conclave cluster move-primary` first, or use -force");
+  }
+  // A link is cut when either end has been told, so those that pass requests on come late.
+  std::vector<std::string> names = names_in(*report);
+  std::ranges::sort(names, {}, [&](const std::string& name) {
+    const bool is_hub =
+        std::ranges::count(report->datacenters, name, &api::DatacenterStatus::via) > 0;
+    return std::tuple(name == report->datacenter, is_hub, name == removed, name);
+  });
+  int exit_code = exit_ok;
+  bool is_known = false;
+  for (const std::string& name : names) {
+    const auto done = operate_in(*command.client, name, "DELETE",
+                                 "/v1/operator/datacenters/" + escape_path(removed), "");
+    is_known = is_known || done;
+    if (done || done.error().code == ErrorCode::not_found) continue;
+    terminal.err << printable(name) << " was not told: " << done.error().message << "\n";
+    if (name != removed || name == report->datacenter) exit_code = exit_failed;
+  }
+  if (exit_code != exit_ok) return exit_code;
+  if (!is_known) return complain(terminal, "There is no datacenter " + in_quotes(removed));
+  terminal.out << "Unlinked " << printable(removed) << ".\n";
+  return exit_ok;
+}
+
+int run_cluster_move_primary(Terminal& terminal, const Arguments& arguments) {
+  auto command = begin_client_command(
+      terminal, move_primary_usage,
+      {{"force", true,
+        "go on without datacenters that are down; changes that were not copied yet are lost"}},
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  if (command.flags->positionals().size() != 1) {
+    return complain(terminal, "Expected one argument: the datacenter");
+  }
+  const api::PrimaryRequest request{command.flags->positionals().front(),
+                                    command.flags->is_on("force")};
+  const auto report = read_federation_report(*command.client);
+  if (!report) return complain(terminal, printable(report.error().message));
+  const auto names = move_order(terminal, *command.client, *report, request.datacenter);
+  if (names.empty() || names.back() != request.datacenter) {
+    return complain(terminal, "There is no datacenter " + in_quotes(request.datacenter));
+  }
+  int exit_code = exit_ok;
+  for (const bool is_plan : {true, false}) {
+    for (const std::string& name : names) {
+      const auto done = operate_in(*command.client, name, "PUT", "/v1/operator/primary",
+                                   api::to_json(request), is_plan);
+      const bool is_vital = !request.is_forced || name == request.datacenter;
+      if (done || (is_plan && !is_vital)) continue;
+      terminal.err << printable(name) << ": " << done.error().message << "\n";
+      if (is_plan) return complain(terminal, "Nothing was changed.");
+      if (is_vital) exit_code = exit_failed;
+    }
+  }
+  if (exit_code == exit_ok) {
+    terminal.out << "The primary is now " << printable(request.datacenter) << ".\n";
+  }
+  return exit_code;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,60 @@
+#pragma once
+
+/// On the leader of a secondary datacenter: keeps the copies of acl_copy.h current. Main thread.
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/net/repeats.h"
+#include "daemon/federation/acl_copy.h"
+#include "daemon/federation/links.h"
+
+namespace conclave::daemon {
+
+struct AclReplication {
+  std::uint64_t index = 0;  ///< The primary's.
+  Nanos last_success{};     ///< Unix time, like the next; 0 = never.
+  Nanos last_error{};
+  std::string last_error_message;
+  bool is_failing = false;
+};
+
+class AclReplicator {
+ public:
+  AclReplicator(FederationParts& parts, Links& links);
+
+  /// Starts and stops copying as needed. Called once a second.
+  void tick();
+  const AclReplication& status() const { return status_; }
+
+  /// Reads the objects of that datacenter, whether it is the primary or not. With `index`, waits
+  /// until they differ from those that had it, and sets it.
+  Task<Result<AclExport>> fetch(std::string datacenter, std::string* index = nullptr);
+  AclCopyPlan plan(const AclExport& source) const;
+  /// Returns when the copies are equal to `source`.
+  Task<Result<void>> copy(std::shared_ptr<const AclExport> source);
+  /// On a primary that has just stepped down: its global objects are copies from now on, so that
+  /// changes of them go to the new primary.
+  Task<Result<void>> disown();
+
+ private:
+  bool follows(const std::string& primary) const;
+  Task<void> follow(std::string primary);
+  Task<void> copy_latest();
+  void note(const Result<void>& result);
+
+  FederationParts& parts_;
+  Links& links_;
+  Gauge& failing_;
+  std::string followed_;  ///< The primary that follow() runs for; "" = it does not run.
+  std::shared_ptr<api::CallCancel> cancel_;
+  std::shared_ptr<const AclExport> latest_;  ///< Kept, to repair the copies after a restore.
+  std::shared_ptr<const AclExport> copied_;
+  std::uint64_t local_index_ = 0;  ///< Meta::acl_index when `copied_` was compared.
+  bool is_copying_ = false;
+  AclReplication status_;
+  Repeats logged_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,62 @@
+#pragma once
+
+/// What the parts of Federation share. Main thread.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/net/tls/node_tls.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "base/run/seal.h"
+#include "daemon/federation/messages.h"
+#include "daemon/members/server_lookup.h"
+#include "daemon/replica/replica.h"
+#include "daemon/store/store.h"
+
+namespace conclave::daemon {
+
+struct FederationOptions {
+  std::string datacenter;
+  std::string primary;            ///< primary_datacenter; "" = this one.
+  std::string domain = "consul";  ///< Of the names in certificates.
+  api::WanServer server;          ///< This one.
+  std::vector<std::string> join;  ///< "host:port", from retry_join_wan and start_join_wan.
+  ServerLookup look_up;           ///< Adds to `join`.
+  Nanos retry_interval{std::chrono::seconds(30)};
+  std::int64_t retry_max = 0;  ///< 0 = unlimited.
+};
+
+struct ClusterIdentity {
+  std::string id;  ///< "" = this server is not in a cluster yet.
+  std::uint64_t epoch = 0;
+};
+
+/// All references outlive this object.
+struct FederationParts {
+  Loop& main;
+  const Clock& clock;
+  Metrics& metrics;
+  Replica& replica;
+  Reader& reader;
+  std::shared_ptr<Seal> seal;
+  NodeTls tls;
+  FederationOptions options;
+  std::function<ClusterIdentity()> cluster;
+  std::function<bool()> has_acl;
+  std::function<std::string()> replication_token = [] { return std::string(); };
+  api::Federation stored = {};  ///< As applied on this server.
+  bool leading = false;
+  bool stopped = false;
+
+  const std::string& primary() const {
+    if (!stored.primary.empty()) return stored.primary;
+    return options.primary.empty() ? options.datacenter : options.primary;
+  }
+  bool is_secondary() const { return primary() != options.datacenter && has_acl(); }
+};
+
+}  // namespace conclave::daemon
