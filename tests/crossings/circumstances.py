@@ -11,7 +11,9 @@ import subprocess
 import unittest
 
 from cluster import eventually
-from server_process import free_port
+from datacenters import Datacenter
+from server_process import free_address, free_port
+from site_under_test import PATIENT
 
 NGINX = """daemon off; master_process off; pid {scratch}/nginx.pid; error_log stderr;
 user root;  # Otherwise a root hands the folders to nobody; others are only warned.
@@ -19,7 +21,7 @@ events {{}}
 http {{
   access_log off; client_body_temp_path {scratch}; proxy_temp_path {scratch};
   fastcgi_temp_path {scratch}; uwsgi_temp_path {scratch}; scgi_temp_path {scratch};
-  server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://{agent}; }} }}
+  server {{ listen 127.0.0.1:{port}; location / {{ {rewrite} proxy_pass http://{agent}; }} }}
 }}
 """
 # The timeouts come from Debian's haproxy.cfg.
@@ -43,10 +45,11 @@ def through_an_agent(run):
     run.work()
 
 
-def behind(run, name, template, *flags):
+def behind(run, name, template, *flags, agent=None, rewrite=""):
     site, port = run.site, free_port()
     path = site.scratch / f"{name}.conf"
-    path.write_text(template.format(scratch=site.scratch, port=port, agent=site.agent.address))
+    path.write_text(template.format(scratch=site.scratch, port=port, rewrite=rewrite,
+                                    agent=(agent or site.agent).address))
     program = shutil.which(name) or shutil.which(name, path="/usr/sbin")
     site.proxies.append(subprocess.Popen([program, *flags, path]))
     eventually(lambda: socket.create_connection(("127.0.0.1", port)).close() is None, "no proxy")
@@ -88,6 +91,23 @@ def servers_restart(run):
             for server in run.site.cluster.members:
                 restart(run, server)
     assert not run.site.client.failures, run.site.client.failures
+
+
+def another_datacenter(run):
+    """Clients ask an agent of a second secured datacenter, with ?dc, while servers restart."""
+    site = run.site
+    run.secure()
+    other = site.cleanups.enter_context(Datacenter("elsewhere", config=PATIENT))
+    agent = other.add_agent("far-agent", {"addresses": {"https": free_address()}})
+    agent.start(wait=False).wait_until_listed()
+    other.secure()
+    other.operate("cluster", "link", site.operate("cluster", "link-token").strip())
+    behind(run, "nginx", NGINX, "-e", "stderr", "-c", agent=agent,
+           rewrite='set $args "dc=dc1&$args";')
+    with run.working():
+        for server in site.cluster.members:
+            restart(run, server)
+    site.enter_by(site.agent)  # The recipes use the agent's own node.
 
 
 def rolling_restart(run):
@@ -242,4 +262,4 @@ CIRCUMSTANCES = (
     directly_at_the_servers, through_an_agent, behind_nginx, behind_haproxy, rolling_restart,
     leader_cut_off, restore, total_loss, secured_rolling_restart, secured_restore,
     secured_total_loss, open_backup_into_a_secured_cluster, narrow_token_withdrawn, ca_rotation,
-    crash_during_ca_rotation, all_servers_move, servers_restart, upgrade)
+    crash_during_ca_rotation, all_servers_move, another_datacenter, servers_restart, upgrade)

@@ -1,4 +1,4 @@
-"""Runs every feature (workloads.py, coordination.py, etcd_workload.py) in every circumstance
+"""Runs every feature (workloads.py, coordination.py, *_workload.py) in every circumstance
 (circumstances.py), followed each time by the manual's recipes (recipes.py).
 
 CONCLAVE_CROSSINGS=all runs all circumstances; CONCLAVE_CROSSINGS=restore,upgrade runs those listed.
@@ -15,12 +15,13 @@ from circumstances import CIRCUMSTANCES, first_program, servers_restart, upgrade
 from cluster import eventually
 from coordination import Connections, Elections, Locks, Once, Queues, Streams
 from etcd_workload import EtcdKeyspace
+from mirror_workload import Mirrors
 from recipes import run_recipes
 from site_under_test import DEADLINE_S, Site
 from workloads import History, Keys, Probes, Services, Sessions, Tokens
 
 WORKLOADS = (Keys, Sessions, Services, Tokens, History, Locks, Elections, Once, Connections, Queues,
-             Streams, EtcdKeyspace, Probes)
+             Streams, EtcdKeyspace, Probes, Mirrors)
 SAMPLE_SIZE = 2
 STEP_PAUSE_S = 0.05
 
@@ -46,6 +47,8 @@ class Run:
     @contextlib.contextmanager
     def working(self):
         """Runs all workloads within the block, and stops them between steps."""
+        for workload in self.workloads:
+            workload.prepare()
         ended = threading.Event()
         threads = [threading.Thread(target=self._repeat, args=(one, ended), daemon=True)
                    for one in self.workloads]

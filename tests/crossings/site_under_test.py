@@ -58,6 +58,7 @@ class Site:
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="conclave-crossing-"))
         self.client = Client(self)
         self.proxies = []
+        self.cleanups = contextlib.ExitStack()
         self.cluster = self.agent = self.entrances = None
         self.manager = self.client_token = ""
         self.program = program
@@ -92,6 +93,7 @@ class Site:
             proxy.terminate()
             proxy.wait()
         try:
+            self.cleanups.close()
             if self.cluster:
                 self.cluster.close()
         finally:

@@ -19,6 +19,9 @@ class Workload:
     def __init__(self, site):
         self.site, self.client = site, site.client
 
+    def prepare(self):
+        """Called before each series of steps, while nothing disturbs the site."""
+
     def step(self):
         raise NotImplementedError
 
