@@ -16,6 +16,7 @@ import unittest
 
 from browser import browse, obstacle
 from cluster import Cluster
+from datacenters import Datacenters
 from sample import Filler
 from server_process import ServerProcess, free_port, wait_until
 
@@ -127,6 +128,14 @@ class WebTest(unittest.TestCase):
         self.addCleanup(proxy.terminate)
         wait_until(pathlib.Path(scratch, "pid").exists)
         self.finish(browse("proxied.mjs", f"127.0.0.1:{port}/conclave"))
+
+    def test_another_datacenter_can_be_chosen(self):
+        world = self.enterContext(Datacenters(dc1={"config": {"ui": True}}, dc2=1))
+        world.join("dc2", "dc1")
+        for name in ("dc1", "dc2"):
+            world[name].must("PUT", f"/v1/kv/only-in-{name}", b"")
+        world["dc1"].operate("mirror", "add", "-from", "dc2", "kv:shared/*")
+        self.finish(browse("datacenters.mjs", world["dc1"].entrance().address))
 
     def test_bulk_and_operator_actions_take_effect(self):
         self.finish(self.browse("operations.mjs"))

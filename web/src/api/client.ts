@@ -1,6 +1,7 @@
 // The HTTP API client.
 
 import { connection } from './connection.svelte';
+import { inDatacenter } from './datacenter';
 import { token } from './token.svelte';
 import { apiRoot } from './root';
 
@@ -71,7 +72,7 @@ export async function send(
   }
   let response: Response;
   try {
-    response = await fetch(apiRoot + path + queryOf(options.query), request);
+    response = await fetch(apiRoot + inDatacenter(path + queryOf(options.query)), request);
   } catch (error) {
     // A request that the caller aborted is not a connection failure.
     if (signal?.aborted && signal.reason?.name !== 'TimeoutError') throw error;

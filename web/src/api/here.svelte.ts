@@ -1,15 +1,16 @@
 // The agent that served this page. Only that agent can change its local services.
 
 import { ask } from './client';
+import { remoteDatacenter } from './datacenter';
 import type { Self } from './types';
 
 class Here {
   #node = $state('');
   #isAsked = false;
 
-  /** The agent's node name, or "" until it is known. */
+  /** The agent's node name, or "" until it is known and while another datacenter is shown. */
   get node(): string {
-    if (!this.#isAsked) {
+    if (!this.#isAsked && !remoteDatacenter) {
       this.#isAsked = true;
       ask<Self>('/v1/agent/self')
         .then(({ data }) => (this.#node = data.Config.NodeName))

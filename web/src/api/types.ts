@@ -69,6 +69,30 @@ export interface RaftServer {
   StableSince: string;
   Status: 'leader' | 'voter' | 'non-voter';
   PercentReceived?: number;
+  ReadReplica: boolean;
+  RedundancyZone?: string;
+}
+
+export interface Federation {
+  Datacenter: string;
+  Primary: string;
+  Datacenters: {
+    Name: string;
+    Up: boolean;
+    Via: string;
+    RTTMilliseconds: number;
+    Servers: number;
+    ServersUp: number;
+    Problem: string;
+  }[];
+  Mirrors: {
+    Datacenter: string;
+    Subjects: string[];
+    Status: 'loading' | 'following' | 'behind' | 'stopped';
+    AgeMilliseconds: number;
+    Problem: string;
+  }[];
+  ReplicationProblem: string;
 }
 
 export interface AutopilotState {

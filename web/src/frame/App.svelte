@@ -2,6 +2,7 @@
   // The application shell: menu, search and connection status.
   import { ask, Problem } from '../api/client';
   import { connection } from '../api/connection.svelte';
+  import { datacenterHref, remoteDatacenter } from '../api/datacenter';
   import { startHeartbeat } from '../api/heartbeat.svelte';
   import { token, type OwnToken } from '../api/token.svelte';
   import { isEtcdInUse } from '../pages/etcd/keyspace';
@@ -20,7 +21,9 @@
 
   startHeartbeat();
 
-  let datacenter = $state('');
+  let datacenters = $state.raw<string[]>([]);
+  const datacenter = $derived(remoteDatacenter || datacenters[0]);
+  const choices = $derived([...new Set([datacenter, ...datacenters])].sort());
   let isMenuOpen = $state(false);
   let hasEtcd = $state(false);
   const page = $derived(allPageNames.find((name) => name === address.page));
@@ -35,15 +38,15 @@
       token.isOn = error instanceof Problem && error.isForbidden;
     }
   }
-  async function findDatacenter() {
+  async function findDatacenters() {
     const { data } = await ask<string[]>('/v1/catalog/datacenters');
-    datacenter = data[0] ?? '';
+    datacenters = data;
   }
   $effect(() => {
     void token.secret;
     if (connection.lostSince) return;
     void findOwner();
-    findDatacenter().catch(() => undefined);
+    findDatacenters().catch(() => undefined);
     isEtcdInUse().then(
       (isInUse) => (hasEtcd = isInUse),
       () => (hasEtcd = false),
@@ -108,8 +111,18 @@
         <circle cx="22.9" cy="20" r="3.4" />
       </svg>
       <span>{t('app.title')}</span>
-      {#if datacenter}<span class="tag">{datacenter}</span>{/if}
+      {#if datacenter && choices.length === 1}<span class="tag">{datacenter}</span>{/if}
     </a>
+    {#if choices.length > 1}
+      <select
+        aria-label={t('datacenters.one')}
+        value={datacenter}
+        onchange={(event) =>
+          location.assign(datacenterHref(event.currentTarget.value, address.page))}
+      >
+        {#each choices as name (name)}<option>{name}</option>{/each}
+      </select>
+    {/if}
     <button class="search" onclick={() => panels.show('search')}>
       <Icon shape="search" /><span class="word">{t('search.open')}</span>
       {#if settings.shortcuts}<kbd class="word" aria-hidden="true">/</kbd>{/if}
@@ -223,6 +236,11 @@
     stroke: #fff;
     stroke-width: 2;
     stroke-opacity: 0.55;
+  }
+  select {
+    width: auto;
+    min-width: 4rem;
+    max-width: 12rem;
   }
   .search {
     flex: 0 1 22rem;

@@ -37,10 +37,20 @@ const pages = new Set([
   'etcd',
 ]);
 
+function beginsWithDatacenter(path: string[]): boolean {
+  const known = (name: string) => pages.has(name) || name in renamed;
+  return path.length > 1 && !known(path[0] ?? '') && known(path[1] ?? '');
+}
+
+/** Returns the datacenter of a Consul UI path, or "". */
+export function linkedDatacenter(hash: string): string {
+  const path = hash.replace(/^#?\/?|\?.*/gs, '').split('/');
+  return beginsWithDatacenter(path) ? decoded(path[0] ?? '') : '';
+}
+
 /** Converts a Consul UI path by dropping the leading datacenter and a key's trailing "edit". */
 function ours(path: string[]): string[] {
-  const known = (name: string) => pages.has(name) || name in renamed;
-  if (path.length > 1 && !known(path[0] ?? '') && known(path[1] ?? '')) path = path.slice(1);
+  if (beginsWithDatacenter(path)) path = path.slice(1);
   const page = path[0] ?? '';
   if (!Object.hasOwn(renamed, page)) return path;
   const rest = page === 'kv' && path.at(-1) === 'edit' ? path.slice(1, -1) : path.slice(1);

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { remoteDatacenter } from '../../api/datacenter';
   import { live } from '../../api/live.svelte';
   import type { AutopilotState, Member } from '../../api/types';
   import Heading from '../../parts/Heading.svelte';
@@ -9,12 +10,14 @@
   import Settings from './Settings.svelte';
   import Snapshots from './Snapshots.svelte';
 
-  const members = live<Member[]>(() => '/v1/agent/members', { every: 5000 });
+  const members = live<Member[]>(() => (remoteDatacenter ? undefined : '/v1/agent/members'), {
+    every: 5000,
+  });
   const autopilot = live<AutopilotState>(() => '/v1/operator/autopilot/state', { every: 5000 });
 </script>
 
 <Heading title={t('operations.title')} />
-<Members {members} />
+{#if !remoteDatacenter}<Members {members} />{/if}
 <div class="halves">
   <Leadership {autopilot} />
   <Snapshots />

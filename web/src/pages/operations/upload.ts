@@ -2,6 +2,7 @@
 
 import { Problem } from '../../api/client';
 import { token } from '../../api/token.svelte';
+import { inDatacenter } from '../../api/datacenter';
 import { apiRoot } from '../../api/root';
 
 export function upload(
@@ -11,7 +12,7 @@ export function upload(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    request.open('PUT', apiRoot + path);
+    request.open('PUT', apiRoot + inDatacenter(path));
     if (token.secret) request.setRequestHeader('X-Consul-Token', token.secret);
     request.upload.onprogress = (event) => onProgress(event.loaded / event.total);
     request.onerror = () => reject(new Problem(0, ''));

@@ -1,19 +1,30 @@
 <script lang="ts">
   // Cluster health at a glance, with the cause of each problem.
   import { untrack } from 'svelte';
+  import { remoteDatacenter } from '../../api/datacenter';
   import { live } from '../../api/live.svelte';
-  import type { AutopilotState, Check, Metrics, Self, ServiceSummary } from '../../api/types';
+  import type {
+    AutopilotState,
+    Check,
+    Federation,
+    Metrics,
+    Self,
+    ServiceSummary,
+  } from '../../api/types';
   import Heading from '../../parts/Heading.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { bytes, count, duration, number, t } from '../../texts/text.svelte';
   import { alarms, gauge, headline, mean, rate } from './alarms';
+  import Datacenters from './Datacenters.svelte';
   import Figure from './Figure.svelte';
   import Servers from './Servers.svelte';
 
   const autopilot = live<AutopilotState>(() => '/v1/operator/autopilot/state', { every: 3000 });
-  const metrics = live<Metrics>(() => '/v1/agent/metrics', { every: 5000 });
-  const self = live<Self>(() => '/v1/agent/self', { every: 60_000 });
+  const federation = live<Federation>(() => '/v1/operator/datacenters', { every: 3000 });
+  const own = (path: string) => () => (remoteDatacenter ? undefined : path);
+  const metrics = live<Metrics>(own('/v1/agent/metrics'), { every: 5000 });
+  const self = live<Self>(own('/v1/agent/self'), { every: 60_000 });
   const services = live<ServiceSummary[]>(() => '/v1/internal/ui/services');
 
   const checks = live<Check[]>(() => '/v1/health/state/critical');
@@ -22,6 +33,7 @@
   const found = $derived(
     alarms({
       servers: autopilot.data,
+      federation: federation.data,
       metrics: metrics.data,
       services: services.data,
       checks: checks.data,
@@ -123,6 +135,8 @@
 {/if}
 
 <Servers {autopilot} />
+
+{#if federation.data}<Datacenters federation={federation.data} />{/if}
 
 {#if metrics.data}
   <section class="stack tight" aria-labelledby="contents">

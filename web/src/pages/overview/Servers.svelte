@@ -17,6 +17,8 @@
     if (server.Status === 'non-voter' && server.PercentReceived !== undefined) {
       return t('overview.received', { percent: server.PercentReceived });
     }
+    if (server.Status === 'non-voter' && server.ReadReplica) return t('overview.role.replica');
+    if (server.Status === 'non-voter' && server.RedundancyZone) return t('overview.role.spare');
     return t(`overview.role.${server.Status}`);
   }
 </script>
@@ -61,7 +63,10 @@
                     )}
                   />
                 </td>
-                <td>{roleOf(server)}</td>
+                <td>
+                  {roleOf(server)}
+                  {#if server.RedundancyZone}<span class="tag">{server.RedundancyZone}</span>{/if}
+                </td>
                 <td class="number">
                   {server.Status === 'leader' ? '–' : duration(goDuration(server.LastContact))}
                 </td>

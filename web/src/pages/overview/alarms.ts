@@ -1,7 +1,14 @@
 // Derives the cluster's alarms, most severe first, each with a suggested fix.
 
 import { summary } from '../../api/health';
-import type { AutopilotState, Check, Metrics, RaftServer, ServiceSummary } from '../../api/types';
+import type {
+  AutopilotState,
+  Check,
+  Federation,
+  Metrics,
+  RaftServer,
+  ServiceSummary,
+} from '../../api/types';
 import { href } from '../../state/address.svelte';
 import { bytes, count, duration, goDuration, number, t, words } from '../../texts/text.svelte';
 
@@ -62,6 +69,19 @@ function* serverAlarms(state: AutopilotState): Generator<Alarm> {
       status: 'critical',
     };
   }
+}
+
+function* federationAlarms(federation: Federation): Generator<Alarm> {
+  for (const { Name: name, Up, Problem: hint } of federation.Datacenters) {
+    const title = t('datacenters.alarm', { name });
+    if (!Up) yield { id: `datacenter ${name}`, title, hint, status: 'critical' };
+  }
+  for (const { Datacenter: name, Problem: hint } of federation.Mirrors) {
+    const title = t('mirrors.alarm', { name });
+    if (hint) yield { id: `mirror ${name}`, title, hint, status: 'critical' };
+  }
+  const hint = federation.ReplicationProblem;
+  if (hint) yield { id: 'replication', title: t('datacenters.alarm.acl'), hint, status: 'warning' };
 }
 
 function* metricAlarms(metrics: Metrics, name: string): Generator<Alarm> {
@@ -131,6 +151,7 @@ function* serviceAlarms(checks: Check[], services: ServiceSummary[]): Generator<
 /** The inputs to alarms(). A field is undefined if its data is unavailable. */
 export interface Known {
   servers: AutopilotState | undefined;
+  federation: Federation | undefined;
   metrics: Metrics | undefined;
   services: ServiceSummary[] | undefined;
   /** Critical checks only. */
@@ -139,9 +160,11 @@ export interface Known {
   node: string;
 }
 
-export function alarms({ servers, metrics, services = [], checks = [], node }: Known): Alarm[] {
+export function alarms(known: Known): Alarm[] {
+  const { servers, federation, metrics, services = [], checks = [], node } = known;
   const found = [
     ...(servers ? serverAlarms(servers) : []),
+    ...(federation ? federationAlarms(federation) : []),
     ...(metrics ? metricAlarms(metrics, node) : []),
     ...serviceAlarms(checks, services),
     ...nodeAlarms(checks, services),
