@@ -85,3 +85,24 @@ groups:
         annotations:
           summary: "Certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/operations.md#conclavecertificateends
+      - alert: ConclaveDatacenterDown
+        expr: min by (datacenter) (conclave_datacenter_down) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Datacenter {{ $labels.datacenter }} cannot be reached"
+          runbook: docs/operations.md#conclavedatacenterdown
+      - alert: ConclaveMirrorBehind
+        expr: min by (datacenter) (conclave_mirror_age_seconds) > 60
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The mirror of {{ $labels.datacenter }} is {{ $value | humanizeDuration }} old"
+          runbook: docs/operations.md#conclavemirrorbehind
+      - alert: ConclaveACLReplicationFailing
+        expr: conclave_acl_replication_failing > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot copy tokens from the primary datacenter"
+          runbook: docs/operations.md#conclaveaclreplicationfailing

@@ -52,6 +52,12 @@ BAD_DAYS = {
     "ConclaveCheckFlaps": {'conclave_checks_changes{instance="a",check="web"}': "0+2x70"},
     "ConclaveOnceMissed": {'conclave_once_missed_periods{instance="a",name="backup"}': "1x70"},
     "ConclaveCertificateEnds": {'consul_agent_tls_cert_expiry{instance="a"}': "3000x70"},
+    "ConclaveDatacenterDown": {
+        'conclave_datacenter_down{instance="a",datacenter="dc2"}': "1x70"},
+    "ConclaveMirrorBehind": {
+        'conclave_mirror_age_seconds{instance="a",datacenter="dc2"}': "300x70"},
+    "ConclaveACLReplicationFailing": {
+        'conclave_acl_replication_failing{instance="a"}': "1x70"},
 }
 
 
