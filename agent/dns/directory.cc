@@ -22,11 +22,11 @@ constexpr std::uint64_t overhead = 16;
 constexpr std::size_t short_string = 15;
 
 std::uint64_t bytes_of(const std::string& text) {
-  return sizeof text + (text.capacity() > short_string ? text.capacity() + overhead : 0);
+  return sizeof(std::string) + (text.capacity() > short_string ? text.capacity() + overhead : 0);
 }
 
 std::uint64_t bytes_of(const Meta& meta) {
-  std::uint64_t bytes = sizeof meta + overhead;
+  std::uint64_t bytes = sizeof(Meta) + overhead;
   for (const auto& [name, value] : meta) bytes += bytes_of(name) + bytes_of(value);
   return bytes;
 }

@@ -9,6 +9,7 @@
 #include "daemon/tables/federation.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/nodes.h"
+#include "daemon/tables/registry.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 #include "daemon/tables/topic_index.h"

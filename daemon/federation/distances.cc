@@ -27,7 +27,7 @@ void pull(std::vector<double>& from, std::vector<double>& to, double wanted, dou
 
 }  // namespace
 
-bool RoundTrip::add(Nanos sample) {
+void RoundTrip::add(Nanos sample) {
   samples_.push_back(sample);
   if (samples_.size() > rtt_samples) samples_.pop_front();
   std::vector<Nanos> sorted(samples_.begin(), samples_.end());
@@ -35,9 +35,7 @@ bool RoundTrip::add(Nanos sample) {
   const Nanos median = sorted[(sorted.size() - 1) / 2];
   const bool is_clear =
       std::chrono::abs(median - value_) > std::max(value_ / 8, rtt_difference_min);
-  if (value_ != Nanos{} && !is_clear) return false;
-  value_ = median;
-  return true;
+  if (value_ == Nanos{} || is_clear) value_ = median;
 }
 
 std::vector<api::Coordinate> fit_coordinates(std::size_t count,

@@ -16,8 +16,7 @@ namespace conclave::daemon {
 /// datacenters does not flap.
 class RoundTrip {
  public:
-  /// True if value() has changed.
-  bool add(Nanos sample);
+  void add(Nanos sample);
   /// 0 until the first sample.
   Nanos value() const { return value_; }
 

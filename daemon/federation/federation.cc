@@ -143,7 +143,8 @@ Task<void> Federation::keep_up() {
     const bool has_leader = !parts_.replica.leader().leader_address.empty();
     is_changed_ |= std::exchange(had_leader_, has_leader) != has_leader ||
                    is_secondary() != parts_.is_secondary();
-    if (std::exchange(is_changed_, false)) publish();
+    // Round-trip times change without notice.
+    if (std::exchange(is_changed_, false) || !links_.all().empty()) publish();
     if (!stored_row_.empty() || !links_.all().empty()) {
       if (has_leader && !is_storing_) parts_.main.spawn("federation news", store_news());
       dial_missing();

@@ -17,6 +17,8 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos ping_period = std::chrono::seconds(1);
+/// News causes load, and load changes round-trip times, so these alone are not announced at once.
+constexpr Nanos rtt_news_period = std::chrono::seconds(15);
 /// The other side has its own deadlines, and pings find out if it is gone.
 constexpr Nanos link_call_max = std::chrono::hours(48);
 constexpr std::size_t trial_bytes_max = 256 << 20;
@@ -124,8 +126,10 @@ Task<void> Links::keep_pinging(std::shared_ptr<Link> link) {
       link->calls->close(took < link_silence_max
                              ? reply.error().message
                              : "no response for " + format_duration(link_silence_max));
-    } else if (link->rtt.add(took)) {
-      changed_();
+    } else {
+      const bool is_first = link->rtt.value() == Nanos{};
+      link->rtt.add(took);
+      if (is_first) changed_();
     }
     if (link->calls->stream().is_revoked()) link->calls->close("a certificate was revoked");
     if (lacks_certificate(*link, parts_.tls)) link->calls->close("a certificate is required now");
@@ -136,8 +140,14 @@ Task<void> Links::keep_pinging(std::shared_ptr<Link> link) {
 void Links::announce(LinkNews news) {
   std::vector<api::Datacenter> directory = std::exchange(news.datacenters, {});
   std::string text = api::to_json(news);
+  LinkNews timeless = news;
+  for (Reach& reach : timeless.reaches) reach.rtt_us = 0;
+  const std::string before = std::exchange(timeless_news_, api::to_json(timeless));
   const bool is_new_directory = directory != directory_;
-  if (text == news_ && !is_new_directory) return;
+  const Nanos now = parts_.clock.boot_now();
+  const bool is_due = text != news_ && now - announced_at_ >= rtt_news_period;
+  if (!is_new_directory && before == timeless_news_ && !is_due) return;
+  announced_at_ = now;
   news_ = std::move(text);
   news.datacenters = directory_ = std::move(directory);
   full_news_ = api::to_json(news);

@@ -104,6 +104,8 @@ class Links {
   // The news without and with the datacenters; each number rises when its text changes.
   std::string news_;
   std::string full_news_;
+  std::string timeless_news_;  ///< `news_` without round-trip times.
+  Nanos announced_at_{};
   std::uint64_t news_number_ = 0;
   std::uint64_t directory_number_ = 0;
   std::vector<api::Datacenter> directory_;

@@ -3,6 +3,7 @@
 #include <syslog.h>
 #include <unistd.h>
 #include <memory>
+#include <tuple>
 
 #include "base/run/log_file.h"
 
@@ -30,7 +31,7 @@ LogCopy copy_to_file(const LogFileOptions& options, bool json) {
     const std::string complaint =
         format_log_line(system_clock().wall_now(), LogLevel::error, "agent",
                         "log_file: " + written.error().message, json);
-    static_cast<void>(write_all(STDOUT_FILENO, complaint, "standard output"));
+    std::ignore = write_all(STDOUT_FILENO, complaint, "standard output");
   };
 }
 
