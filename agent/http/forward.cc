@@ -31,6 +31,7 @@ constexpr const char* families[] = {
     "/v1/locks",        "/v1/once",          "/v1/once/",        "/v1/operator/",
     "/v1/pick/",        "/v1/queues",        "/v1/query",        "/v1/query/",
     "/v1/session/",     "/v1/status/",       "/v1/stream",       "/v1/agent/connect/ca/roots",
+    "/v1/zookeeper/",
 };
 
 bool is_blocking(const api::Request& request) {

@@ -75,14 +75,13 @@ std::vector<std::string> Permissions::prefixes_with(Resource resource, Level lev
   return prefixes;
 }
 
-bool Permissions::allow_writing_below(std::string_view prefix) const {
-  if (level_of_prefix(Resource::key, prefix).value_or(otherwise_) != Level::write) return false;
-  const auto& names = of(Resource::key).by_name;
+bool Permissions::allow_below(Resource resource, Level level, std::string_view prefix) const {
+  if (level_of_prefix(resource, prefix).value_or(otherwise(resource)) < level) return false;
+  const auto& names = of(resource).by_name;
   for (auto at = names.lower_bound(prefix); at != names.end() && at->first.starts_with(prefix);
        ++at) {
     const Levels& levels = at->second;
-    if (levels.exact.value_or(Level::write) != Level::write) return false;
-    if (levels.prefix.value_or(Level::write) != Level::write) return false;
+    if (levels.exact.value_or(level) < level || levels.prefix.value_or(level) < level) return false;
   }
   return true;
 }

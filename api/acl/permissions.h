@@ -30,9 +30,12 @@ class Permissions {
   bool allow_all(Resource resource, Level level) const;
   /// Non-overlapping prefixes that together cover every name for which allow() is true.
   std::vector<std::string> prefixes_with(Resource resource, Level level) const;
-  /// True if all keys under `prefix` may be written, including keys that do not exist yet: no rule
-  /// below the prefix may allow less.
-  bool allow_writing_below(std::string_view prefix) const;
+  /// True if allow() holds for all names under `prefix`, including those that do not exist yet: no
+  /// rule below the prefix may allow less.
+  bool allow_below(Resource resource, Level level, std::string_view prefix) const;
+  bool allow_writing_below(std::string_view prefix) const {
+    return allow_below(Resource::key, Level::write, prefix);
+  }
 
   friend bool operator==(const Permissions&, const Permissions&) = default;
 
@@ -50,6 +53,8 @@ class Permissions {
   const Rules& of(Resource resource) const { return rules_[static_cast<std::size_t>(resource)]; }
   /// The level when no rule matches. `acl` and `etcd` are always denied by default.
   Level otherwise(Resource resource) const {
+    // A token that may write policies could give itself the rule.
+    if (resource == Resource::znode && allow(Resource::acl, Level::write)) return Level::write;
     return resource == Resource::acl || resource == Resource::etcd ? Level::deny : otherwise_;
   }
   std::optional<Level> level_for(Resource resource, std::string_view name) const;

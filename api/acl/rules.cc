@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::array<std::string_view, resource_count> resource_names = {
     "acl",  "agent",    "event", "intention", "key",     "keyring", "mesh",
-    "node", "operator", "query", "service",   "session", "etcd"};
+    "node", "operator", "query", "service",   "session", "etcd",    "znode"};
 
 /// A resource whose rules have names, with the Go identifiers that Consul prints in errors about
 /// such a rule.
@@ -36,6 +36,7 @@ constexpr NamedKind named_kinds[] = {
     {Resource::query, "PreparedQueryRule", "Prefix", false},
     {Resource::service, "ServiceRule", "Name", true},
     {Resource::session, "SessionRule", "Node", false},
+    {Resource::znode, "ZnodeRule", "Path", false},
 };
 constexpr Resource plain_kinds[] = {Resource::acl, Resource::keyring, Resource::mesh,
                                     Resource::operator_, Resource::etcd};

@@ -32,8 +32,9 @@ enum class Resource : std::uint8_t {
   service,
   session,  ///< By node name.
   etcd,     ///< The whole etcd keyspace. Not in Consul.
+  znode,    ///< By path in the ZooKeeper tree. Not in Consul.
 };
-inline constexpr std::size_t resource_count = 13;
+inline constexpr std::size_t resource_count = 14;
 
 /// The resource's keyword in rules.
 std::string_view resource_name(Resource resource);

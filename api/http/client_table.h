@@ -1,8 +1,8 @@
 #pragma once
 
-/// Counts the connections of each client address over all HTTP servers of the process. This is the
+/// Counts the connections of each client address over all listeners of the process. This is the
 /// only table that loops share, because the limit holds for all of them together. Any thread; the
-/// lock is held for one look-up. Internal to api/http.
+/// lock is held for one look-up.
 
 #include <array>
 #include <cstdint>
@@ -30,7 +30,7 @@ class ClientPlace {
   void leave();
 
   struct Counts {
-    std::array<std::uint32_t, 2> connections = {};  ///< By ClientPool.
+    std::array<std::uint32_t, 3> connections = {};  ///< By ClientPool.
     std::uint32_t places = 0;                       ///< With those that were refused or have ended.
   };
 

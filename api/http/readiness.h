@@ -2,7 +2,6 @@
 
 /// Notifies a server's connections when their sockets are ready. The connections share one
 /// edge-triggered epoll set, so a repeated wait needs no system call, unlike with Asio sockets.
-/// Internal to api/http.
 
 #include <sys/epoll.h>
 

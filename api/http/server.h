@@ -18,7 +18,7 @@
 
 namespace conclave::api {
 
-enum class ClientPool : std::uint8_t { http, etcd };
+enum class ClientPool : std::uint8_t { http, etcd, zookeeper };
 
 struct HttpLimits {
   std::uint32_t header_bytes_max = 64 * 1024;  ///< Else 431.

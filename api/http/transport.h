@@ -1,8 +1,8 @@
 #pragma once
 
-/// The transport of one HTTP server connection. It hides from the rest of api/http whether that is
-/// TCP, a UNIX socket or TLS over either. No call blocks: the caller waits for readiness and
-/// retries. Loop thread only. Internal to api/http.
+/// The transport of one accepted connection, of HTTP or of the ZooKeeper port. It hides whether
+/// that is TCP, a UNIX socket or TLS over either. No call blocks: the caller waits for readiness
+/// and retries. Loop thread only.
 
 #include <boost/asio/async_result.hpp>
 #include <boost/system/error_code.hpp>

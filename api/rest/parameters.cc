@@ -13,8 +13,9 @@
 namespace conclave::api {
 namespace {
 
-constexpr std::string_view own_routes[] = {"/v1/etcd/", "/v1/history/", "/v1/lock",  "/v1/once",
-                                           "/v1/pick/", "/v1/queue",    "/v1/stream"};
+constexpr std::string_view own_routes[] = {"/v1/etcd/",  "/v1/history/",  "/v1/lock",
+                                           "/v1/once",   "/v1/pick/",     "/v1/queue",
+                                           "/v1/stream", "/v1/zookeeper/"};
 /// Conclave-only operator routes that are exempt from the check for unknown parameters.
 constexpr std::string_view own_operator_routes[] = {
     "/v1/operator/feature-level", "/v1/operator/history",     "/v1/operator/restore-plan",

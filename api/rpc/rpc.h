@@ -33,6 +33,8 @@ enum class RpcMethod : std::uint8_t {
   renew_etcd_lease = 19,  ///< daemon/keyspace/upkeep.h.
   link_ping = 20,         ///< Only between datacenters, like the next; daemon/federation/links.h.
   link_request = 21,
+  renew_zookeeper_session = 22,  ///< daemon/expiry/zookeeper_upkeep.h.
+  zookeeper_watches = 23,        ///< daemon/zookeeper/watch_reports.h.
 };
 
 /// The caller, as it introduced itself.

@@ -25,6 +25,8 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::read_index:
     case RpcMethod::renew_session:
     case RpcMethod::renew_etcd_lease:
+    case RpcMethod::renew_zookeeper_session:
+    case RpcMethod::zookeeper_watches:
     case RpcMethod::bootstrap:
     case RpcMethod::snapshot_file:
     case RpcMethod::pass_security:

@@ -21,6 +21,7 @@ constexpr AddressKey keys[] = {
     {"addresses.grpc_tls", some},
     {"addresses.http", some},
     {"addresses.https", some},
+    {"addresses.zookeeper", some},
     {"advertise_addr", one},
     {"advertise_addr_ipv4", one},
     {"advertise_addr_ipv6", one},

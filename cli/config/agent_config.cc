@@ -102,6 +102,8 @@ void fill_network(Filler& filler, const Settings& settings, AgentConfig& config)
   filler.fill("ports.https", config.ports.https);
   filler.fill("limits.https_handshake_timeout", config.https_handshake_timeout);
   filler.fill("ports.etcd", config.ports.etcd);
+  filler.fill("ports.zookeeper", config.ports.zookeeper);
+  filler.fill("ports.zookeeper_tls", config.ports.zookeeper_tls);
   filler.fill("ports.dns", config.ports.dns);
   filler.fill("ports.server", config.ports.server);
   filler.fill("ports.serf_lan", config.ports.serf_lan);
@@ -127,6 +129,7 @@ void fill_network(Filler& filler, const Settings& settings, AgentConfig& config)
   };
   config.https_addresses = beside_http("addresses.https");
   config.etcd_addresses = beside_http("addresses.etcd");
+  config.zookeeper_addresses = beside_http("addresses.zookeeper");
   const std::string dns = settings.text("addresses.dns").value_or("");
   config.dns_addresses = split_addresses(dns.empty() ? client : dns);
 }
@@ -211,6 +214,14 @@ void fill_server(Filler& filler, AgentConfig& config) {
   filler.fill("discovery_max_stale", config.discovery_max_stale);
   filler.fill("storage.quota_bytes", config.quota_bytes);
   filler.fill("storage.free_space_min_bytes", config.free_space_min_bytes);
+}
+
+void fill_zookeeper(Filler& filler, api::zookeeper::Options& options) {
+  filler.fill("zookeeper.max_conns_per_client", options.connections_per_client_max);
+  filler.fill("zookeeper.max_request_bytes", options.request_bytes_max);
+  filler.fill("zookeeper.max_session_timeout", options.session_timeout_max);
+  filler.fill("zookeeper.max_sessions_per_client", options.sessions_per_client_max);
+  filler.fill("zookeeper.min_session_timeout", options.session_timeout_min);
 }
 
 void fill_etcd(Filler& filler, api::etcd::Options& etcd) {
@@ -321,6 +332,7 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   fill_cluster(filler, config);
   fill_server(filler, config);
   fill_etcd(filler, config.etcd);
+  fill_zookeeper(filler, config.zookeeper);
   CONCLAVE_TRY(filler.result());
   CONCLAVE_TRY(settle_response_headers(settings, config.response_headers));
   fill_process(settings, config);
@@ -340,6 +352,7 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   fill_wan(settings, host.interfaces, config);
   for (std::string& warning : settings.warnings()) config.warnings.push_back(std::move(warning));
   CONCLAVE_TRY(settle_etcd(settings, config));
+  CONCLAVE_TRY(settle_zookeeper(settings, config));
   CONCLAVE_TRY(check_config(config, settings));
   config.shared_settings = shared_settings(settings);
   return config;

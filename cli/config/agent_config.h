@@ -17,6 +17,7 @@
 #include "api/model/agent_service.h"
 #include "api/model/autopilot.h"
 #include "api/model/key_quota.h"
+#include "api/zookeeper/options.h"
 #include "base/core/duration.h"
 #include "base/net/options.h"
 #include "base/run/options.h"
@@ -27,10 +28,12 @@
 namespace conclave::cli {
 
 struct Ports {
-  std::int64_t http = 8500;  ///< <= 0 turns it off.
-  std::int64_t https = -1;   ///< <= 0 turns it off.
-  std::int64_t dns = 8600;   ///< <= 0 turns it off.
-  std::int64_t etcd = -1;    ///< <= 0 turns it off.
+  std::int64_t http = 8500;     ///< <= 0 turns it off.
+  std::int64_t https = -1;      ///< <= 0 turns it off.
+  std::int64_t dns = 8600;      ///< <= 0 turns it off.
+  std::int64_t etcd = -1;       ///< <= 0 turns it off.
+  std::int64_t zookeeper = -1;  ///< Likewise, as is the next.
+  std::int64_t zookeeper_tls = -1;
   std::int64_t server = 8300;
   std::int64_t serf_lan = 8301;
   std::int64_t serf_wan = 8302;
@@ -90,22 +93,25 @@ struct AgentConfig {
   std::string pid_file;
 
   std::string bind_addr = "0.0.0.0";
-  std::string serf_lan_addr;                 ///< For the serf_lan port; "" = bind_addr.
-  std::string advertise_addr;                ///< "" = derived from bind_addr.
-  std::vector<std::string> http_addresses;   ///< IPs and unix:// paths.
-  std::vector<std::string> https_addresses;  ///< IPs and unix:// paths.
-  std::vector<std::string> dns_addresses;    ///< IPs.
-  std::vector<std::string> etcd_addresses;   ///< IPs and unix:// paths.
+  std::string serf_lan_addr;                     ///< For the serf_lan port; "" = bind_addr.
+  std::string advertise_addr;                    ///< "" = derived from bind_addr.
+  std::vector<std::string> http_addresses;       ///< IPs and unix:// paths.
+  std::vector<std::string> https_addresses;      ///< IPs and unix:// paths.
+  std::vector<std::string> dns_addresses;        ///< IPs.
+  std::vector<std::string> etcd_addresses;       ///< IPs and unix:// paths.
+  std::vector<std::string> zookeeper_addresses;  ///< IPs.
   Ports ports;
   UnixSocketPermissions unix_sockets;
   TlsOptions https_tls;
   TlsOptions etcd_tls;  ///< Without a certificate, the port is in the clear.
+  TlsOptions zookeeper_tls;
   NodeTlsOptions rpc_tls;
   AutoEncrypt auto_encrypt;
   Nanos https_handshake_timeout{std::chrono::seconds(5)};
 
   dns::DnsOptions dns;
   api::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
+  api::zookeeper::Options zookeeper;
   agent::AccessOptions acl;
 
   api::AuditOptions audit;

@@ -103,6 +103,8 @@ constexpr AgentFlag flags[] = {
     {"ui", toggle, "ui_config.enabled", "serve the web interface [on with -dev]"},
     {"ui-content-path", setting, "ui_config.content_path", "path of the web interface [/ui/]"},
     {"ui-dir", setting, "ui_config.dir", "accepted without effect: the web interface is built in"},
+    {"zookeeper-port", setting, "ports.zookeeper",
+     "port for ZooKeeper's protocol on a server [-1: off]"},
 };
 
 }  // namespace

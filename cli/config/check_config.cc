@@ -124,6 +124,9 @@ Result<void> check_addresses(const AgentConfig& config, const Settings& settings
   if (config.ports.https > 0) {
     CONCLAVE_TRY(check_http_addresses(config.https_addresses, settings, "addresses.https"));
   }
+  if (config.ports.zookeeper > 0 || config.ports.zookeeper_tls > 0) {
+    CONCLAVE_TRY(check_http_addresses(config.zookeeper_addresses, settings, "addresses.zookeeper"));
+  }
   if (config.ports.etcd > 0) {
     CONCLAVE_TRY(check_http_addresses(config.etcd_addresses, settings, "addresses.etcd"));
   }
@@ -168,10 +171,15 @@ struct PortRule {
 };
 
 constexpr PortRule port_rules[] = {
-    {"ports.http", &Ports::http},         {"ports.https", &Ports::https},
-    {"ports.dns", &Ports::dns},           {"ports.server", &Ports::server},
-    {"ports.serf_lan", &Ports::serf_lan}, {"ports.serf_wan", &Ports::serf_wan},
+    {"ports.http", &Ports::http},
+    {"ports.https", &Ports::https},
+    {"ports.dns", &Ports::dns},
+    {"ports.server", &Ports::server},
+    {"ports.serf_lan", &Ports::serf_lan},
+    {"ports.serf_wan", &Ports::serf_wan},
     {"ports.etcd", &Ports::etcd},
+    {"ports.zookeeper", &Ports::zookeeper},
+    {"ports.zookeeper_tls", &Ports::zookeeper_tls},
 };
 
 struct DurationRule {

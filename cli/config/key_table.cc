@@ -14,6 +14,7 @@ std::span<const KeySubject> key_subjects() {
       {"Services, checks and watches", agent_keys()},
       {"DNS", dns_keys()},
       {"The etcd API", etcd_keys()},
+      {"The ZooKeeper protocol", zookeeper_keys()},
       {"Access control and TLS", security_keys()},
       {"TLS by listener", tls_keys()},
       {"Metrics", telemetry_keys()},

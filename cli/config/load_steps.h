@@ -49,6 +49,8 @@ Result<void> fill_key_quotas(const Settings& settings, AgentConfig& config);
 /// Checks `config.etcd`, and derives what its clients are trusted with. The rest of `config` must
 /// be set.
 Result<void> settle_etcd(const Settings& settings, AgentConfig& config);
+/// Likewise for `config.zookeeper`, its ports and their TLS.
+Result<void> settle_zookeeper(const Settings& settings, AgentConfig& config);
 
 /// Returns the settings that should match on all servers, as text by key. Omits secrets, settings
 /// without effect, and per-node settings such as names and addresses.

@@ -214,6 +214,7 @@ Result<void> fill_tls(const Settings& settings, AgentConfig& config) {
   CONCLAVE_TRY_ASSIGN(config.https_tls, read_section(Section(settings, "https")));
   CONCLAVE_TRY_ASSIGN(config.etcd_tls, read_section(Section(settings, "etcd")));
   config.etcd_tls.accepts_http2 = true;
+  CONCLAVE_TRY_ASSIGN(config.zookeeper_tls, read_section(Section(settings, "zookeeper")));
   const Section rpc(settings, "internal_rpc");
   NodeTlsOptions& nodes = config.rpc_tls;
   CONCLAVE_TRY_ASSIGN(nodes.tls, read_section(rpc));

@@ -91,6 +91,19 @@ constexpr KeyEntry tls_entries[] = {
     {"tls.internal_rpc.verify_server_hostname", boolean, implemented, "false",
      "RPC between nodes: only a node with a certificate for server.<datacenter>.<domain> may act "
      "as a server"},
+    {"tls.zookeeper.ca_file", text, implemented, "",
+     "ZooKeeper TLS port: file with the CAs whose client certificates identify clients"},
+    {"tls.zookeeper.ca_path", text, implemented, "", "ZooKeeper TLS port: directory with such CAs"},
+    {"tls.zookeeper.cert_file", text, implemented, "",
+     "ZooKeeper TLS port: file with the certificate of this server"},
+    {"tls.zookeeper.key_file", text, implemented, "",
+     "ZooKeeper TLS port: file with the private key of this server"},
+    {"tls.zookeeper.tls_cipher_suites", text, implemented, "",
+     "ZooKeeper TLS port: cipher suites for TLS 1.2, separated by commas"},
+    {"tls.zookeeper.tls_min_version", text, implemented, "\"TLSv1_2\"",
+     "ZooKeeper TLS port: minimum version of TLS, from TLSv1_0 to TLSv1_3"},
+    {"tls.zookeeper.verify_incoming", boolean, implemented, "false",
+     "ZooKeeper TLS port: require client certificates"},
 };
 
 }  // namespace

@@ -40,9 +40,10 @@ void tell_places(const Listeners& listeners) {
   for (const ListeningPlace& place : listeners.places()) {
     log_info("agent", "Starting server: address={} network={} protocol={}", place.address,
              place.address.starts_with("unix://") ? "unix" : "tcp",
-             place.is_etcd ? "etcd"
-             : place.tls   ? "https"
-                           : "http");
+             place.protocol == Protocol::etcd        ? "etcd"
+             : place.protocol == Protocol::zookeeper ? "zookeeper"
+             : place.tls                             ? "https"
+                                                     : "http");
   }
 }
 
@@ -136,7 +137,8 @@ Result<void> AgentProcess::build() {
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config_));
   CONCLAVE_TRY_ASSIGN(tls_, TlsPart::open(config_, main_, clock_, metrics_));
   // Ports first: if another process has them, nothing on disk may be touched.
-  CONCLAVE_TRY_ASSIGN(Listeners listeners, Listeners::open(config_, tls_->https(), tls_->etcd()));
+  CONCLAVE_TRY_ASSIGN(Listeners listeners,
+                      Listeners::open(config_, tls_->https(), tls_->etcd(), tls_->zookeeper()));
   listeners_.emplace(std::move(listeners));
   CONCLAVE_TRY_ASSIGN(DnsSockets dns_sockets, DnsSockets::open(config_));
   CONCLAVE_TRY_ASSIGN(ClusterPorts ports, ClusterPorts::open(config_));

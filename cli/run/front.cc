@@ -46,6 +46,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
       server_(loop_, shared.limits, default_token_, shared.metrics) {
   router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
   context_.keyspace = &keyspace_;
+  context_.zookeeper_watches = &shared.zookeeper_watches;
   context_.federation = &shared.federation;
   context_.ask_self = shared.ask_http;
   daemon::add_server_routes(router_, context_);
@@ -76,7 +77,8 @@ void Front::publish_here(const daemon::ChangeSet& changes) {
 
 void Front::start(std::vector<HttpSocket> sockets) {
   for (HttpSocket& socket : sockets) {
-    (socket.is_etcd ? *etcd_server_ : server_).serve(socket.descriptor, std::move(socket.tls));
+    (socket.protocol == Protocol::etcd ? *etcd_server_ : server_)
+        .serve(socket.descriptor, std::move(socket.tls));
   }
   loop_.spawn("contact with the leader", daemon::end_waits_when_cut_off(&context_));
   if (own_loop_) {

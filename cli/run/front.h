@@ -52,6 +52,7 @@ struct FrontShared {
   std::shared_ptr<Seal> seal;
   daemon::Federation& federation;
   daemon::etcd::Shared etcd;
+  daemon::zookeeper::WatchReports& zookeeper_watches;
   std::vector<std::string> host_names;
   /// daemon::ServerContext::ask_self, and daemon::etcd::Services::ask_http.
   std::function<Task<api::Response>(api::Request)> ask_http;

@@ -81,7 +81,8 @@ Result<void> check_addresses(const AgentConfig& config) {
 
 Result<Listeners> Listeners::open(const AgentConfig& config,
                                   std::shared_ptr<const ListenerTls> https,
-                                  std::shared_ptr<const ListenerTls> etcd) {
+                                  std::shared_ptr<const ListenerTls> etcd,
+                                  std::shared_ptr<const ListenerTls> zookeeper) {
   Listeners listeners;
   CONCLAVE_TRY(check_addresses(config));
   CONCLAVE_TRY(
@@ -91,9 +92,13 @@ Result<Listeners> Listeners::open(const AgentConfig& config,
         listeners.open(config.https_addresses, config.ports.https, config.unix_sockets, https));
   }
   if (config.ports.etcd > 0) {
-    CONCLAVE_TRY(
-        listeners.open(config.etcd_addresses, config.ports.etcd, config.unix_sockets, etcd, true));
+    CONCLAVE_TRY(listeners.open(config.etcd_addresses, config.ports.etcd, config.unix_sockets, etcd,
+                                Protocol::etcd));
   }
+  CONCLAVE_TRY(listeners.open(config.zookeeper_addresses, config.ports.zookeeper, {}, nullptr,
+                              Protocol::zookeeper));
+  CONCLAVE_TRY(listeners.open(config.zookeeper_addresses, config.ports.zookeeper_tls, {}, zookeeper,
+                              Protocol::zookeeper));
   return listeners;
 }
 
@@ -108,19 +113,19 @@ Result<Listeners> Listeners::open_https(const AgentConfig& config,
 
 Result<void> Listeners::open(const std::vector<std::string>& addresses, std::int64_t port,
                              const UnixSocketPermissions& permissions,
-                             const std::shared_ptr<const ListenerTls>& tls, bool is_etcd) {
+                             const std::shared_ptr<const ListenerTls>& tls, Protocol protocol) {
   for (const std::string& address : addresses) {
     if (address.starts_with("unix://")) {
       const std::string path = address.substr(7);
       CONCLAVE_TRY_ASSIGN(const int socket, listen_restricted(path, permissions));
-      sockets_.push_back({Descriptor(socket), tls, is_etcd});
+      sockets_.push_back({Descriptor(socket), tls, protocol});
       files_.push_back(path);
-      places_.push_back({address, tls != nullptr, is_etcd});
+      places_.push_back({address, tls != nullptr, protocol});
     } else if (port > 0) {
       const auto number = static_cast<std::uint16_t>(port);
       CONCLAVE_TRY_ASSIGN(const int socket, api::listen_tcp(address, number));
-      sockets_.push_back({Descriptor(socket), tls, is_etcd});
-      places_.push_back({join_host_port(address, number), tls != nullptr, is_etcd});
+      sockets_.push_back({Descriptor(socket), tls, protocol});
+      places_.push_back({join_host_port(address, number), tls != nullptr, protocol});
     }
   }
   return {};
@@ -138,7 +143,7 @@ Result<std::vector<HttpSocket>> Listeners::duplicate() const {
       for (const HttpSocket& open : copies) ::close(open.descriptor);
       return fail_errno("duplicate", "a listening socket", errno);
     }
-    copies.push_back({copy, socket.tls, socket.is_etcd});
+    copies.push_back({copy, socket.tls, socket.protocol});
   }
   return copies;
 }

@@ -18,16 +18,17 @@ namespace conclave::cli {
 struct HttpSocket {
   int descriptor = -1;
   std::shared_ptr<const ListenerTls> tls;  ///< nullptr: HTTP in the clear.
-  bool is_etcd = false;
+  Protocol protocol = Protocol::http;
 };
 
-/// The open HTTP, HTTPS and etcd sockets of this process. The files of UNIX sockets are removed
-/// with this object.
+/// The open HTTP, HTTPS, etcd and ZooKeeper sockets of this process. The files of UNIX sockets are
+/// removed with this object.
 class Listeners {
  public:
   /// Opens all configured addresses. Errors contain the address and what to do.
   static Result<Listeners> open(const AgentConfig& config, std::shared_ptr<const ListenerTls> https,
-                                std::shared_ptr<const ListenerTls> etcd = nullptr);
+                                std::shared_ptr<const ListenerTls> etcd = nullptr,
+                                std::shared_ptr<const ListenerTls> zookeeper = nullptr);
   /// Only those of HTTPS.
   static Result<Listeners> open_https(const AgentConfig& config,
                                       std::shared_ptr<const ListenerTls> https);
@@ -44,14 +45,15 @@ class Listeners {
   struct Socket {
     Descriptor descriptor;
     std::shared_ptr<const ListenerTls> tls;
-    bool is_etcd;
+    Protocol protocol;
   };
 
   Listeners() = default;
   Result<std::vector<HttpSocket>> duplicate() const;
   Result<void> open(const std::vector<std::string>& addresses, std::int64_t port,
                     const UnixSocketPermissions& permissions,
-                    const std::shared_ptr<const ListenerTls>& tls, bool is_etcd = false);
+                    const std::shared_ptr<const ListenerTls>& tls,
+                    Protocol protocol = Protocol::http);
 
   std::vector<Socket> sockets_;
   std::vector<ListeningPlace> places_;

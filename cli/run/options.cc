@@ -119,10 +119,22 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
   if (config.front_threads == 0 && !config.storage_sync_full) {
     options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
     options.buffer_rewrites_of(
-        {static_cast<char>(daemon::Table::kv), static_cast<char>(daemon::Table::etcd_keys)});
+        {static_cast<char>(daemon::Table::kv), static_cast<char>(daemon::Table::etcd_keys),
+         static_cast<char>(daemon::Table::zookeeper_sessions),
+         static_cast<char>(daemon::Table::znodes), static_cast<char>(daemon::Table::znode_data)});
     options.write_buffer_bytes -= hash64(identity.node_id) % (4 << 20);
   }
   return options;
+}
+
+std::string advertised_among(const std::vector<std::string>& addresses, const Identity& identity) {
+  const auto is_local = [](const std::string& one) {
+    return one.starts_with("127.") || one == "::1" || one.starts_with("unix://");
+  };
+  const auto other = std::ranges::find_if_not(addresses, is_local);
+  std::string host = other != addresses.end() ? *other : addresses.front();
+  if (host == "0.0.0.0" || host == "::") host = identity.address;
+  return host;
 }
 
 api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity) {
@@ -131,13 +143,7 @@ api::etcd::Options etcd_options(const AgentConfig& config, const Identity& ident
     options.client_url.clear();
   } else if (options.client_url.empty()) {
     // Clients on other hosts cannot use a loopback address, so any other is preferred.
-    const auto is_local = [](const std::string& one) {
-      return one.starts_with("127.") || one == "::1" || one.starts_with("unix://");
-    };
-    const auto other = std::ranges::find_if_not(config.etcd_addresses, is_local);
-    std::string host =
-        other != config.etcd_addresses.end() ? *other : config.etcd_addresses.front();
-    if (host == "0.0.0.0" || host == "::") host = identity.address;
+    const std::string host = advertised_among(config.etcd_addresses, identity);
     const std::string scheme = config.etcd_tls.certificate_file.empty() ? "http://" : "https://";
     options.client_url =
         host.starts_with("unix://") ? host : scheme + join_host_port(host, config.ports.etcd);

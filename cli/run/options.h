@@ -47,6 +47,8 @@ ListenerLimits listener_limits(const AgentConfig& config);
 /// Without the datacenter.
 daemon::GrantSettings grant_settings(const agent::AccessOptions& acl);
 daemon::ServerSettings server_settings(const AgentConfig& config);
+/// The address of a listener that other hosts can most likely reach. Requires: there is one.
+std::string advertised_among(const std::vector<std::string>& addresses, const Identity& identity);
 api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity);
 daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity);
 daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity);

@@ -13,6 +13,7 @@
 #include "cli/offline/rebuild.h"
 #include "cli/run/client_part.h"
 #include "cli/run/rejoin.h"
+#include "cli/run/zookeeper/zookeeper_part.h"
 #include "daemon/expiry/history_trimmer.h"
 #include "daemon/state/session.h"
 #include "daemon/state/state_machine.h"
@@ -161,6 +162,13 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
               static_cast<std::uint64_t>(config.free_space_min_bytes)},
              identity.node_id,
              [this] { return raft_facts(); }}),
+      zookeeper_(main, replica_, *reader_, clock, metrics, zookeeper_addresses(config, identity)),
+      zookeeper_port_(make_zookeeper_port(
+          config, identity, {main, replica_, *reader_, zookeeper_.timers(), clock, metrics, *seal_},
+          raft_)),
+      zookeeper_watches_(main, rpc_client_, rpc_server_,
+                         zookeeper_port_ ? &zookeeper_port_->connections() : nullptr,
+                         config.node_name),
       feature_demand_(main, rpc_client_, replica_, raft_),
       membership_(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
                   membership_options(),
@@ -211,6 +219,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
   replica_.connect(rpc_client_, rpc_server_);
   leases_.connect(rpc_client_, rpc_server_);
   etcd_.connect(rpc_client_, rpc_server_);
+  zookeeper_.connect(rpc_client_, rpc_server_);
   snapshot_service_.transfer().connect(rpc_client_, rpc_server_);
   replica_.set_restorer(snapshot_service_);
   snapshot_service_.set_seal(seal_);
@@ -237,6 +246,7 @@ Result<void> ServerPart::start() {
   replica_.begin();
   leases_.start();
   etcd_.start();
+  zookeeper_.start();
   deadline_timer_.start();
   const auto quota = static_cast<std::uint64_t>(config_.quota_bytes);
   main_.spawn("history",
@@ -304,6 +314,7 @@ void ServerPart::stop() {
   if (keyring_changes_) keyring_changes_->stop();
   leases_.stop();
   etcd_.stop();
+  zookeeper_.stop();
   deadline_timer_.stop();
   replica_.stop();
   federation_.stop();

@@ -34,6 +34,7 @@
 #include "cli/run/server_gauges.h"
 #include "daemon/expiry/deadline_timer.h"
 #include "daemon/expiry/leases.h"
+#include "daemon/expiry/zookeeper_upkeep.h"
 #include "daemon/federation/federation.h"
 #include "daemon/keyspace/upkeep.h"
 #include "daemon/members/feature_demand.h"
@@ -44,6 +45,8 @@
 #include "daemon/security/server_security.h"
 #include "daemon/snapshot/snapshots.h"
 #include "daemon/store/store.h"
+#include "daemon/zookeeper/port.h"
+#include "daemon/zookeeper/watch_reports.h"
 #include "raft/wal/wal.h"
 
 namespace conclave::cli {
@@ -79,6 +82,9 @@ class ServerPart final : public agent::Cluster {
   daemon::RaftReplica& replica() { return replica_; }
   daemon::Leases& leases() { return leases_; }
   daemon::etcd::Upkeep& etcd() { return etcd_; }
+  /// nullptr: it is off.
+  daemon::zookeeper::Port* zookeeper_port() { return zookeeper_port_.get(); }
+  daemon::zookeeper::WatchReports& zookeeper_watches() { return zookeeper_watches_; }
   daemon::Federation& federation() { return federation_; }
   daemon::Membership& membership() { return membership_; }
   daemon::SnapshotService& snapshots() { return snapshot_service_; }
@@ -169,6 +175,9 @@ class ServerPart final : public agent::Cluster {
   daemon::DeadlineTimer deadline_timer_;
   HostControl raft_;
   daemon::etcd::Upkeep etcd_;
+  daemon::ZookeeperUpkeep zookeeper_;
+  const std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;
+  daemon::zookeeper::WatchReports zookeeper_watches_;
   daemon::FeatureDemand feature_demand_;
   daemon::Membership membership_;
   daemon::ServerSecurity cluster_security_;

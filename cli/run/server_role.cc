@@ -1,5 +1,7 @@
 // A server that is also an agent: the copy of the state, and fronts that read it.
 
+#include <algorithm>
+#include <chrono>
 #include <functional>
 #include <utility>
 
@@ -22,6 +24,9 @@
 
 namespace conclave::cli {
 namespace {
+
+/// ZooKeeper's clients resume elsewhere, so only their writes under way are waited for.
+constexpr Nanos zookeeper_drain_max = std::chrono::seconds(1);
 
 class ServerRole final : public Role {
  public:
@@ -100,6 +105,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
       server_->seal(),
       server_->federation(),
       server_->etcd().shared(),
+      server_->zookeeper_watches(),
       config.http_host_names,
       [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
   dns_directory_.permit(shared.settings, dns_token());
@@ -176,7 +182,17 @@ Result<void> ServerRole::start() {
 }
 
 void ServerRole::serve(std::vector<std::vector<HttpSocket>> sockets) {
-  for (std::size_t n = 0; n < fronts_.size(); ++n) fronts_[n]->start(std::move(sockets[n]));
+  for (std::size_t n = 0; n < fronts_.size(); ++n) {
+    std::vector<HttpSocket> own;
+    for (HttpSocket& socket : sockets[n]) {
+      if (socket.protocol != Protocol::zookeeper) {
+        own.push_back(std::move(socket));
+      } else if (Descriptor copy(socket.descriptor); n == 0) {  // Only main serves that port.
+        server_->zookeeper_port()->serve(copy.release(), std::move(socket.tls));
+      }
+    }
+    fronts_[n]->start(std::move(own));
+  }
   dns_.start();
 }
 
@@ -198,12 +214,17 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   dns_.reconfigure(config.dns);
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
-  main_.post([this, acl = config.acl] { server_->reconfigure(acl); });
+  main_.post([this, acl = config.acl, settings] {
+    server_->reconfigure(acl);
+    if (auto* port = server_->zookeeper_port()) port->reconfigure(settings);
+  });
 }
 
 Task<void> ServerRole::stop_fronts(Nanos grace) {
   co_await server_->hand_over();
   co_await dns_.stop();
+  if (auto* port = server_->zookeeper_port())
+    co_await port->stop(std::min(grace, zookeeper_drain_max));
   for (const auto& front : fronts_) co_await front->stop(grace);
   co_await server_->settle(grace);
 }

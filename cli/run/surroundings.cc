@@ -43,11 +43,11 @@ std::string banner(const AgentConfig& config, const Identity& identity,
                                    config.ports.serf_wan));
   line("Data", identity.data_dir + (config.dev ? " (removed on exit)" : ""));
   for (const ListeningPlace& place : places) {
-    const char* const etcd = place.tls ? "etcd with TLS on " : "etcd on ";
-    line("Listening", (place.is_etcd ? etcd
-                       : place.tls   ? "HTTPS on "
-                                     : "HTTP on ") +
-                          place.address);
+    constexpr const char* names[][2] = {
+        {"HTTP", "HTTPS"}, {"etcd", "etcd with TLS"}, {"ZooKeeper", "ZooKeeper with TLS"}};
+    line("Listening",
+         fmt::format("{} on {}", names[static_cast<std::size_t>(place.protocol)][place.tls ? 1 : 0],
+                     place.address));
   }
   return text;
 }

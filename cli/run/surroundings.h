@@ -3,6 +3,7 @@
 /// The process and the system around it: limits, systemd, the PID file, the lines printed at the
 /// start.
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,11 +29,13 @@ Nanos watchdog_limit();
 /// arguments must outlive it.
 Task<void> feed_watchdog(Loop& main, std::vector<Loop*> loops, Nanos limit, const bool* ending);
 
+enum class Protocol : std::uint8_t { http, etcd, zookeeper };
+
 /// Where the agent answers HTTP.
 struct ListeningPlace {
   std::string address;  ///< "127.0.0.1:8500" or "unix:///run/conclave.sock".
   bool tls = false;
-  bool is_etcd = false;
+  Protocol protocol = Protocol::http;
 };
 
 /// The lines that an agent prints at the start: what it is and where it listens.

@@ -116,6 +116,14 @@ class Changes {
     std::visit([this](const auto& change) { note_etcd(change); }, command.change);
   }
 
+  /// Clients' writes are noted request by request (zookeeper/server_host.cc).
+  void note(const ZkCommand& command) {
+    if (const auto* identity = std::get_if<ZkSetIdentity>(&command.change))
+      add(identity->removes ? "zookeeper.identity.delete" : "zookeeper.identity.write",
+          identity->name);
+    if (std::holds_alternative<ZkImport>(command.change)) add("zookeeper.import", "");
+  }
+
   /// Not audited: heartbeats, and commands that servers propose on their own.
   void note(const UpdateCoordinates&) {}
   void note(const MemberUpdate&) {}

@@ -1,1 +1,1 @@
-conclave_library(HOT DEPS base_core api_model api_etcd)
+conclave_library(HOT DEPS base_core api_model api_etcd api_zookeeper)

@@ -35,6 +35,7 @@
 #include "daemon/command/operation.h"
 #include "daemon/command/outcome.h"
 #include "daemon/command/queue_commands.h"
+#include "daemon/command/zookeeper_commands.h"
 
 namespace conclave::daemon {
 
@@ -49,7 +50,7 @@ using CommandVariant =
                  Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
                  Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, BeginRun, EndRun,
                  ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
-                 Boxed<ChangeMirror>>;
+                 Boxed<ChangeMirror>, Boxed<ZkCommand>>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

@@ -38,7 +38,7 @@ inline constexpr std::uint64_t catalog_versions_level = 7;
 /// Release 0.3.0. A request id is scoped to its token, a restore takes its revision from the clock
 /// (Restore::revision_floor), and the CA may be rotated. Adds connection leases, provisional and
 /// revoked lock requests, run-once jobs, commands that purge and trim the history, the etcd
-/// keyspace, other datacenters and mirrors.
+/// keyspace, the ZooKeeper tree, other datacenters and mirrors.
 inline constexpr std::uint64_t release_0_3_level = 8;
 
 }  // namespace conclave::daemon

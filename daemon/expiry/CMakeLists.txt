@@ -1,2 +1,3 @@
 conclave_library(
-  DEPS base_core base_run api_model api_rpc daemon_store daemon_state daemon_replica)
+  DEPS base_core base_run api_model api_rpc daemon_command daemon_store daemon_tables daemon_state
+       daemon_replica)

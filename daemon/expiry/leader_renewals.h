@@ -32,7 +32,7 @@ inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::Renewed
 
 namespace conclave::daemon {
 
-/// The body of RpcMethod::renew_session and renew_etcd_lease.
+/// The body of RpcMethod::renew_session, renew_etcd_lease and renew_zookeeper_session.
 struct RenewCall {
   std::vector<std::string> sessions;
   /// One session whose end was under way: the answer waits for what becomes of it.

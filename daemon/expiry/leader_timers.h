@@ -1,6 +1,6 @@
 #pragma once
 
-/// The TTLs of one kind of object: sessions, or the leases of the etcd keyspace. Only the leader
+/// The TTLs of one kind of object: sessions, etcd's leases or ZooKeeper's sessions. Only the leader
 /// times them, in memory. When a deadline has passed, it proposes the object's end, and holds its
 /// renewals until the outcome is known. So no renewal is acknowledged for an object that ends.
 ///

@@ -27,6 +27,9 @@ namespace conclave::daemon {
 namespace etcd {
 struct Keyspace;
 }
+namespace zookeeper {
+class WatchReports;
+}
 class Federation;
 class LeaderForwarder;
 class SecurityOperations;
@@ -45,7 +48,8 @@ struct ServerContext : AccessContext {
   KeyringOperations* keyring = nullptr;    ///< None: nodes talk in the clear.
   SecurityOperations* security = nullptr;  ///< Null only in tests.
   etcd::Keyspace* keyspace = nullptr;      ///< Null only in tests.
-  Federation* federation = nullptr;        ///< Null only in tests, like the next.
+  zookeeper::WatchReports* zookeeper_watches = nullptr;  ///< Null only in tests.
+  Federation* federation = nullptr;                      ///< Null only in tests, like the next.
   /// Answers a request as one of this server's own agent. The response is never parked.
   std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
   GatheredCoordinates coordinates = {};

@@ -106,5 +106,9 @@ Handler watch;
 namespace txn {
 Handler run;
 }
+namespace zookeeper_view {
+Handler status, node, sessions, session, watches, identities, set_identity, remove_identity,
+    import_part;
+}
 
 }  // namespace conclave::daemon

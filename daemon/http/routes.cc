@@ -77,6 +77,17 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/etcd/leases", etcd_view::leases, parts},
     {get, "/v1/etcd/lease/", etcd_view::lease, parts},
 
+    {get, "/v1/zookeeper/status", zookeeper_view::status, operator_read},
+    {get, "/v1/zookeeper/node", zookeeper_view::node, parts},
+    {get, "/v1/zookeeper/sessions", zookeeper_view::sessions, operator_read},
+    {get, "/v1/zookeeper/session/", zookeeper_view::session, operator_read},
+    {get, "/v1/zookeeper/watches", zookeeper_view::watches, operator_read},
+    {get, "/v1/zookeeper/identities", zookeeper_view::identities, parts},
+    {put, "/v1/zookeeper/identity", zookeeper_view::set_identity, acl_write},
+    {del, "/v1/zookeeper/identity", zookeeper_view::remove_identity, acl_write},
+    {put, "/v1/zookeeper/import", zookeeper_view::import_part, acl_write, own, any_server,
+     Body::import},
+
     {get, "/v1/catalog/datacenters", catalog::datacenters, none, any},
     {get, "/v1/catalog/nodes", catalog::nodes, parts},
     {get, "/v1/catalog/services", catalog::services, parts},
@@ -239,6 +250,8 @@ constexpr std::pair<std::string_view, api::NameOf> named_paths[] = {
 
 /// The size of LMDB's map. Free disk space is checked separately.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
+/// api::zookeeper::import_bytes_max, as JSON.
+constexpr std::uint64_t import_body_bytes_max = 8 << 20;
 /// A snapshot for another datacenter is held in memory.
 constexpr std::uint64_t passed_archive_bytes_max = 48 << 20;
 
@@ -284,6 +297,9 @@ void take_body(api::Route& route, const Endpoint& endpoint, ServerContext& conte
     case Body::transaction:
       route.body_bytes_max = std::max(settings.txn_bytes_max, settings.kv_value_bytes_max);
       route.body_limit_setting = "txn_max_req_len";
+      return;
+    case Body::import:
+      route.body_bytes_max = import_body_bytes_max;
       return;
     case Body::archive:
       route.body_bytes_max = archive_bytes_max;

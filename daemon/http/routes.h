@@ -45,7 +45,7 @@ struct Need {
 };
 
 /// What the request's body may hold, and which setting says how much.
-enum class Body : std::uint8_t { standard, kv_value, transaction, archive };
+enum class Body : std::uint8_t { standard, kv_value, transaction, import, archive };
 
 struct Endpoint {
   api::Method method;

@@ -10,6 +10,7 @@
 #include "daemon/tables/key.h"
 #include "daemon/tables/members.h"
 #include "daemon/tables/meta.h"
+#include "daemon/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon {
 
@@ -75,7 +76,7 @@ StateCounts count_state(const ReadRows& rows, std::uint64_t rows_in_all) {
   }
   for (const RetainedPrefix& retained : read_retained_prefixes(rows)) others += retained.count;
   if (const auto versions = read_versions_summary(rows)) others += versions->count;
-  others += etcd::read_summary(rows).rows;
+  others += etcd::read_summary(rows).rows + zookeeper::read_summary(rows).rows();
   const Meta meta = read_meta(rows);
   found.kv_entries = rows_in_all - others - meta.changes_count - 2 * meta.requests_count;
   found.nodes = count_of(counts, Table::nodes);

@@ -121,8 +121,12 @@ void Applier::apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
     outcomes.push_back(apply_command(proposal.command, time, rows, changes));
   }
   context_.metrics.applied_commands.add(outcomes.size());
-  const auto hands_over = [&](const Proposal& one) { return hands_lock_over(one.command, rows); };
-  if (changes.topics.size() >= many_topics || std::ranges::any_of(entry.proposals, hands_over)) {
+  const auto is_awaited = [&](const Proposal& one) {
+    // A follower answers a ZooKeeper client from its own apply.
+    return (one.from_peer && body_as<ZkCommand>(one.command.body) != nullptr) ||
+           hands_lock_over(one.command, rows);
+  };
+  if (changes.topics.size() >= many_topics || std::ranges::any_of(entry.proposals, is_awaited)) {
     // A client may be waiting for this change on another server.
     context_.main.at_end_of_iteration([&context = context_] {
       if (!context.stopped) context.host->share_commit();

@@ -26,7 +26,9 @@ bool may_be_retried(ErrorCode code) {
 
 /// Whether the proposal is idempotent, so that a retry is safe whatever its outcome was.
 bool may_be_repeated(const Proposal& proposal) {
+  const auto* zookeeper = body_as<ZkCommand>(proposal.command.body);
   return !proposal.command.request_id.empty() ||
+         (zookeeper != nullptr && std::holds_alternative<ZkWrites>(zookeeper->change)) ||
          std::holds_alternative<ContinueJob>(proposal.command.body);
 }
 

@@ -1,1 +1,2 @@
-conclave_library(HOT DEPS base_core api_model api_etcd daemon_command daemon_store daemon_tables)
+conclave_library(
+  HOT DEPS base_core api_model api_etcd api_zookeeper daemon_command daemon_store daemon_tables)

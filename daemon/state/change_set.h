@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "daemon/state/zookeeper/effect.h"
+
 namespace conclave::daemon {
 
 enum class TopicKind : std::uint8_t {
@@ -66,6 +68,8 @@ struct ChangeSet {
     std::uint64_t remaining_ms;  ///< 0 = it has ended.
   };
   std::vector<EtcdLease> etcd_leases;
+
+  std::vector<zookeeper::Effect> zookeeper;  ///< In order. The ZooKeeper tree has no topics.
 };
 
 }  // namespace conclave::daemon

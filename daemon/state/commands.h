@@ -98,6 +98,9 @@ Outcome apply(const ChangeTask& command, const ApplyTime& time, Rows& rows, Chan
 /// etcd/changes.h
 Outcome apply(const EtcdCommand& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
+/// zookeeper/commands.cc
+Outcome apply(const ZkCommand& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+
 /// overdue.cc
 Outcome apply(const EndOverdue& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 

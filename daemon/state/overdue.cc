@@ -5,6 +5,7 @@
 #include "daemon/state/locks/lock.h"
 #include "daemon/state/locks/queue.h"
 #include "daemon/state/removal.h"
+#include "daemon/state/zookeeper/operations.h"
 #include "daemon/tables/deadlines.h"
 
 namespace conclave::daemon {
@@ -25,6 +26,8 @@ bool end_one_overdue(Step& step, std::uint64_t through_ms) {
   if (!first || first->at_ms > through_ms) return false;
   if (first->what.task != 0) {
     end_task_time(step, first->what.task);
+  } else if (!first->what.znode.empty()) {
+    zookeeper::end_overdue_node(step, first->what.znode);
   } else {
     end_key(step, first->what.key);
   }

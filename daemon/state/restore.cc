@@ -43,6 +43,8 @@
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 #include "daemon/tables/topic_index.h"
+#include "daemon/tables/zookeeper/clients.h"
+#include "daemon/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon {
 namespace {
@@ -69,6 +71,7 @@ struct Stamp {
     summary.history_start = summary.revision + 1;
     summary.alarms.clear();
   }
+  void operator()(zookeeper::TreeSummary& summary) const { summary.restored_at = revision; }
   void operator()(JobRow& job) const {
     // What it removes is now as new as the rest; what comes later is newer.
     for (Removal& removal : job.removals) removal.begun = revision;

@@ -31,6 +31,7 @@ void append(ChangeSet& to, ChangeSet from) {
   move_all(to.topics, from.topics);
   move_all(to.sessions_began, from.sessions_began);
   move_all(to.sessions_ended, from.sessions_ended);
+  move_all(to.zookeeper, from.zookeeper);
   to.removed_keys |= from.removed_keys;
   to.armed_lock_delays |= from.armed_lock_delays;
   to.deadline_ms = earlier(to.deadline_ms, from.deadline_ms);

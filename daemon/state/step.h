@@ -78,6 +78,7 @@ class Step {
   void armed_lock_delay() { changes_.armed_lock_delays = true; }
   /// Something ends or begins by itself at that cluster time (overdue.h).
   void expect_deadline(std::uint64_t at_ms);
+  std::vector<zookeeper::Effect>& zookeeper_effects() { return changes_.zookeeper; }
 
   /// True while one more slice fits into this command's row limit.
   bool has_room() const { return rows_touched_ + unit_rows_max < command_rows_max; }

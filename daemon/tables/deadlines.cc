@@ -30,6 +30,10 @@ std::string key_deadline_key(std::uint64_t at_ms, std::string_view key) {
   return row_key;
 }
 
+std::string znode_deadline_key(std::uint64_t at_ms, std::string_view locator) {
+  return kind_key(at_ms, 2).append(locator);
+}
+
 std::optional<FirstDeadline> first_deadline(const ReadRows& rows) {
   std::optional<FirstDeadline> first;
   rows.scan_prefix(table_key(Table::deadlines), [&](std::string_view key, std::string_view row) {

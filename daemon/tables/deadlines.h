@@ -1,7 +1,8 @@
 #pragma once
 
-/// Deadlines in cluster time for task leases, task delays and keys with a TTL. Lock holds have
-/// their own deadline table (locks.h), because a restore drops them.
+/// Deadlines in cluster time for task leases, task delays, keys with a TTL, and ZooKeeper's
+/// containers and TTL nodes. Lock holds have their own deadline table (locks.h), because a restore
+/// drops them.
 
 #include <cstdint>
 #include <optional>
@@ -13,18 +14,21 @@
 
 namespace conclave::daemon {
 
-/// Exactly one of `task` and `key` is set.
+/// Exactly one member is set.
 struct Deadline {
   std::uint64_t task = 0;
   std::string key;
+  std::string znode = {};  ///< A path.
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "Task", &Deadline::task),
-                           api::field(2, "Key", &Deadline::key)};
+                           api::field(2, "Key", &Deadline::key),
+                           api::field(3, "Znode", &Deadline::znode)};
   }
 };
 
 std::string task_deadline_key(std::uint64_t at_ms, std::uint64_t task);
 std::string key_deadline_key(std::uint64_t at_ms, std::string_view key);
+std::string znode_deadline_key(std::uint64_t at_ms, std::string_view locator);
 
 /// The earliest deadline, not counting lock holds.
 struct FirstDeadline {

@@ -37,6 +37,7 @@ namespace conclave::daemon {
   TABLE(0x0A, etcd_auth,           "EtcdState",             scan,  kept,    etcd::AuthState)      \
   TABLE(0x0B, federation,          "Federation",            scan,  present, api::Federation)      \
   TABLE(0x0C, mirrors,             "Mirror",                scan,  kept,    api::Mirrors)         \
+  TABLE(0x0D, zookeeper_summary,   "ZooKeeperState",   scan,  stamped, zookeeper::TreeSummary)  \
   TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \
@@ -96,6 +97,12 @@ namespace conclave::daemon {
   TABLE(0xB5, deadlines,           "Index",                 scan,  kept,    Deadline)             \
   TABLE(0xB6, finished_tasks,      "Index",                 scan,  kept,    FinishedTask)         \
   TABLE(0xC0, mirrored_instances,  "MirroredService",       scan,  kept,    api::MirroredInstance)\
+  TABLE(0xD0, zookeeper_ports,     "ZooKeeperState",     scan,  present, zookeeper::PortRow)      \
+  TABLE(0xD1, zookeeper_ids,       "ZooKeeperID",        scan,  kept,    zookeeper::IdentityRow)  \
+  TABLE(0xD2, zookeeper_sessions,  "ZooKeeperSession",   known, kept,    zookeeper::SessionRow)   \
+  TABLE(0xD3, znode_owners,        "Index",              known, kept,    zookeeper::EphemeralRow) \
+  TABLE(0xD4, znodes,              "Znode",              known, kept,    zookeeper::NodeRow)      \
+  TABLE(0xD5, znode_data,          "ZnodeData",          known, kept,    zookeeper::NodeData)     \
   TABLE(0xE0, etcd_pending,        "EtcdState",             scan,  kept,    etcd::PendingDeletions)\
   TABLE(0xE1, etcd_urls,           "EtcdState",             scan,  present, etcd::ServerUrl)      \
   TABLE(0xE2, etcd_users,          "EtcdUser",              scan,  kept,    etcd::UserRow)        \

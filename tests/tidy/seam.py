@@ -5,7 +5,7 @@ import re
 from layers import reach
 from tree import code_of
 
-PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/", "tests/protocol/")
+PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/", "daemon/zookeeper/", "tests/protocol/")
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
 HTTP = ("api/http/", "api/rest/", "daemon/http/")
 

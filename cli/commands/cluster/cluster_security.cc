@@ -286,6 +286,7 @@ void show_plan(Terminal& terminal, const SecurityReport& report, SecurityStep fr
            "service\n"
            "    names on any node: review them with `conclave catalog services -node NAME`.\n"
            "  - Clients of an etcd port need credentials too. It gets no TLS (docs/etcd.md).\n"
+           "  - So do those of a ZooKeeper port: give them identities (docs/zookeeper.md).\n"
            "  - /metrics needs a token with `agent_prefix \"\" { policy = \"read\" }`.\n";
   }
   terminal.out << "  - New hosts need a join token: conclave cluster join-token\n"

@@ -59,6 +59,7 @@ void describe(const TlsOptions& options, std::string& out) {
 Result<void> check_tls(const AgentConfig& config) {
   CONCLAVE_TRY(ListenerTls::open(config.https_tls));
   if (has_etcd_tls(config)) CONCLAVE_TRY(ListenerTls::open(config.etcd_tls));
+  if (config.ports.zookeeper_tls > 0) CONCLAVE_TRY(ListenerTls::open(config.zookeeper_tls));
   CONCLAVE_TRY(NodeCertificates::open(config.rpc_tls));
   return {};
 }
@@ -69,6 +70,7 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& 
   part->has_https_ = config.ports.https > 0;
   part->https_options_ = config.https_tls;
   part->etcd_options_ = config.etcd_tls;
+  part->zookeeper_options_ = config.zookeeper_tls;
   part->node_options_ = config.rpc_tls;
   part->seen_ = part->files();
   if (!config.data_dir.empty()) {
@@ -78,6 +80,10 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& 
   CONCLAVE_TRY_ASSIGN(part->https_, ListenerTls::open(part->with_revoked(config.https_tls)));
   if (has_etcd_tls(config)) {
     CONCLAVE_TRY_ASSIGN(part->etcd_, ListenerTls::open(part->with_revoked(config.etcd_tls)));
+  }
+  if (config.ports.zookeeper_tls > 0) {
+    CONCLAVE_TRY_ASSIGN(part->zookeeper_,
+                        ListenerTls::open(part->with_revoked(config.zookeeper_tls)));
   }
   CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
   return part;
@@ -120,6 +126,7 @@ Task<void> TlsPart::watch_files() {
     reload_if_changed();
     if (has_https_) check_expiry("HTTPS", *https_);
     if (etcd_ != nullptr) check_expiry("etcd", *etcd_);
+    if (zookeeper_ != nullptr) check_expiry("zookeeper", *zookeeper_);
     check_expiry("internal_rpc", nodes_->listener());
     const auto valid = nodes_->listener().validity();
     const Nanos left =
@@ -147,6 +154,7 @@ std::string TlsPart::files() const {
   std::string text;
   describe(https_options_, text);
   describe(etcd_options_, text);
+  describe(zookeeper_options_, text);
   describe(node_options_.tls, text);
   return text;
 }
@@ -154,6 +162,7 @@ std::string TlsPart::files() const {
 Result<void> TlsPart::reload() {
   CONCLAVE_TRY(https_->reload(with_revoked(https_options_)));
   if (etcd_ != nullptr) CONCLAVE_TRY(etcd_->reload(with_revoked(etcd_options_)));
+  if (zookeeper_ != nullptr) CONCLAVE_TRY(zookeeper_->reload(with_revoked(zookeeper_options_)));
   return nodes_->reload(nodes_now());
 }
 
@@ -161,6 +170,7 @@ void TlsPart::reconfigure(const AgentConfig& config) {
   const bool had_https = std::exchange(has_https_, config.ports.https > 0);
   https_options_ = config.https_tls;
   if (has_etcd_tls(config)) etcd_options_ = config.etcd_tls;
+  if (config.ports.zookeeper_tls > 0) zookeeper_options_ = config.zookeeper_tls;
   node_options_ = config.rpc_tls;
   seen_ = files();
   if (const auto done = reload(); !done) {

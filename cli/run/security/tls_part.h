@@ -32,6 +32,8 @@ class TlsPart {
   const std::shared_ptr<ListenerTls>& https() const { return https_; }
   /// nullptr if the etcd port is off or in the clear, which changes only with a restart.
   const std::shared_ptr<ListenerTls>& etcd() const { return etcd_; }
+  /// Likewise for ports.zookeeper_tls.
+  const std::shared_ptr<ListenerTls>& zookeeper() const { return zookeeper_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
 
   /// Starts polling the certificate files.
@@ -65,10 +67,12 @@ class TlsPart {
   bool has_https_ = false;  ///< An HTTPS port is configured.
   TlsOptions https_options_;
   TlsOptions etcd_options_;
+  TlsOptions zookeeper_options_;
   NodeTlsOptions node_options_;
   std::vector<RevokedCertificates> revoked_;
   std::shared_ptr<ListenerTls> https_;
   std::shared_ptr<ListenerTls> etcd_;
+  std::shared_ptr<ListenerTls> zookeeper_;
   std::shared_ptr<NodeCertificates> nodes_;
   std::string seen_;                        ///< Result of files() at the last load.
   std::string reload_error_;                ///< Error of the last reload; "" = none.

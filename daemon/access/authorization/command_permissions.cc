@@ -172,6 +172,7 @@ class CommandRules {
   Result<void> check(const SetCaRoot&) { return not_for_requesters(); }
   /// Authorized by daemon/keyspace, which uses commit_decided().
   Result<void> check(const EtcdCommand&) { return not_for_requesters(); }
+  Result<void> check(const ZkCommand&) { return not_for_requesters(); }
   Result<void> check(const Restore&) { return not_for_requesters(); }
 
  private:

@@ -38,6 +38,8 @@
 #include "daemon/tables/services.h"
 #include "daemon/tables/sessions.h"
 #include "daemon/tables/topic_index.h"
+#include "daemon/tables/zookeeper/clients.h"
+#include "daemon/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon {
 
@@ -101,6 +103,15 @@ struct RowRules {
   bool may_see(Stored<etcd::KeyHead>) const { return false; }
   bool may_see(Stored<etcd::VersionMark>) const { return false; }
   bool may_see(Stored<etcd::LogEntry>) const { return false; }
+
+  // So has the ZooKeeper tree, whose lists must never be filtered (daemon/access/zookeeper).
+  bool may_see(Stored<zookeeper::TreeSummary>) const { return false; }
+  bool may_see(Stored<zookeeper::PortRow>) const { return false; }
+  bool may_see(Stored<zookeeper::IdentityRow>) const { return false; }
+  bool may_see(Stored<zookeeper::SessionRow>) const { return false; }
+  bool may_see(Stored<zookeeper::EphemeralRow>) const { return false; }
+  bool may_see(Stored<zookeeper::NodeRow>) const { return false; }
+  bool may_see(Stored<zookeeper::NodeData>) const { return false; }
 
   bool may_see(Stored<KvView> row) const {
     if (to.allow_all(Resource::key)) return true;

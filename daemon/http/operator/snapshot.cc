@@ -13,6 +13,7 @@
 #include "daemon/access/cluster_state.h"
 #include "daemon/access/guarded.h"
 #include "daemon/access/write.h"
+#include "daemon/access/zookeeper/browsing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/read.h"
@@ -105,6 +106,11 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
       arrived->plan.notes.push_back(fmt::format(
           "The snapshot has no etcd keys, so the restore deletes this cluster's ({}).", lost));
     }
+  }
+  if (const std::uint64_t lost = zookeeper::count_own_nodes(*context);
+      arrived && arrived->znodes == 0 && lost > 0) {
+    arrived->plan.notes.push_back(fmt::format(
+        "The snapshot has no ZooKeeper nodes, so the restore deletes this cluster's ({}).", lost));
   }
   co_return arrived;
 }

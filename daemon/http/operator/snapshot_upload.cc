@@ -102,6 +102,11 @@ struct SnapshotUpload::Work {
       arrived.plan.notes.push_back(fmt::format("Also restored: etcd keys ({}) and leases ({}).",
                                                arrived.etcd_keys, counts[Table::etcd_leases]));
     }
+    arrived.znodes = counts[Table::znodes];
+    if (arrived.znodes > 0) {
+      arrived.plan.notes.push_back(fmt::format(
+          "Also restored: ZooKeeper nodes ({}). All ZooKeeper sessions expire.", arrived.znodes));
+    }
     note_losses(survey, seal.get(), arrived.plan.notes);
     if (consul && !consul->dropped_tokens().empty()) {
       arrived.plan.notes.push_back(fmt::format(

@@ -27,6 +27,7 @@ class SnapshotUpload final : public api::BodySink,
     api::RestorePlan plan;
     std::uint64_t feature_level = 0;
     std::uint64_t etcd_keys = 0;
+    std::uint64_t znodes = 0;
     std::string id;  ///< SHA-256 of the state, as it was computed here.
     std::uint64_t size = 0;
     /// Of a Consul's snapshot: what of it nothing here uses, how many records of each type.

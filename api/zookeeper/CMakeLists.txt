@@ -1,0 +1,1 @@
+conclave_library(HOT DEPS base_core api_model fmt::fmt OpenSSL::Crypto)

@@ -1,0 +1,45 @@
+#pragma once
+
+/// ZooKeeper's own access control: a list on each node, which is not inherited. Here an empty list
+/// stands for the usual one, which allows everything to `world:anyone`.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/zookeeper/protocol.h"
+
+namespace conclave::api::zookeeper {
+
+inline constexpr std::size_t acl_entries_max = 1024;
+inline constexpr std::size_t acl_bytes_max = 32 << 10;
+
+/// What a connection has proved.
+struct Credentials {
+  std::vector<AuthId> ids = {};
+  bool is_superuser = false;
+
+  friend bool operator==(const Credentials&, const Credentials&) = default;
+  static constexpr auto fields() {
+    return FieldTable{field(1, "IDs", &Credentials::ids),
+                      field(2, "IsSuperuser", &Credentials::is_superuser)};
+  }
+};
+
+/// Whether the ACL gives the client one of the bits in `perms`.
+bool permits(std::span<const Acl> acl, std::int64_t perms, const Credentials& client);
+/// What a node stores for the list in a request: without duplicates, and with the client's
+/// identities in place of `auth`. nullopt = InvalidACL.
+std::optional<std::vector<Acl>> stored_acl(std::span<const Acl> given, const Credentials& client);
+/// What getACL shows. Without ADMIN, the hashes of passwords are hidden.
+std::vector<Acl> shown_acl(std::span<const Acl> acl, const Credentials& client);
+
+/// An IP address with an optional prefix length: "10.0.0.0/8".
+bool is_network(std::string_view text);
+bool is_in_network(std::string_view address, std::string_view network);
+
+}  // namespace conclave::api::zookeeper

@@ -1,0 +1,27 @@
+#pragma once
+
+/// The two ways in which clients prove a password: the `digest` scheme, and SASL's DIGEST-MD5 (RFC
+/// 2831) with the quality of protection `auth`. The protocol prescribes SHA-1 and MD5.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace conclave::api::zookeeper {
+
+/// The identity for "user:password": the user, a colon and a hash.
+std::string digest_id(std::string_view credential);
+
+/// What a server must know of a SASL user, in hexadecimal.
+std::string sasl_secret(std::string_view user, std::string_view password);
+std::string sasl_challenge(std::string_view nonce);
+/// The user that a response names, or "".
+std::string sasl_user(std::string_view response);
+/// Checks the response to sasl_challenge(). Returns the server's own proof, or nullopt.
+std::optional<std::string> verify_sasl(std::string_view response, std::string_view nonce,
+                                       std::string_view secret);
+
+/// Takes the same time wherever they differ.
+bool are_equal_secrets(std::string_view a, std::string_view b);
+
+}  // namespace conclave::api::zookeeper

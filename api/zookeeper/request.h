@@ -1,0 +1,69 @@
+#pragma once
+
+/// Decodes what clients send. Each function takes one frame without its length. Views in the result
+/// borrow from the frame.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "api/zookeeper/protocol.h"
+
+namespace conclave::api::zookeeper {
+
+struct Handshake {
+  std::int64_t last_zxid = 0;
+  std::int32_t timeout_ms = 0;
+  std::uint64_t session = 0;  ///< 0 = a new one.
+  std::string_view password;
+  bool has_read_only_flag = false;  ///< The reply has that byte only if the request had it.
+};
+
+std::optional<Handshake> decode_handshake(std::string_view frame);
+
+/// The kinds of watch, as bits.
+enum WatchKind : std::uint8_t {
+  data_watch = 1,
+  child_watch = 2,
+  persistent_watch = 4,
+  recursive_watch = 8,
+  any_watch = 15,
+};
+
+struct ReadPart {
+  OpCode opcode;
+  std::string_view path;
+};
+
+/// The body of setWatches.
+struct RestoredWatches {
+  std::int64_t since = 0;
+  enum List : std::uint8_t { data, exist, child, persistent, recursive, lists };
+  std::array<std::vector<std::string_view>, lists> paths;
+};
+
+struct Request {
+  std::int32_t xid = 0;
+  OpCode opcode = {};
+  Code problem = Code::ok;  ///< marshalling_error or unimplemented: nothing below is valid.
+  std::string_view path = {};
+  std::uint8_t watch_kinds = 0;  ///< To set, check or remove.
+  std::string_view scheme = {};
+  std::string_view credential = {};  ///< Of auth and sasl.
+  std::vector<NodeOp> ops = {};      ///< Of a write.
+  std::vector<OpCode> parts = {};    ///< Of a multi: the opcode of each op.
+  std::vector<ReadPart> reads = {};
+  RestoredWatches restored = {};
+};
+
+/// nullopt if the frame is too short for a header.
+std::optional<Request> decode_request(std::string_view frame);
+
+/// Whether the request goes through the log.
+bool is_write(OpCode opcode);
+/// ZooKeeper's name for it: "setData".
+std::string_view opcode_name(OpCode opcode);
+
+}  // namespace conclave::api::zookeeper

@@ -1,0 +1,25 @@
+#pragma once
+
+/// The rules of ZooKeeper's writes, with its order of refusals, and of the other changes.
+
+#include <cstdint>
+#include <expected>
+#include <string_view>
+
+#include "daemon/command/command.h"
+#include "daemon/state/zookeeper/tree.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// The end of a session is one command, which must not hold up the log for long.
+inline constexpr std::uint64_t session_ephemerals_max = 50'000;
+
+/// An op that fails changes nothing. operations.cc
+std::expected<OpResult, Code> apply_op(Tree& tree, const ZkWrites& batch, const NodeOp& op);
+/// Removes a container or TTL node whose deadline has come. operations.cc
+void end_overdue_node(Step& step, std::string_view path);
+
+/// import.cc
+Outcome apply_change(Tree& tree, const ZkImport& change);
+
+}  // namespace conclave::daemon::zookeeper

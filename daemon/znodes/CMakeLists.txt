@@ -1,0 +1,2 @@
+conclave_library(
+  HOT DEPS base_core api_zookeeper daemon_command daemon_store daemon_tables daemon_state)
