@@ -106,3 +106,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot copy tokens from the primary datacenter"
           runbook: docs/operations.md#conclaveaclreplicationfailing
+      - alert: ConclaveZooKeeperSessionsExpiring
+        # The share is of the peak, because expired sessions are no longer counted.
+        expr: >-
+          sum(increase(conclave_zookeeper_sessions_expired[10m])) > 10
+          and sum(increase(conclave_zookeeper_sessions_expired[10m]))
+          > 0.1 * max(max_over_time(conclave_zookeeper_sessions[10m]))
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanize }} ZooKeeper sessions have expired in the last 10 minutes"
+          runbook: docs/operations.md#conclavezookeepersessionsexpiring
+      - alert: ConclaveZooKeeperImportUnfinished
+        expr: max(conclave_zookeeper_importing) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: An import has not finished, so the ZooKeeper port closes every connection
+          runbook: docs/operations.md#conclavezookeeperimportunfinished

@@ -35,6 +35,9 @@ ORDINARY = {
     'conclave_checks_changes{instance="a",check="web"}': "0+0x70",
     'conclave_once_missed_periods{instance="a",name="backup"}': "0x70",
     'consul_agent_tls_cert_expiry{instance="a"}': "200000x70",
+    'conclave_zookeeper_sessions{instance="a"}': "50x70",
+    'conclave_zookeeper_sessions_expired{instance="a"}': "0x70",
+    'conclave_zookeeper_importing{instance="a"}': "0x70",
     'up{instance="a",job="conclave"}': "1x70",
 }
 # Per alert, the metric overrides that must make it fire.
@@ -58,6 +61,9 @@ BAD_DAYS = {
         'conclave_mirror_age_seconds{instance="a",datacenter="dc2"}': "300x70"},
     "ConclaveACLReplicationFailing": {
         'conclave_acl_replication_failing{instance="a"}': "1x70"},
+    "ConclaveZooKeeperSessionsExpiring": {
+        'conclave_zookeeper_sessions_expired{instance="a"}': "0x65 40x4"},
+    "ConclaveZooKeeperImportUnfinished": {'conclave_zookeeper_importing{instance="a"}': "1x70"},
 }
 
 
@@ -97,6 +103,14 @@ class Alerts(unittest.TestCase):
     def test_each_alert_fires_on_its_fault_and_none_when_healthy(self):
         self.assertEqual(sorted(rule["alert"] for rule in self.rules), sorted(BAD_DAYS))
         tests = [day({}, []), *(day(changes, [name]) for name, changes in BAD_DAYS.items())]
+        self.assertEqual(promtool(tests), "")
+
+    def test_ordinary_zookeeper_events_fire_nothing(self):
+        expired = 'conclave_zookeeper_sessions_expired{instance="a"}'
+        few_of_few = {expired: "0x65 8x4"}
+        few_of_many = {expired: "0x65 40x4", 'conclave_zookeeper_sessions{instance="a"}': "900x70"}
+        short_import = {'conclave_zookeeper_importing{instance="a"}': "0x60 1x9"}
+        tests = [day(changes, []) for changes in (few_of_few, few_of_many, short_import)]
         self.assertEqual(promtool(tests), "")
 
     def test_each_alert_links_to_a_runbook(self):

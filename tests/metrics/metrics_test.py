@@ -10,6 +10,7 @@ import unittest
 
 from cluster import Cluster
 from server_process import binary, free_port, wait_until
+from zookeeper_client import connect
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "metrics.md"
 NAME = re.compile(r"`((?:consul|conclave)_\w+)`")
@@ -39,10 +40,13 @@ class MetricsTest(unittest.TestCase):
     def test_the_page_lists_exactly_the_exposed_metrics(self):
         cluster = Cluster(1)
         etcd_port = cluster.members[0].ports["etcd"] = free_port()
+        zookeeper_port = cluster.members[0].ports["zookeeper"] = free_port()
         with tempfile.TemporaryDirectory() as papers, cluster:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", etcd_port)) as etcd:
                 etcd.request("POST", "/v3/kv/range", '{"key": "YQ=="}')
                 self.assertEqual(etcd.getresponse().status, 200)
+            with connect(f"127.0.0.1:{zookeeper_port}") as zookeeper:
+                zookeeper.create("/a")
             for words in (("ca", "create"), ("cert", "create", "-client")):
                 subprocess.run([binary(), "tls", *words], cwd=papers, check=True)
             certificate = {"cert_file": f"{papers}/dc1-client-consul-0.pem",
