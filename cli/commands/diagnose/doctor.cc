@@ -14,6 +14,7 @@
 #include "api/codec/writer.h"
 #include "api/etcd/reports.h"
 #include "api/model/catalog.h"
+#include "api/zookeeper/reports.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
@@ -154,12 +155,22 @@ class Examination {
     if (levels) facts_.feature_level = *levels;
     const auto etcd = client_.get<api::etcd::StatusReport>("/v1/etcd/status");
     if (etcd) facts_.etcd = *etcd;
+    check_zookeeper();
     const auto federation = read_federation_report(client_);
     if (federation) facts_.federation = *federation;
     const auto alive = client_.get<std::vector<api::HealthCheck>>(
         "/v1/health/state/passing", {{"filter", "CheckID == serfHealth"}});
     if (!alive) return;
     for (const api::HealthCheck& check : *alive) facts_.nodes_shown_alive.push_back(check.node);
+  }
+
+  void check_zookeeper() {
+    const auto tree = client_.get<api::zookeeper::TreeReport>("/v1/zookeeper/status");
+    if (!tree || !tree->is_in_use) return;
+    facts_.zookeeper = *tree;
+    // Without access control, this is answered with 401.
+    const auto token = send_get(client_, "/v1/acl/token/self");
+    facts_.has_access_control = token && (token->status == 200 || token->status == 403);
   }
 
   void read_self(const api::JsonValue& self) {

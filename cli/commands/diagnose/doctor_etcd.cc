@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/core/host_port.h"
+#include "cli/commands/diagnose/doctor_addresses.h"
 #include "cli/commands/humanize.h"
 
 namespace conclave::cli {
@@ -16,10 +16,7 @@ bool is_cleartext_on_network(std::string_view url) {
   constexpr std::string_view scheme = "http://";
   if (!url.starts_with(scheme)) return false;
   url.remove_prefix(scheme.size());
-  url = url.substr(0, url.find('/'));
-  const std::string host = split_host_port(url).value_or(HostPort{std::string(url)}).host;
-  const bool is_ipv4 = host.find_first_not_of("0123456789.") == std::string::npos;
-  return host != "localhost" && host != "::1" && !(is_ipv4 && host.starts_with("127."));
+  return !is_loopback_address(url.substr(0, url.find('/')));
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "cli/commands/diagnose/doctor_certificates.h"
 #include "cli/commands/diagnose/doctor_datacenters.h"
 #include "cli/commands/diagnose/doctor_etcd.h"
+#include "cli/commands/diagnose/doctor_zookeeper.h"
 #include "cli/commands/humanize.h"
 
 namespace conclave::cli {
@@ -426,6 +427,7 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
   }
   std::vector<Finding> more = datacenter_findings(facts);
   if (facts.etcd) std::ranges::move(etcd_findings(*facts.etcd), std::back_inserter(more));
+  std::ranges::move(zookeeper_findings(facts), std::back_inserter(more));
   for (Finding& finding : more) {
     const auto at = finding.is_urgent ? std::ranges::find(findings, false, &Finding::is_urgent)
                                       : findings.end();

@@ -13,6 +13,7 @@
 #include "api/model/field.h"
 #include "api/model/operator.h"
 #include "api/model/security_report.h"
+#include "api/zookeeper/reports.h"
 #include "base/core/duration.h"
 #include "cli/commands/diagnose/metric_readings.h"
 
@@ -70,6 +71,8 @@ struct DoctorFacts {
   std::vector<api::SettingDifference> differences;  ///< Settings that differ by server.
   std::optional<api::FeatureLevelReport> feature_level;
   std::optional<api::etcd::StatusReport> etcd;
+  std::optional<api::zookeeper::TreeReport> zookeeper;
+  bool has_access_control = false;  ///< Only asked if the ZooKeeper protocol is in use.
   api::FederationReport federation;
   std::vector<ServiceState> services;
   std::vector<std::string> nodes_shown_alive;  ///< Nodes whose serfHealth is passing.

@@ -11,6 +11,7 @@
 #include <ostream>
 
 #include "api/etcd/reports.h"
+#include "api/zookeeper/reports.h"
 #include "base/core/printable.h"
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
@@ -109,6 +110,7 @@ class TopRun {
     facts_.critical = (co_await read<std::vector<api::HealthCheck>>("/v1/health/state/critical"))
                           .value_or(std::vector<api::HealthCheck>{});
     facts_.etcd = co_await read<api::etcd::StatusReport>("/v1/etcd/status");
+    facts_.zookeeper = co_await read<api::zookeeper::TreeReport>("/v1/zookeeper/status");
     if (!facts_.agent.empty()) co_return;
     facts_.agent = "the agent";
     const auto self = co_await read<api::JsonValue>("/v1/agent/self");

@@ -133,6 +133,18 @@ std::string etcd_line(const api::etcd::StatusReport& status, const MetricsInterv
                             status.revision);
 }
 
+/// Requests, connections and watches are those of the queried node, if it has the port.
+std::string zookeeper_line(const api::zookeeper::TreeReport& tree, const MetricsInterval& metrics) {
+  std::string text = "  ZooKeeper: ";
+  const auto connections = metrics.now.sum("conclave_zookeeper_connections");
+  if (connections) {
+    text += fmt::format("{:.0f} requests per second, {:.0f} connections, {:.0f} watches, ",
+                        metrics.rate("conclave_zookeeper_requests").value_or(0), *connections,
+                        metrics.now.sum("conclave_zookeeper_watches").value_or(0));
+  }
+  return text + fmt::format("{} sessions, {} nodes", tree.sessions, tree.nodes);
+}
+
 Rows critical_checks(const TopFacts& facts) {
   Rows rows;
   for (const api::HealthCheck& check : facts.critical) {
@@ -229,6 +241,9 @@ std::vector<std::string> top_lines(const TopFacts& facts) {
       "  " + figures(amounts, [&](std::string_view name) { return facts.metrics.now.sum(name); }));
   lines.push_back("  " + sizes_of(facts.metrics.now));
   if (facts.etcd && facts.etcd->is_in_use) lines.push_back(etcd_line(*facts.etcd, facts.metrics));
+  if (facts.zookeeper && facts.zookeeper->is_in_use) {
+    lines.push_back(zookeeper_line(*facts.zookeeper, facts.metrics));
+  }
   const std::pair<std::string_view, std::string> changed[] = {
       {"Most written keys, per second:", most_changed(facts, "kv", &HistoryEvent::name)},
       {"Busiest writers, per second:", most_changed(facts, "", &HistoryEvent::by)},

@@ -11,6 +11,7 @@
 #include "api/etcd/reports.h"
 #include "api/model/catalog.h"
 #include "api/model/operator.h"
+#include "api/zookeeper/reports.h"
 #include "base/core/duration.h"
 #include "cli/commands/diagnose/history_events.h"
 #include "cli/commands/diagnose/metric_readings.h"
@@ -38,6 +39,7 @@ struct TopFacts {
   std::vector<api::HealthCheck> critical;
   std::vector<HistoryEvent> changes;  ///< Cluster-wide changes between the two scrapes.
   std::optional<api::etcd::StatusReport> etcd = {};
+  std::optional<api::zookeeper::TreeReport> zookeeper = {};
 };
 
 /// Returns the screen as lines without control characters. Titles end with a colon.

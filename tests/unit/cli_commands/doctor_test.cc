@@ -50,6 +50,12 @@ DoctorFacts good_facts() {
                                        .servers = {{"1", "server-1", "https://10.0.0.1:2379"},
                                                    {"2", "server-2", "http://127.0.0.1:2379"},
                                                    {"3", "server-3", "http://[::1]:2379"}}};
+  facts.has_access_control = true;
+  facts.zookeeper = api::zookeeper::TreeReport{.is_enabled = true,
+                                               .is_in_use = true,
+                                               .servers = {{"1", "server-1", "", "10.0.0.1:2281"},
+                                                           {"2", "server-2", "127.0.0.1:2181"},
+                                                           {"3", "server-3", "[::1]:2181"}}};
   return facts;
 }
 
@@ -147,6 +153,15 @@ TEST(Doctor, reports_each_fault_and_its_fix) {
        "The etcd port of server-2 has no TLS", "conclave tls cert create -server", false},
       {[](auto& f) { f.etcd->servers[2].client_url = ""; }, "cannot fail over to server-3.",
        "systemctl restart conclave-server", false},
+      {[](auto& f) { f.zookeeper->is_importing = true; },
+       "An import from ZooKeeper has not finished", "conclave import zookeeper DIRECTORY", true},
+      {[](auto& f) { f.zookeeper->broken_identities = 2; }, "2 ZooKeeper identities do not work",
+       "conclave zookeeper identity list", true},
+      {[](auto& f) { f.zookeeper->servers[0].address = "0.0.0.0:2181"; },
+       "The ZooKeeper port of server-1 has no TLS", "conclave tls cert create -server", false},
+      {[](auto& f) { f.zookeeper->servers[2].address = ""; },
+       "a ZooKeeper port, so its clients cannot fail over to server-3.",
+       "systemctl restart conclave-server", false},
       {[](auto& f) { f.failed_reads = {{.what = "Metrics", .why = "403", .is_denied = true}}; },
        "Metrics could not be checked: the token lacks permission",
        "export CONSUL_HTTP_TOKEN=SECRET", false},
@@ -178,6 +193,12 @@ TEST(Doctor, reports_the_most_urgent_first) {
 TEST(Doctor, says_nothing_about_an_unused_etcd_api) {
   DoctorFacts facts = good_facts();
   facts.etcd = api::etcd::StatusReport{.servers = {{"1", "server-1"}}, .alarms = {{"NOSPACE"}}};
+  EXPECT_EQ(diagnose(facts), std::vector<Finding>{});
+}
+
+TEST(Doctor, accepts_a_zookeeper_tree_that_no_server_serves) {
+  DoctorFacts facts = good_facts();
+  facts.zookeeper = api::zookeeper::TreeReport{.is_in_use = true, .servers = {{"1", "server-1"}}};
   EXPECT_EQ(diagnose(facts), std::vector<Finding>{});
 }
 
@@ -255,6 +276,16 @@ TEST_F(DoctorShell, one_line_says_that_nothing_is_wrong) {
   EXPECT_EQ(run(here_), 0);
   EXPECT_EQ(out(), "No problems found: 1 server (0 may fail), 0 agents, 1 service.\n");
   EXPECT_EQ(err(), "");
+}
+
+TEST_F(DoctorShell, a_zookeeper_port_needs_tls_only_with_access_control) {
+  answers("/v1/zookeeper/status",
+          R"({"Enabled":true,"InUse":true,"Servers":[{"Name":"n1","Address":"10.0.0.1:2181"}]})");
+  answers("/v1/acl/token/self", "ACL support disabled", 401);
+  EXPECT_EQ(run(here_), 0) << out();
+  answers("/v1/acl/token/self", "{}");
+  EXPECT_EQ(run(here_), 2);
+  EXPECT_TRUE(out().contains("The ZooKeeper port of n1 has no TLS")) << out();
 }
 
 TEST_F(DoctorShell, a_fault_is_a_sentence_and_a_command) {

@@ -82,6 +82,26 @@ TEST(Top, etcd_has_a_line_only_while_it_is_in_use) {
   EXPECT_EQ(line(), "  etcd: 30 calls per second, 3 watchers, 5 keys, 2 leases, revision 9");
 }
 
+TEST(Top, zookeeper_has_a_line_only_while_it_is_in_use) {
+  TopFacts facts = some_facts();
+  facts.zookeeper = api::zookeeper::TreeReport{.nodes = 9, .sessions = 2};
+  const auto line = [&] {
+    for (const std::string& one : top_lines(facts)) {
+      if (one.contains("ZooKeeper")) return one;
+    }
+    return std::string();
+  };
+  EXPECT_EQ(line(), "");
+  facts.zookeeper->is_in_use = true;
+  EXPECT_EQ(line(), "  ZooKeeper: 2 sessions, 9 nodes");
+  facts.metrics = looks("conclave_zookeeper_requests{kind=\"read\"} 10\n",
+                        "conclave_zookeeper_requests{kind=\"read\"} 50\n"
+                        "conclave_zookeeper_requests{kind=\"write\"} 20\n"
+                        "conclave_zookeeper_connections 3\nconclave_zookeeper_watches 4\n");
+  EXPECT_EQ(line(),
+            "  ZooKeeper: 30 requests per second, 3 connections, 4 watches, 2 sessions, 9 nodes");
+}
+
 TEST(Top, drawing_fits_the_terminal_and_changes_no_modes) {
   const std::vector<std::string> lines = {"abcdef", "äöü", "c", "d"};
   EXPECT_EQ(draw_over(lines, 2, 4), "\x1b[Hab\x1b[K\r\näö\x1b[K\r\nc\x1b[K\r\n\x1b[J");
