@@ -14,6 +14,7 @@ from etcd_client import (ALL_KEYS, DEADLINE_S, Etcd, EtcdCluster, EtcdError, Etc
 from server_process import ServerProcess
 
 LISTENING = "0A"
+NO_LINKS = {"ports": {"serf_wan": -1}}
 
 
 def listening_ports(server):
@@ -35,7 +36,7 @@ def pairs(kvs):
 class Defaults(unittest.TestCase):
     def test_the_port_is_off(self):
         for dev in (False, True):
-            with self.subTest(dev=dev), ServerProcess(dev=dev) as server:
+            with self.subTest(dev=dev), ServerProcess(NO_LINKS, dev=dev) as server:
                 self.assertEqual(listening_ports(server) - set(server.peer_ports),
                                  {server.http_port})
 
