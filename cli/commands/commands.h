@@ -59,8 +59,14 @@ CommandFunction run_doctor;
 CommandFunction run_elect;
 // event.cc
 CommandFunction run_event;
+// identity.cc
+CommandFunction run_zookeeper_identity_delete;
+CommandFunction run_zookeeper_identity_list;
+CommandFunction run_zookeeper_identity_set;
 // import.cc
 CommandFunction run_import;
+// import_zookeeper.cc: run_import() calls it with the arguments other than the word `zookeeper`.
+CommandFunction run_import_zookeeper;
 // keygen.cc, keyring.cc
 CommandFunction run_keygen;
 CommandFunction run_keyring;

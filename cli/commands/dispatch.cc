@@ -72,7 +72,7 @@ constexpr Command commands_of_this_folder[] = {
     {"elect", "Run a command on the elected leader, or show the leader", run_elect},
     {"event", "Fire a user event", run_event},
     {"force-leave", "Mark a failed member as left", run_force_leave},
-    {"import", "Copy a running Consul or Conclave cluster and keep it in sync", run_import},
+    {"import", "Copy the data of a Consul, Conclave, etcd or ZooKeeper cluster", run_import},
     {"info", "Show the agent's statistics", run_info},
     {"join", "Tell the agent to join a cluster", run_join},
     {"keygen", "Generate an encryption key", run_keygen},
@@ -133,6 +133,12 @@ constexpr Command commands_of_this_folder[] = {
     {"version", "Print the version", run_version},
     {"watch", "Run a command whenever watched data changes", run_watch},
     {"why", "Explain the state of a service, node, key or lock", run_why},
+    {"zookeeper identity delete", "Delete an identity of ZooKeeper clients",
+     run_zookeeper_identity_delete},
+    {"zookeeper identity list", "List the identities of ZooKeeper clients",
+     run_zookeeper_identity_list},
+    {"zookeeper identity set", "Give an identity of ZooKeeper clients a password or a token",
+     run_zookeeper_identity_set},
 };
 
 bool is_help(std::string_view word) {

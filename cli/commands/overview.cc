@@ -29,7 +29,7 @@ constexpr OverviewLine other_families[] = {
     {"Diagnosis", "why, top, monitor, info, rtt, version"},
     {"This agent", "join, leave, reload, maint, validate"},
     {"Operations", "operator, snapshot, import, mirror, force-leave"},
-    {"Security", "cluster, acl, login, logout, tls, keygen, keyring"},
+    {"Security", "cluster, acl, login, logout, tls, keygen, keyring, zookeeper"},
 };
 
 std::string overview_lines(std::span<const OverviewLine> lines, std::size_t width) {

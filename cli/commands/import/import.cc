@@ -33,6 +33,11 @@ constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDR
 
       $ conclave import etcd://old-etcd:2379
 
+  With the word zookeeper, it reads a ZooKeeper server's files. `conclave import zookeeper -h` says
+  more.
+
+      $ conclave import zookeeper /var/lib/zookeeper
+
   Exit codes: 0 no differences, 2 differences found, 1 error.)";
 
 /// Wait time of blocking queries to the old cluster. It also bounds the reaction time to Ctrl-C.
@@ -195,10 +200,17 @@ int run_import(Terminal& terminal, const Arguments& arguments) {
        {"once", true, "copy and compare once, without watching for changes"},
        {"allow-mass-deletion", true,
         "keep syncing even if more than half of the copied data is deleted"},
+       {"overwrite", true, "from ZooKeeper: replace nodes that clients have written"},
        {"dry-run", true, "only count the changes, write nothing"}},
       arguments);
   if (command.exit_code) return *command.exit_code;
   const ParsedFlags& flags = *command.flags;
+  if (!flags.positionals().empty() && flags.positionals().front() == "zookeeper") {
+    Arguments others = arguments;
+    others.erase(others.end() - std::ssize(flags.positionals()));
+    return run_import_zookeeper(terminal, others);
+  }
+  if (flags.is_on("overwrite")) return complain(terminal, "-overwrite is only for ZooKeeper");
   if (flags.is_on("finish") ||
       (!flags.positionals().empty() && is_etcd_address(flags.positionals().front()))) {
     const Result<int> code = import_from_etcd(terminal, flags);
