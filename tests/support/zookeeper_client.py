@@ -65,6 +65,13 @@ def dial(address, tls=None, source=None):
     return tls.wrap_socket(connection, server_hostname=host) if tls else connection
 
 
+def last_arrival(connection):
+    """When the kernel last got data, by time.monotonic(). A busy reader does not distort it."""
+    now = time.monotonic()
+    info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 56)
+    return now - struct.unpack_from("I", info, 52)[0] / 1000  # tcpi_last_data_recv
+
+
 def read_to_end(connection):
     data = bytearray()
     with contextlib.suppress(ConnectionResetError, ssl.SSLError):
@@ -166,7 +173,7 @@ class ZooKeeper:
                 continue
             if not piece:
                 raise ConnectionResetError
-            self.last_received = time.monotonic()
+            self.last_received = last_arrival(self._socket)
             self._input += piece
 
     def _receive(self):
