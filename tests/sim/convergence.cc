@@ -58,6 +58,7 @@ std::string World::unsettled() {
   if (!truth_.model().tasks().are_at_rest()) return "tasks are taken or delayed";
   if (!truth_.model().keyspace().leases().empty()) return "an etcd lease lives";
   if (truth_.model().keyspace().pending_job() != 0) return "an etcd revision is pending";
+  if (!truth_.model().tree().sessions().empty()) return "a ZooKeeper session lives";
   for (const auto& server : servers_) {
     const SimStore& store = server->disk().store;
     if (store.applied().index != node.last_index()) {
@@ -100,6 +101,7 @@ void World::compare_with_model() const {
   const std::string all(api::etcd::zero_byte);
   require_none("29", daemon::etcd::check_read(truth_.model().keyspace(), store, {all, all}));
   require_none("29", daemon::etcd::check_counters(store));
+  truth_.tree().compare(store);
 }
 
 std::string World::statuses() const {

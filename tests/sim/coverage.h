@@ -25,6 +25,15 @@ struct Coverage {
   std::uint64_t etcd_ranges = 0;
   std::uint64_t etcd_events = 0;
   std::uint64_t etcd_compacted_watches = 0;
+  std::uint64_t zookeeper_writes = 0;
+  std::uint64_t zookeeper_multis = 0;
+  std::uint64_t zookeeper_reads = 0;
+  std::uint64_t zookeeper_syncs = 0;
+  std::uint64_t zookeeper_events = 0;
+  std::uint64_t zookeeper_missed_events = 0;
+  std::uint64_t zookeeper_resumptions = 0;
+  std::uint64_t zookeeper_unconfirmed = 0;
+  std::uint64_t zookeeper_locks = 0;
   std::uint64_t faults = 0;
   std::uint64_t installs = 0;
   std::uint64_t entry_requests = 0;

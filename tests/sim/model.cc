@@ -26,6 +26,8 @@ Verdict Model::apply(const daemon::Command& command, std::uint64_t cluster_ms) {
     return note(keyspace_.apply(etcd->change, revision_ + 1));
   if (const auto* further = std::get_if<daemon::ContinueJob>(&command.body))
     return note(keyspace_.continue_job(further->job));
+  if (const auto* zookeeper = daemon::body_as<daemon::ZkCommand>(command.body))
+    return note(tree_.apply(zookeeper->change, revision_));
   const bool may = command.lock.empty() || queues_.is_holder(command.lock, command.fence);
   const Result result = may ? carry_out(command.body) : Result::refused;
   if (changed_) ++revision_;
@@ -44,6 +46,14 @@ Verdict Model::apply(const daemon::Command& command, std::uint64_t cluster_ms) {
 Verdict Model::note(daemon::etcd::ModelAnswer answer) {
   if (answer.has_changed) ++revision_;
   return {.done = answer.done, .revision = revision_, .etcd = std::move(answer)};
+}
+
+Verdict Model::note(TreeAnswer answer) {
+  revision_ = answer.revision;
+  return {.done = answer.done,
+          .revision = revision_,
+          .fence = answer.session,
+          .tree = std::move(answer)};
 }
 
 Model::Result Model::carry_out(const daemon::CommandBody& body) {

@@ -13,6 +13,7 @@
 #include "tests/sim/keyspace/model.h"
 #include "tests/sim/queues.h"
 #include "tests/sim/tasks.h"
+#include "tests/sim/zookeeper/model.h"
 
 namespace conclave::sim {
 
@@ -42,6 +43,7 @@ struct Verdict {
   std::string sum;        ///< Of an addition.
   bool repeated = false;  ///< Its request id was known, so nothing was done.
   std::optional<daemon::etcd::ModelAnswer> etcd = {};
+  std::optional<TreeAnswer> tree = {};
 };
 
 class Model {
@@ -56,6 +58,7 @@ class Model {
   const ModelQueues& queues() const { return queues_; }
   const ModelTasks& tasks() const { return tasks_; }
   const daemon::etcd::KeyspaceModel& keyspace() const { return keyspace_; }
+  const TreeModel& tree() const { return tree_; }
   /// Keys that the last command changed or removed.
   const std::set<std::string>& touched() const { return touched_; }
 
@@ -63,6 +66,7 @@ class Model {
   enum class Result : std::uint8_t { done, undone, refused };
 
   Verdict note(daemon::etcd::ModelAnswer answer);
+  Verdict note(TreeAnswer answer);
   Result carry_out(const daemon::CommandBody& body);
   Result carry_out(const daemon::KvOp& op);
   Result carry_out(const daemon::Txn& txn);
@@ -96,6 +100,7 @@ class Model {
   ModelQueues queues_;
   ModelTasks tasks_;
   daemon::etcd::KeyspaceModel keyspace_;
+  TreeModel tree_;
   std::uint64_t queued_fence_ = 0;  ///< What the last command was answered.
 };
 

@@ -30,6 +30,10 @@ enum class Mutant : std::uint8_t {
   etcd_watch_skips,        ///< A watcher whose events were swept goes on at the oldest one left.
   etcd_shows_pending,      ///< Watchers get the first slice of a pending revision.
   etcd_lease_from_grant,   ///< A new leader counts a lease's time from its grant.
+  zookeeper_confirms_locally,  ///< A server confirms a renewal before the leader has.
+  zookeeper_syncs_at_once,     ///< A server does not catch up for `sync`.
+  zookeeper_publishes_late,    ///< Connections learn of a change after they can read it.
+  zookeeper_hides_install,     ///< Connections stay open when a snapshot skips their events.
 };
 
 struct MutantName {
@@ -56,6 +60,10 @@ inline constexpr std::array mutant_names{
     MutantName{Mutant::etcd_watch_skips, "etcd watch skips what was compacted"},
     MutantName{Mutant::etcd_shows_pending, "etcd watch shows part of a revision"},
     MutantName{Mutant::etcd_lease_from_grant, "etcd lease loses its renewals with the leader"},
+    MutantName{Mutant::zookeeper_confirms_locally, "ZooKeeper renewal confirmed locally", 2},
+    MutantName{Mutant::zookeeper_syncs_at_once, "ZooKeeper sync answered at once"},
+    MutantName{Mutant::zookeeper_publishes_late, "ZooKeeper changes published late"},
+    MutantName{Mutant::zookeeper_hides_install, "ZooKeeper connections outlive an install", 8},
 };
 
 inline Mutant present_mutant = Mutant::none;
@@ -64,7 +72,12 @@ inline bool is(Mutant mutant) { return present_mutant == mutant; }
 inline bool is_about_moves(Mutant mutant) {
   return mutant == Mutant::dials_the_record || mutant == Mutant::believes_a_copy;
 }
-inline bool is_about_etcd(Mutant mutant) { return mutant >= Mutant::etcd_watch_skips; }
+inline bool is_about_zookeeper(Mutant mutant) {
+  return mutant >= Mutant::zookeeper_confirms_locally;
+}
+inline bool is_about_etcd(Mutant mutant) {
+  return mutant >= Mutant::etcd_watch_skips && !is_about_zookeeper(mutant);
+}
 /// Before a World is made.
 inline void mutate(Mutant mutant) {
   present_mutant = mutant;

@@ -33,7 +33,8 @@ void hunt(Mutant mutant, std::uint64_t first, std::uint64_t seeds, Progress& pro
     const SimTime shared = mutant == Mutant::gives_up_unasked ? 20 * seconds : 0;
     const RunLength length{.shared_cause_at = shared,
                            .with_etcd = is_about_etcd(mutant),
-                           .with_large_delete = mutant == Mutant::etcd_shows_pending};
+                           .with_large_delete = mutant == Mutant::etcd_shows_pending,
+                           .with_zookeeper = is_about_zookeeper(mutant)};
     const std::string violation =
         is_about_moves(mutant) ? run_moves(seed, totals) : run_seed(seed, totals, length);
     if (violation.empty()) continue;

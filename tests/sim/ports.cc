@@ -134,6 +134,7 @@ void SimServer::install(const raft::SnapshotMeta& snapshot, std::function<void()
             "13: a snapshot with another state");
     disk_.partial.reset();
     ++outside_.coverage.installs;
+    replica_->replaced();
     installed();
     replica_->installed();
   });

@@ -10,6 +10,7 @@
 #include "daemon/tables/locks.h"
 #include "tests/sim/mutant.h"
 #include "tests/sim/server.h"
+#include "tests/sim/zookeeper/host.h"
 
 namespace conclave::sim {
 
@@ -217,6 +218,7 @@ void SimReplica::leadership_changed() {
     cluster_clock_.follow();
     timers_.clear();
     lease_timers_.clear();
+    zookeeper_timers_.clear();
     proposals_.restart_deadlines(server_.boot_now() + std::chrono::microseconds(hold));
   }
   refuse_outdated();
@@ -229,6 +231,7 @@ void SimReplica::ready_for_proposal() {
     ++leadership_;
     cluster_clock_.lead(server_.boot_now());
     restart_lease_timers();
+    restart_zookeeper_timers();
     timers_.clear();
     for (const auto& session : daemon::live_sessions(server_.disk().store)) {
       timers_.start(session.id, parse_duration(session.ttl).value_or(Nanos::zero()),
@@ -242,6 +245,7 @@ void SimReplica::ticks() { lease_clock_.ticked(server_.node().ticks() + 1, serve
 
 void SimReplica::ticked() {
   expire_proposals();
+  if (zookeeper_) zookeeper_->tick();
   if (leading_) {
     look_at_timers();
     flush_soon();
@@ -264,6 +268,7 @@ void SimReplica::look_at_timers() {
   }
   end_overdue();
   keep_up_etcd();
+  keep_up_zookeeper();
 }
 
 /// DeadlineTimer::keep_time().
@@ -306,9 +311,13 @@ void SimReplica::renew_here(std::string session, SimTime give_up, Done<Renewal> 
   });
 }
 
+SessionTimers& SimReplica::timers_of(std::string_view session) {
+  if (session.starts_with(zookeeper_timer_prefix)) return zookeeper_timers_;
+  return session.starts_with(lease_timer_prefix) ? lease_timers_ : timers_;
+}
+
 void SimReplica::renew_by_timer(std::string session, SimTime give_up, Done<Renewal> done) {
-  SessionTimers& timers = session.starts_with(lease_timer_prefix) ? lease_timers_ : timers_;
-  switch (timers.renew(session, server_.boot_now())) {
+  switch (timers_of(session).renew(session, server_.boot_now())) {
     case SessionTimers::Renewal::renewed:
       return done(Renewal{true, now()});
     case SessionTimers::Renewal::unknown:

@@ -28,6 +28,7 @@
 namespace conclave::sim {
 
 class SimServer;
+class TreeHost;
 using daemon::Consistency;
 
 /// A key as a server shows it.
@@ -47,6 +48,11 @@ enum class HoldState : std::uint8_t { waiting, held, gone };
 inline constexpr std::string_view lease_timer_prefix = "etcd ";
 inline std::string lease_timer_id(std::int64_t lease) {
   return std::string(lease_timer_prefix) + std::to_string(lease);
+}
+/// The same for a ZooKeeper session.
+inline constexpr std::string_view zookeeper_timer_prefix = "zookeeper ";
+inline std::string zookeeper_timer_id(std::uint64_t session) {
+  return std::string(zookeeper_timer_prefix) + std::to_string(session);
 }
 
 class SimReplica {
@@ -69,11 +75,15 @@ class SimReplica {
     SimTime at = 0;
   };
   void renew(std::string session, Done<Renewal> done);
+  /// It starts with the first connection.
+  TreeHost& zookeeper();
 
   // --- what the server tells it
   void apply(std::span<const raft::Entry> entries);
   void leadership_changed();
   void ready_for_proposal();
+  /// A snapshot has replaced the state. Entries may be applied between this and installed().
+  void replaced();
   void installed();
   void ticks();   ///< A tick is about to happen.
   void ticked();  ///< It has.
@@ -109,6 +119,11 @@ class SimReplica {
   void time_leases(const daemon::ChangeSet& changes);
   void keep_up_etcd();
   void expire_lease(daemon::EtcdRevoke revoke, std::uint64_t leadership);
+  // zookeeper/timers.cc
+  void restart_zookeeper_timers();
+  void time_zookeeper_sessions(const daemon::ChangeSet& changes);
+  void keep_up_zookeeper();
+  void expire_zookeeper_session(daemon::ZkExpire expire, std::uint64_t leadership);
   // replica.cc
   void read_index(Consistency consistency, Done<raft::Index> done);
   void when_applied(raft::Index index, Done<void> done);
@@ -118,6 +133,7 @@ class SimReplica {
   void look_at_timers();
   void expire_session(std::string id, std::uint64_t leadership);
   void end_overdue();
+  daemon::SessionTimers& timers_of(std::string_view session);
   void renew_here(std::string session, SimTime give_up, Done<Renewal> done);
   void renew_by_timer(std::string session, SimTime give_up, Done<Renewal> done);
   raft::Index applied() const;
@@ -138,6 +154,7 @@ class SimReplica {
   daemon::LeaseClock lease_clock_;
   daemon::SessionTimers timers_;
   daemon::SessionTimers lease_timers_{1};
+  daemon::SessionTimers zookeeper_timers_{1};
   bool ends_overdue_ = false;  ///< An EndOverdue has no outcome yet.
   std::list<WaitingRead> reads_;
   std::list<Waiter> waiters_;
@@ -146,6 +163,7 @@ class SimReplica {
     daemon::Outcome outcome;
   };
   std::vector<Decided> decided_;
+  std::unique_ptr<TreeHost> zookeeper_;
 };
 
 }  // namespace conclave::sim

@@ -8,6 +8,7 @@
 #include "daemon/state/state_machine.h"
 #include "tests/sim/replica.h"
 #include "tests/sim/server.h"
+#include "tests/sim/zookeeper/host.h"
 
 /// Proposing and applying, as daemon/replica does it.
 
@@ -73,6 +74,7 @@ void SimReplica::apply(std::span<const Entry> entries) {
   daemon::ChangeSet changes;
   const std::size_t queued = proposals_.queued();
   for (const Entry& entry : entries) apply_entry(entry, changes);
+  if (zookeeper_) zookeeper_->applied(changes);
   // RaftReplica::handle_overwritten().
   if (proposals_.queued() > queued) refuse_outdated();
   if (leading_) {
@@ -82,6 +84,7 @@ void SimReplica::apply(std::span<const Entry> entries) {
     }
     for (const std::string& id : changes.sessions_ended) timers_.end(id);
     time_leases(changes);
+    time_zookeeper_sessions(changes);
   }
   wake(changes);
   for (Decided& one : std::exchange(decided_, {})) {
@@ -131,6 +134,10 @@ void SimReplica::apply_entry(const Entry& entry, daemon::ChangeSet& changes) {
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     decided_.push_back({std::move(own->proposals[i]), std::move(outcomes[i])});
   }
+}
+
+void SimReplica::replaced() {
+  if (zookeeper_) zookeeper_->restored();
 }
 
 /// The state came from elsewhere: what became of proposals up to there is not known here.

@@ -31,9 +31,11 @@ bool run_part(const SeedRange& range, std::uint64_t offset, RealClock::time_poin
     const std::uint64_t seed = range.first + i;
     const bool with_queues = has_queues(seed) || setting("SIM_QUEUES", 0) != 0;
     const std::uint64_t etcd = setting("SIM_ETCD", 0);
-    const RunLength length{.with_queues = with_queues,
-                           .with_etcd = has_etcd(seed) || etcd > 0,
-                           .with_large_delete = has_large_delete(seed) || etcd > 1};
+    const RunLength length{
+        .with_queues = with_queues,
+        .with_etcd = has_etcd(seed) || etcd > 0,
+        .with_large_delete = has_large_delete(seed) || etcd > 1,
+        .with_zookeeper = has_zookeeper(seed) || setting("SIM_ZOOKEEPER", 0) != 0};
     const std::string failure = run_seed(seed, totals, length);
     if (failure.empty()) continue;
     fmt::print("seed {}: {}\nSIM_FIRST={} SIM_SEEDS=1 repeats it, SIM_TRACE=1 shows its messages\n",
@@ -173,6 +175,17 @@ void Totals::add(const World& world) {
   add("etcd lease expiries", t.lease_expiries);
   add("etcd pending revisions", t.pending_revisions);
   add("etcd writes refused as busy", t.busy_writes);
+  add("ZooKeeper writes", c.zookeeper_writes);
+  add("ZooKeeper multis", c.zookeeper_multis);
+  add("ZooKeeper reads", c.zookeeper_reads);
+  add("ZooKeeper syncs", c.zookeeper_syncs);
+  add("ZooKeeper events", c.zookeeper_events);
+  add("ZooKeeper events by setWatches", c.zookeeper_missed_events);
+  add("ZooKeeper resumptions", c.zookeeper_resumptions);
+  add("ZooKeeper drops as unconfirmed", c.zookeeper_unconfirmed);
+  add("ZooKeeper locks", c.zookeeper_locks);
+  add("ZooKeeper session expiries", t.tree().expiries);
+  add("ZooKeeper batches repeated", t.tree().repeated_batches);
 }
 
 std::uint64_t Totals::percent_of_runs(const std::string& name) const {

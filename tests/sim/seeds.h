@@ -38,6 +38,8 @@ constexpr bool has_queues(std::uint64_t seed) { return seed % 2 == 1; }
 /// Some of the others have clients of the etcd keyspace. A large delete costs much time.
 constexpr bool has_etcd(std::uint64_t seed) { return seed % 4 == 2; }
 constexpr bool has_large_delete(std::uint64_t seed) { return seed % 20 == 2; }
+/// The rest have clients of the ZooKeeper protocol.
+constexpr bool has_zookeeper(std::uint64_t seed) { return seed % 4 == 0; }
 
 struct SeedRange {
   std::uint64_t first = 1;

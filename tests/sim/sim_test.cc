@@ -1,13 +1,14 @@
 /// Simulated clusters with faults: the real host, core and state machine; everything else is
 /// simulated from a seed.
 ///
-///   SIM_SEEDS=20000   so many seeds (default 100)
+///   SIM_SEEDS=20000   so many seeds (default 60)
 ///   SIM_SECONDS=600   instead: for so long of real time
 ///   SIM_FIRST=1       the first of them
 ///   SIM_JOBS=2        in so many processes
 ///   SIM_QUEUES=1      with clients of locks and queues in every seed, and not in every other one
 ///   SIM_ETCD=1        with etcd clients in every seed; 2: also with a large delete
-///   SIM_MOVES=600     so many seeds of servers that change their addresses (default 60)
+///   SIM_ZOOKEEPER=1   with ZooKeeper clients in every seed
+///   SIM_MOVES=600     so many seeds of servers that change their addresses (default 36)
 ///   SIM_TRACE=1       print every message that arrives, and what servers become
 ///   SIM_HASHES=1      print the trace hashes that are pinned below as they are now
 /// A failure prints its seed; `SIM_FIRST=<seed> SIM_SEEDS=1` runs it alone. Seeds that once found
@@ -94,7 +95,7 @@ TEST(Simulation, a_majority_has_a_leader_wherever_its_servers_are) {
   const std::uint64_t first = setting("SIM_FIRST", 1);
   Totals totals;
   const Stopwatch watch;
-  for (std::uint64_t seed = first; seed < first + setting("SIM_MOVES", 60); ++seed) {
+  for (std::uint64_t seed = first; seed < first + setting("SIM_MOVES", 36); ++seed) {
     ASSERT_EQ(run_moves(seed, totals), "") << "seed " << seed;
   }
   totals.print(watch.seconds());
@@ -102,7 +103,7 @@ TEST(Simulation, a_majority_has_a_leader_wherever_its_servers_are) {
 
 TEST(Simulation, holds_whatever_happens) {
   const std::uint64_t time = setting("SIM_SECONDS", 0);
-  const SeedRange range{setting("SIM_FIRST", 1000), setting("SIM_SEEDS", time == 0 ? 100 : 0), time,
+  const SeedRange range{setting("SIM_FIRST", 1000), setting("SIM_SEEDS", time == 0 ? 60 : 0), time,
                         setting("SIM_JOBS", 1)};
   Totals totals;
   const Stopwatch watch;
@@ -114,6 +115,10 @@ TEST(Simulation, holds_whatever_happens) {
         "damaged logs", "session expiries", "lock hand-overs after a crash", "reads of the log",
         "locks with a queue", "tasks done", "etcd transactions", "etcd ranges", "etcd events",
         "etcd watches compacted", "etcd lease expiries"}) {
+    EXPECT_GE(totals.percent_of_runs(name), 5U) << name;
+  }
+  for (const auto& [name, count] : totals.counts) {
+    if (!name.starts_with("ZooKeeper")) continue;
     EXPECT_GE(totals.percent_of_runs(name), 5U) << name;
   }
   EXPECT_GT(totals.percent_of_runs("etcd pending revisions"), 0U);

@@ -84,10 +84,11 @@ void Truth::applied(const raft::Entry& entry, const daemon::EntryPayload& payloa
       require(!is_sum || outcome.results.front().value.data == verdict.sum, "28: a wrong sum");
       continue;
     }
+    const int otherwise = verdict.tree ? 32 : 19;
     throw Violation(fmt::format(
         "{}: entry {}, command {}: done {} revision {} fence {} error '{}', and not done {} "
         "revision {} fence {}",
-        verdict.repeated ? 24 : 19, entry.index.value, i, outcome.done, outcome.revision,
+        verdict.repeated ? 24 : otherwise, entry.index.value, i, outcome.done, outcome.revision,
         outcome.fence, outcome.error, verdict.done, verdict.revision, verdict.fence));
   }
 }
@@ -104,6 +105,8 @@ void Truth::add(const daemon::Command& command, std::uint64_t cluster_ms) {
   }
   if (const std::uint64_t operation = operation_of(command)) note_effect(operation);
   if (verdict.etcd) note_etcd(command, *verdict.etcd);
+  if (const auto* zookeeper = daemon::body_as<daemon::ZkCommand>(command.body))
+    tree_.note(zookeeper->change, *verdict.tree);
   if (const auto* op = std::get_if<daemon::KvOp>(&command.body)) {
     if (op->verb == KvVerb::lock && verdict.done) note_lock(*op, verdict);
   }

@@ -19,6 +19,7 @@
 #include "raft/core/types.h"
 #include "tests/sim/model.h"
 #include "tests/sim/timeline.h"
+#include "tests/sim/zookeeper/truth.h"
 
 namespace conclave::sim {
 
@@ -82,6 +83,10 @@ class Truth {
   void renewed_lease(std::int64_t lease, SimTime granted);
   bool lease_lives(std::int64_t lease) const { return leases_.at(lease).live; }
 
+  // --- the ZooKeeper tree
+  TreeTruth& tree() { return tree_; }
+  const TreeTruth& tree() const { return tree_; }
+
   const Model& model() const { return model_; }
   raft::Index last() const { return last_; }
   std::uint64_t expiries = 0;
@@ -131,6 +136,7 @@ class Truth {
 
   const Timeline& timeline_;
   Model model_;
+  TreeTruth tree_{timeline_, model_.tree()};
   raft::Index last_;
   std::vector<std::vector<Verdict>> verdicts_;  ///< By index.
   std::map<std::string, std::vector<std::pair<raft::Index, std::optional<ModelEntry>>>> versions_;

@@ -8,6 +8,7 @@
 #include "tests/raft_cluster/describe.h"
 #include "tests/sim/etcd_clients.h"
 #include "tests/sim/mutant.h"
+#include "tests/sim/zookeeper/client.h"
 
 namespace conclave::sim {
 namespace {
@@ -112,6 +113,9 @@ void World::run(const RunLength& length) {
   }
   if (length.with_large_delete)
     clients_.push_back(std::make_unique<EtcdBulkClient>(public_, "bulk"));
+  for (int i = 0; length.with_zookeeper && i < 4; ++i) {
+    clients_.push_back(std::make_unique<ZooKeeperClient>(public_, fmt::format("zk{}", i)));
+  }
   begin();
   timeline_.after(2 * seconds, [this] { schedule_faults(); });
   if (length.shared_cause_at != 0) {

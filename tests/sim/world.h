@@ -24,6 +24,7 @@ struct RunLength {
   bool with_queues = false;        ///< Some clients use locks with a queue, and queues of tasks.
   bool with_etcd = false;          ///< Some clients use the etcd keyspace.
   bool with_large_delete = false;  ///< One of them makes a revision that takes several commands.
+  bool with_zookeeper = false;     ///< Some clients speak the ZooKeeper protocol.
 };
 
 constexpr std::size_t copies_max = 4;
