@@ -14,11 +14,13 @@ import sys
 import tempfile
 import unittest
 
+import zookeeper_wire as wire
 from browser import browse, obstacle
 from cluster import Cluster
 from datacenters import Datacenters
 from sample import Filler
 from server_process import ServerProcess, free_port, wait_until
+from zookeeper_client import ZooKeeper, ZooKeeperServer
 
 SKIPPED = 77
 TIMEOUT_S = 120
@@ -111,6 +113,17 @@ class WebTest(unittest.TestCase):
             for number in range(101):
                 call("kv/put", key=b"/pods/%03d" % number, value=b"<b>pod</b>")
             self.finish(self.browse("etcd.mjs", server))
+
+    def test_zookeeper_nodes_sessions_and_watches_can_be_browsed(self):
+        with (ZooKeeperServer({"ui_config": {"enabled": True}}, dev=True) as server,
+              ZooKeeper(server.zookeeper_address) as client):
+            client.create("/a & b", b"<b>text</b>")
+            for number in range(100):
+                client.create(f"/a & b/{number:03}")
+            client.create("/a & b/leader", b"zk\0", wire.EPHEMERAL)
+            client.children("/a & b", watch=True)
+            client.get("/a & b/leader", watch=True)
+            self.finish(self.browse("zookeeper.mjs", server))
 
     def test_it_works_below_the_path_of_a_proxy(self):
         port = free_port()

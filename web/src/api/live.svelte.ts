@@ -18,6 +18,9 @@ export interface LiveOptions {
   every?: number;
 }
 
+/** For endpoints that have no blocking queries. */
+export const polled: LiveOptions = { every: 2000 };
+
 /** The state of a query: data, an error, or still loading. Stale data is retained while the server
  * is unreachable. */
 export class Live<T> {

@@ -5,7 +5,6 @@
   import { datacenterHref, remoteDatacenter } from '../api/datacenter';
   import { startHeartbeat } from '../api/heartbeat.svelte';
   import { token, type OwnToken } from '../api/token.svelte';
-  import { isEtcdInUse } from '../pages/etcd/keyspace';
   import Icon from '../parts/Icon.svelte';
   import { address, href } from '../state/address.svelte';
   import { notices } from '../state/notices.svelte';
@@ -14,7 +13,7 @@
   import Banner from './Banner.svelte';
   import Help from './Help.svelte';
   import Login from './Login.svelte';
-  import { allPageNames, pageNames, pages, type PageName } from './pages';
+  import { allPageNames, optionalPages, pageNames, pages, type PageName } from './pages';
   import { panels } from './panels.svelte';
   import Search from './Search.svelte';
   import Settings from './Settings.svelte';
@@ -25,7 +24,7 @@
   const datacenter = $derived(remoteDatacenter || datacenters[0]);
   const choices = $derived([...new Set([datacenter, ...datacenters])].sort());
   let isMenuOpen = $state(false);
-  let hasEtcd = $state(false);
+  const inUse = $state<Partial<Record<PageName, boolean>>>({});
   const page = $derived(allPageNames.find((name) => name === address.page));
   const Page = $derived(page && pages[page]);
 
@@ -47,10 +46,12 @@
     if (connection.lostSince) return;
     void findOwner();
     findDatacenters().catch(() => undefined);
-    isEtcdInUse().then(
-      (isInUse) => (hasEtcd = isInUse),
-      () => (hasEtcd = false),
-    );
+    for (const [name, isInUse] of optionalPages) {
+      isInUse().then(
+        (found) => (inUse[name] = found),
+        () => (inUse[name] = false),
+      );
+    }
   });
   $effect(() => {
     void address.path;
@@ -158,7 +159,9 @@
 
   <nav id="menu" aria-label={t('nav.label')} class={{ open: isMenuOpen }}>
     {#each pageNames as name (name)}{@render link(name)}{/each}
-    {#if hasEtcd || page === 'etcd'}{@render link('etcd')}{/if}
+    {#each optionalPages.keys() as name (name)}
+      {#if inUse[name] || page === name}{@render link(name)}{/if}
+    {/each}
   </nav>
 
   <main id="content">

@@ -4,6 +4,7 @@ import type { Component } from 'svelte';
 import Access from '../pages/access/Access.svelte';
 import Changes from '../pages/changes/Changes.svelte';
 import Etcd from '../pages/etcd/Etcd.svelte';
+import { isEtcdInUse } from '../pages/etcd/keyspace';
 import Jobs from '../pages/jobs/Jobs.svelte';
 import Keys from '../pages/keys/Keys.svelte';
 import Locks from '../pages/locks/Locks.svelte';
@@ -11,6 +12,8 @@ import Nodes from '../pages/nodes/Nodes.svelte';
 import Operations from '../pages/operations/Operations.svelte';
 import Overview from '../pages/overview/Overview.svelte';
 import Services from '../pages/services/Services.svelte';
+import { isZooKeeperInUse } from '../pages/zookeeper/znodes';
+import ZooKeeper from '../pages/zookeeper/ZooKeeper.svelte';
 
 export type PageName =
   | 'overview'
@@ -22,7 +25,8 @@ export type PageName =
   | 'changes'
   | 'access'
   | 'operations'
-  | 'etcd';
+  | 'etcd'
+  | 'zookeeper';
 
 export const pages: Record<PageName, Component> = {
   overview: Overview,
@@ -35,7 +39,13 @@ export const pages: Record<PageName, Component> = {
   access: Access,
   operations: Operations,
   etcd: Etcd,
+  zookeeper: ZooKeeper,
 };
 export const allPageNames = Object.keys(pages) as PageName[];
-/** The pages that the menu always has. It has etcd only while that API is in use. */
-export const pageNames: PageName[] = allPageNames.filter((name) => name !== 'etcd');
+/** The pages that the menu has only while their protocol is in use. */
+export const optionalPages = new Map<PageName, () => Promise<boolean>>([
+  ['etcd', isEtcdInUse],
+  ['zookeeper', isZooKeeperInUse],
+]);
+/** The pages that the menu always has. */
+export const pageNames: PageName[] = allPageNames.filter((name) => !optionalPages.has(name));

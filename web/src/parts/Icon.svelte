@@ -10,6 +10,7 @@
     access: 'm8 2 5 2v4c0 3-2 5-5 6-3-1-5-3-5-6V4z',
     operations: 'M2.5 4h11M2.5 8h11M2.5 12h11M6 2.5v3m4 1v3m-5 1v3',
     etcd: 'm8 1.8 5.4 3.1v6.2L8 14.2l-5.4-3.1V4.9zM6.3 8h.01M9.7 8h.01',
+    zookeeper: 'M6 2h4v3.5H6zM2 10.5h4V14H2zm8 0h4V14h-4zM8 5.5V8m-4 2.5V8h8v2.5',
     search: 'M7 12A5 5 0 1 0 7 2a5 5 0 0 0 0 10zm3.7-1.3L14 14',
     menu: 'M2 4h12M2 8h12M2 12h12',
     settings:

@@ -35,6 +35,7 @@ const pages = new Set([
   'access',
   'operations',
   'etcd',
+  'zookeeper',
 ]);
 
 function beginsWithDatacenter(path: string[]): boolean {

@@ -9,6 +9,7 @@ export const resources = [
   'event',
   'agent',
   'intention',
+  'znode',
   'operator',
   'keyring',
   'mesh',

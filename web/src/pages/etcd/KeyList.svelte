@@ -1,14 +1,14 @@
 <script lang="ts">
   // One page of the keys that begin with the prefix in the URL.
-  import { live } from '../../api/live.svelte';
+  import { live, polled } from '../../api/live.svelte';
   import Filter from '../../parts/Filter.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
+  import Paging from '../../parts/Paging.svelte';
   import Table from '../../parts/Table.svelte';
   import { address } from '../../state/address.svelte';
   import { t } from '../../texts/text.svelte';
-  import { keyHref, leaseHref, nameOf, parameterOf, polled, type EtcdKeys } from './keyspace';
-  import Paging from './Paging.svelte';
+  import { keyHref, leaseHref, nameOf, parameterOf, type EtcdKeys } from './keyspace';
 
   const prefix = $derived(address.query('prefix'));
   const after = $derived(address.query('after'));

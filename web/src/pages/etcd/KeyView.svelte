@@ -1,21 +1,20 @@
 <script lang="ts">
   // One key: its revisions, its lease and its value.
-  import { live } from '../../api/live.svelte';
+  import { live, polled } from '../../api/live.svelte';
   import Heading from '../../parts/Heading.svelte';
-  import Icon from '../../parts/Icon.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
   import { href } from '../../state/address.svelte';
   import { bytes, t } from '../../texts/text.svelte';
-  import { bytesOf, download, hexOf, textOf } from '../keys/value';
-  import { leaseHref, parameterOf, polled, type EtcdKey } from './keyspace';
+  import { bytesOf } from '../keys/value';
+  import ValueView from '../keys/ValueView.svelte';
+  import { leaseHref, parameterOf, type EtcdKey } from './keyspace';
 
   let { name }: { name: string } = $props();
 
   const key = live<EtcdKey | null>(() => `/v1/etcd/key?key=${parameterOf(name)}`, polled);
   const encoded = $derived(key.data?.Value ?? '');
   const value = $derived(bytesOf(encoded));
-  const text = $derived(textOf(value));
 </script>
 
 <Heading title={name} above={{ text: t('nav.etcd'), href: href(['etcd']) }} />
@@ -41,15 +40,6 @@
       <dt>{t('keys.size')}</dt>
       <dd class="number">{bytes(value.length)}</dd>
     </dl>
-    <section class="stack tight">
-      <div class="row wide">
-        <h2>{t('keys.value')}</h2>
-        <button onclick={() => download(name.split('/').at(-1) || 'value', value)}>
-          <Icon shape="download" />{t('keys.download')}
-        </button>
-      </div>
-      {#if text === undefined}<p class="muted">{t('etcd.binary')}</p>{/if}
-      <pre class="card padded">{text ?? hexOf(value)}</pre>
-    </section>
+    <ValueView title={t('keys.value')} {name} {value} />
   {/snippet}
 </Loaded>

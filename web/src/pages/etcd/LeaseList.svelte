@@ -1,14 +1,14 @@
 <script lang="ts">
   // One page of the leases.
-  import { live } from '../../api/live.svelte';
+  import { live, polled } from '../../api/live.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
+  import Paging from '../../parts/Paging.svelte';
   import Table from '../../parts/Table.svelte';
   import { address, href } from '../../state/address.svelte';
   import { number, t } from '../../texts/text.svelte';
-  import { leaseHref, polled, type EtcdLeases } from './keyspace';
-  import Paging from './Paging.svelte';
+  import { leaseHref, type EtcdLeases } from './keyspace';
 
   const leases = live<EtcdLeases>(
     () => `/v1/etcd/leases?after=${encodeURIComponent(address.query('after'))}`,

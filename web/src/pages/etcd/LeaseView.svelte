@@ -1,14 +1,14 @@
 <script lang="ts">
   // One lease: its remaining time and a page of its keys.
-  import { live } from '../../api/live.svelte';
+  import { live, polled } from '../../api/live.svelte';
   import Heading from '../../parts/Heading.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
+  import Paging from '../../parts/Paging.svelte';
   import Table from '../../parts/Table.svelte';
   import { address, href } from '../../state/address.svelte';
   import { number, t } from '../../texts/text.svelte';
-  import { keyHref, nameOf, parameterOf, polled, type EtcdLease } from './keyspace';
-  import Paging from './Paging.svelte';
+  import { keyHref, nameOf, parameterOf, type EtcdLease } from './keyspace';
 
   let { id }: { id: string } = $props();
 

@@ -1,10 +1,10 @@
 <script lang="ts">
   // The size of the keyspace, the servers' URLs, and what stops writes.
-  import { live } from '../../api/live.svelte';
+  import { live, polled } from '../../api/live.svelte';
   import Loaded from '../../parts/Loaded.svelte';
   import Note from '../../parts/Note.svelte';
   import { bytes, number, t } from '../../texts/text.svelte';
-  import { polled, type EtcdStatus } from './keyspace';
+  import { type EtcdStatus } from './keyspace';
 
   const status = live<EtcdStatus>(() => '/v1/etcd/status', polled);
 </script>
@@ -19,7 +19,7 @@
       {#if now.Importing}
         <Note kind="warn" title={t('etcd.importing')} text={t('etcd.importing.hint')} />
       {/if}
-      <div class="card padded halves">
+      <div class="card padded pair">
         <dl class="facts">
           <dt>{t('keys.title')}</dt>
           <dd class="number">{number(now.Keys)}</dd>
@@ -44,12 +44,3 @@
     {/snippet}
   </Loaded>
 {/if}
-
-<style>
-  .halves {
-    display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(20rem, 100%), 1fr));
-    align-items: start;
-    gap: 6px 24px;
-  }
-</style>

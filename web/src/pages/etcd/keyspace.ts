@@ -45,9 +45,6 @@ export interface EtcdLease {
   More: boolean;
 }
 
-/** These endpoints have no blocking queries. */
-export const polled = { every: 2000 };
-
 /** A token that may not read the status may still read keys. */
 export async function isEtcdInUse(): Promise<boolean> {
   try {

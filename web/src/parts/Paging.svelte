@@ -1,7 +1,7 @@
 <script lang="ts">
   // Links to the first and the next page of a list. The browser's Back leads to the previous one.
-  import { address, href, type Query } from '../../state/address.svelte';
-  import { t } from '../../texts/text.svelte';
+  import { address, href, type Query } from '../state/address.svelte';
+  import { t } from '../texts/text.svelte';
 
   interface Props {
     /** The last item, if more follow. */
@@ -14,11 +14,11 @@
 {#if last || address.query('after')}
   <div class="row">
     {#if address.query('after')}
-      <a class="button" href={href(address.path, query)}>{t('etcd.page.first')}</a>
+      <a class="button" href={href(address.path, query)}>{t('common.page.first')}</a>
     {/if}
     {#if last}
       <a class="button" href={href(address.path, { ...query, after: last })}>
-        {t('etcd.page.next')}
+        {t('common.page.next')}
       </a>
     {/if}
   </div>
