@@ -17,6 +17,8 @@ NEW_KEY = base64.b64encode(b"n" * 32).decode()
 COORDINATE = {"Vec": [0.0] * 8, "Error": 1.5, "Adjustment": 0.0, "Height": 1e-05}
 WEB = {"Name": "web", "Port": 80, "Tags": ["a"], "Meta": {"k": "v"}, "Check": {"TTL": "10m"}}
 QUERY = {"Name": "q", "Service": {"Service": "web"}}
+ZOOKEEPER_SESSION = {"ID": 255, "Timeout": 600_000,
+                     "PasswordHash": base64.b64encode(bytes(32)).decode()}
 
 # Method, target, body, and part of the answer ("" = the answer is empty). {name} in a target comes
 # from an earlier answer.
@@ -54,6 +56,17 @@ STEPS = [
     ("GET", "/v1/etcd/status", None, '{"Enabled":false,"InUse":false,'),
     ("GET", "/v1/etcd/keys", None, '{"Keys":[],"More":false}'),
     ("GET", "/v1/etcd/leases", None, '{"Leases":[],"More":false}'),
+    ("GET", "/v1/zookeeper/status", None, '{"Enabled":false,"InUse":false,'),
+    ("PUT", "/v1/zookeeper/identity?name=sasl:carol", {"Password": "secret"}, "true"),
+    ("GET", "/v1/zookeeper/identities", None, '[{"Name":"sasl:carol","AccessorID":"","Problem":""'),
+    ("DELETE", "/v1/zookeeper/identity?name=sasl:carol", None, "true"),
+    ("PUT", "/v1/zookeeper/import", {"Begin": True}, '"Done":true'),
+    ("PUT", "/v1/zookeeper/import", {"Sessions": [ZOOKEEPER_SESSION]}, '"Done":true'),
+    ("PUT", "/v1/zookeeper/import", {"FinishAt": 1}, '"Done":true'),
+    ("GET", "/v1/zookeeper/node?path=/zookeeper", None, '"Children":["config","quota"]'),
+    ("GET", "/v1/zookeeper/sessions", None, '{"Sessions":[{"ID":"0xff",'),
+    ("GET", "/v1/zookeeper/session/0xff", None, '"TimeoutMilliseconds":600000,'),
+    ("GET", "/v1/zookeeper/watches", None, '{"Watches":[],"More":false,"Unreachable":[]}'),
     ("PUT", "/v1/queue/a", "work", "\n"),
     ("GET", "/v1/queue/a", None, '{"Queue":"a","Ready":1,"Taken":0,"Delayed":0,"Behind":0,'),
     ("GET", "/v1/queues", None, '[{"Queue":"a","Ready":1'),

@@ -20,9 +20,11 @@ sys.path[:0] = [str(HERE.parent / part) for part in ("support", "openapi", "comp
 
 import described
 import openapi
+import zookeeper_wire
 from cluster import Cluster, eventually
 from examples import EXAMPLE, Page
 from server_process import ServerProcess, free_port
+from zookeeper_client import connect
 
 # Encryption key for the servers of operator.md, whose examples remove it.
 KEY = "8rVZ6RUErVo7WMY69PLLvCg7F3xFdR9yIcwYSLOwPN8="
@@ -82,6 +84,22 @@ def etcd_server():
 
 
 @contextlib.contextmanager
+def zookeeper_server():
+    """`conclave agent -dev -zookeeper-port 2181`, and the client that the page describes."""
+    port = free_port()
+    address = f"127.0.0.1:{port}"
+    with Server(dev=True, arguments=["-zookeeper-port", str(port)]) as server:
+        eventually(lambda: server.get("/v1/zookeeper/status").json()["Enabled"],
+                   "the server does not announce its port")
+        with connect(address) as client:
+            client.create("/app", b"hello")
+            client.create("/app/leader", b"host-1", zookeeper_wire.EPHEMERAL)
+            client.children("/app", watch=True)
+            yield [("127.0.0.1:8500", server.address), ("127.0.0.1:2181", address),
+                   ("0x2a", client.session_text)]
+
+
+@contextlib.contextmanager
 def three_servers():
     """Three servers, led by server-1. Their ids are fixed because lists are sorted by id."""
     cluster = Cluster(0, config={"encrypt": KEY}, expect=3)
@@ -120,7 +138,7 @@ def two_datacenters():
 
 
 SERVERS = {"acl.md": closed_server, "datacenters.md": two_datacenters, "etcd.md": etcd_server,
-           "operator.md": three_servers}
+           "operator.md": three_servers, "zookeeper.md": zookeeper_server}
 
 
 def run(path, asked=None):

@@ -22,6 +22,8 @@
 #include "api/model/once.h"
 #include "api/model/prepared_query.h"
 #include "api/model/queue.h"
+#include "api/zookeeper/import.h"
+#include "api/zookeeper/reports.h"
 
 namespace conclave::api {
 namespace {
@@ -149,6 +151,15 @@ std::string all_schemas() {
   schemas.add<ServiceNode>("ServiceNode");
   schemas.add<Session>("Session");
   schemas.add<UserEvent>("UserEvent");
+  schemas.add<zookeeper::IdentityReport>("ZooKeeperIdentity");
+  schemas.add<zookeeper::IdentityRequest>("ZooKeeperIdentityRequest");
+  schemas.add<zookeeper::ImportRequest>("ZooKeeperImportRequest");
+  schemas.add<zookeeper::ImportResponse>("ZooKeeperImportResponse");
+  schemas.add<zookeeper::ZnodeReport>("ZooKeeperNode");
+  schemas.add<zookeeper::SessionReport>("ZooKeeperSession");
+  schemas.add<zookeeper::SessionsReport>("ZooKeeperSessions");
+  schemas.add<zookeeper::TreeReport>("ZooKeeperStatus");
+  schemas.add<zookeeper::WatchesReport>("ZooKeeperWatches");
   return schemas.text();
 }
 

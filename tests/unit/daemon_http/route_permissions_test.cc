@@ -87,6 +87,17 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/etcd/leases", "", "     "},
       {get_it, "/v1/etcd/lease/:", "", "     "},
 
+      // Only the management token may read znodes here.
+      {get_it, "/v1/zookeeper/status", "/v1/zookeeper/status", "--+++"},
+      {get_it, "/v1/zookeeper/node", "/v1/zookeeper/node?path=/", "----+"},
+      {get_it, "/v1/zookeeper/sessions", "/v1/zookeeper/sessions", "--+++"},
+      {get_it, "/v1/zookeeper/session/:", "/v1/zookeeper/session/0x1", "----+"},
+      {get_it, "/v1/zookeeper/watches", "/v1/zookeeper/watches", "---- "},
+      {get_it, "/v1/zookeeper/identities", "/v1/zookeeper/identities", "----+"},
+      {put_it, "/v1/zookeeper/identity", "/v1/zookeeper/identity?name=ip:10.0.0.1", "---- ", "{}"},
+      {delete_it, "/v1/zookeeper/identity", "/v1/zookeeper/identity?name=ip:10.0.0.1", "---- "},
+      {put_it, "/v1/zookeeper/import", "/v1/zookeeper/import", "---- ", R"({"Begin":true})"},
+
       {get_it, "/v1/catalog/datacenters", "/v1/catalog/datacenters", "+++++"},
       {get_it, "/v1/catalog/nodes", "/v1/catalog/nodes", ".-!!!"},
       {get_it, "/v1/catalog/services", "/v1/catalog/services", ".-!!!"},
