@@ -30,6 +30,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 JWT = HERE.parent / "oracle" / "jwt.json"
 sys.path.insert(0, str(HERE.parent / "support"))
 
+import zookeeper_released as zookeeper
 from server_process import ServerProcess, free_port, wait_until
 
 READS = [
@@ -78,7 +79,7 @@ ETCD_HISTORY = [f'/v3/kv/range {{"revision": {revision}, "key": "AA==", "range_e
 # Fields that describe the running process, not the data. Secrets are not in snapshots; the reader
 # token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
-            "Nodes", "Done", "Missed", "AgeMilliseconds"}
+            "Nodes", "Done", "Missed", "AgeMilliseconds", "Problem"}
 WRITTEN_LAST = "last"  # Written after the responses were recorded, so it is only in the log.
 
 
@@ -86,10 +87,12 @@ class Server(ServerProcess):
     node = "released"
 
     def __init__(self, paths, config, **options):
-        """It has an etcd port only if `paths` need one, because that raises the feature level."""
+        """It has only the ports that `paths` need, because they raise the feature level."""
         super().__init__(config, **options)
         if ETCD_READS[0] in paths:
             self.config["ports"] = {"etcd": free_port()}
+        if zookeeper.LOGIN in paths:
+            zookeeper.open_port(self)
 
     def etcd(self, path, body):
         """Returns the status and the response."""
@@ -102,6 +105,8 @@ class Server(ServerProcess):
             return error.code, json.load(error)
 
     def answer(self, path):
+        if path == zookeeper.LOGIN:
+            return zookeeper.log_in(self)
         if path.startswith("/v3/"):
             path, body = path.split(" ", 1)
             status, response = self.etcd(path, json.loads(body))
@@ -325,6 +330,7 @@ def fill_all(server):
     leave_trails(server)
     run_jobs(server)
     fill_etcd(server)
+    zookeeper.fill(server)
     mirror_another(server)
     return leave_versions(server)
 
@@ -332,7 +338,8 @@ def fill_all(server):
 # The parts of an archive: the function that writes each, and the reads that check it.
 PARTS = {
     "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
-                       STREAM, *ONCE_READS, *MIRROR_READS, *ETCD_READS, *ETCD_HISTORY]),
+                       STREAM, *ONCE_READS, *MIRROR_READS, *ETCD_READS, *ETCD_HISTORY,
+                       *zookeeper.READS]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),
@@ -374,6 +381,8 @@ def compare(what, expected, server):
     differences = 0
     for path, want in expected.items():
         got = server.answer(path)
+        if path in MIRROR_READS:
+            want = steady(want)
         if path.startswith("/v1/kv/?"):
             got = [one for one in got
                    if (one["Key"] if isinstance(one, dict) else one) != WRITTEN_LAST]
@@ -415,7 +424,7 @@ def check(archive):
                    if not path.startswith(("/v1/agent/", SECURITY, "/v1/lock", "/v1/history/",
                                            STREAM))
                    and not path.endswith(WRITTEN_LAST) and "at=" not in path
-                   and path not in ETCD_HISTORY}
+                   and path not in ETCD_HISTORY + zookeeper.NOT_RESTORED}
             differences += compare("snapshot", own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")
     return differences
