@@ -218,8 +218,22 @@ class Etcd(Ensemble):
         return status["header"]["member_id"] == status.get("leader")
 
 
+def zookeeper_mode(port):
+    """leader, follower or standalone; "" while it serves nobody."""
+    try:
+        with socket.create_connection(("127.0.0.1", port), timeout=2) as asked:
+            asked.sendall(b"srvr")
+            answer = b"".join(iter(lambda: asked.recv(4096), b"")).decode()
+    except OSError:
+        return ""
+    modes = [line.split()[1] for line in answer.splitlines() if line.startswith("Mode:")]
+    return modes[0] if modes else ""
+
+
 class ZooKeeper(Ensemble):
     protocol = "zookeeper"
+    class_path = ZOOKEEPER_JAR
+    java_options = ()
 
     def command(self, member):
         lines = [
@@ -237,22 +251,11 @@ class ZooKeeper(Ensemble):
             "log4j.rootLogger=WARN, CONSOLE\n"
             "log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender\n"
             "log4j.appender.CONSOLE.layout=org.apache.log4j.SimpleLayout\n")
-        return ["java", "-cp", f"{member.data}:{ZOOKEEPER_JAR}",
+        return ["java", *self.java_options, "-cp", f"{member.data}:{self.class_path}",
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(member.data / "zoo.cfg")]
 
-    def mode(self, member):
-        """leader, follower or standalone; "" while it serves nobody."""
-        try:
-            with socket.create_connection(("127.0.0.1", member.port), timeout=2) as asked:
-                asked.sendall(b"srvr")
-                answer = b"".join(iter(lambda: asked.recv(4096), b"")).decode()
-        except OSError:
-            return ""
-        modes = [line.split()[1] for line in answer.splitlines() if line.startswith("Mode:")]
-        return modes[0] if modes else ""
-
     def is_ready(self, member):
-        return self.mode(member) != ""
+        return zookeeper_mode(member.port) != ""
 
     def leads(self, member):
-        return self.mode(member) == "leader"
+        return zookeeper_mode(member.port) == "leader"

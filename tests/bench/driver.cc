@@ -15,15 +15,16 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <deque>
 
 namespace conclave::bench {
 
-namespace {
-
-[[noreturn]] void give_up(const std::string& sentence) {
+void give_up(const std::string& sentence) {
   std::fprintf(stderr, "bench_load: %s\n", sentence.c_str());
   std::exit(1);
 }
+
+namespace {
 
 constexpr std::size_t events_max = 256;
 constexpr std::size_t read_bytes = 64 * 1024;
@@ -96,7 +97,7 @@ void Driver::connect(std::size_t count) {
 void Driver::begin(std::size_t number, const Operation& operation) {
   Connection& connection = connections_[number];
   connection.session->begin(operation, connection.unsent);
-  flush(connection);
+  if (reporting_ != number) flush(connection);
 }
 
 long Driver::send_some(const Connection& connection) {
@@ -143,7 +144,10 @@ void Driver::read(std::size_t number, const std::function<void(std::size_t)>& co
       connection.session->consume({buffer, static_cast<std::size_t>(size)}, connection.unsent);
   if (!connection.session->failure().empty()) give_up(connection.session->failure());
   flush(connection);
+  reporting_ = number;
   for (int i = 0; i < done; ++i) completed(number);
+  reporting_.reset();
+  flush(connections_[number]);
 }
 
 void Driver::poll(std::chrono::milliseconds timeout,
@@ -158,9 +162,9 @@ void end_loops_on_sigterm() {
 }
 
 LoopResult closed_loop(Driver& driver, std::chrono::milliseconds duration, std::uint64_t count,
-                       const std::function<Operation()>& next) {
+                       const std::function<Operation()>& next, std::size_t depth) {
   LoopResult result;
-  std::vector<Clock::time_point> began(driver.size());
+  std::vector<std::deque<Clock::time_point>> began(driver.size());
   const Clock::time_point start = Clock::now();
   const Clock::time_point end = start + duration;
   std::uint64_t begun = 0;
@@ -170,18 +174,19 @@ LoopResult closed_loop(Driver& driver, std::chrono::milliseconds duration, std::
     if (over || (count != 0 && begun == count)) return;
     ++begun;
     ++running;
-    began[connection] = Clock::now();
+    began[connection].push_back(Clock::now());
     driver.begin(connection, next());
   };
-  for (std::size_t i = 0; i < driver.size(); ++i) begin(i);
+  for (std::size_t i = 0; i < driver.size() * depth; ++i) begin(i % driver.size());
   while (running > 0) {
     driver.poll(std::chrono::milliseconds(100), [&](std::size_t connection) {
       const Clock::time_point now = Clock::now();
       --running;
       if (!over) {
         ++result.operations;
-        result.latency.add(static_cast<std::uint64_t>((now - began[connection]).count()));
+        result.latency.add(static_cast<std::uint64_t>((now - began[connection].front()).count()));
       }
+      began[connection].pop_front();
       over = over || terminated != 0 || now >= end;
       begin(connection);
     });

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,9 @@ namespace conclave::bench {
 
 using Clock = std::chrono::steady_clock;
 using SessionMaker = std::function<std::unique_ptr<Session>()>;
+
+/// Ends the process with a message.
+[[noreturn]] void give_up(const std::string& sentence);
 
 class Driver {
  public:
@@ -58,6 +62,8 @@ class Driver {
   ssl_ctx_st* tls_ = nullptr;
   int epoll_ = -1;
   std::vector<Connection> connections_;
+  /// Its completions are being reported; what they begin is sent together afterwards.
+  std::optional<std::size_t> reporting_;
 };
 
 /// From now on SIGTERM ends closed loops early instead of the process.
@@ -70,8 +76,9 @@ struct LoopResult {
 };
 
 /// Runs the closed loop on all connections until `count` operations are done (0 = no limit) or
-/// `duration` is over, or SIGTERM comes; `next` makes operations.
+/// `duration` is over, or SIGTERM comes; `next` makes operations. Each connection has `depth` of
+/// them in flight.
 LoopResult closed_loop(Driver& driver, std::chrono::milliseconds duration, std::uint64_t count,
-                       const std::function<Operation()>& next);
+                       const std::function<Operation()>& next, std::size_t depth = 1);
 
 }  // namespace conclave::bench

@@ -29,6 +29,7 @@ struct Options {
   std::vector<std::uint16_t> ports = {8500};
   std::vector<int> pids;
   std::size_t connections = 64;
+  std::size_t depth = 1;
   double seconds = 3;
   double warm_up = 0.5;
   std::uint64_t keys = 100'000;
@@ -97,10 +98,10 @@ void in_batches(const Options& options, Driver& driver, Operation::Kind kind) {
 }
 
 void measure(const Options& options, Driver& driver, const std::function<Operation()>& next) {
-  closed_loop(driver, to_ms(options.warm_up), 0, next);
+  closed_loop(driver, to_ms(options.warm_up), 0, next, options.depth);
   const double cpu = servers_cpu_seconds(options);
   const CpuTicks ticks = cpu_ticks();
-  const LoopResult result = closed_loop(driver, to_ms(options.seconds), 0, next);
+  const LoopResult result = closed_loop(driver, to_ms(options.seconds), 0, next, options.depth);
   print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
 }
 
@@ -225,6 +226,46 @@ void fan_out(const Options& options, Driver& watchers, const SessionMaker& make_
   print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
 }
 
+/// Persistent watches of `connections` sessions on one node. A writer stays `depth` changes ahead
+/// of the slowest of them. Latency: from a write's first byte to its event.
+void stream_events(const Options& options, Driver& driver) {
+  const std::size_t watchers = options.connections;
+  const std::size_t writer = watchers;
+  const std::string key = "bench/events";
+  const std::string value(options.value_bytes, 'v');
+  driver.connect(watchers + 1);
+  std::size_t ready = 0;
+  for (std::size_t i = 0; i <= writer; ++i) driver.begin(i, {Operation::Kind::create, key, value});
+  while (ready <= writer) driver.poll(1s, [&](std::size_t) { ++ready; });
+  for (std::size_t i = 0; i < watchers; ++i) driver.begin(i, {Operation::Kind::follow, key, {}});
+  while (ready < 2 * watchers + 1) driver.poll(1s, [&](std::size_t) { ++ready; });
+
+  LoopResult result;
+  std::vector<Clock::time_point> began;  // By write.
+  std::vector<std::size_t> seen(watchers);
+  const double cpu = servers_cpu_seconds(options);
+  const CpuTicks ticks = cpu_ticks();
+  const Clock::time_point start = Clock::now();
+  const Clock::time_point end = start + to_ms(options.seconds);
+  while (Clock::now() < end || result.operations < began.size() * watchers) {
+    if (Clock::now() > end + 30s) give_up("watch events are missing");
+    const std::size_t slowest = std::ranges::min(seen);
+    while (began.size() < slowest + options.depth && Clock::now() < end) {
+      began.push_back(Clock::now());
+      driver.begin(writer, {Operation::Kind::put, key, value});
+    }
+    driver.poll(100ms, [&](std::size_t connection) {
+      if (connection == writer) return;
+      if (seen[connection] == began.size()) give_up("a watch had more events than writes");
+      const auto latency = Clock::now() - began[seen[connection]++];
+      result.latency.add(static_cast<std::uint64_t>(latency.count()));
+      ++result.operations;
+    });
+  }
+  result.seconds = std::chrono::duration<double>(Clock::now() - start).count();
+  print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
+}
+
 void raise_file_limit() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
@@ -266,6 +307,8 @@ int run(const Options& options) {
     ask(options, driver);
   } else if (options.workload == "watch") {
     fan_out(options, driver, make_session, Operation::Kind::watch);
+  } else if (options.workload == "events") {
+    stream_events(options, driver);
   } else if (options.workload == "follow") {
     const bool has_streams = options.server == "http";
     fan_out(options, driver, make_session,
@@ -286,12 +329,15 @@ int main(int argc, char** argv) {
   app.add_option("--server", options.server, "Protocol")
       ->check(CLI::IsMember({"http", "etcd", "zookeeper"}));
   app.add_option("--workload", options.workload, "What to do")
-      ->check(CLI::IsMember({"canary", "fill", "create", "put", "get", "stale", "ask", "watch",
-                             "follow", "parked", "parked-hot", "cas", "fill-many", "list"}));
+      ->check(
+          CLI::IsMember({"canary", "fill", "create", "put", "get", "stale", "ask", "watch",
+                         "follow", "parked", "parked-hot", "cas", "fill-many", "list", "events"}));
   app.add_option("--host", options.host, "IPv4 address of the servers");
   app.add_option("--port", options.ports, "Their ports; connections are spread over them");
   app.add_option("--pid", options.pids, "Their processes; memory is that of the first, the leader");
   app.add_option("--connections", options.connections, "Connections, one operation each");
+  app.add_option("--depth", options.depth, "For zookeeper: operations in flight on a connection")
+      ->check(CLI::PositiveNumber);
   app.add_option("--seconds", options.seconds, "Measured time");
   app.add_option("--warm-up", options.warm_up, "Time before measuring");
   app.add_option("--keys", options.keys, "Keys in use");

@@ -22,9 +22,9 @@ struct Operation {
     watch,
     follow,
     ask,
+    create_many,  ///< `count` keys that begin with `key`, in one transaction; not for HTTP.
     // Only for etcd's API.
     compare_and_put,  ///< As Kubernetes writes, on a few keys of the session's own.
-    create_many,      ///< `count` keys that begin with `key`, in one transaction.
     list_page,        ///< The next `count` keys of the session's list of all keys.
   };
   Kind kind = Kind::get;
@@ -38,8 +38,8 @@ struct Operation {
 class Session {
  public:
   virtual ~Session() = default;
-  /// Appends the bytes of an operation; at most one is in flight. A watch or follow
-  /// completes again and again.
+  /// Appends the bytes of an operation; at most one is in flight, but for ZooKeeper's protocol. A
+  /// watch or follow completes again and again.
   virtual void begin(const Operation& operation, std::string& out) = 0;
   /// Takes what arrived, appends what the protocol has to say by itself; the number of completions
   /// in it.
@@ -55,6 +55,7 @@ std::unique_ptr<Session> make_http_session(const std::string& token = "");
 /// etcd's API, gRPC over HTTP/2.
 std::unique_ptr<Session> make_etcd_session();
 /// ZooKeeper's own protocol. Keys lie below bench/; its reads are always of the server's own state.
+/// A watch is a one-time watch that reads again; a follow is a persistent watch.
 std::unique_ptr<Session> make_zookeeper_session();
 
 }  // namespace conclave::bench

@@ -1,7 +1,8 @@
 /// ZooKeeper's client protocol, as far as a closed loop of creates, writes and reads needs it:
-/// frames with a length in front, their members in jute's encoding (zookeeper.jute). There are no
-/// pings: a closed loop is never idle for a third of the session's timeout.
+/// frames with a length in front, their members in jute's encoding (zookeeper.jute). Only a
+/// persistent watch pings: a closed loop is never idle for a third of the session's timeout.
 
+#include <chrono>
 #include <string>
 
 #include "base/core/bytes.h"
@@ -11,11 +12,22 @@ namespace conclave::bench {
 
 namespace {
 
-enum class Request : std::int32_t { create = 1, get_data = 4, set_data = 5, end = -11 };
+enum class Request : std::int32_t {
+  create = 1,
+  get_data = 4,
+  set_data = 5,
+  ping = 11,
+  multi = 14,
+  add_watch = 106,
+  end = -11
+};
 
 constexpr std::int32_t ok = 0;
 constexpr std::int32_t node_exists = -110;
 constexpr std::int32_t notification_number = -1;
+constexpr std::int32_t ping_number = -2;
+constexpr std::int32_t none = -1;
+constexpr std::chrono::seconds ping_interval{5};
 constexpr std::uint32_t session_timeout_ms = 30'000;
 constexpr std::uint32_t every_permission = 31;
 constexpr std::string_view parent = "/bench";
@@ -72,6 +84,7 @@ class ZooKeeperSession final : public Session {
       at += 4 + length;
     }
     input_.erase(0, at);
+    if (operation_.kind == Operation::Kind::follow) ping_if_due(out);
     return completed;
   }
 
@@ -102,6 +115,10 @@ class ZooKeeperSession final : public Session {
   void append_create(std::string& out, std::string_view path, std::string_view value) {
     const Frame frame(out);
     append_header(out, Request::create);
+    append_new_node(out, path, value);
+  }
+
+  static void append_new_node(std::string& out, std::string_view path, std::string_view value) {
     append_buffer(out, path);
     append_buffer(out, value);
     append_u32_be(out, 1);  // one entry of the access list: world:anyone may do everything
@@ -111,13 +128,51 @@ class ZooKeeperSession final : public Session {
     append_u32_be(out, 0);  // persistent
   }
 
+  static void append_part_header(std::string& out, std::int32_t type) {
+    append_u32_be(out, static_cast<std::uint32_t>(type));
+    append_bool(out, type == none);  // the end of the parts
+    append_u32_be(out, static_cast<std::uint32_t>(none));
+  }
+
+  /// `folder` ends with a slash. It is the first of the nodes, and the others are its children.
+  void append_create_many(std::string& out, const std::string& folder) {
+    const Frame frame(out);
+    append_header(out, Request::multi);
+    for (std::uint64_t i = 0; i < operation_.count; ++i) {
+      append_part_header(out, static_cast<std::int32_t>(Request::create));
+      append_new_node(out,
+                      i == 0 ? folder.substr(0, folder.size() - 1) : folder + std::to_string(i),
+                      operation_.value);
+    }
+    append_part_header(out, none);
+  }
+
+  void ping_if_due(std::string& out) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - pinged_ < ping_interval) return;
+    pinged_ = now;
+    const Frame frame(out);
+    append_u32_be(out, static_cast<std::uint32_t>(ping_number));
+    append_u32_be(out, static_cast<std::uint32_t>(Request::ping));
+  }
+
   void append_operation(std::string& out) {
     const std::string path = "/" + operation_.key;
     if (operation_.kind == Operation::Kind::create) {
       append_create(out, path, operation_.value);
       return;
     }
+    if (operation_.kind == Operation::Kind::create_many) {
+      append_create_many(out, path);
+      return;
+    }
     const Frame frame(out);
+    if (operation_.kind == Operation::Kind::follow) {
+      append_header(out, Request::add_watch);
+      append_buffer(out, path);
+      append_u32_be(out, 0);  // persistent, not recursive
+      return;
+    }
     const bool write = operation_.kind == Operation::Kind::put;
     append_header(out, write ? Request::set_data : Request::get_data);
     append_buffer(out, path);
@@ -142,13 +197,20 @@ class ZooKeeperSession final : public Session {
     const auto number = static_cast<std::int32_t>(reader.u32_be());
     reader.u64_be();  // zxid
     const auto error = static_cast<std::int32_t>(reader.u32_be());
+    if (number == ping_number) return 0;
     if (number == notification_number) {
+      if (operation_.kind == Operation::Kind::follow) return 1;
       append_operation(out);
       return 0;
     }
     const bool there_already = error == node_exists && (to_skip_ > 0 || is_create());
     if (!reader.ok() || (error != ok && !there_already)) {
       failure_ = "ZooKeeper answered error " + std::to_string(error) + " for " + operation_.key;
+    }
+    // A multi that fails has no error in its header, but parts without a type.
+    if (to_skip_ == 0 && operation_.kind == Operation::Kind::create_many &&
+        static_cast<std::int32_t>(reader.u32_be()) == none) {
+      failure_ = "ZooKeeper refused the multi for " + operation_.key;
     }
     if (to_skip_ == 0) return 1;
     --to_skip_;
@@ -160,6 +222,7 @@ class ZooKeeperSession final : public Session {
   Operation operation_;
   std::string input_;
   std::string failure_;
+  std::chrono::steady_clock::time_point pinged_ = std::chrono::steady_clock::now();
   std::uint32_t number_ = 0;
   int to_skip_ = 0;  ///< Answers to what begin() put ahead of the first operation.
   bool connecting_ = false;
