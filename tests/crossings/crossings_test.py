@@ -19,9 +19,10 @@ from mirror_workload import Mirrors
 from recipes import run_recipes
 from site_under_test import DEADLINE_S, Site
 from workloads import History, Keys, Probes, Services, Sessions, Tokens
+from zookeeper_workload import ZooKeeperTree
 
 WORKLOADS = (Keys, Sessions, Services, Tokens, History, Locks, Elections, Once, Connections, Queues,
-             Streams, EtcdKeyspace, Probes, Mirrors)
+             Streams, EtcdKeyspace, ZooKeeperTree, Probes, Mirrors)
 SAMPLE_SIZE = 2
 STEP_PAUSE_S = 0.05
 

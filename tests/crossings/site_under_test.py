@@ -13,6 +13,7 @@ from http.client import HTTPException
 from cluster import Cluster, eventually
 from etcd_client import open_etcd_port
 from server_process import ServerProcess, free_address
+from zookeeper_client import open_zookeeper_port
 
 DEADLINE_S = 120
 # Long election timeout, so that load from other tests does not cause a leader change.
@@ -78,10 +79,12 @@ class Site:
         self.enter_by(self.agent)
 
     def install(self, node, program=None):
-        """Sets the binary of a node's next start. Earlier releases have no etcd port."""
+        """Sets the binary of a node's next start. Earlier releases have neither an etcd nor a
+        ZooKeeper port."""
         node.program = program
         if not program and node is not self.agent and "etcd" not in node.ports:
             open_etcd_port(node)
+            open_zookeeper_port(node)
 
     def lose_everything(self):
         for node in self.nodes():
