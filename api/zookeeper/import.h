@@ -18,6 +18,8 @@ namespace conclave::api::zookeeper {
 /// Limits of one request: its nodes and sessions, and the paths, ACLs and data of its nodes.
 inline constexpr std::size_t import_items_max = 2048;
 inline constexpr std::size_t import_bytes_max = 3 << 20;
+/// That much as JSON.
+inline constexpr std::size_t import_body_bytes_max = 8 << 20;
 
 struct ImportedNode {
   std::string path = {};

@@ -65,6 +65,22 @@ Result<int> listen_restricted(const std::string& path, const UnixSocketPermissio
   return owner.release();
 }
 
+/// Errors name the setting of this port, where those of api::listen_tcp() name the HTTP port's.
+Result<int> listen_for(Protocol protocol, bool has_tls, const std::string& address,
+                       std::uint16_t port) {
+  constexpr std::string_view settings[][2] = {{"-http-port", "-https-port"},
+                                              {"-etcd-port", "-etcd-port"},
+                                              {"-zookeeper-port", "ports.zookeeper_tls"}};
+  auto socket = api::listen_tcp(address, port);
+  if (constexpr std::string_view usual = settings[0][0];
+      !socket && socket.error().message.ends_with(usual)) {
+    std::string& message = socket.error().message;
+    message.replace(message.size() - usual.size(), usual.size(),
+                    settings[static_cast<std::size_t>(protocol)][has_tls ? 1 : 0]);
+  }
+  return socket;
+}
+
 Result<void> check_addresses(const AgentConfig& config) {
   const bool same_port = config.ports.http > 0 && config.ports.http == config.ports.https;
   for (const std::string& address : config.https_addresses) {
@@ -123,7 +139,7 @@ Result<void> Listeners::open(const std::vector<std::string>& addresses, std::int
       places_.push_back({address, tls != nullptr, protocol});
     } else if (port > 0) {
       const auto number = static_cast<std::uint16_t>(port);
-      CONCLAVE_TRY_ASSIGN(const int socket, api::listen_tcp(address, number));
+      CONCLAVE_TRY_ASSIGN(const int socket, listen_for(protocol, tls != nullptr, address, number));
       sockets_.push_back({Descriptor(socket), tls, protocol});
       places_.push_back({join_host_port(address, number), tls != nullptr, protocol});
     }

@@ -9,6 +9,7 @@
 
 #include "api/http/held_upload.h"
 #include "api/rest/respond.h"
+#include "api/zookeeper/import.h"
 #include "base/core/assert.h"
 #include "daemon/access/authorization/permissions.h"
 #include "daemon/federation/federation.h"
@@ -250,8 +251,6 @@ constexpr std::pair<std::string_view, api::NameOf> named_paths[] = {
 
 /// The size of LMDB's map. Free disk space is checked separately.
 constexpr std::uint64_t archive_bytes_max = 64ull << 30;
-/// api::zookeeper::import_bytes_max, as JSON.
-constexpr std::uint64_t import_body_bytes_max = 8 << 20;
 /// A snapshot for another datacenter is held in memory.
 constexpr std::uint64_t passed_archive_bytes_max = 48 << 20;
 
@@ -299,7 +298,7 @@ void take_body(api::Route& route, const Endpoint& endpoint, ServerContext& conte
       route.body_limit_setting = "txn_max_req_len";
       return;
     case Body::import:
-      route.body_bytes_max = import_body_bytes_max;
+      route.body_bytes_max = api::zookeeper::import_body_bytes_max;
       return;
     case Body::archive:
       route.body_bytes_max = archive_bytes_max;

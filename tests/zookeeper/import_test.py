@@ -6,6 +6,7 @@ import http.server
 import json
 import pathlib
 import re
+import socket
 import struct
 import subprocess
 import sys
@@ -16,6 +17,7 @@ import unittest
 import zlib
 
 import zookeeper_wire as wire
+from cluster import Cluster
 from server_process import binary, free_port
 from zookeeper_client import ZooKeeperServer, code_of, connect
 
@@ -340,6 +342,29 @@ class Reading(unittest.TestCase):
     def test_a_node_that_is_too_large_is_refused(self):
         self.files.add_creations({"/large": bytes(3 << 20)})
         self.assertRegex(self.read(code=1), r"the node /large has \d+ bytes, and at most 3145728")
+
+
+class Surroundings(unittest.TestCase):
+    def test_large_nodes_pass_an_agent(self):
+        files = Files(self)
+        files.add_creations({"/large": bytes(3_000_000)})
+        with Cluster(1) as cluster:
+            agent = cluster.add_agent("agent")
+            agent.start()
+            agent.wait_until_listed()
+            ran = agent.run("import", "zookeeper", str(files.data_dir), timeout=240)
+            self.assertEqual(ran.returncode, 0, ran.stderr)
+            node = agent.get("/v1/zookeeper/node?path=/large")
+            self.assertEqual(len(node.json()["Data"]), 4_000_000)
+            self.assertNotIn("X-Conclave-Warning", node.headers)
+
+    def test_a_port_that_zookeeper_still_has_is_named(self):
+        with socket.create_server(("127.0.0.1", free_port())) as taken:
+            ran = subprocess.run(
+                [binary(), "agent", "-dev", "-http-port", str(free_port()), "-zookeeper-port",
+                 str(taken.getsockname()[1])], capture_output=True, text=True, timeout=60,
+                check=False)
+        self.assertIn("choose another port with -zookeeper-port", ran.stdout + ran.stderr)
 
 
 if __name__ == "__main__":

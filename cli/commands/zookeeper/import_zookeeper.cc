@@ -189,6 +189,7 @@ Result<void> import_zookeeper_files(Terminal& terminal, const ParsedFlags& flags
   if (done) done = upload.send_sessions(data.content.sessions);
   if (done) done = upload.send({.finishes_at = data.finishes_at});
   if (!done) {
+    if (done.error().message.contains("no import is under way")) return done;
     return fail(done.error().code,
                 done.error().message + "; the port stays closed until an import has finished");
   }
