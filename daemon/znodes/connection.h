@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -138,6 +139,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// nullptr: access control is off.
   const Rights* rights();
   bool may(Rights::Need need, std::string_view path);
+  void forget_rights();
   Code add_identity(AuthId id);
   Code authenticate(const Request& request);
   Code continue_sasl(std::string_view response);
@@ -164,6 +166,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool are_rights_known_ = false;
   bool was_granted_ = false;
   std::string sasl_nonce_;
+  std::map<std::string, std::string> sasl_secrets_;  ///< Those that it has proved, by user.
 
   std::unique_ptr<Joining> joining_;
   std::uint64_t session_ = 0;

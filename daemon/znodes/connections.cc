@@ -89,7 +89,7 @@ void Connections::tick() {
 }
 
 void Connections::forget_rights() {
-  for_each([](Connection& connection) { connection.are_rights_known_ = false; });
+  for_each([](Connection& connection) { connection.forget_rights(); });
 }
 
 void Connections::drain() {

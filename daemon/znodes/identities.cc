@@ -29,6 +29,14 @@ bool Connection::may(Rights::Need need, std::string_view path) {
   return known == nullptr || known->allow(need, path.empty() ? "/" : path);
 }
 
+void Connection::forget_rights() {
+  are_rights_known_ = false;
+  for (const auto& [user, secret] : sasl_secrets_) {
+    if (host_.sasl_secret_of(user) != secret)
+      return drop(Drop::permission, "its SASL user was deleted or has another password");
+  }
+}
+
 Code Connection::add_identity(AuthId id) {
   std::vector<AuthId>& ids = client_.credentials.ids;
   if (std::ranges::count(ids, id) > 0) return Code::ok;
@@ -66,6 +74,7 @@ Code Connection::continue_sasl(std::string_view response) {
   const auto proof = secret ? verify_sasl(response, nonce, *secret) : std::nullopt;
   if (!proof) return Code::auth_failed;
   append_buffer(output_, *proof);
+  sasl_secrets_[user] = *secret;
   return add_identity({"sasl", std::move(user)});
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/zookeeper/subject.h"
 #include "daemon/zookeeper/port.h"
 #include "daemon/zookeeper/words.h"
 
@@ -61,7 +62,7 @@ void Link::read() {
 void Link::introduce(std::string_view bytes) {
   first_bytes_.append(bytes);
   if (first_bytes_.size() < word_bytes) return await_input();
-  Client client = Client::at(address(), std::string(transport_.client_certificate()));
+  Client client = Client::at(address(), x509_id(transport_.client_certificate()));
   if (auto answer = answer_word(port_, client, first_bytes_.substr(0, word_bytes))) {
     sending_ = std::move(*answer);
     return write();

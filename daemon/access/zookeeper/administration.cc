@@ -49,6 +49,9 @@ Result<std::string> secret_of_identity(std::string_view name, const std::string&
         in_quotes(name) +
         " is no identity: write sasl:USER, digest:USER, x509:SUBJECT or ip:ADDRESS[/BITS]");
   }
+  if (const std::size_t space = id.find(", ");
+      scheme == "x509" && space != id.npos && space > 0 && id[space - 1] != '\\')
+    return refuse("write the subject as `whoami` shows it, without spaces between its parts");
   if (has_password == password.empty()) {
     return refuse(in_quotes(name) +
                   (has_password ? " needs a password" : " cannot have a password"));

@@ -1,3 +1,5 @@
+#include "api/zookeeper/passwords.h"
+#include "api/zookeeper/subject.h"
 #include "tests/unit/daemon_znodes/rig.h"
 
 namespace conclave::daemon::zookeeper {
@@ -109,6 +111,30 @@ TEST_F(ConnectionTest, a_client_that_does_not_read_its_events_is_closed) {
   EXPECT_TRUE(watcher->is_closed());
   EXPECT_EQ(drops, std::vector{Drop::output});
   EXPECT_EQ(connections.watches().size(), 0U);
+}
+
+TEST_F(ConnectionTest, a_new_sasl_password_closes_the_connections_that_proved_the_old_one) {
+  const auto client = connect();
+  password_hash = sasl_secret("u", "old");
+  send(*client, 1, OpCode::sasl, with_number("", 0));
+  send(*client, 2, OpCode::sasl,
+       with_number(R"(username="u",cnonce="c",digest-uri="z",)"
+                   "response=1617c5dff1052642d731d92b28f205a6",
+                   0));
+  EXPECT_EQ(received(*client), (Replies{{1}, {2}}));
+  commit(ZkCommand{ZkSetIdentity{"sasl:other"}});
+  EXPECT_FALSE(client->is_closed());
+  password_hash = sasl_secret("u", "new");
+  commit(ZkCommand{ZkSetIdentity{"sasl:u"}});
+  EXPECT_TRUE(client->is_closed());
+}
+
+TEST(X509Id, is_spelt_as_by_java) {
+  EXPECT_EQ(x509_id(R"(emailAddress=a@b.c,CN=app,O=shop\, Inc)"),
+            R"(1.2.840.113549.1.9.1=#16056140622e63,CN=app,O=shop\, Inc)");
+  EXPECT_EQ(x509_id(R"(CN=a\,street=b,street=c,serialNumber=12)"),
+            R"(CN=a\,street=b,STREET=c,2.5.4.5=#13023132)");
+  EXPECT_EQ(x509_id(""), "");
 }
 
 TEST(Watches, one_watcher_has_a_limit_that_others_do_not_share) {

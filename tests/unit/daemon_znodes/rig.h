@@ -53,7 +53,7 @@ class Rig : public testing::Test, public Host {
   }
   bool is_cut_off() const override { return false; }
   std::unique_ptr<const Rights> rights_of(const Client&) override { return nullptr; }
-  std::optional<std::string> sasl_secret_of(std::string_view) override { return std::nullopt; }
+  std::optional<std::string> sasl_secret_of(std::string_view) override { return password_hash; }
   Admission admit(const Client&, const Rights*, const Request&) override { return {admits}; }
   void note_write(Nanos) override {}
   void note_drop(const Client&, Drop why, std::string_view) override { drops.push_back(why); }
@@ -147,6 +147,7 @@ class Rig : public testing::Test, public Host {
   bool wants_run = false;
   bool has_leader = true;
   bool admits = true;
+  std::optional<std::string> password_hash;  ///< Of every SASL user.
   int renewals = 0;
   std::deque<Proposed> proposed;
   std::vector<Drop> drops;
