@@ -74,7 +74,7 @@ NodeState Tree::create(Node& parent, std::string_view path, NodeRow row, const N
 }
 
 void Tree::set_data(Node& node, const NodeOp& op) {
-  replace_data(node, node.row.state.length, op.data.data);
+  const std::uint64_t old_length = node.row.state.length;
   update(node, [&](NodeRow& row) {
     row.state.mzxid = step_.revision();
     row.state.mtime = static_cast<std::int64_t>(to_unix_ms(step_.wall_time()));
@@ -82,6 +82,7 @@ void Tree::set_data(Node& node, const NodeOp& op) {
     row.state.is_null = op.is_null;
     if (row.state.ttl_ms != 0) row.ends_ms = step_.now_ms() + row.state.ttl_ms;
   });
+  replace_data(node, old_length, op.data.data);
   announce(EventType::changed, node);
 }
 
