@@ -105,7 +105,8 @@ class TreeUpload {
       do {
         bytes += request_bytes_of(*next->second);
         batch.push_back(std::move(*next->second));
-      } while (++next != order.end() && batch.size() < zk::import_items_max &&
+        ++next;
+      } while (next != order.end() && batch.size() < zk::import_items_max &&
                bytes + request_bytes_of(*next->second) <= zk_batch_bytes);
       if (next != order.end()) range.until = {next->first};
       CONCLAVE_TRY(send({.range = std::move(range), .nodes = std::move(batch)}));

@@ -55,7 +55,7 @@ void TreeHost::read(daemon::FunctionRef<void(const daemon::ReadRows&)> look) {
 /// Most deadlines are far shorter than the real ones, so that attempts overlap.
 template <class T>
 TreeHost::Done<T> TreeHost::with_deadline(Done<T> done) {
-  const auto once = [waiting = std::make_shared<Done<T>>(std::move(done))](Result<T> result) {
+  auto once = [waiting = std::make_shared<Done<T>>(std::move(done))](Result<T> result) {
     if (const Done<T> first = std::exchange(*waiting, nullptr)) first(std::move(result));
   };
   Rng& rng = server_.outside().rng;
