@@ -1,6 +1,6 @@
 conclave_library(
   DEPS base_core base_run base_net api_model api_codec api_query api_acl api_http api_audit api_rest
-       api_rpc api_locks api_archive api_etcd daemon_command daemon_store daemon_tables daemon_state
-       daemon_read daemon_snapshot daemon_consul daemon_replica daemon_access daemon_members
-       daemon_security daemon_stream daemon_locks daemon_acl daemon_keyspace daemon_federation
-       daemon_zookeeper fmt::fmt PkgConfig::RE2)
+       api_rpc api_locks api_archive api_etcd api_zookeeper daemon_command daemon_store
+       daemon_tables daemon_state daemon_read daemon_snapshot daemon_consul daemon_replica
+       daemon_access daemon_members daemon_security daemon_stream daemon_locks daemon_acl
+       daemon_keyspace daemon_federation daemon_zookeeper fmt::fmt PkgConfig::RE2)
