@@ -235,12 +235,18 @@ class Limits(Case):
         self.assertEqual(other.exists("/p").children, 1)
 
     def test_a_full_quota_refuses_all_writes_but_deletes(self):
-        self.serve({"storage": {"quota_bytes": 64 << 20}})
-        client, paths = self.client(), []
-        while (code := code_of(client.create, path := f"/{len(paths)}", MEGABYTE)) == "ok":
-            paths.append(path)
-            self.assertLess(len(paths), 140)
-        self.assertEqual(code, "QuotaExceeded")
+        # Near the quota a refusal can end with the next sample, so the state is put well over it.
+        server, paths = self.serve(), [f"/{number}" for number in range(75)]
+        filler = self.client()
+        for path in paths:
+            filler.create(path, MEGABYTE)
+        filler.close()
+        server.stop()
+        server.config["storage"] = {"quota_bytes": 64 << 20}
+        server.start()
+        client = self.client()
+        eventually(lambda: code_of(client.set, paths[0], MEGABYTE) == "QuotaExceeded",
+                   "the quota refuses nothing")
         replies = client.pipeline([wire.create("/more", MEGABYTE), wire.get(paths[0]),
                                    *map(wire.delete, paths)])
         self.assertEqual([one.code for one in replies],
