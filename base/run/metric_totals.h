@@ -1,7 +1,6 @@
 #pragma once
 
-/// The sum of all cells of one series, and statistics estimated from histogram buckets. Internal to
-/// base/run.
+/// The sum of all cells of one series, and statistics estimated from histogram buckets.
 
 #include <array>
 #include <cstdint>

@@ -302,6 +302,26 @@ Histogram& Metrics::histogram(std::string name, std::string help, std::vector<La
   return impl_->add<Histogram>(std::move(name), std::move(help), std::move(labels));
 }
 
+Totals Metrics::totals(const std::string& name) const {
+  const std::lock_guard lock(impl_->mutex);
+  const auto found = impl_->families.find(name);
+  Totals sum;
+  if (found == impl_->families.end()) return sum;
+  for (const Series& series : found->second.series) sum = sum + series.totals();
+  return sum;
+}
+
+double Metrics::gauge_value(const std::string& name, const Label& label) const {
+  const std::lock_guard lock(impl_->mutex);
+  const auto found = impl_->families.find(name);
+  if (found == impl_->families.end() || found->second.kind != gauge_kind) return 0;
+  double sum = 0;
+  for (const Series& series : found->second.series) {
+    if (label.name.empty() || std::ranges::count(series.labels, label) > 0) sum += series.gauge();
+  }
+  return sum;
+}
+
 std::string Metrics::prometheus_text() const {
   std::ostringstream out;
   prometheus::TextSerializer{}.Serialize(out, impl_->Collect());

@@ -84,6 +84,8 @@ struct StatsdFormat {
   std::string host;               ///< As in GaugeNames.
 };
 
+struct Totals;  // base/run/metric_totals.h
+
 /// Only registering and rendering take a lock. Cells live as long as the registry.
 class Metrics {
  public:
@@ -97,6 +99,12 @@ class Metrics {
   Counter& counter(std::string name, std::string help, std::vector<Label> labels = {});
   Gauge& gauge(std::string name, std::string help, std::vector<Label> labels = {});
   Histogram& histogram(std::string name, std::string help, std::vector<Label> labels = {});
+
+  /// A counter or histogram since the start, summed over its labels; 0 if unknown. Any thread.
+  Totals totals(const std::string& name) const;
+  /// A gauge, summed over the series that have `label` (all, if its name is ""); 0 if unknown.
+  /// Any thread.
+  double gauge_value(const std::string& name, const Label& label = {}) const;
 
   /// A metric of this registry under a name of another product, with its durations in seconds.
   struct Alias {
