@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { statusOf } from '../../api/health';
+  import { byStatus, statusOf } from '../../api/health';
   import { live } from '../../api/live.svelte';
   import type { ServiceSummary } from '../../api/types';
   import Command from '../../parts/Command.svelte';
@@ -17,6 +17,7 @@
       ? `/v1/internal/ui/services?filter=${encodeURIComponent(expression)}`
       : '/v1/internal/ui/services',
   );
+  const sorted = $derived((services.data ?? []).toSorted(byStatus(statusOf)));
 
   function stateText(service: ServiceSummary): string {
     const status = statusOf(service);
@@ -46,7 +47,7 @@
 
 <List
   from={services}
-  items={services.data ?? []}
+  items={sorted}
   label={t('services.title')}
   filter={t('services.filter')}
   words={(one) => [one.Name, ...one.Tags, ...one.Nodes]}
