@@ -1,0 +1,133 @@
+#include "daemon/trends/trends.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <utility>
+
+#include "api/model/record.h"
+#include "base/core/text.h"
+#include "base/run/run_on.h"
+#include "base/run/run_together.h"
+#include "base/run/sleep.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos exchange_timeout = std::chrono::seconds(2);
+/// By this long after an interval's end, all servers are expected to have its sample.
+constexpr std::uint64_t settling_s = 1;
+/// An exchange repeats this much, because the leader hears from the other followers in between.
+constexpr std::uint64_t overlap_s = 3 * sample_interval_s;
+
+std::uint64_t nearest_interval_end(std::uint64_t time) {
+  return (time + sample_interval_s / 2) / sample_interval_s * sample_interval_s;
+}
+
+}  // namespace
+
+Trends::Trends(Loop& main, const Clock& clock, const Metrics& metrics, const Replica& replica,
+               api::Rpc& rpc, api::RpcHandlers& handlers, std::string node_name)
+    : main_(main),
+      clock_(clock),
+      replica_(replica),
+      rpc_(rpc),
+      node_name_(std::move(node_name)),
+      sampler_(metrics) {
+  handlers.add(api::RpcMethod::recent_metrics,
+               [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
+}
+
+void Trends::start() { main_.spawn("trends", sample_until_stopped()); }
+
+std::uint64_t Trends::unix_now() const {
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::seconds>(clock_.wall_now()).count());
+}
+
+Task<void> Trends::sample_until_stopped() {
+  constexpr Nanos interval = std::chrono::seconds(sample_interval_s);
+  while (!stopped_) {
+    co_await sleep_for(main_, interval - clock_.wall_now() % interval);
+    if (stopped_) break;
+    take_sample();
+    co_await sleep_for(main_, std::chrono::seconds(settling_s));
+    if (!stopped_) co_await exchange_with_leader();
+  }
+}
+
+void Trends::take_sample() {
+  auto sample = sampler_.take(clock_.boot_now(), replica_.leader());
+  if (!sample) return;
+  const std::uint64_t now = unix_now();
+  sample->time = nearest_interval_end(now);
+  samples_.add({{.node = node_name_, .samples = {*sample}}}, now);
+}
+
+Task<void> Trends::exchange_with_leader() {
+  const LeaderInfo leader = replica_.leader();
+  if (leader.is_leader || leader.leader_address.empty() || leader.term == unsupported_term_) {
+    co_return;
+  }
+  const auto done = co_await exchange(leader.leader_address);
+  if (!done && done.error().code == ErrorCode::not_found) unsupported_term_ = leader.term;
+}
+
+Task<Result<std::string>> Trends::answer(std::string body) {
+  const auto request = api::decode_record<SampleExchange>(body);
+  if (!request) co_return std::unexpected(request.error());
+  const SampleExchange reply{.after = request->after, .servers = samples_.after(request->after)};
+  samples_.add(request->servers, unix_now());
+  co_return api::encode_record(reply);
+}
+
+Task<Result<void>> Trends::exchange(std::string address) {
+  const std::uint64_t term = replica_.leader().term;
+  if (std::exchange(exchanged_term_, term) != term) exchanged_at_.clear();
+  const std::uint64_t began = unix_now();
+  std::erase_if(exchanged_at_, [began](const auto& entry) {
+    return entry.second > began || entry.second + sample_retention_s < began;
+  });
+  SampleExchange request;
+  if (const auto last = exchanged_at_.find(address); last != exchanged_at_.end()) {
+    request.after = last->second - std::min(last->second, overlap_s);
+  }
+  request.servers = samples_.after(request.after);
+  const auto body = co_await rpc_.call(address, api::RpcMethod::recent_metrics,
+                                       api::encode_record(request), exchange_timeout);
+  if (!body) co_return std::unexpected(body.error());
+  const auto reply = api::decode_record<SampleExchange>(*body);
+  if (!reply) co_return std::unexpected(reply.error());
+  samples_.add(reply->servers, unix_now());
+  if (exchanged_term_ == term) exchanged_at_[address] = began;
+  co_return Result<void>{};
+}
+
+Task<api::RecentMetrics> Trends::collect(std::vector<Server> servers) {
+  return run_on(main_, collect_on_main(std::move(servers)));
+}
+
+Task<api::RecentMetrics> Trends::collect_on_main(std::vector<Server> servers) {
+  const std::uint64_t now = unix_now();
+  api::RecentMetrics report{
+      .interval_seconds = sample_interval_s,
+      .unix_time = (now - std::min(now, settling_s)) / sample_interval_s * sample_interval_s};
+  std::erase_if(servers,
+                [this](const Server& one) { return equal_ignoring_case(one.name, node_name_); });
+  std::vector<Task<Result<void>>> calls;
+  calls.reserve(servers.size());
+  for (const Server& server : servers) calls.push_back(exchange(server.address));
+  const auto results = co_await run_together(&main_, "trends", std::move(calls));
+  for (std::size_t n = 0; n < servers.size(); ++n) {
+    if (results[n]) continue;
+    const Error& error = results[n].error();
+    report.unanswered.push_back({.node = servers[n].name,
+                                 .error = error.code == ErrorCode::not_found
+                                              ? "its version keeps no recent metrics"
+                                              : error.message});
+  }
+  report.points = samples_.points(report.unix_time);
+  co_return report;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,66 @@
+#pragma once
+
+/// The last hour of the cluster's main figures, in memory. Every server takes a sample at each
+/// multiple of 10 s of its wall clock. Each follower then exchanges new samples with the leader, so
+/// the figures of a server outlive its restart or its death. Main thread, except for collect().
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/model/trends.h"
+#include "api/rpc/rpc.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "daemon/replica/replica.h"
+#include "daemon/trends/sampler.h"
+#include "daemon/trends/samples.h"
+
+namespace conclave::daemon {
+
+class Trends {
+ public:
+  struct Server {
+    std::string name;
+    std::string address;  ///< Of its RPC port.
+  };
+
+  /// All references outlive this object.
+  Trends(Loop& main, const Clock& clock, const Metrics& metrics, const Replica& replica,
+         api::Rpc& rpc, api::RpcHandlers& handlers, std::string node_name);
+
+  /// Calls take_sample() and exchange_with_leader() in every interval.
+  void start();
+  void stop() { stopped_ = true; }
+
+  void take_sample();
+  Task<void> exchange_with_leader();
+
+  /// Asks the other servers for what this one lacks, and waits for them 2 s at most. Any loop.
+  Task<api::RecentMetrics> collect(std::vector<Server> servers);
+
+ private:
+  Task<void> sample_until_stopped();
+  Task<Result<std::string>> answer(std::string body);
+  Task<Result<void>> exchange(std::string address);
+  Task<api::RecentMetrics> collect_on_main(std::vector<Server> servers);
+  std::uint64_t unix_now() const;
+
+  Loop& main_;
+  const Clock& clock_;
+  const Replica& replica_;
+  api::Rpc& rpc_;
+  const std::string node_name_;
+  MetricsSampler sampler_;
+  RecentSamples samples_;
+  /// When the last successful exchange with an address began. Cleared in every new term, because a
+  /// new leader may have lost its samples.
+  std::map<std::string, std::uint64_t> exchanged_at_;
+  std::uint64_t exchanged_term_ = 0;
+  std::uint64_t unsupported_term_ = 0;  ///< Its leader is of release 0.2.0.
+  bool stopped_ = false;
+};
+
+}  // namespace conclave::daemon
