@@ -17,13 +17,14 @@ import tempfile
 import unittest
 
 import prometheus
+from go_build import go_build
 from server_process import ServerProcess
 
 HERE = pathlib.Path(__file__).resolve().parent
 prometheus.require()
 
 DISCOVERY = {
-    "consul_sd_configs": "{{server: {server}, tags: [scraped]}}",
+    "consul_sd_configs": "{{server: {server}, tags: [scraped], refresh_interval: 1s}}",
     "file_sd_configs": "{{files: [{file}], refresh_interval: 1s}}",
 }
 CONFIG = """
@@ -66,8 +67,7 @@ def build_discovery():
         sys.exit(77)
     program = pathlib.Path(os.environ["CONCLAVE_CLIENT_DIR"], "go", "discovery")
     program.parent.mkdir(parents=True, exist_ok=True)
-    built = subprocess.run(["go", "build", "-o", str(program), "."], cwd=HERE / "go" / "discovery",
-                           capture_output=True, text=True, check=False)
+    built = go_build(HERE / "go" / "discovery", program)
     if built.returncode != 0:
         print("skipped: this Prometheus has no consul_sd_configs, and go build failed, perhaps "
               f"there is no module proxy:\n{built.stderr}")

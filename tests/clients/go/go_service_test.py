@@ -12,6 +12,7 @@ import subprocess
 import sys
 import unittest
 
+from go_build import go_build
 from server_process import ServerProcess
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -24,8 +25,7 @@ def build(name):
         sys.exit(77)
     program = pathlib.Path(os.environ["CONCLAVE_CLIENT_DIR"], "go", name)
     program.parent.mkdir(parents=True, exist_ok=True)
-    done = subprocess.run(["go", "build", "-o", str(program), "."], cwd=HERE / name,
-                          capture_output=True, text=True, check=False)
+    done = go_build(HERE / name, program)
     if done.returncode != 0:
         print(f"skipped: go build failed, perhaps there is no module proxy:\n{done.stderr}")
         sys.exit(77)
