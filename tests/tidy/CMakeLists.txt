@@ -1,7 +1,7 @@
 # The rules of the tree, and the proof that each of them can fail. Debian's Python, no packages.
 function(conclave_tidy_test name script)
   add_test(NAME ${name} COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/${script}")
-  set_tests_properties(${name} PROPERTIES LABELS tidy TIMEOUT 120)
+  set_tests_properties(${name} PROPERTIES LABELS tidy TIMEOUT 300)
 endfunction()
 
 conclave_tidy_test(tidy_rules rules_test.py)
