@@ -65,6 +65,14 @@ class Checker:
         self.models = [Model(era) for era in history.eras]
         self.transactions = [call for call in history.calls if "compare" in call.request]
         self.counts = collections.Counter()
+        # A backup may hold a large delete that is under way. Its era then begins when that delete
+        # is complete, and the restore itself is the revision before.
+        self.deletes = [revision for _, revision, events in self.changes(MANY["key"])
+                        if "type" in events[0]]
+        self.half_restored = {
+            era.base - 1 for era, (first, last) in zip(history.eras[1:], history.restores,
+                                                       strict=True)
+            if any(first < revision <= last + 1 for revision in self.deletes)}
 
     def era_of(self, revision):
         return self.models[bisect.bisect(self.models, revision, key=lambda one: one.era.base) - 1]
@@ -167,6 +175,7 @@ class Checker:
             if response.get("canceled"):
                 revision = response["compact_revision"]
                 starts = [era.base + 1 for era in self.history.eras]
+                starts += [revision + 1 for revision in self.half_restored]
                 assert revision > position + 1, f"cancelled without need: {what}"
                 assert revision in self.history.compactions or revision in starts, what
                 self.counts["cancellations"] += 1
@@ -174,6 +183,8 @@ class Checker:
                 continue
             events = response.get("events", [])
             last = events[-1]["kv"]["mod_revision"] if events else response["header"]["revision"]
+            if last == position and last in self.half_restored:
+                continue
             assert self.era_of(last) is model, f"skipped a restore: {what}"
             assert last >= position, f"went back: {what}"
             if not self.model_at(last):
@@ -207,5 +218,6 @@ class Checker:
     def check_restores(self):
         """A restore brings back the keys of one revision from while the backup was made."""
         for model, (first, last) in zip(self.models[1:], self.history.restores, strict=True):
+            end = last + 1 if last + 1 in self.deletes else last
             assert any(self.era_of(revision).range(ALL_KEYS, revision) == model.era.kvs
-                       for revision in range(first, last + 1)), f"not a state of {first} to {last}"
+                       for revision in range(first, end + 1)), f"not a state of {first} to {end}"

@@ -1,5 +1,6 @@
 """Clients that record what they ask and see, for history_checks.py."""
 
+import contextlib
 import dataclasses
 import itertools
 import queue
@@ -12,6 +13,7 @@ from etcd_client import ALL_KEYS, Etcd, EtcdError, prefix, put_op
 REGISTERS = prefix("register/")
 MANY = prefix("many/")
 LEASE_TTL_S = 2
+LULL_S = 3
 RESTORE_JUMP = 2**40
 # After these, a write may or may not have happened.
 UNKNOWN_OUTCOMES = ("UNAVAILABLE", "DEADLINE_EXCEEDED")
@@ -78,6 +80,8 @@ class Clients:
         self._connections = list(self.etcds.values())
         self._stopping = threading.Event()
         self._closing = threading.Event()
+        self._at_full_speed = threading.Event()
+        self._at_full_speed.set()
 
     def start(self):
         self._chronicler = self._spawn(self._chronicle)
@@ -108,6 +112,19 @@ class Clients:
         """grpcio can take many seconds to notice that a server is back."""
         self.etcds[member] = Etcd(member.etcd_address)
         self._connections.append(self.etcds[member])
+
+    @contextlib.contextmanager
+    def lull(self):
+        """The clients make only a call every few seconds, while the test prepares a fault."""
+        self._at_full_speed.clear()
+        try:
+            yield
+        finally:
+            self._at_full_speed.set()
+
+    def _goes_on_after(self, seconds):
+        self._at_full_speed.wait(LULL_S)
+        return not self._stopping.wait(seconds)
 
     def _spawn(self, function, *arguments):
         def run():
@@ -148,7 +165,7 @@ class Clients:
 
     def _write(self, member):
         known = {}
-        while not self._stopping.wait(random.uniform(0, 0.2)):
+        while self._goes_on_after(random.uniform(0, 0.2)):
             first, second = (f"register/{number}" for number in random.sample(range(6), 2))
             value = str(next(self._numbers))
             other = random.choice([put_op(second, value),
@@ -185,7 +202,7 @@ class Clients:
             stream.close()
 
     def _read(self, member):
-        while not self._stopping.wait(random.uniform(0, 0.3)):
+        while self._goes_on_after(random.uniform(0, 0.3)):
             self.call(member, "Range", count_only=True, serializable=random.random() < 0.5, **MANY)
             now = self.call(member, "Range", **REGISTERS)
             if now and random.random() < 0.3:
@@ -228,8 +245,12 @@ class Clients:
                 if response.get("canceled"):
                     base = response["compact_revision"] - 1
                     assert base >= era.last + RESTORE_JUMP, f"{response} after {era.last}"
-                    kvs = self.insist("Range", revision=base, **ALL_KEYS).get("kvs", [])
-                    eras.append(Era(base, kvs))
+                    # A delete that was under way in the backup moves the start of the history
+                    # once more. A write waits for it.
+                    self.insist("DeleteRange", key="none")
+                    if state := self.call(self.present(), "Range", 20, ["OUT_OF_RANGE"],
+                                          revision=base, **ALL_KEYS):
+                        eras.append(Era(base, state.get("kvs", [])))
 
     def _watch(self, keys, home):
         """Resumes as etcd's client does. Without a `home`, it moves on and lags now and then."""
@@ -251,11 +272,11 @@ class Clients:
                     position = max(position, response["header"]["revision"])
                 self.watched[home] = position
             if not home:
-                self._stopping.wait(random.choice([0, 0, 1]))
+                self._goes_on_after(random.choice([0, 0, 1]))
 
     def _hold_leases(self):
         """Renews each lease for longer than its TTL, then abandons it."""
-        while not self._stopping.wait(0.05):
+        while self._goes_on_after(0.05):
             began = time.monotonic()
             granted = self.call(self.present(), "LeaseGrant", 5, TTL=LEASE_TTL_S)
             if not granted:
@@ -272,7 +293,7 @@ class Clients:
                     self.history.renewals.append((lease, began, renewed["header"]["revision"]))
 
     def _compact(self):
-        while not self._stopping.wait(0.7):
+        while self._goes_on_after(0.7):
             revision = self.history.eras[-1].last
             if self.compacts:
                 self.history.compactions.add(revision)

@@ -34,6 +34,10 @@ def snapshots_received(member):
     return log.count("snapshot installed") - log.count("restoring the snapshot")
 
 
+def snapshots_made(member):
+    return member.log().count("bytes created at index")
+
+
 class Histories(unittest.TestCase):
     def setUp(self):
         # On a busy machine, a follower is away for so long that autopilot would remove it.
@@ -108,6 +112,7 @@ class Histories(unittest.TestCase):
         """A follower misses the block, and then catches up by a snapshot."""
         member = self.follower()
         received = snapshots_received(member)
+        made = {one: snapshots_made(one) for one in self.cluster.members}
         with away(member):
             yield
             needed = {one: log_segments(one)[-1] for one in self.cluster.members
@@ -117,9 +122,12 @@ class Histories(unittest.TestCase):
             def is_discarded():
                 for _ in range(10):
                     leader.put("/v1/kv/ballast", BALLAST)
-                return all(segment not in log_segments(one) for one, segment in needed.items())
+                # A leader that has made the snapshot keeps its segments for another GiB.
+                return all(segment not in log_segments(one) or snapshots_made(one) > made[one]
+                           for one, segment in needed.items())
 
-            self.soon(is_discarded, "the log keeps what the follower has missed", 400)
+            with self.clients.lull():
+                self.soon(is_discarded, "the log keeps what the follower has missed", 400)
         self.soon(lambda: snapshots_received(member) > received, "no snapshot")
 
     @contextlib.contextmanager
