@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 #include <boost/algorithm/string/replace.hpp>
-#include <boost/property_tree/xml_parser.hpp>
-#include <sstream>
 
 #include "api/http/target.h"
 #include "base/run/clock.h"
@@ -21,20 +19,6 @@ std::string endpoint_of(const Query& query) {
   }
   return fmt::format("https://{}.{}.amazonaws.com{}", service, region,
                      region.starts_with("cn-") ? ".cn" : "");
-}
-
-/// The root element; empty if the text is not XML.
-std::optional<Xml> root_of(const std::string& text) {
-  namespace parser = boost::property_tree::xml_parser;
-  Xml document;
-  std::istringstream input(text);
-  try {
-    parser::read_xml(input, document, parser::trim_whitespace | parser::no_comments);
-  } catch (const parser::xml_parser_error&) {
-    return std::nullopt;
-  }
-  if (document.empty()) return std::nullopt;
-  return std::move(document.front().second);
 }
 
 /// EC2 and STS nest their errors differently.
@@ -66,10 +50,10 @@ Task<Result<Xml>> call(Loop* loop, Query query) {
   }
   const auto response = co_await http_call(*loop, request);
   if (!response) co_return std::unexpected(response.error());
-  std::optional<Xml> root = root_of(response->body);
-  if (response->status == 200 && root) co_return std::move(*root);
+  std::optional<XmlDocument> xml = parse_xml(response->body, Spaces::trim);
+  if (response->status == 200 && xml) co_return std::move(xml->root);
   co_return fail(ErrorCode::failed, fmt::format("{} answered {}{}", request.url, response->status,
-                                                root ? fault_in(*root) : " without XML"));
+                                                xml ? fault_in(xml->root) : " without XML"));
 }
 
 }  // namespace conclave::api::aws

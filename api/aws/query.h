@@ -2,17 +2,15 @@
 
 /// Calls of AWS's Query protocol, which EC2 and STS use: a form is posted, and XML comes back.
 
-#include <boost/property_tree/ptree.hpp>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/aws/signature.h"
+#include "api/aws/xml.h"
 #include "base/run/loop.h"
 
 namespace conclave::api::aws {
-
-using Xml = boost::property_tree::ptree;
 
 struct Query {
   Scope scope;

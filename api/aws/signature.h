@@ -24,7 +24,8 @@ struct Scope {
 };
 
 /// Adds the headers Host, X-Amz-Date, X-Amz-Security-Token and Authorization. The signature covers
-/// the body and all headers. The URL must have no query. `now`: Unix time.
+/// the query, the body and all headers. A header X-Amz-Content-Sha256 stands in for the body. The
+/// path is signed as it is, so it must be escaped already. `now`: Unix time.
 Result<void> sign(ClientRequest& request, const Credentials& credentials, const Scope& scope,
                   Nanos now);
 

@@ -1,0 +1,50 @@
+#pragma once
+
+/// The syntax of destinations and of object names. Pure.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "base/core/result.h"
+
+namespace conclave::api {
+
+struct DirectoryDestination {
+  std::string path;  ///< Absolute, without a final slash.
+};
+
+struct S3Destination {
+  std::string bucket;
+  std::string prefix;    ///< "" or ends in '/'. Taken literally, as the AWS CLI does.
+  std::string endpoint;  ///< "" = not given. No final slash.
+  std::string region;    ///< "" = not given.
+  std::string ca_file;
+  std::optional<bool> path_style;
+};
+
+using Destination = std::variant<DirectoryDestination, S3Destination>;
+
+/// Errors do not quote the text, which may contain a secret.
+Result<Destination> parse_destination(std::string_view text);
+
+/// Validates the URL of an S3 service, and returns it without a final slash.
+Result<std::string> parse_endpoint(std::string_view text);
+
+Result<void> check_region(std::string_view region);
+
+/// The URL of the bucket; keys follow after a slash. Without an endpoint, that of AWS in `region`.
+std::string bucket_url(const S3Destination& destination, const std::string& region);
+
+/// Begins the names of files that are being written.
+inline constexpr std::string_view temporary_prefix = ".conclave-tmp-";
+
+/// True if `name` is safe as a relative path and in a URL: it has no control character, and no part
+/// that is empty, ".", ".." or temporary.
+bool is_object_name(std::string_view name);
+Result<void> check_object_name(std::string_view name);
+/// "", or an object name and a slash.
+Result<void> check_object_prefix(std::string_view prefix);
+
+}  // namespace conclave::api
