@@ -118,6 +118,9 @@ Task<GrpcResult<void>> WatchStream::create(WatchCreateRequest request) {
       co_await authorize(&keyspace_, &call_.client, [&](const Rights& rights, const ReadRows&) {
         return rights.covers(PermissionType::read, interval_of(request));
       });
+  // A cancelled watch is final for its client, but a stream that ends is opened again.
+  if (!caller && caller.error().code == GrpcCode::unavailable)
+    co_return std::unexpected(caller.error());
   if (!caller) {
     refuse(as_go_error(caller.error()));
   } else if (request.start_revision < 0) {

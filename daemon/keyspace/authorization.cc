@@ -4,8 +4,8 @@
 #include <utility>
 #include "api/audit/entry.h"
 #include "daemon/access/authorization/permissions.h"
-#include "daemon/access/contact.h"
 #include "daemon/keyspace/credentials.h"
+#include "daemon/keyspace/reading.h"
 #include "daemon/state/etcd/changes.h"
 
 namespace conclave::daemon::etcd {
@@ -56,8 +56,9 @@ Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need
 
 Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need) {
   Checked<EtcdCaller> caller = authorize_now(*keyspace, *client, need);
-  if (!caller && is_in_contact(keyspace->context.replica) &&
-      co_await keyspace->context.replica.read_permit(Consistency::standard)) {
+  if (!caller) {
+    if (const auto current = co_await await_leader(keyspace); !current)
+      co_return std::unexpected(current.error());
     caller = authorize_now(*keyspace, *client, need);
   }
   if (caller) co_return std::move(*caller);
@@ -72,10 +73,13 @@ Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Cli
     if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
       co_return std::unexpected(root.error());
   } else if (!check_permission(context, client->requester, resource, api::Level::write)) {
-    co_return api::fail_call(GrpcCode::permission_denied,
-                             status_of(Fault::permission_denied).message +
-                                 ": this needs a Conclave token with " +
-                                 std::string(api::resource_name(resource)) + R"( = "write")");
+    if (auto current = co_await await_leader(keyspace); !current) co_return current;
+    if (!check_permission(context, client->requester, resource, api::Level::write)) {
+      co_return api::fail_call(GrpcCode::permission_denied,
+                               status_of(Fault::permission_denied).message +
+                                   ": this needs a Conclave token with " +
+                                   std::string(api::resource_name(resource)) + R"( = "write")");
+    }
   }
   if (!keyspace->options.is_http_restricted) co_return GrpcResult<void>();
   co_return api::fail_call(

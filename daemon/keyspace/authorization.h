@@ -26,7 +26,8 @@ inline constexpr auto needs_root = [](const Rights& rights, const ReadRows&) {
 /// Judges by this server's state.
 Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need);
 /// Like authorize_now(), but before it refuses, it catches up with the leader: the token or the
-/// permission may be new. Await it at once, because `need` is borrowed.
+/// permission may be new. Without a leader it fails as UNAVAILABLE, because clients take a refusal
+/// as final. Await it at once, because `need` is borrowed.
 Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need);
 
 /// For what acts on the whole of Conclave. With access control, it needs the same permission as

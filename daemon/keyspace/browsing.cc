@@ -51,6 +51,8 @@ Task<Result<void>> authorize_browsing(Keyspace* keyspace, Requester requester, N
   requester.certificate.clear();
   const Client client{.requester = std::move(requester), .began = context.clock.wall_now()};
   const auto caller = co_await authorize(keyspace, &client, need);
+  if (!caller && caller.error().code == GrpcCode::unavailable)
+    co_return fail(ErrorCode::no_leader, "No cluster leader");
   const bool has_rule =
       context.settings->acl.enabled &&
       check_permission(context, client.requester, api::Resource::etcd, api::Level::read);

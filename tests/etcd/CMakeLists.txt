@@ -14,6 +14,7 @@ conclave_etcd_test(etcd_history_leaders history_test.py -v -k leaders_fail -k ra
 conclave_etcd_test(etcd_history_snapshot history_test.py -v -k installs)
 conclave_etcd_test(etcd_history_restore history_test.py -v -k backups)
 conclave_etcd_test(etcd_security security_test.py -v)
+conclave_etcd_test(etcd_stale_refusals stale_refusals_test.py -v)
 conclave_etcd_test(etcd_space space_test.py -v)
 conclave_etcd_test(etcd_import import_test.py -v)
 conclave_etcd_test(etcd_port port_test.py -v)
