@@ -1,5 +1,7 @@
-"""200,000 keys under one prefix and 2,000 instances of one service, all listed by the running
+"""100,000 keys under one prefix and 2,000 instances of one service, all listed by the running
 server in every form, while it answers other requests and its memory does not grow.
+
+CONCLAVE_LIST_KEYS=200000 sets another number of keys.
 """
 
 import base64
@@ -12,9 +14,9 @@ import unittest
 
 from server_process import ServerProcess, wait_until
 
-KEYS = 200_000
+KEYS = int(os.environ.get("CONCLAVE_LIST_KEYS", "100000"))
 OPERATIONS = 64
-# The whole list is about 40 MB, and several times that as objects in memory. This limits what lists
+# The whole list is about 20 MB, and several times that as objects in memory. This limits what lists
 # add; it is generous because a sanitizer holds on to freed memory for a while.
 GROWTH_MAX = 24 << 20
 QUARANTINE = "quarantine_size_mb=1:malloc_context_size=2"

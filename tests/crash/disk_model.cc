@@ -1,6 +1,5 @@
 #include "tests/crash/disk_model.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -50,7 +49,7 @@ void DiskModel::apply(const Operation& operation) {
 
 void DiskModel::write(File& file, std::uint64_t at, std::string_view bytes) {
   if (file.current.size() < at + bytes.size()) file.current.resize(at + bytes.size(), '\0');
-  std::ranges::copy(bytes, file.current.begin() + static_cast<std::ptrdiff_t>(at));
+  bytes.copy(file.current.data() + at, bytes.size());
   const std::size_t first = at / block_bytes;
   const std::size_t last = (at + bytes.size() - 1) / block_bytes;
   for (std::size_t block = first; block <= last; ++block) {
@@ -73,20 +72,18 @@ std::string DiskModel::directory_of(const std::string& path) {
   return path.substr(0, path.rfind('/'));
 }
 
-std::string DiskModel::after_power_cut(const File& file, Rng& rng) {
-  std::string bytes = file.durable;
+void DiskModel::write_after_power_cut(const File& file, const std::string& path, Rng& rng) {
+  std::ofstream out(path, std::ios::binary | std::ios::trunc);
+  out << file.durable;
   // Now and then everything or nothing arrives: a killed process, an idle disk.
   const std::uint64_t mood = rng.below(8);
   for (const auto& [block, versions] : file.versions) {
     const bool arrives = mood == 0 || (mood != 1 && rng.chance(1, 2));
     if (!arrives) continue;
     const bool newest = mood == 0 || rng.chance(3, 4);
-    const std::string& version = newest ? versions.back() : versions[rng.below(versions.size())];
-    const std::size_t end = block * block_bytes + version.size();
-    if (bytes.size() < end) bytes.resize(end, '\0');
-    std::ranges::copy(version, bytes.begin() + static_cast<std::ptrdiff_t>(block * block_bytes));
+    out.seekp(static_cast<std::streamoff>(block * block_bytes));
+    out << (newest ? versions.back() : versions[rng.below(versions.size())]);
   }
-  return bytes;
 }
 
 void DiskModel::build_image(const std::string& directory, Rng& rng) const {
@@ -98,9 +95,7 @@ void DiskModel::build_image(const std::string& directory, Rng& rng) const {
   for (const auto& [path, number] : names) {
     const std::string target = directory + path;
     std::filesystem::create_directories(std::filesystem::path(target).parent_path());
-    std::ofstream file(target, std::ios::binary | std::ios::trunc);
-    const std::string bytes = after_power_cut(files_.at(number), rng);
-    file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+    write_after_power_cut(files_.at(number), target, rng);
   }
 }
 

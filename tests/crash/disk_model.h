@@ -40,7 +40,7 @@ class DiskModel {
   void change_names(NameChange change);
   static void carry_out(Names& names, const NameChange& change);
   static std::string directory_of(const std::string& path);
-  static std::string after_power_cut(const File& file, Rng& rng);
+  static void write_after_power_cut(const File& file, const std::string& path, Rng& rng);
 
   std::map<std::uint64_t, File> files_;
   Names names_;

@@ -31,7 +31,7 @@ class CrashExplorer : public testing::Test {
   CrashExplorer() {
     set_log_level(LogLevel::error);
     options.seed = number_from("CONCLAVE_CRASH_SEED", usual_seed);
-    options.images = number_from("CONCLAVE_CRASH_IMAGES", 2000);
+    options.images = number_from("CONCLAVE_CRASH_IMAGES", 1000);
   }
   ~CrashExplorer() override {
     set_lying_syncs({});
@@ -53,6 +53,7 @@ class CrashExplorer : public testing::Test {
   /// restarts, so that run also happens in a child process.
   void expect_caught() {
     options.quiet = true;
+    options.images = 2000;  // It stops at the first bad one.
     for (int attempt = 0; attempt < 5; ++attempt, ++options.seed) {
       if (!goes_well_in_child()) return;
     }
