@@ -21,10 +21,12 @@ await browse({}, async (page, open) => {
   const token = await make('token', { Description: 'the shop', Policies: [{ Name: 'shop' }] });
   const refusal = await ask('/v1/kv/shop/price', token.SecretID, 'PUT', 1);
 
+  await page.getByText('need a token with operator:read').waitFor();
   await page.getByRole('button', { name: 'Log in' }).first().click();
   await page.getByLabel('Token secret').fill(secret);
   await page.getByRole('dialog').getByRole('button', { name: 'Log in' }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await page.getByRole('slider', { name: 'Watchers' }).waitFor();
 
   await open('#/access');
   for (const [tab, name] of [

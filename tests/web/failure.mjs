@@ -12,6 +12,7 @@ await browse({}, async (page) => {
   await row.getByText('Healthy', { exact: true }).waitFor();
   console.log('watching');
   await row.getByText(/^(Unhealthy|Unreachable)$/).waitFor({ timeout: 60_000 });
+  await page.getByText(`${name} did not answer`).waitFor();
   console.log('seen');
   await row.getByText('Healthy', { exact: true }).waitFor({ timeout: 60_000 });
 

@@ -16,7 +16,7 @@ import unittest
 
 import zookeeper_wire as wire
 from browser import browse, obstacle
-from cluster import Cluster
+from cluster import Cluster, eventually
 from datacenters import Datacenters
 from sample import Filler
 from server_process import ServerProcess, free_port, wait_until
@@ -43,6 +43,22 @@ class WebTest(unittest.TestCase):
             assert response.status == 200, (path, response.text())
             return response.json()
         Filler(request).fill()
+        cls.watched = cls.start_watched_server()
+
+    @classmethod
+    def start_watched_server(cls):
+        """One watcher of each kind. It starts early, so that no test waits for its samples."""
+        port = free_port()
+        server = cls.enterClassContext(ZooKeeperServer({"ports": {"etcd": port}}, dev=True))
+        cls.enterClassContext(ZooKeeper(server.zookeeper_address, timeout_ms=40_000)).add_watch("/")
+        for address, method, target, body in (
+                (server.address, "GET", "/v1/kv/a?index=999999&wait=10m", None),
+                (server.address, "GET", "/v1/stream?on=kv:a", None),
+                (f"127.0.0.1:{port}", "POST", "/v3/watch", '{"create_request":{"key":"YQ=="}}')):
+            connection = http.client.HTTPConnection(address)
+            cls.addClassCleanup(connection.close)
+            connection.request(method, target, body)
+        return server
 
     def browse(self, script, server=None):
         return browse(script, (server or self.server).address)
@@ -53,6 +69,17 @@ class WebTest(unittest.TestCase):
 
     def test_every_page_renders_and_is_accessible(self):
         self.finish(self.browse("pages.mjs"))
+
+    def test_the_overview_shows_the_last_hour_backups_and_verification(self):
+        self.finish(self.browse("hour.mjs"))
+
+    def test_watchers_of_every_protocol_are_sampled(self):
+        kinds = ("BlockingQueries", "Streams", "EtcdWatches", "ZooKeeperWatches")
+
+        def counted():
+            points = self.watched.get("/v1/operator/recent-metrics").json()["Points"]
+            return any(all(point[kind] >= 1 for kind in kinds) for point in points)
+        eventually(counted, "no point has a watcher of each kind")
 
     def test_fast_typing_loses_no_keystrokes(self):
         self.finish(self.browse("keyboard.mjs"))
@@ -148,6 +175,8 @@ class WebTest(unittest.TestCase):
         for name in ("dc1", "dc2"):
             world[name].must("PUT", f"/v1/kv/only-in-{name}", b"")
         world["dc1"].operate("mirror", "add", "-from", "dc2", "kv:shared/*")
+        hour = world["dc1"].must("GET", "/v1/operator/recent-metrics?dc=dc2").json()
+        self.assertEqual(hour["Unanswered"], [])
         self.finish(browse("datacenters.mjs", world["dc1"].entrance().address))
 
     def test_bulk_and_operator_actions_take_effect(self):

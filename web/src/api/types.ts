@@ -289,3 +289,62 @@ export interface KeyVersion {
   /** Absent if the key was deleted or its values are not retained. */
   Value?: string | null;
 }
+
+export interface MetricsPoint {
+  UnixTime: number;
+  WritesPerSecond: number;
+  LatencyP50Ms?: number;
+  LatencyP99Ms?: number;
+  BlockingQueries: number;
+  Streams: number;
+  EtcdWatches: number;
+  ZooKeeperWatches: number;
+  HasLeader: boolean;
+  Leader: string;
+  LeaderChanges: number;
+  ChecksWarning: number;
+  ChecksCritical: number;
+}
+
+export interface RecentMetrics {
+  IntervalSeconds: number;
+  UnixTime: number;
+  Points: MetricsPoint[];
+  Unanswered: { Node: string; Error: string }[];
+}
+
+export interface BackupReport {
+  Enabled: boolean;
+  Schedule: { Destination: string; Interval: string; Retain: number; PublicKey?: string } | null;
+  Last: { Time: string; Server: string; Bytes: number } | null;
+  AgeSeconds: number;
+  Overdue: boolean;
+  RestorableUntil: string;
+  LagSeconds: number;
+  Lagging: boolean;
+  Running: { Phase: 'writing' | 'verifying' | 'uploading' | 'pruning'; DoneBytes: number } | null;
+  Error: string;
+}
+
+export interface VerifiedServer {
+  ID: string;
+  Name: string;
+  Status: 'agrees' | 'differs' | 'absent' | 'undecided';
+  Problem: string;
+  Ranges: { Table: string }[];
+}
+
+export interface VerificationReport {
+  Interval: string;
+  Running: { Percent: number } | null;
+  Last: {
+    Result: 'passed' | 'incomplete' | 'differed' | 'disagreement';
+    Servers: VerifiedServer[];
+  } | null;
+  EndedAt: string;
+  Summary: string;
+  Advice: string;
+  PassedAt: string;
+  AgeSeconds: number;
+  NextAt: string;
+}

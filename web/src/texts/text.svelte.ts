@@ -132,3 +132,9 @@ export function relative(time: Date, now: number): string {
 export function moment(time: Date): string {
   return time.toLocaleString(words.language, { dateStyle: 'medium', timeStyle: 'medium' });
 }
+
+/** Formats the time of day of a Unix time, with seconds if `timeStyle` is "medium". */
+export function clock(seconds: number, timeStyle: 'short' | 'medium'): string {
+  const times = format(`clock ${timeStyle}`, (one) => new Intl.DateTimeFormat(one, { timeStyle }));
+  return times.format(seconds * 1000);
+}

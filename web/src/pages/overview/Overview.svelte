@@ -1,27 +1,35 @@
 <script lang="ts">
   // Cluster health at a glance, with the cause of each problem.
-  import { untrack } from 'svelte';
   import { remoteDatacenter } from '../../api/datacenter';
   import { live } from '../../api/live.svelte';
   import type {
     AutopilotState,
+    BackupReport,
     Check,
     Federation,
     Metrics,
+    RecentMetrics,
     Self,
     ServiceSummary,
+    VerificationReport,
   } from '../../api/types';
   import Heading from '../../parts/Heading.svelte';
   import State from '../../parts/State.svelte';
   import { href } from '../../state/address.svelte';
   import { bytes, count, duration, number, t } from '../../texts/text.svelte';
   import { alarms, gauge, headline, mean, rate } from './alarms';
+  import Backups from './Backups.svelte';
   import Datacenters from './Datacenters.svelte';
   import Figure from './Figure.svelte';
+  import LastHour from './LastHour.svelte';
   import Servers from './Servers.svelte';
+  import Verification from './Verification.svelte';
 
   const autopilot = live<AutopilotState>(() => '/v1/operator/autopilot/state', { every: 3000 });
   const federation = live<Federation>(() => '/v1/operator/datacenters', { every: 3000 });
+  const recent = live<RecentMetrics>(() => '/v1/operator/recent-metrics', { every: 10_000 });
+  const backup = live<BackupReport>(() => '/v1/operator/backup', { every: 5000 });
+  const verification = live<VerificationReport>(() => '/v1/operator/verification', { every: 5000 });
   const own = (path: string) => () => (remoteDatacenter ? undefined : path);
   const metrics = live<Metrics>(own('/v1/agent/metrics'), { every: 5000 });
   const self = live<Self>(own('/v1/agent/self'), { every: 60_000 });
@@ -34,6 +42,8 @@
     alarms({
       servers: autopilot.data,
       federation: federation.data,
+      backup: backup.data,
+      verification: verification.data,
       metrics: metrics.data,
       services: services.data,
       checks: checks.data,
@@ -48,19 +58,6 @@
   const free = $derived(gauge(metrics.data, 'conclave.disk.free_bytes'));
   const size = $derived(gauge(metrics.data, 'conclave.disk.size_bytes'));
   const latency = $derived(mean(metrics.data, 'consul.raft.commitTime'));
-
-  const remembered = 60;
-  let writes = $state.raw<number[]>([]);
-  let latencies = $state.raw<number[]>([]);
-  $effect(() => {
-    if (!metrics.data) return;
-    const now = rate(metrics.data, 'consul.raft.apply');
-    const time = mean(metrics.data, 'consul.raft.commitTime') ?? 0;
-    untrack(() => {
-      writes = [...writes.slice(1 - remembered), now];
-      latencies = [...latencies.slice(1 - remembered), time];
-    });
-  });
 
   const contents = [
     ['services', 'consul.state.services', 'services'],
@@ -104,18 +101,27 @@
   </section>
 {/if}
 
+<LastHour {recent} />
+
+{#if backup.data || verification.data}
+  <div class="safety">
+    {#if backup.data}<Backups report={backup.data} />{/if}
+    {#if verification.data}<Verification report={verification.data} />{/if}
+  </div>
+{/if}
+
 {#if metrics.data}
   <dl class="figures">
-    <Figure
-      label={t('overview.writes')}
-      value={number(rate(metrics.data, 'consul.raft.apply'), 1)}
-      history={writes}
-    />
-    <Figure
-      label={t('overview.latency')}
-      value={latency === undefined ? '–' : duration(latency)}
-      history={latencies}
-    />
+    {#if !recent.data && recent.problem}
+      <Figure
+        label={t('overview.writes')}
+        value={number(rate(metrics.data, 'consul.raft.apply'), 1)}
+      />
+      <Figure
+        label={t('overview.latency')}
+        value={latency === undefined ? '–' : duration(latency)}
+      />
+    {/if}
     {#if free !== undefined && size}
       <Figure
         label={t('overview.disk')}
@@ -138,7 +144,8 @@
 
 {#if federation.data}<Datacenters federation={federation.data} />{/if}
 
-{#if metrics.data}
+<!-- Only servers count the objects. -->
+{#if gauge(metrics.data, 'consul.state.nodes') !== undefined}
   <section class="stack tight" aria-labelledby="contents">
     <h2 id="contents">{t('overview.catalog')}</h2>
     <ul class="contents">
@@ -179,6 +186,11 @@
   }
   section > ul > li a:not(.card) {
     font-weight: 600;
+  }
+  .safety {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(22rem, 100%), 1fr));
+    gap: 12px;
   }
   .figures {
     display: grid;

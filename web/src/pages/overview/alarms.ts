@@ -3,14 +3,17 @@
 import { summary } from '../../api/health';
 import type {
   AutopilotState,
+  BackupReport,
   Check,
   Federation,
   Metrics,
   RaftServer,
   ServiceSummary,
+  VerificationReport,
 } from '../../api/types';
 import { href } from '../../state/address.svelte';
 import { bytes, count, duration, goDuration, number, t, words } from '../../texts/text.svelte';
+import { backupAlarms, verificationAlarms } from './safety';
 
 export interface Alarm {
   id: string;
@@ -152,6 +155,8 @@ function* serviceAlarms(checks: Check[], services: ServiceSummary[]): Generator<
 export interface Known {
   servers: AutopilotState | undefined;
   federation: Federation | undefined;
+  backup: BackupReport | undefined;
+  verification: VerificationReport | undefined;
   metrics: Metrics | undefined;
   services: ServiceSummary[] | undefined;
   /** Critical checks only. */
@@ -164,6 +169,8 @@ export function alarms(known: Known): Alarm[] {
   const { servers, federation, metrics, services = [], checks = [], node } = known;
   const found = [
     ...(servers ? serverAlarms(servers) : []),
+    ...(known.verification ? verificationAlarms(known.verification) : []),
+    ...(known.backup ? backupAlarms(known.backup) : []),
     ...(federation ? federationAlarms(federation) : []),
     ...(metrics ? metricAlarms(metrics, node) : []),
     ...serviceAlarms(checks, services),
