@@ -28,6 +28,10 @@ function(conclave_compile target kind)
     target_sources(${target} PRIVATE ${ARG_SOURCES})
   endif()
   target_sources(${target} PRIVATE ${ARG_ALONE})
+  # The sanitizers' data has two million pointers, which every start would have to relocate.
+  if(CONCLAVE_SANITIZE MATCHES "address")
+    target_link_options(${target} PRIVATE -no-pie)
+  endif()
 endfunction()
 
 function(conclave_library)
