@@ -74,7 +74,7 @@ OpenSegment::Write OpenSegment::lay_out(std::string_view bytes) {
   const std::uint64_t size = begun + bytes.size();
   if (size == 0) return {};
   blocks_.resize(round_up_to_block(size) / block_bytes);
-  std::ranges::copy(bytes, this->bytes() + begun);
+  bytes.copy(this->bytes() + begun, bytes.size());
   std::fill(this->bytes() + size, this->bytes() + round_up_to_block(size), '\0');
   return {file_.get(), end_ - begun, view(blocks_)};
 }
