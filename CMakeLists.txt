@@ -19,11 +19,12 @@ foreach(folder
     raft/core raft/wal raft/net raft/host
     api/model api/etcd api/zookeeper api/codec api/msgpack api/query api/hcl api/acl api/http
     api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks
-    api/archive api/aws
+    api/archive api/aws api/storage
     daemon/command daemon/store daemon/tables daemon/state daemon/znodes daemon/read
     daemon/snapshot daemon/consul daemon/replica daemon/access daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/keyspace
-    daemon/federation daemon/etcd daemon/zookeeper daemon/http
+    daemon/federation daemon/etcd daemon/zookeeper daemon/backup daemon/verification daemon/trends
+    daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns
     cli/sockaddr cli/discover cli/config cli/commands cli/offline cli/run

@@ -25,6 +25,7 @@ class ArchiveWriter {
 
   /// The next bytes of the archive; empty at the end.
   Result<std::string> next();
+  std::uint64_t state_bytes_read() const { return state_at_; }
 
  private:
   enum class Part : std::uint8_t { head, state, tail, done };

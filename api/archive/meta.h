@@ -33,8 +33,13 @@ struct ArchiveConfiguration {
 };
 
 struct ArchiveMeta {
-  std::uint64_t version = 1;  ///< 1: the state is in Consul's format. 2: in ours.
-  std::string id;             ///< SHA-256 of state.bin.
+  /// Consul knows only the first, and so refuses our own states with a sentence. What we read is
+  /// told by the state's first bytes.
+  static constexpr std::uint64_t consul_version = 1;
+  static constexpr std::uint64_t own_version = 2;
+
+  std::uint64_t version = consul_version;
+  std::string id;  ///< SHA-256 of state.bin.
   std::uint64_t index = 0;
   std::uint64_t term = 0;
   std::string peers;  ///< Always empty: only very old Consul versions use it.

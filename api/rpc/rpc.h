@@ -35,6 +35,9 @@ enum class RpcMethod : std::uint8_t {
   link_request = 21,
   renew_zookeeper_session = 22,  ///< daemon/expiry/zookeeper_upkeep.h.
   zookeeper_watches = 23,        ///< daemon/zookeeper/watch_reports.h.
+  backup_duty = 24,              ///< daemon/backup/duty.h.
+  replica_digest = 25,           ///< daemon/verification.
+  recent_metrics = 26,           ///< daemon/trends.
 };
 
 /// The caller, as it introduced itself.

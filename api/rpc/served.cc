@@ -27,6 +27,9 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::renew_etcd_lease:
     case RpcMethod::renew_zookeeper_session:
     case RpcMethod::zookeeper_watches:
+    case RpcMethod::backup_duty:
+    case RpcMethod::replica_digest:
+    case RpcMethod::recent_metrics:
     case RpcMethod::bootstrap:
     case RpcMethod::snapshot_file:
     case RpcMethod::pass_security:

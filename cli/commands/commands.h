@@ -34,6 +34,11 @@ CommandFunction run_info;
 CommandFunction run_leave;
 CommandFunction run_reload;
 CommandFunction run_version;
+// backup_schedule.cc
+CommandFunction run_backup_now;
+CommandFunction run_backup_schedule;
+CommandFunction run_backup_status;
+CommandFunction run_backup_stop;
 // catalog.cc
 CommandFunction run_catalog_datacenters;
 CommandFunction run_catalog_nodes;
@@ -112,6 +117,8 @@ CommandFunction run_operator_history;
 CommandFunction run_operator_raft_list_peers;
 CommandFunction run_operator_raft_remove_peer;
 CommandFunction run_operator_raft_transfer_leader;
+// operator_verify.cc
+CommandFunction run_operator_verify;
 // operator_wait_healthy.cc
 CommandFunction run_operator_wait_healthy;
 // queue.cc

@@ -28,7 +28,7 @@ constexpr OverviewLine other_families[] = {
     {"Coordination", "elect, once, limit, queue, event"},
     {"Diagnosis", "why, top, monitor, info, rtt, version"},
     {"This agent", "join, leave, reload, maint, validate"},
-    {"Operations", "operator, snapshot, import, mirror, force-leave"},
+    {"Operations", "operator, backup, snapshot, import, mirror, force-leave"},
     {"Security", "cluster, acl, login, logout, tls, keygen, keyring, zookeeper"},
 };
 

@@ -214,6 +214,7 @@ void fill_server(Filler& filler, AgentConfig& config) {
   filler.fill("discovery_max_stale", config.discovery_max_stale);
   filler.fill("storage.quota_bytes", config.quota_bytes);
   filler.fill("storage.free_space_min_bytes", config.free_space_min_bytes);
+  filler.fill("verification.interval", config.verification_interval);
 }
 
 void fill_zookeeper(Filler& filler, api::zookeeper::Options& options) {
@@ -353,6 +354,7 @@ Result<AgentConfig> build(Settings settings, const HostFacts& host, AgentConfig 
   for (std::string& warning : settings.warnings()) config.warnings.push_back(std::move(warning));
   CONCLAVE_TRY(settle_etcd(settings, config));
   CONCLAVE_TRY(settle_zookeeper(settings, config));
+  CONCLAVE_TRY(fill_backup(settings, config));
   CONCLAVE_TRY(check_config(config, settings));
   config.shared_settings = shared_settings(settings);
   return config;

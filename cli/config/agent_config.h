@@ -16,6 +16,7 @@
 #include "api/model/agent_check.h"
 #include "api/model/agent_service.h"
 #include "api/model/autopilot.h"
+#include "api/model/backup.h"
 #include "api/model/key_quota.h"
 #include "api/zookeeper/options.h"
 #include "base/core/duration.h"
@@ -112,6 +113,8 @@ struct AgentConfig {
   dns::DnsOptions dns;
   api::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
   api::zookeeper::Options zookeeper;
+  api::BackupSchedule backup;
+  Nanos verification_interval{std::chrono::hours(24)};  ///< Zero = only on request.
   agent::AccessOptions acl;
 
   api::AuditOptions audit;

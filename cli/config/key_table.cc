@@ -11,6 +11,7 @@ std::span<const KeySubject> key_subjects() {
       {"Addresses and ports", network_keys()},
       {"Joining, quorum and encryption", cluster_keys()},
       {"Raft, storage and request limits", server_keys()},
+      {"Backups and verification", backup_keys()},
       {"Services, checks and watches", agent_keys()},
       {"DNS", dns_keys()},
       {"The etcd API", etcd_keys()},

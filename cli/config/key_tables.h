@@ -24,6 +24,7 @@ std::span<const KeyEntry> agent_keys();
 std::span<const KeyEntry> dns_keys();
 std::span<const KeyEntry> etcd_keys();
 std::span<const KeyEntry> zookeeper_keys();
+std::span<const KeyEntry> backup_keys();
 std::span<const KeyEntry> security_keys();
 std::span<const KeyEntry> tls_keys();
 std::span<const KeyEntry> telemetry_keys();

@@ -46,6 +46,9 @@ Result<void> fill_request_limits(const Settings& settings, AgentConfig& config);
 /// Sets `config.key_quotas` from the keys `storage.key_quotas` and `storage.token_quotas`.
 Result<void> fill_key_quotas(const Settings& settings, AgentConfig& config);
 
+/// Sets and checks `config.backup`; reads the public key. Errors never contain a secret.
+Result<void> fill_backup(const Settings& settings, AgentConfig& config);
+
 /// Checks `config.etcd`, and derives what its clients are trusted with. The rest of `config` must
 /// be set.
 Result<void> settle_etcd(const Settings& settings, AgentConfig& config);

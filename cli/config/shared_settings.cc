@@ -40,7 +40,8 @@ bool is_own(std::string_view path) {
 
 bool is_secret(const KeyEntry& entry) {
   return entry.type == KeyType::text &&
-         (entry.path.contains("token") || entry.path.ends_with("encrypt"));
+         (entry.path.contains("token") || entry.path.ends_with("encrypt") ||
+          entry.path.contains("access_key"));
 }
 
 /// Normalises durations, since equal ones can be written differently.

@@ -10,5 +10,9 @@ namespace conclave::cli {
 int run_operator_recover(Terminal& terminal, const Arguments& arguments);
 /// `snapshot inspect`: what is in a saved snapshot.
 int run_snapshot_inspect(Terminal& terminal, const Arguments& arguments);
+/// `backup list`, `verify` and `restore`, which read the destination of scheduled backups.
+CommandFunction run_backup_list;
+CommandFunction run_backup_verify;
+CommandFunction run_backup_restore;
 
 }  // namespace conclave::cli

@@ -3,7 +3,7 @@ conclave_library(
        api_http api_audit api_admission api_rest api_ui api_rpc api_locks api_etcd daemon_store
        daemon_tables daemon_state daemon_read daemon_snapshot daemon_replica daemon_expiry
        daemon_access daemon_members daemon_security daemon_keyspace daemon_federation daemon_etcd
-       daemon_command daemon_zookeeper
+       daemon_command daemon_zookeeper daemon_backup daemon_verification daemon_trends
        daemon_http agent_local agent_acl agent_link agent_checks agent_sync agent_dns daemon_dns
        agent_http cli_sockaddr cli_discover cli_config cli_commands cli_offline fmt::fmt
        Threads::Threads)

@@ -48,6 +48,9 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   context_.keyspace = &keyspace_;
   context_.zookeeper_watches = &shared.zookeeper_watches;
   context_.federation = &shared.federation;
+  context_.backups = &shared.backups;
+  context_.verifier = &shared.verifier;
+  context_.trends = &shared.trends;
   context_.ask_self = shared.ask_http;
   daemon::add_server_routes(router_, context_);
   if (shared.etcd.options.client_url.empty()) return;

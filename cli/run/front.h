@@ -53,6 +53,9 @@ struct FrontShared {
   daemon::Federation& federation;
   daemon::etcd::Shared etcd;
   daemon::zookeeper::WatchReports& zookeeper_watches;
+  daemon::Backups& backups;
+  daemon::Verifier& verifier;
+  daemon::Trends& trends;
   std::vector<std::string> host_names;
   /// daemon::ServerContext::ask_self, and daemon::etcd::Services::ask_http.
   std::function<Task<api::Response>(api::Request)> ask_http;

@@ -22,6 +22,10 @@ namespace {
 std::vector<Command> all_commands() {
   std::vector<Command> commands(client_commands().begin(), client_commands().end());
   commands.push_back({"agent", "Run an agent", run_agent});
+  commands.push_back({"backup list", "List the backups in a destination", run_backup_list});
+  commands.push_back({"backup restore", "Restore the latest state, or that of a point in time",
+                      run_backup_restore});
+  commands.push_back({"backup verify", "Check that backups can be restored", run_backup_verify});
   commands.push_back({"operator recover", "Rebuild the quorum from the last surviving server",
                       run_operator_recover});
   commands.push_back(

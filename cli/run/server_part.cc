@@ -1,17 +1,11 @@
 #include "cli/run/server_part.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "base/core/assert.h"
-#include "base/core/format_head.h"
 #include "base/core/host_port.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
-#include "cli/offline/rebuild.h"
-#include "cli/run/client_part.h"
 #include "cli/run/rejoin.h"
 #include "cli/run/zookeeper/zookeeper_part.h"
 #include "daemon/expiry/history_trimmer.h"
@@ -19,7 +13,6 @@
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/members.h"
-#include "raft/core/configuration.h"
 
 namespace conclave::cli {
 namespace {
@@ -30,105 +23,11 @@ constexpr Nanos hand_over_max = std::chrono::seconds(2);
 constexpr Nanos goodbye_max = std::chrono::seconds(1);
 constexpr Nanos look_for_leader_again = std::chrono::milliseconds(5);
 
-raft::WalOptions wal_options(const Identity& identity) {
-  raft::WalOptions options;
-  options.directory = identity.data_dir + "/raft/wal";
-  return options;
-}
-
-/// nullopt: there is none, and no state that would need one.
-Result<std::optional<raft::Wal::Opened>> open_log(const Identity& identity,
-                                                  const daemon::GenerationStore& store, Loop& main,
-                                                  Metrics& metrics) {
-  const daemon::AppliedPosition applied = store.applied();
-  const raft::WalOptions options = wal_options(identity);
-  if (raft::Wal::exists(options.directory)) {
-    CONCLAVE_TRY_ASSIGN(const auto base, daemon::installed_base(store));
-    CONCLAVE_TRY_ASSIGN(auto log,
-                        raft::Wal::open(options, raft::Index{applied.index}, main, metrics, base));
-    if (log.recovered.was_behind) {
-      log_info("raft", "the log was behind the state; restarting it after the state's snapshot");
-    }
-    return log;
-  }
-  if (applied.index > 0) {
-    return fail(ErrorCode::corrupt,
-                fmt::format("{} has state data but no Raft log ({} is missing): restore the log, "
-                            "or start with an empty data directory",
-                            identity.data_dir, options.directory));
-  }
-  return std::nullopt;
-}
-
-Introducer introducer(const AgentConfig& config, const Identity& identity, NodeTls tls) {
-  Introducer result;
-  result.self.node_id = identity.node_id;
-  result.self.name = config.node_name;
-  result.self.datacenter = config.datacenter;
-  result.self.is_server = true;
-  result.join_lists = join_addresses_now(config).addresses;
-  result.tls = std::move(tls);
-  return result;
-}
-
 daemon::ClusterIdentity cluster_identity(const raft::LogIdentity& log) {
   return {log.cluster_id == UuidBytes{} ? "" : format_uuid(log.cluster_id), log.recovery_epoch};
 }
 
-/// Rows of a later version would be kept, and not understood.
-Result<void> check_feature_level(const Identity& identity, daemon::GenerationStore& store) {
-  if (store.applied().index == 0) return {};
-  const std::uint64_t level = daemon::feature_level(store.make_reader()->open().rows());
-  if (level <= daemon::supported_feature_level) return {};
-  return fail(identity.data_dir + "/state",
-              fail_later_version(fmt::format("it has feature level {}", level)).error());
-}
-
 }  // namespace
-
-Result<ServerPart::Files> ServerPart::open_files(const AgentConfig& config,
-                                                 const Identity& identity, Loop& main,
-                                                 Metrics& metrics) {
-  Files files;
-  CONCLAVE_TRY_ASSIGN(files.store,
-                      daemon::Store::open(store_options(config, identity), main, metrics));
-  CONCLAVE_TRY(check_feature_level(identity, *files.store));
-  CONCLAVE_TRY_ASSIGN(files.snapshots,
-                      daemon::Snapshots::open({.directory = identity.data_dir + "/snapshots"}, main,
-                                              metrics, *files.store));
-  CONCLAVE_TRY_ASSIGN(files.log, open_log(identity, *files.store, main, metrics));
-  return files;
-}
-
-Result<std::unique_ptr<ServerPart>> ServerPart::open(
-    const AgentConfig& config, const Identity& identity, ClusterPorts ports, Loop& main,
-    const Clock& clock, Metrics& metrics, TlsPart& tls,
-    std::function<void(const std::string&)> give_up) {
-  if (rebuild_was_interrupted(identity.data_dir)) {
-    return fail(ErrorCode::exists,
-                fmt::format("a recovery of {} was interrupted: run `conclave operator recover "
-                            "-data-dir {}` again",
-                            identity.data_dir, identity.data_dir));
-  }
-  CONCLAVE_TRY_ASSIGN(const auto keyring,
-                      api::ClusterKeyring::open(config.encrypt, keyring_path(config)));
-  auto files = open_files(config, identity, main, metrics);
-  if (!files && files.error().code == ErrorCode::corrupt) {
-    CONCLAVE_TRY(
-        begin_anew(identity.data_dir,
-                   introducer(config, identity, {keyring ? keyring->tls() : nullptr, tls.nodes()}),
-                   files.error()));
-    files = open_files(config, identity, main, metrics);
-  }
-  if (!files) return std::unexpected(files.error());
-  if (files->log) CONCLAVE_TRY(end_rejoin(identity.data_dir));
-  CONCLAVE_TRY_ASSIGN(files->rejoin, rejoin_addresses(identity.data_dir));
-  files->keyring = keyring;
-  CONCLAVE_TRY_ASSIGN(files->seal, Seal::open(identity.data_dir + "/seal.key"));
-  return std::unique_ptr<ServerPart>(new ServerPart(config, identity, std::move(ports), main, clock,
-                                                    metrics, tls, std::move(*files),
-                                                    std::move(give_up)));
-}
 
 ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports,
                        Loop& main, const Clock& clock, Metrics& metrics, TlsPart& tls, Files files,
@@ -170,6 +69,18 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                          zookeeper_port_ ? &zookeeper_port_->connections() : nullptr,
                          config.node_name),
       feature_demand_(main, rpc_client_, replica_, raft_),
+      verifier_({.main = main,
+                 .clock = clock,
+                 .metrics = metrics,
+                 .store = *store_,
+                 .replica = replica_,
+                 .raft = raft_,
+                 .rpc = rpc_client_,
+                 .handlers = rpc_server_,
+                 .node_id = identity.node_id,
+                 .interval = config.verification_interval,
+                 .incarnation = [this] { return log_identity_.incarnation; },
+                 .quarantine = quarantine_by(identity.data_dir, give_up)}),
       membership_(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
                   membership_options(),
                   {.take_part = [this] { enter(std::move(*std::exchange(log_, std::nullopt))); },
@@ -193,6 +104,22 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       snapshot_service_(
           main, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
           raft::NodeId{identity.node_id}),
+      backups_({.main = main,
+                .clock = clock,
+                .metrics = metrics,
+                .store = *store_,
+                .snapshots = *snapshots_,
+                .replica = replica_,
+                .raft = raft_,
+                .rpc = rpc_client_,
+                .handlers = rpc_server_,
+                .seal = *seal_,
+                .node_id = identity.node_id,
+                .node_name = config.node_name,
+                .free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes),
+                .cluster_id = [this] { return cluster_identity(log_identity_).id; },
+                .epoch = [this] { return log_identity_.recovery_epoch; }}),
+      trends_(main, clock, metrics, replica_, rpc_client_, rpc_server_, config.node_name),
       federation_({.main = main,
                    .clock = clock,
                    .metrics = metrics,
@@ -222,6 +149,8 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
   zookeeper_.connect(rpc_client_, rpc_server_);
   snapshot_service_.transfer().connect(rpc_client_, rpc_server_);
   replica_.set_restorer(snapshot_service_);
+  replica_.set_observer(backups_.change_log());
+  backups_.configure(config.backup);
   snapshot_service_.set_seal(seal_);
   snapshot_service_.set_access_control(config.acl.enabled);
   snapshots_->on_installed([this] { replica_.state_replaced(); });
@@ -261,6 +190,9 @@ Result<void> ServerPart::start() {
   federation_.start();
   if (keyring_changes_) keyring_changes_->start();
   gauges_.start();
+  backups_.start();
+  verifier_.start();
+  trends_.start();
   CONCLAVE_TRY(security_.start(config_.against_cluster));
   return membership_.start();
 }
@@ -303,12 +235,16 @@ Task<void> ServerPart::settle(Nanos patience) {
                                  replica_.has_proposals() || rpc_server_.has_replies());
   };
   while (is_busy()) co_await sleep_for(main_, look_for_leader_again);
+  co_await backups_.ship_rest();
   // Who was answered just now passes it on.
   co_await sleep_for(main_, look_for_leader_again);
 }
 
 void ServerPart::stop() {
   gauges_.stop();
+  backups_.stop();
+  verifier_.stop();
+  trends_.stop();
   security_.stop();
   membership_.stop();
   if (keyring_changes_) keyring_changes_->stop();
@@ -333,21 +269,6 @@ Task<Result<void>> ServerPart::leave() {
 }
 
 void ServerPart::close() { store_->close(); }
-
-/// This server's first log: from now on it belongs to that cluster.
-Result<void> ServerPart::initialise(const daemon::NewLog& made) {
-  CONCLAVE_ASSERT_WHY(!consensus_, "a server must belong to only one cluster");
-  const raft::LogIdentity identity{made.cluster_id, made.incarnation,
-                                   static_cast<std::uint32_t>(made.recovery_epoch)};
-  std::vector<raft::Entry> first;
-  if (made.first) first.push_back(raft::first_entry(*made.first));
-  CONCLAVE_TRY_ASSIGN(auto log,
-                      raft::Wal::create(wal_options(identity_), identity, first, main_, metrics_));
-  log_identity_ = identity;
-  CONCLAVE_TRY(end_rejoin(identity_.data_dir));
-  enter(std::move(log));
-  return {};
-}
 
 void ServerPart::enter(raft::Wal::Opened log) {
   Consensus::Setting setting;

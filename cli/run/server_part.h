@@ -32,6 +32,7 @@
 #include "cli/run/security/certificate_renewer.h"
 #include "cli/run/security/tls_part.h"
 #include "cli/run/server_gauges.h"
+#include "daemon/backup/backups.h"
 #include "daemon/expiry/deadline_timer.h"
 #include "daemon/expiry/leases.h"
 #include "daemon/expiry/zookeeper_upkeep.h"
@@ -45,6 +46,8 @@
 #include "daemon/security/server_security.h"
 #include "daemon/snapshot/snapshots.h"
 #include "daemon/store/store.h"
+#include "daemon/trends/trends.h"
+#include "daemon/verification/verifier.h"
 #include "daemon/zookeeper/port.h"
 #include "daemon/zookeeper/watch_reports.h"
 #include "raft/wal/wal.h"
@@ -86,6 +89,9 @@ class ServerPart final : public agent::Cluster {
   daemon::zookeeper::Port* zookeeper_port() { return zookeeper_port_.get(); }
   daemon::zookeeper::WatchReports& zookeeper_watches() { return zookeeper_watches_; }
   daemon::Federation& federation() { return federation_; }
+  daemon::Backups& backups() { return backups_; }
+  daemon::Verifier& verifier() { return verifier_; }
+  daemon::Trends& trends() { return trends_; }
   daemon::Membership& membership() { return membership_; }
   daemon::SnapshotService& snapshots() { return snapshot_service_; }
   /// nullptr: nodes talk in the clear.
@@ -179,11 +185,14 @@ class ServerPart final : public agent::Cluster {
   const std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;
   daemon::zookeeper::WatchReports zookeeper_watches_;
   daemon::FeatureDemand feature_demand_;
+  daemon::Verifier verifier_;
   daemon::Membership membership_;
   daemon::ServerSecurity cluster_security_;
   CertificateRenewer security_;
   std::optional<daemon::KeyringChanges> keyring_changes_;
   daemon::SnapshotService snapshot_service_;
+  daemon::Backups backups_;
+  daemon::Trends trends_;
   std::unique_ptr<Consensus> consensus_;
   daemon::Federation federation_;
   Listener listener_;

@@ -106,6 +106,9 @@ void ServerRole::build_fronts(RoleParts& parts) {
       server_->federation(),
       server_->etcd().shared(),
       server_->zookeeper_watches(),
+      server_->backups(),
+      server_->verifier(),
+      server_->trends(),
       config.http_host_names,
       [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
   dns_directory_.permit(shared.settings, dns_token());
@@ -214,8 +217,9 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   dns_.reconfigure(config.dns);
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
-  main_.post([this, acl = config.acl, settings] {
+  main_.post([this, acl = config.acl, backup = config.backup, settings] {
     server_->reconfigure(acl);
+    server_->backups().configure(backup);
     if (auto* port = server_->zookeeper_port()) port->reconfigure(settings);
   });
 }

@@ -102,6 +102,11 @@ class Changes {
     add("history.purge", command.is_prefix ? command.key + "*" : command.key);
   }
   void note(const SetSecurity&) { add("security.configure", ""); }
+  void note(const ChangeBackups& command) {
+    if (command.schedule) return add("backup.configure", command.schedule->destination);
+    if (!command.made) add("backup.request", "");
+  }
+  void note(const ChangeVerification&) { add("verification.request", ""); }
 
   void note(const WriteAcl& command) {
     for (const api::AclObject& object : command.objects) {

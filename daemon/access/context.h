@@ -78,6 +78,7 @@ struct AccessContext {
   TokenCache grants = {};
   Counter& reads = metrics.counter("consul.rpc.query", "Read queries started.");
   Counter& watches_begun = metrics.counter("conclave.stream.begun", "Change streams started.");
+  Gauge& watches_open = metrics.gauge("conclave.stream.open", "Change streams that are open.");
   Counter& watch_gaps =
       metrics.counter("conclave.stream.gaps",
                       "Gaps in change streams: changes compacted before a watcher received them.");

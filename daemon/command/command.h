@@ -25,6 +25,7 @@
 #include "api/model/record.h"
 #include "base/core/boxed.h"
 #include "daemon/command/acl_commands.h"
+#include "daemon/command/backup_commands.h"
 #include "daemon/command/catalog_commands.h"
 #include "daemon/command/cluster_commands.h"
 #include "daemon/command/etcd_commands.h"
@@ -35,6 +36,7 @@
 #include "daemon/command/operation.h"
 #include "daemon/command/outcome.h"
 #include "daemon/command/queue_commands.h"
+#include "daemon/command/verification_commands.h"
 #include "daemon/command/zookeeper_commands.h"
 
 namespace conclave::daemon {
@@ -42,15 +44,14 @@ namespace conclave::daemon {
 /// Alternatives larger than the frequent ones are boxed: a command is in every coroutine frame
 /// between the handler that makes it and the log, and malloc caches no frames of more than 1,032
 /// bytes.
-using CommandVariant =
-    std::variant<KvOp, Txn, Boxed<SessionCreate>, SessionEnd, Boxed<Register>, Deregister,
-                 Boxed<MemberUpdate>, ReapTombstones, ContinueJob, ReapLockDelays, SetFeatureLevel,
-                 Boxed<SetAutopilot>, Boxed<FireEvent>, Restore, Boxed<WriteQuery>,
-                 UpdateCoordinates, Boxed<SetCaRoot>, Boxed<WriteAcl>, Boxed<SetSecurity>,
-                 Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue, Boxed<SetHistory>,
-                 Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, BeginRun, EndRun,
-                 ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
-                 Boxed<ChangeMirror>, Boxed<ZkCommand>>;
+using CommandVariant = std::variant<
+    KvOp, Txn, Boxed<SessionCreate>, SessionEnd, Boxed<Register>, Deregister, Boxed<MemberUpdate>,
+    ReapTombstones, ContinueJob, ReapLockDelays, SetFeatureLevel, Boxed<SetAutopilot>,
+    Boxed<FireEvent>, Restore, Boxed<WriteQuery>, UpdateCoordinates, Boxed<SetCaRoot>,
+    Boxed<WriteAcl>, Boxed<SetSecurity>, Boxed<TakeLock>, ReleaseLock, RenewLock, EndOverdue,
+    Boxed<SetHistory>, Boxed<PutTask>, TakeTask, ChangeTask, OpenConnectionLease, BeginRun, EndRun,
+    ForgetRuns, PurgeHistory, TrimHistory, Boxed<EtcdCommand>, Boxed<SetFederation>,
+    Boxed<ChangeMirror>, Boxed<ZkCommand>, Boxed<ChangeBackups>, Boxed<ChangeVerification>>;
 
 /// The variant, with its copy, move, destruction and comparison compiled once: for this many
 /// alternatives they are thousands of functions.

@@ -3,4 +3,5 @@ conclave_library(
        api_rpc api_locks api_archive api_etcd api_zookeeper daemon_command daemon_store
        daemon_tables daemon_state daemon_read daemon_snapshot daemon_consul daemon_replica
        daemon_access daemon_members daemon_security daemon_stream daemon_locks daemon_acl
-       daemon_keyspace daemon_federation daemon_zookeeper fmt::fmt PkgConfig::RE2)
+       daemon_keyspace daemon_federation daemon_zookeeper daemon_backup daemon_verification
+       daemon_trends fmt::fmt PkgConfig::RE2)

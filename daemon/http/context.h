@@ -30,10 +30,13 @@ struct Keyspace;
 namespace zookeeper {
 class WatchReports;
 }
+class Backups;
 class Federation;
 class LeaderForwarder;
 class SecurityOperations;
 class SnapshotService;
+class Trends;
+class Verifier;
 
 /// Coordinates that were sent since the last command with some, by lower-case node.
 struct GatheredCoordinates {
@@ -49,7 +52,10 @@ struct ServerContext : AccessContext {
   SecurityOperations* security = nullptr;  ///< Null only in tests.
   etcd::Keyspace* keyspace = nullptr;      ///< Null only in tests.
   zookeeper::WatchReports* zookeeper_watches = nullptr;  ///< Null only in tests.
-  Federation* federation = nullptr;                      ///< Null only in tests, like the next.
+  Federation* federation = nullptr;                      ///< Null only in tests, like the rest.
+  Backups* backups = nullptr;
+  Verifier* verifier = nullptr;
+  Trends* trends = nullptr;
   /// Answers a request as one of this server's own agent. The response is never parked.
   std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
   GatheredCoordinates coordinates = {};

@@ -31,6 +31,9 @@ Handler disabled, removed;
 namespace autopilot {
 Handler read_configuration, write_configuration, health, state;
 }
+namespace backups {
+Handler report, schedule, stop, request;
+}
 namespace ca {
 Handler roots;
 }
@@ -86,7 +89,7 @@ namespace security {
 Handler report, change, create_join_token, remove_join_token;
 }
 namespace servers {
-Handler configuration, remove_peer, settings, transfer_leader, usage;
+Handler configuration, recent_metrics, remove_peer, settings, transfer_leader, usage;
 }
 namespace session {
 Handler create, destroy, renew, info, list, of_node, locks;
@@ -105,6 +108,9 @@ Handler watch;
 }
 namespace txn {
 Handler run;
+}
+namespace verification {
+Handler read, begin;
 }
 namespace zookeeper_view {
 Handler status, node, sessions, session, watches, identities, set_identity, remove_identity,

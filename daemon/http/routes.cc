@@ -147,6 +147,13 @@ constexpr Endpoint server_endpoints[] = {
     {get, "/v1/operator/autopilot/state", autopilot::state, operator_read, own, leader},
     {get, "/v1/operator/history", history::read_configuration, operator_read, own, leader},
     {put, "/v1/operator/history", history::write_configuration, operator_write, own, leader},
+    {get, "/v1/operator/backup", backups::report, operator_read, own, leader_unless_stale},
+    {put, "/v1/operator/backup", backups::schedule, acl_write, own, leader},
+    {del, "/v1/operator/backup", backups::stop, acl_write, own, leader},
+    {post, "/v1/operator/backup/snapshot", backups::request, acl_write, own, leader},
+    {get, "/v1/operator/verification", verification::read, operator_read},
+    {put, "/v1/operator/verification", verification::begin, operator_write},
+    {get, "/v1/operator/recent-metrics", servers::recent_metrics, operator_read},
     {get, "/v1/operator/usage", servers::usage, operator_read},
     {get, "/v1/operator/feature-level", upgrade::read_level, operator_read},
     {put, "/v1/operator/feature-level", upgrade::raise_level, operator_write},
@@ -342,12 +349,20 @@ bool is_secondary(const ServerContext& context) {
   return context.federation != nullptr && context.federation->is_secondary();
 }
 
+/// Other reads catch up with the leader by themselves before they look at the token, and a stale
+/// read asks for this server's own view.
+bool needs_current_token(const Endpoint& endpoint, const api::Request& request) {
+  if (endpoint.method != get) return true;
+  const Permission permission = endpoint.need.permission;
+  return permission != none && permission != parts && !request.has_parameter("stale");
+}
+
 /// A follower may not have applied the write that made the token, and a secondary datacenter may
-/// not have copied it. Reads catch up with the leader by themselves.
+/// not have copied it.
 Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext* context,
                                         Requester requester, api::Request request,
                                         std::string rest) {
-  if (endpoint->method != get) {
+  if (needs_current_token(*endpoint, request)) {
     const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
     if (!barrier) co_return api::error_response(barrier.error());
   }
@@ -365,7 +380,8 @@ api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& c
     if (row->need.permission == none) requester.token.clear();
     if (row->scope == Scope::here) requester.datacenter.clear();
     const bool may_be_new = at->settings->acl.enabled && !requester.token.empty() &&
-                            !requester.reads_mirror && (row->method != get || is_secondary(*at));
+                            !requester.reads_mirror &&
+                            (needs_current_token(*row, request) || is_secondary(*at));
     const auto handle =
         may_be_new && !grant_now(*at, requester) ? catch_up_and_handle : check_and_handle;
     return handle(row, at, std::move(requester), std::move(request), std::move(rest));

@@ -88,7 +88,7 @@ void AclReconciler::set_leading(bool leading) {
 bool AclReconciler::is_needed() {
   const ReadSnapshot snapshot = parts_.reader.open();
   return parts_.options.access.enabled || read_security(snapshot.rows()) ||
-         snapshot.rows().get(federation_key());
+         snapshot.rows().get(federation_key()) || snapshot.rows().get(backup_key());
 }
 
 Task<void> AclReconciler::round() {

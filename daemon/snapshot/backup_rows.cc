@@ -14,10 +14,11 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr std::array left_out_tables = {Table::versions_summary,  Table::history_floor,
-                                        Table::changes,           Table::key_versions,
-                                        Table::retained_prefixes, Table::retained_changes,
-                                        Table::catalog_versions,  Table::connection_leases};
+constexpr std::array left_out_tables = {
+    Table::versions_summary, Table::history_floor,     Table::changes,
+    Table::key_versions,     Table::retained_prefixes, Table::retained_changes,
+    Table::catalog_versions, Table::connection_leases, Table::backup,
+    Table::verification};
 constexpr std::array changed_tables = {Table::meta, Table::requests, Table::etcd_auth};
 
 std::string meta_without_history(std::string_view row) {
@@ -49,10 +50,14 @@ std::string request_without_values(std::string_view row) {
 
 }  // namespace
 
+bool is_backed_up(std::string_view key) {
+  return std::ranges::count(left_out_tables, static_cast<Table>(key.front())) == 0;
+}
+
 std::optional<std::string_view> backup_row(std::string_view key, std::string_view row,
                                            std::string& changed) {
   const auto table = static_cast<Table>(key.front());
-  if (std::ranges::count(left_out_tables, table) > 0) return std::nullopt;
+  if (!is_backed_up(key)) return std::nullopt;
   if (std::ranges::count(changed_tables, table) == 0) return row;
   changed = table == Table::meta       ? meta_without_history(row)
             : table == Table::requests ? request_without_values(row)

@@ -52,6 +52,12 @@ Outcome apply(const Restore& command, const ApplyTime& time, Rows& rows, ChangeS
 /// unless it was last changed at `index` (0 = it does not exist yet). autopilot.cc
 Outcome apply(const SetAutopilot& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
+/// backup.cc
+Outcome apply(const ChangeBackups& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
+/// verification.cc
+Outcome apply(const ChangeVerification& command, const ApplyTime& time, Rows& rows,
+              ChangeSet& changes);
+
 /// Like SetAutopilot, but for the history retention settings. history.cc
 Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);
 Outcome apply(const PurgeHistory& command, const ApplyTime& time, Rows& rows, ChangeSet& changes);

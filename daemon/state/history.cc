@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/state/backup.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/removal.h"
 #include "daemon/tables/history/retention.h"
@@ -62,6 +63,7 @@ Outcome apply(const SetHistory& command, const ApplyTime& time, Rows& rows, Chan
     if (!is_new || step.meta().feature_level < release_0_3_level) continue;
     step.pending().push_back(
         {.kind = RemovalKind::historical_values, .name = prefix, .begun = step.revision()});
+    note_purge(step);
   }
   run_removals(step);
   return step.finish(std::move(outcome), changes);
@@ -72,6 +74,7 @@ Outcome apply(const PurgeHistory& command, const ApplyTime& time, Rows& rows, Ch
   const auto kind =
       command.is_prefix ? RemovalKind::historical_values : RemovalKind::history_of_key;
   step.pending().push_back({.kind = kind, .name = command.key, .begun = step.revision()});
+  note_purge(step);
   run_removals(step);
   return step.finish({.done = true}, changes);
 }

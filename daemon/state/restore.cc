@@ -7,6 +7,7 @@
 
 #include "api/model/acl.h"
 #include "api/model/autopilot.h"
+#include "api/model/backup.h"
 #include "api/model/ca_root.h"
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
@@ -17,6 +18,7 @@
 #include "api/model/member.h"
 #include "api/model/prepared_query.h"
 #include "api/model/record.h"
+#include "api/model/verification.h"
 #include "base/core/text.h"
 #include "daemon/command/command.h"
 #include "daemon/state/state_machine.h"

@@ -47,12 +47,14 @@ Watcher::Watcher(AccessContext& context, Requester requester, WatchOptions optio
       requester_(std::move(requester)),
       options_(std::make_shared<const WatchOptions>(std::move(options))),
       needs_snapshot_(options_->write_snapshot != nullptr && !options_->after) {
+  open_.set(open_.value() + 1);
   position_ = options_->after.value_or(StreamPosition{current_revision(context)});
   window_ = position_.revision;
   feed_->start();
 }
 
 Watcher::~Watcher() {
+  open_.set(open_.value() - 1);
   if (has_joined()) feed_->leave(*this);
 }
 

@@ -38,6 +38,8 @@ namespace conclave::daemon {
   TABLE(0x0B, federation,          "Federation",            scan,  present, api::Federation)      \
   TABLE(0x0C, mirrors,             "Mirror",                scan,  kept,    api::Mirrors)         \
   TABLE(0x0D, zookeeper_summary,   "ZooKeeperState",   scan,  stamped, zookeeper::TreeSummary)  \
+  TABLE(0x0E, backup,              "Backup",                scan,  present, api::BackupState)     \
+  TABLE(0x0F, verification,        "Verification",       scan,  present, api::VerificationState)  \
   TABLE(0x10, kv,                  "KVS",                   known, stamped, KvView)               \
   TABLE(0x11, kv_by_session,       "Index",                 scan,  kept,    KeyRow)               \
   TABLE(0x12, tombstones,          "Tombstone",             scan,  dropped, Tombstone)            \

@@ -29,4 +29,10 @@ std::optional<api::HistoryConfig> read_history(const ReadRows& rows) {
   return read_row<api::HistoryConfig>(rows, history_key());
 }
 
+std::string backup_key() { return table_key(Table::backup); }
+
+api::BackupState read_backup_state(const ReadRows& rows) {
+  return read_row<api::BackupState>(rows, backup_key()).value_or(api::BackupState{});
+}
+
 }  // namespace conclave::daemon

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "api/model/autopilot.h"
+#include "api/model/backup.h"
 #include "api/model/ca_root.h"
 #include "api/model/history.h"
 #include "api/model/security.h"
@@ -28,5 +29,9 @@ std::optional<api::ClusterSecurity> read_security(const ReadRows& rows);
 /// The history retention settings; nullopt = the defaults of HistoryConfig.
 std::string history_key();
 std::optional<api::HistoryConfig> read_history(const ReadRows& rows);
+
+/// Scheduled backups; the defaults until they are first turned on.
+std::string backup_key();
+api::BackupState read_backup_state(const ReadRows& rows);
 
 }  // namespace conclave::daemon

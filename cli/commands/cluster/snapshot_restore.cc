@@ -1,3 +1,5 @@
+#include "cli/commands/cluster/snapshot_restore.h"
+
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -37,11 +39,6 @@ Result<std::string> read_piece(const Descriptor& file, const std::string& path) 
   return piece;
 }
 
-struct SizedFile {
-  Descriptor file;
-  std::uint64_t size = 0;
-};
-
 /// A request names its length first, so a pipe is copied to a temporary file.
 Result<SizedFile> open_snapshot(const std::string& path) {
   CONCLAVE_TRY_ASSIGN(Descriptor file, path == "-"
@@ -67,14 +64,13 @@ Result<SizedFile> open_snapshot(const std::string& path) {
 }
 
 /// A dry run has a route of its own: an earlier release would ignore a parameter, and restore.
-Result<api::ClientResponse> upload_snapshot(const AgentClient& client, const std::string& path,
+Result<api::ClientResponse> upload_snapshot(const AgentClient& client, const SizedFile& snapshot,
                                             bool is_dry_run, std::ostream& err) {
-  CONCLAVE_TRY_ASSIGN(const SizedFile snapshot, open_snapshot(path));
   Progress progress(err, is_dry_run ? "Checking" : "Restoring");
   progress.set_total(snapshot.size);
   AgentClient::Transfer upload{.source_bytes = snapshot.size};
   upload.source = [&] {
-    auto piece = read_piece(snapshot.file, path);
+    auto piece = read_piece(snapshot.file, "the snapshot");
     if (piece) progress.add(piece->size());
     return piece;
   };
@@ -96,6 +92,11 @@ void print_plan(std::ostream& out, const api::ClientResponse& response) {
   for (const std::string& note : plan->notes) out << printable(note) << "\n";
 }
 
+int complain_of_restore(Terminal& terminal, const Error& error) {
+  terminal.err << "Error restoring snapshot: " << error.message << "\n";
+  return exit_failed;
+}
+
 }  // namespace
 
 int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
@@ -110,12 +111,15 @@ int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
                          : fmt::format("Too many arguments (expected 1, got {})\n", words.size()));
     return exit_failed;
   }
-  const bool is_dry_run = command.flags->is_on("dry-run");
-  const auto response = upload_snapshot(*command.client, words.front(), is_dry_run, terminal.err);
-  if (!response) {
-    terminal.err << "Error restoring snapshot: " << response.error().message << "\n";
-    return exit_failed;
-  }
+  const auto archive = open_snapshot(words.front());
+  if (!archive) return complain_of_restore(terminal, archive.error());
+  return restore_archive(terminal, *command.client, *archive, command.flags->is_on("dry-run"));
+}
+
+int restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
+                    bool is_dry_run) {
+  const auto response = upload_snapshot(client, archive, is_dry_run, terminal.err);
+  if (!response) return complain_of_restore(terminal, response.error());
   terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
                               : "Restored snapshot\n");
   if (const std::string_view unused = response->header("x-conclave-unused"); !unused.empty()) {

@@ -160,6 +160,11 @@ class CommandRules {
   Result<void> check(const SetHistory&) { return write(Resource::operator_); }
   Result<void> check(const WriteAcl&) { return write(Resource::acl); }
   Result<void> check(const SetSecurity&) { return write(Resource::acl); }
+  /// A backup holds everything, so choosing its destination is as powerful as saving a snapshot.
+  Result<void> check(const ChangeBackups& command) {
+    return command.made ? not_for_requesters() : write(Resource::acl);
+  }
+  Result<void> check(const ChangeVerification&) { return write(Resource::operator_); }
 
   Result<void> check(const MemberUpdate&) { return not_for_requesters(); }
   Result<void> check(const SetFederation&) { return not_for_requesters(); }

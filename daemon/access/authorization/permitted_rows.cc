@@ -4,6 +4,7 @@
 
 #include "api/model/acl.h"
 #include "api/model/autopilot.h"
+#include "api/model/backup.h"
 #include "api/model/ca_root.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
@@ -12,6 +13,7 @@
 #include "api/model/kv.h"
 #include "api/model/member.h"
 #include "api/model/security.h"
+#include "api/model/verification.h"
 #include "daemon/access/authorization/value_permissions.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/changes.h"
@@ -88,6 +90,8 @@ struct RowRules {
   bool may_see(Stored<AclTokenRef>) const { return false; }
   bool may_see(Stored<api::ClusterSecurity>) const { return false; }
   bool may_see(Stored<api::Federation>) const { return false; }
+  bool may_see(Stored<api::BackupState>) const { return false; }
+  bool may_see(Stored<api::VerificationState>) const { return false; }
   bool may_see(Stored<api::Mirrors>) const { return false; }
   bool may_see(Stored<api::MirroredInstance>) const { return false; }
 

@@ -31,15 +31,10 @@ namespace {
 /// What was put in place and is not used here, "ConfigEntry 2, FederationState 1".
 constexpr const char* unused_header = "X-Conclave-Unused";
 
-/// The versions that meta.json names. A Consul knows the first only, and so refuses our own states
-/// with a sentence; what we read is told by the state's first bytes.
-constexpr std::uint64_t consul_version = 1;
-constexpr std::uint64_t own_version = 2;
-
 api::ArchiveMeta meta_of(const SnapshotService::Saved& saved,
                          const RaftConfigurationView& configuration, bool for_consul) {
   api::ArchiveMeta meta;
-  meta.version = for_consul ? consul_version : own_version;
+  meta.version = for_consul ? api::ArchiveMeta::consul_version : api::ArchiveMeta::own_version;
   meta.id = saved.id;
   meta.index = saved.index;
   meta.term = saved.term;

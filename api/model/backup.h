@@ -1,0 +1,140 @@
+#pragma once
+
+/// Scheduled backups (docs/backups.md): the settings, their replicated row, and the report of
+/// GET /v1/operator/backup.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "api/model/field.h"
+#include "base/core/duration.h"
+#include "base/core/result.h"
+
+namespace conclave::api {
+
+/// Durations are text such as "6h" or "30d".
+struct BackupSchedule {
+  std::string destination = {};      ///< A directory or an s3:// URL; "" = backups are off.
+  std::string interval = "6h";       ///< Between snapshots.
+  std::string ship_interval = "5s";  ///< Between shipments of changes.
+  std::uint64_t retain = 28;         ///< Snapshots.
+  std::string max_age = "0s";        ///< Zero = no limit.
+  std::string public_key = {};       ///< PEM; "" = no encryption.
+  /// "" = each server finds credentials as AWS's SDKs do.
+  std::string access_key_id = {};
+  std::string secret_access_key = {};  ///< Sealed in the state, and never reported.
+
+  friend bool operator==(const BackupSchedule&, const BackupSchedule&) = default;
+  static constexpr auto fields() {
+    using S = BackupSchedule;
+    return FieldTable{field(1, "Destination", &S::destination),
+                      field(2, "Interval", &S::interval),
+                      field(3, "ShipInterval", &S::ship_interval),
+                      field(4, "Retain", &S::retain),
+                      field(5, "MaxAge", &S::max_age),
+                      field(6, "PublicKey", &S::public_key, Show::omit_empty),
+                      field(7, "AccessKeyID", &S::access_key_id, Show::omit_empty),
+                      field(8, "SecretAccessKey", &S::secret_access_key, Show::omit_empty)};
+  }
+};
+
+struct BackupTiming {
+  Nanos interval{};
+  Nanos ship_interval{};
+  Nanos max_age{};
+};
+/// Parses the durations, and checks them and `retain`.
+Result<BackupTiming> backup_timing(const BackupSchedule& schedule);
+
+/// A snapshot that was stored and verified.
+struct BackupSummary {
+  std::string name = {};  ///< Its folder, relative to the destination.
+  std::string time = {};  ///< Of the state that it holds; RFC 3339.
+  std::string server = {};
+  std::uint64_t index = 0;
+  std::uint64_t bytes = 0;  ///< As stored.
+  std::string duration = {};
+  std::uint64_t request = 0;  ///< BackupState::requests in the state that it holds.
+
+  friend bool operator==(const BackupSummary&, const BackupSummary&) = default;
+  static constexpr auto fields() {
+    using S = BackupSummary;
+    return FieldTable{field(1, "Name", &S::name),      field(2, "Time", &S::time),
+                      field(3, "Server", &S::server),  field(4, "Index", &S::index),
+                      field(5, "Bytes", &S::bytes),    field(6, "Duration", &S::duration),
+                      field(7, "Request", &S::request)};
+  }
+};
+
+/// The row. It describes this cluster, so it is in no backup and a restore keeps it.
+struct BackupState {
+  BackupSchedule schedule = {};
+  Nanos since{};               ///< When backups to this destination began; Unix time.
+  std::uint64_t requests = 0;  ///< A snapshot is due while `last` has a lower number.
+  std::uint64_t purges = 0;    ///< Of the history. Nothing from before one is stored after it.
+  std::optional<BackupSummary> last = {};
+
+  bool is_on() const { return !schedule.destination.empty(); }
+
+  friend bool operator==(const BackupState&, const BackupState&) = default;
+  static constexpr auto fields() {
+    using S = BackupState;
+    return FieldTable{field(1, "Schedule", &S::schedule), field(2, "Since", &S::since),
+                      field(3, "Requests", &S::requests), field(4, "Purges", &S::purges),
+                      field(5, "Last", &S::last)};
+  }
+};
+
+/// A snapshot under way.
+struct BackupActivity {
+  std::string phase = {};  ///< "writing", "verifying", "uploading" or "pruning".
+  std::uint64_t done_bytes = 0;
+  std::uint64_t total_bytes = 0;  ///< An estimate.
+
+  static constexpr auto fields() {
+    using A = BackupActivity;
+    return FieldTable{field(1, "Phase", &A::phase), field(2, "DoneBytes", &A::done_bytes),
+                      field(3, "TotalBytes", &A::total_bytes)};
+  }
+};
+
+struct BackupReport {
+  bool enabled = false;  ///< If false, the rest is empty.
+  std::optional<BackupSchedule> schedule = {};
+  bool is_configured = false;  ///< The schedule is that of this server's configuration.
+  std::string cluster_id = {};
+  std::string server = {};  ///< The one that makes backups now; "" = none yet.
+  std::optional<BackupSummary> last = {};
+  std::uint64_t requests = 0;
+  /// Since `last`, or without one since backups began.
+  std::uint64_t age_seconds = 0;
+  bool is_overdue = false;  ///< The age is over two intervals and ten minutes.
+  /// The last moment that can be restored; "" = none.
+  std::string restorable_until = {};
+  /// Since then, or since backups began. Up to about a minute in an idle cluster.
+  std::uint64_t lag_seconds = 0;
+  bool is_lagging = false;  ///< The lag is over five minutes.
+  std::optional<BackupActivity> running = {};
+  std::string error = {};  ///< Of the last attempt, until one succeeds.
+
+  static constexpr auto fields() {
+    using R = BackupReport;
+    return FieldTable{field(0, "Enabled", &R::enabled),
+                      field(0, "Schedule", &R::schedule),
+                      field(0, "FromConfiguration", &R::is_configured),
+                      field(0, "ClusterID", &R::cluster_id),
+                      field(0, "Server", &R::server),
+                      field(0, "Last", &R::last),
+                      field(0, "Requests", &R::requests),
+                      field(0, "AgeSeconds", &R::age_seconds),
+                      field(0, "Overdue", &R::is_overdue),
+                      field(0, "RestorableUntil", &R::restorable_until),
+                      field(0, "LagSeconds", &R::lag_seconds),
+                      field(0, "Lagging", &R::is_lagging),
+                      field(0, "Running", &R::running),
+                      field(0, "Error", &R::error)};
+  }
+};
+
+}  // namespace conclave::api

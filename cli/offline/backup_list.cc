@@ -1,0 +1,126 @@
+#include <fmt/format.h>
+
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "api/codec/indent.h"
+#include "api/codec/writer.h"
+#include "base/core/utc.h"
+#include "cli/commands/backup/backup_client.h"
+#include "cli/commands/columns.h"
+#include "cli/commands/humanize.h"
+#include "cli/offline/backup_source.h"
+#include "cli/offline/commands.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::string_view backup_list_usage = R"(Usage: conclave backup list [flags]
+
+  Lists the snapshots in a destination, and the times that can be restored. It reads only the
+  objects' names; `backup verify` reads their contents.
+
+      $ conclave backup list -from s3://acme-backups/conclave)";
+
+struct ListedSnapshot {
+  std::string name;
+  std::string time;
+  std::uint64_t index = 0;
+  std::uint64_t bytes = 0;
+  bool is_encrypted = false;
+
+  static constexpr auto fields() {
+    using api::field;
+    using S = ListedSnapshot;
+    return api::FieldTable{field(0, "Name", &S::name), field(0, "Time", &S::time),
+                           field(0, "Index", &S::index), field(0, "Bytes", &S::bytes),
+                           field(0, "Encrypted", &S::is_encrypted)};
+  }
+};
+
+struct ListedWindow {
+  std::string from;
+  std::string until;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "From", &ListedWindow::from),
+                           api::field(0, "Until", &ListedWindow::until)};
+  }
+};
+
+struct ListedCluster {
+  std::string id;
+  std::vector<ListedSnapshot> snapshots = {};
+  std::uint64_t pieces = 0;
+  std::uint64_t piece_bytes = 0;
+  std::vector<ListedWindow> restorable = {};
+  std::string problem = {};  ///< Why the latest state cannot be restored.
+
+  static constexpr auto fields() {
+    using api::field;
+    using C = ListedCluster;
+    return api::FieldTable{
+        field(0, "ClusterID", &C::id),          field(0, "Snapshots", &C::snapshots),
+        field(0, "Pieces", &C::pieces),         field(0, "PieceBytes", &C::piece_bytes),
+        field(0, "Restorable", &C::restorable), field(0, "Problem", &C::problem)};
+  }
+};
+
+ListedCluster listed(const ClusterBackups& backups) {
+  const daemon::backup::Inventory& inventory = backups.inventory;
+  ListedCluster cluster{.id = backups.id, .pieces = inventory.pieces.size()};
+  for (const auto& one : inventory.snapshots) {
+    cluster.snapshots.push_back({backups.repository.path(one.folder()), format_utc(one.time),
+                                 one.position.index, one.bytes, one.is_encrypted});
+  }
+  for (const auto& piece : inventory.pieces) cluster.piece_bytes += piece.bytes;
+  for (const auto& window : windows_of(inventory))
+    cluster.restorable.push_back({format_utc(window.from), format_utc(window.until)});
+  const auto reach = reach_of(inventory.snapshots.back(), inventory.pieces);
+  if (const auto latest = check_reach(reach, std::nullopt, inventory); !latest)
+    cluster.problem = latest.error().message;
+  return cluster;
+}
+
+void print_cluster(std::ostream& out, const ListedCluster& cluster) {
+  std::vector<std::vector<std::string>> rows = {{"Snapshot", "Index", "Size", "Encrypted"}};
+  for (const ListedSnapshot& one : cluster.snapshots) {
+    rows.push_back({one.time, std::to_string(one.index),
+                    bytes_in_words(static_cast<double>(one.bytes)),
+                    one.is_encrypted ? "yes" : "no"});
+  }
+  out << "Cluster " << cluster.id << "\n" << align_columns(std::move(rows));
+  out << fmt::format("Pieces of changes: {} ({})\n", cluster.pieces,
+                     bytes_in_words(static_cast<double>(cluster.piece_bytes)));
+  for (const ListedWindow& window : cluster.restorable) {
+    const bool is_first = &window == &cluster.restorable.front();
+    out << fmt::format("{} from {} to {}\n", is_first ? "Restorable" : "After a gap,", window.from,
+                       window.until);
+  }
+  if (!cluster.problem.empty()) out << "Warning: " << cluster.problem << "\n";
+}
+
+}  // namespace
+
+int run_backup_list(Terminal& terminal, const Arguments& arguments) {
+  const auto command =
+      begin_backup_command(terminal, backup_list_usage,
+                           with_source_flags({{"format", false, "pretty or json"}}), arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto found = find_backups(terminal, command, Unnamed::any);
+  if (!found) return complain_of_error(terminal, found.error().message);
+  std::vector<ListedCluster> clusters;
+  for (const ClusterBackups& one : *found) clusters.push_back(listed(one));
+  if (command.flags->value("format") == "json") {
+    terminal.out << api::indent_json(api::to_json(clusters));
+    return exit_ok;
+  }
+  for (const ListedCluster& cluster : clusters) {
+    if (&cluster != &clusters.front()) terminal.out << "\n";
+    print_cluster(terminal.out, cluster);
+  }
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

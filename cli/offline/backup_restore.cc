@@ -1,0 +1,217 @@
+// `backup restore` and `backup verify`: both build a state from a destination.
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <optional>
+#include <ostream>
+#include <span>
+#include <utility>
+
+#include "api/archive/archive_writer.h"
+#include "base/core/printable.h"
+#include "base/core/utc.h"
+#include "base/run/clock.h"
+#include "cli/commands/backup/backup_client.h"
+#include "cli/commands/cluster/snapshot_restore.h"
+#include "cli/commands/progress.h"
+#include "cli/offline/backup_source.h"
+#include "cli/offline/commands.h"
+#include "daemon/backup/replay.h"
+#include "daemon/backup/state_file.h"
+
+namespace conclave::cli {
+namespace {
+
+namespace backup = daemon::backup;
+
+constexpr std::string_view backup_restore_usage = R"(Usage: conclave backup restore [flags]
+
+  Builds the latest state, or that of a point in time, from scheduled backups. Then it replaces the
+  whole content of the cluster with it, as `snapshot restore` does.
+
+      $ conclave backup restore -dry-run -to 2026-12-27T03:14:00Z
+      $ conclave backup restore -from s3://acme-backups/conclave -private-key backup.key
+      $ conclave backup restore -to=-10m -output then.snap)";
+constexpr std::string_view backup_verify_usage = R"(Usage: conclave backup verify [flags]
+
+  Reads the newest snapshot and the changes after it, and builds the latest state without restoring
+  it. Of encrypted backups it compares only the checksums, unless it has the private key.
+
+      $ conclave backup verify -all -private-key backup.key)";
+
+const FlagSpec private_key_flag{"private-key", false, "PEM file that decrypts; may be repeated"};
+
+std::string work_directory(const Terminal& terminal) {
+  const std::string named = terminal.environment("TMPDIR").value_or("");
+  return named.empty() ? "/tmp" : named;
+}
+
+Result<std::optional<Nanos>> restore_target(const ParsedFlags& flags) {
+  const auto text = flags.value("to");
+  if (!text) return std::nullopt;
+  if (const auto time = parse_utc(*text)) return *time;
+  if (const auto ago = parse_duration_with_days(*text); ago && *ago < Nanos{})
+    return system_clock().wall_now() + *ago;
+  return refuse(
+      "-to must be a time with a zone, such as 2026-12-27T03:14:00Z, or one before now, "
+      "such as -10m");
+}
+
+/// Runs `work` with a progress line, and then prints the damage that it met.
+template <class Work>
+auto read_backups(Terminal& terminal, ClusterBackups& backups, bool& has_damage, Work work) {
+  backup::Reading reading{backups.repository, backups.inventory, work_directory(terminal)};
+  std::optional<Progress> progress;
+  reading.expect = [&](std::uint64_t bytes) {
+    progress.emplace(terminal.err, "Reading").set_total(bytes);
+  };
+  reading.fetched = [&](std::uint64_t bytes) {
+    if (progress) progress->add(bytes);
+  };
+  auto result = work(reading);
+  progress.reset();
+  for (const std::string& damage : reading.damage) {
+    if (result || !result.error().message.starts_with(damage))
+      terminal.err << "Warning: " << printable(damage) << "\n";
+  }
+  has_damage |= !reading.damage.empty();
+  return result;
+}
+
+std::string describe(const ClusterBackups& backups, const backup::BuiltState& state) {
+  return fmt::format(
+      "the state of {} of cluster {}\nSnapshot: {}, later log entries: {}{}",
+      format_utc(state.time), backups.id, format_utc(state.snapshot_time), state.changes,
+      state.changes == 0 ? "" : ", the last at " + format_utc(state.last_change_time));
+}
+
+/// Leaves `archive` at its beginning.
+Result<void> pack(backup::BuiltState state, SizedFile& archive, const std::string& name,
+                  std::ostream& err) {
+  Progress progress(err, "Packing");
+  progress.set_total(state.meta.size);
+  api::ArchiveWriter writer(state.meta, std::move(state.file),
+                            state.time / std::chrono::seconds(1));
+  for (;;) {
+    const std::uint64_t before = writer.state_bytes_read();
+    CONCLAVE_TRY_ASSIGN(const std::string more, writer.next());
+    if (more.empty()) break;
+    CONCLAVE_TRY(write_all(archive.file.get(), more, name));
+    archive.size += more.size();
+    progress.add(writer.state_bytes_read() - before);
+  }
+  if (::lseek(archive.file.get(), 0, SEEK_SET) != 0) return fail_errno("read", name, errno);
+  return {};
+}
+
+/// Into -output, or else into a temporary file.
+Result<SizedFile> build_archive(Terminal& terminal, const ClientCommand& command) {
+  CONCLAVE_TRY_ASSIGN(const auto target, restore_target(*command.flags));
+  const auto output = command.flags->value("output");
+  if (output && command.flags->is_on("dry-run"))
+    return refuse("-output restores nothing, so it takes no -dry-run");
+  if (output && path_exists(*output)) return refuse(*output + " exists already");
+  // A rebuilt cluster must not take its own, empty backups for those of the lost one.
+  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(terminal, command, Unnamed::any));
+  bool has_damage = false;
+  const auto build = [&](backup::Reading& reading) { return build_state(reading, target); };
+  CONCLAVE_TRY_ASSIGN(auto state, read_backups(terminal, backups, has_damage, build));
+  terminal.out << "Built " << describe(backups, state) << std::endl;
+
+  const std::string directory = work_directory(terminal);
+  SizedFile archive;
+  CONCLAVE_TRY_ASSIGN(archive.file, output ? open_file(*output, O_RDWR | O_CREAT | O_EXCL)
+                                           : backup::unnamed_file(directory));
+  auto packed =
+      pack(std::move(state), archive, output.value_or("a file in " + directory), terminal.err);
+  if (output && packed && ::fsync(archive.file.get()) != 0)
+    packed = fail_errno("sync", *output, errno);
+  if (output && !packed) ::unlink(output->c_str());
+  CONCLAVE_TRY(packed);
+  return archive;
+}
+
+Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
+  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(terminal, command, Unnamed::own));
+  const backup::Inventory& inventory = backups.inventory;
+  const backup::StoredSnapshot& newest = inventory.snapshots.back();
+  std::span snapshots(inventory.snapshots);
+  std::span pieces(inventory.pieces);
+  const bool checks_all = command.flags->is_on("all");
+  if (!checks_all) {
+    snapshots = snapshots.last(1);
+    pieces = {std::ranges::upper_bound(pieces, newest.position, {}, &backup::StoredPiece::through),
+              pieces.end()};
+  }
+  const auto is_encrypted = [](const auto& one) { return one.is_encrypted; };
+  const bool can_build =
+      backups.repository.decrypts() ||
+      (std::ranges::none_of(snapshots, is_encrypted) && std::ranges::none_of(pieces, is_encrypted));
+  bool has_damage = false;
+  if (checks_all || !can_build) {
+    const auto check = [&](backup::Reading& reading) {
+      return check_objects(reading, snapshots, pieces);
+    };
+    CONCLAVE_TRY(read_backups(terminal, backups, has_damage, check));
+    terminal.out << fmt::format("Read snapshots: {}, pieces of changes: {}{}\n", snapshots.size(),
+                                pieces.size(),
+                                can_build ? "" : " (only checksums, without -private-key)");
+  }
+  if (can_build) {
+    const auto build = [](backup::Reading& reading) { return build_state(reading, std::nullopt); };
+    CONCLAVE_TRY_ASSIGN(const auto state, read_backups(terminal, backups, has_damage, build));
+    terminal.out << "Built " << describe(backups, state) << "\n";
+  } else {
+    const backup::Reach reach = reach_of(newest, inventory.pieces);
+    CONCLAVE_TRY(check_reach(reach, std::nullopt, inventory));
+    terminal.out << "They reach until " << format_utc(reach.until) << "\n";
+  }
+  const auto windows = windows_of(inventory);
+  for (std::size_t i = 1; checks_all && i < windows.size(); ++i) {
+    terminal.out << fmt::format("Gap from {} to {}\n", format_utc(windows[i - 1].until),
+                                format_utc(windows[i].from));
+  }
+  if (has_damage)
+    return refuse("some objects are damaged. Make a new snapshot with `conclave backup now`");
+  return {};
+}
+
+}  // namespace
+
+int run_backup_restore(Terminal& terminal, const Arguments& arguments) {
+  const auto command = begin_backup_command(
+      terminal, backup_restore_usage,
+      with_source_flags(
+          {{"to", false, "a time in RFC 3339, or one before now such as -10m [the latest]"},
+           private_key_flag,
+           {"dry-run", true, "only show what a restore would do"},
+           {"output", false, "write a snapshot file instead of restoring"}}),
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto archive = build_archive(terminal, command);
+  if (!archive) return complain_of_error(terminal, archive.error().message);
+  if (const auto output = command.flags->value("output")) {
+    terminal.out << "Saved it in " << *output << "\n";
+    return exit_ok;
+  }
+  return restore_archive(terminal, *command.client, *archive, command.flags->is_on("dry-run"));
+}
+
+int run_backup_verify(Terminal& terminal, const Arguments& arguments) {
+  const auto command = begin_backup_command(
+      terminal, backup_verify_usage,
+      with_source_flags({private_key_flag, {"all", true, "also read all older objects"}}),
+      arguments);
+  if (command.exit_code) return *command.exit_code;
+  const auto verified = verify_backups(terminal, command);
+  if (!verified) return complain_of_error(terminal, verified.error().message);
+  terminal.out << "The backups are good\n";
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,91 @@
+#include "cli/offline/backup_source.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <utility>
+
+#include "api/storage/envelope.h"
+#include "api/storage/object_store.h"
+#include "base/core/utc.h"
+#include "base/core/uuid.h"
+#include "base/run/file.h"
+#include "cli/commands/backup/backup_client.h"
+#include "cli/commands/humanize.h"
+#include "cli/commands/progress.h"
+
+namespace conclave::cli {
+namespace {
+
+Result<daemon::backup::Keys> read_private_keys(const ParsedFlags& flags) {
+  daemon::backup::Keys keys;
+  for (const std::string& path : flags.all("private-key")) {
+    CONCLAVE_TRY_ASSIGN(std::string pem, read_file(path, 64 << 10));
+    if (const auto checked = api::private_key_fingerprint(pem); !checked)
+      return fail(path, checked.error());
+    keys.private_keys.push_back(std::move(pem));
+  }
+  return keys;
+}
+
+}  // namespace
+
+std::vector<FlagSpec> with_source_flags(std::vector<FlagSpec> own) {
+  own.insert(own.begin(),
+             {{"from", false, "a directory or s3://BUCKET/PREFIX [the cluster's destination]"},
+              {"cluster", false, "the ID of the cluster that made the backups, or its beginning"}});
+  return own;
+}
+
+Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const ClientCommand& command,
+                                                 Unnamed unnamed) {
+  const Progress progress(terminal.err, "Listing");
+  const ParsedFlags& flags = *command.flags;
+  CONCLAVE_TRY_ASSIGN(const auto keys, read_private_keys(flags));
+  std::string destination = flags.value("from").value_or("");
+  std::string wanted = flags.value("cluster").value_or("");
+  if (!flags.value("from")) {
+    const auto report = call_backups(*command.client, "GET");
+    if (!report)
+      return fail("without -from, the cluster must name its destination", report.error());
+    if (!report->schedule)
+      return refuse("this cluster's backups are off: name a destination with -from");
+    destination = report->schedule->destination;
+    if (wanted.empty() && unnamed == Unnamed::own) wanted = report->cluster_id;
+  }
+  CONCLAVE_TRY_ASSIGN(const std::shared_ptr<api::ObjectStore> store,
+                      api::open_object_store({.destination = destination}));
+  CONCLAVE_TRY_ASSIGN(const std::vector<std::string> folders, store->folders(""));
+  std::vector<ClusterBackups> clusters;
+  for (const std::string& id : folders) {
+    if (!is_uuid(id) || !id.starts_with(wanted)) continue;
+    daemon::backup::Repository repository(store, id, keys);
+    CONCLAVE_TRY_ASSIGN(auto inventory, repository.inventory());
+    if (!inventory.snapshots.empty())
+      clusters.push_back({id, std::move(repository), std::move(inventory)});
+  }
+  if (!clusters.empty()) return clusters;
+  return fail(ErrorCode::not_found,
+              fmt::format("{} has no backups{}{}", destination,
+                          wanted.empty() ? "" : " of cluster " + wanted,
+                          destination.starts_with("s3:") ? "" : " on this host"));
+}
+
+Result<ClusterBackups> find_one_cluster(Terminal& terminal, const ClientCommand& command,
+                                        Unnamed unnamed) {
+  CONCLAVE_TRY_ASSIGN(std::vector<ClusterBackups> clusters,
+                      find_backups(terminal, command, unnamed));
+  if (clusters.size() == 1) return std::move(clusters.front());
+  std::vector<std::string> choices;
+  for (const ClusterBackups& cluster : clusters) {
+    const auto windows = daemon::backup::windows_of(cluster.inventory);
+    const auto bytes = static_cast<double>(cluster.inventory.snapshots.back().bytes);
+    choices.push_back(fmt::format("{} ({}, {} to {})", cluster.id, bytes_in_words(bytes),
+                                  format_utc(windows.front().from),
+                                  format_utc(windows.back().until)));
+  }
+  return refuse("several clusters have backups there; choose one with -cluster: " +
+                in_words(choices, 10));
+}
+
+}  // namespace conclave::cli

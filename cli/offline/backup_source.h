@@ -1,0 +1,34 @@
+#pragma once
+
+/// Finds the backups that `backup list`, `verify` and `restore` work on, from their flags.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "cli/commands/client_flags.h"
+#include "daemon/backup/repository.h"
+
+namespace conclave::cli {
+
+struct ClusterBackups {
+  std::string id;
+  daemon::backup::Repository repository;
+  daemon::backup::Inventory inventory;  ///< Has at least one snapshot.
+};
+
+/// -from and -cluster, before `own`.
+std::vector<FlagSpec> with_source_flags(std::vector<FlagSpec> own);
+
+/// Which clusters are meant without -from and -cluster: the agent's, or all in its destination.
+enum class Unnamed : std::uint8_t { own, any };
+
+/// The clusters in the destination, or the one that -cluster names; at least one.
+Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const ClientCommand& command,
+                                                 Unnamed unnamed);
+/// The same, but several are an error that lists them.
+Result<ClusterBackups> find_one_cluster(Terminal& terminal, const ClientCommand& command,
+                                        Unnamed unnamed);
+
+}  // namespace conclave::cli

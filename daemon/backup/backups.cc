@@ -1,0 +1,267 @@
+#include "daemon/backup/backups.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "api/model/record.h"
+#include "api/storage/envelope.h"
+#include "api/storage/object_store.h"
+#include "base/core/utc.h"
+#include "base/run/log.h"
+#include "base/run/run_on.h"
+#include "base/run/run_together.h"
+#include "base/run/sleep.h"
+#include "daemon/backup/maker.h"
+#include "daemon/tables/single_rows.h"
+
+namespace conclave::daemon {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos duty_round = 1s;
+constexpr Nanos duty_call_timeout = 2s;
+/// Long enough for an election, so that shipping goes on through it.
+constexpr Nanos duty_lease = 15s;
+constexpr Nanos duty_tick = 100ms;
+constexpr Nanos last_shipment_max = 2s;
+constexpr Nanos overdue_grace = 10min;
+constexpr Nanos lag_max = 5min;
+
+Result<void> check_backup_schedule(const api::BackupSchedule& schedule) {
+  CONCLAVE_TRY(api::check_destination(schedule.destination));
+  CONCLAVE_TRY(api::backup_timing(schedule));
+  if (!schedule.public_key.empty()) CONCLAVE_TRY(api::recipient_fingerprint(schedule.public_key));
+  if (schedule.access_key_id.empty() != schedule.secret_access_key.empty())
+    return refuse("an access key needs both its ID and its secret");
+  return {};
+}
+
+Result<api::BackupSchedule> with_sealed_secret(api::BackupSchedule schedule, Seal& seal) {
+  if (schedule.secret_access_key.empty()) return schedule;
+  CONCLAVE_TRY_ASSIGN(schedule.secret_access_key, seal.close_text(schedule.secret_access_key));
+  return schedule;
+}
+
+api::BackupSchedule with_plain_secret(api::BackupSchedule schedule, const Seal& seal) {
+  schedule.secret_access_key = seal.reveal_text(schedule.secret_access_key).value_or("");
+  return schedule;
+}
+
+}  // namespace
+
+Backups::Backups(backup::Parts parts)
+    : parts_(std::move(parts)),
+      reader_(parts_.store.make_reader()),
+      maker_(std::make_unique<backup::Maker>(parts_, log_)),
+      age_(parts_.metrics.gauge("conclave.backup.age_seconds",
+                                "Age of the last good snapshot, or time since backups began.")),
+      interval_(parts_.metrics.gauge("conclave.backup.interval_seconds",
+                                     "Time between snapshots; 0 while backups are off.")),
+      lag_(parts_.metrics.gauge("conclave.backup.lag_seconds",
+                                "Time since the last moment that can be restored.")),
+      failing_(parts_.metrics.gauge("conclave.backup.failing",
+                                    "1 if the last snapshot or shipment of changes failed.")),
+      size_(parts_.metrics.gauge("conclave.backup.size_bytes", "Size of the last good snapshot.")),
+      buffered_(parts_.metrics.gauge("conclave.backup.buffer_bytes",
+                                     "Changes that this server keeps until they are shipped.")) {
+  parts_.handlers.add(api::RpcMethod::backup_duty, [this](const api::RpcPeer&, std::string body) {
+    return answer_encoded(std::move(body));
+  });
+}
+
+Backups::~Backups() = default;
+
+void Backups::start() {
+  tick();
+  parts_.main.spawn("backups", keep_ticking());
+  parts_.main.spawn("backup duty", keep_leading());
+}
+
+void Backups::stop() {
+  is_stopped_ = true;
+  maker_->resign();
+}
+
+Task<void> Backups::ship_rest() {
+  const Nanos deadline = parts_.clock.boot_now() + last_shipment_max;
+  while (maker_->is_shipping_rest() && parts_.clock.boot_now() < deadline) {
+    tick();
+    co_await sleep_for(parts_.main, 10ms);
+  }
+  is_ready_ = false;
+}
+
+api::BackupState Backups::stored_state() const { return read_backup_state(reader_->open().rows()); }
+
+bool Backups::is_on_duty() const {
+  return duty_.maker == parts_.node_id && parts_.clock.boot_now() - duty_heard_at_ < duty_lease;
+}
+
+/// Returns the time until the next tick.
+Nanos Backups::tick() {
+  const api::BackupState state = stored_state();
+  if (state.is_on() && !log_.is_on()) log_.begin(parts_.store.applied().index, state.purges);
+  if (!state.is_on() && log_.is_on()) log_.end();
+  show(state);
+  const auto timing = api::backup_timing(state.schedule);
+  if (!state.is_on() || !timing || !is_on_duty()) {
+    maker_->resign();
+    return duty_round;
+  }
+  maker_->work(state, *timing);
+  return duty_tick;
+}
+
+Task<void> Backups::keep_ticking() {
+  while (!is_stopped_) co_await sleep_for(parts_.main, tick());
+}
+
+Task<void> Backups::keep_leading() {
+  while (!is_stopped_) {
+    if (parts_.replica.leader().is_leader) co_await apply_configuration();
+    if (parts_.replica.leader().is_leader && log_.is_on()) {
+      co_await call_servers();
+    } else {
+      roster_ = {};
+    }
+    co_await sleep_for(parts_.main, duty_round);
+  }
+}
+
+Task<void> Backups::apply_configuration() {
+  if (configured_.destination.empty() ||
+      configured_ == with_plain_secret(stored_state().schedule, parts_.seal)) {
+    co_return;
+  }
+  const auto schedule = with_sealed_secret(configured_, parts_.seal);
+  std::string error = schedule ? "" : schedule.error().message;
+  if (schedule) {
+    Command command{.body = ChangeBackups{.schedule = *schedule}, .request_id = {}};
+    const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
+    if (!outcome) error = outcome.error().message;
+  }
+  if (!error.empty() && error != configuration_error_ && !is_stopped_)
+    log_warn("backup", "cannot apply the configured schedule yet: {}", error);
+  configuration_error_ = std::move(error);
+}
+
+Task<void> Backups::call_servers() {
+  backup::DutyCall duty = duty_;
+  duty.term = parts_.raft.term().value;
+  std::vector<Task<backup::Candidate>> calls;
+  for (raft::Server& server : parts_.raft.configuration().servers)
+    calls.push_back(call(std::move(server), duty));
+  const auto candidates = co_await run_together(&parts_.main, "backup duty", std::move(calls));
+  if (is_stopped_ || duty_.term != duty.term) co_return;
+  duty.maker = roster_.choose(candidates, parts_.clock.boot_now());
+  duty.progress.running.reset();
+  for (const backup::Candidate& one : candidates) {
+    if (one.id != duty.maker || !one.reply) continue;
+    backup::Progress latest = one.reply->progress.value_or(duty.progress);
+    // A server that has not reached the destination yet knows less than the one before it.
+    if (latest.shipped == 0 && latest.since == duty.progress.since)
+      latest.restorable_until = duty.progress.restorable_until;
+    duty.progress = std::move(latest);
+  }
+  answer(std::move(duty));
+}
+
+Task<backup::Candidate> Backups::call(raft::Server server, backup::DutyCall duty) {
+  backup::Candidate candidate{server.id.value, server.id.value == parts_.node_id};
+  if (candidate.is_leader) {
+    candidate.reply = answer(std::move(duty));
+    co_return candidate;
+  }
+  const auto body = co_await parts_.rpc.call(server.address, api::RpcMethod::backup_duty,
+                                             api::encode_record(duty), duty_call_timeout);
+  if (!body) co_return candidate;
+  if (auto reply = api::decode_record<backup::DutyReply>(*body))
+    candidate.reply = std::move(*reply);
+  co_return candidate;
+}
+
+backup::DutyReply Backups::answer(backup::DutyCall duty) {
+  if (is_stopped_) return {};
+  if (duty.term >= duty_.term) {
+    duty_ = std::move(duty);
+    duty_heard_at_ = parts_.clock.boot_now();
+    tick();
+    if (!is_on_duty()) log_.drop_through(duty_.progress.shipped);
+  }
+  return {.is_ready = is_ready_ && log_.is_on(), .progress = maker_->progress()};
+}
+
+Task<Result<std::string>> Backups::answer_encoded(std::string body) {
+  auto duty = api::decode_record<backup::DutyCall>(body);
+  if (!duty) co_return std::unexpected(duty.error());
+  co_return api::encode_record(answer(std::move(*duty)));
+}
+
+api::BackupReport Backups::report_of(const api::BackupState& state) const {
+  if (!state.is_on()) return {};
+  api::BackupReport report{.enabled = true,
+                           .schedule = state.schedule,
+                           .is_configured = !configured_.destination.empty(),
+                           .cluster_id = parts_.cluster_id(),
+                           .last = state.last,
+                           .requests = state.requests};
+  report.schedule->secret_access_key.clear();
+  const Nanos made = state.last ? parse_utc(state.last->time).value_or(Nanos{}) : Nanos{};
+  Nanos until = made;
+  if (const backup::Progress& progress = duty_.progress; progress.since == state.since) {
+    until = std::max(until, progress.restorable_until);
+    report.server = progress.server;
+    report.running = progress.running;
+    if (progress.requests >= state.requests) report.error = progress.error;
+  }
+  if (until != Nanos{}) report.restorable_until = format_utc(until);
+  const auto age_of = [&](Nanos time) {
+    return std::max(parts_.clock.wall_now() - std::max(time, state.since), Nanos{});
+  };
+  const Nanos interval = api::backup_timing(state.schedule).value_or(api::BackupTiming{}).interval;
+  report.age_seconds = static_cast<std::uint64_t>(age_of(made) / 1s);
+  report.is_overdue = age_of(made) > 2 * interval + overdue_grace;
+  report.lag_seconds = static_cast<std::uint64_t>(age_of(until) / 1s);
+  report.is_lagging = age_of(until) > lag_max;
+  return report;
+}
+
+void Backups::show(const api::BackupState& state) {
+  const api::BackupReport report = report_of(state);
+  const Nanos interval = api::backup_timing(state.schedule).value_or(api::BackupTiming{}).interval;
+  age_.set(static_cast<double>(report.age_seconds));
+  interval_.set(report.enabled ? std::chrono::duration<double>(interval).count() : 0);
+  lag_.set(static_cast<double>(report.lag_seconds));
+  failing_.set(report.error.empty() ? 0 : 1);
+  size_.set(report.last ? static_cast<double>(report.last->bytes) : 0);
+  buffered_.set(static_cast<double>(log_.bytes()));
+}
+
+Task<api::BackupReport> Backups::report() { return run_on(parts_.main, report_on_main()); }
+
+Task<api::BackupReport> Backups::report_on_main() { co_return report_of(stored_state()); }
+
+Task<Result<api::BackupSchedule>> Backups::accept(api::BackupSchedule schedule) {
+  return run_on(parts_.main, accept_on_main(std::move(schedule)));
+}
+
+Task<Result<api::BackupSchedule>> Backups::accept_on_main(api::BackupSchedule schedule) {
+  if (!configured_.destination.empty()) {
+    co_return fail(ErrorCode::conflict,
+                   "the servers' configuration sets the schedule: change or remove its backup "
+                   "block, and reload");
+  }
+  if (schedule.destination.empty()) co_return api::BackupSchedule{};
+  const api::BackupSchedule stored = stored_state().schedule;
+  const bool keeps_secret =
+      schedule.access_key_id == stored.access_key_id && schedule.secret_access_key.empty();
+  if (keeps_secret) schedule.secret_access_key = stored.secret_access_key;
+  if (const auto checked = check_backup_schedule(schedule); !checked)
+    co_return refuse(checked.error().message);
+  co_return keeps_secret ? schedule : with_sealed_secret(std::move(schedule), parts_.seal);
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,80 @@
+#pragma once
+
+/// Scheduled backups on one server (docs/backups.md). The schedule and the last snapshot are
+/// replicated. Every server records changes (change_log.h), the leader chooses one to make the
+/// backups (duty.h), and that one does the work (maker.h). Main thread, except where noted.
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/model/backup.h"
+#include "base/core/result.h"
+#include "daemon/backup/change_log.h"
+#include "daemon/backup/duty.h"
+#include "daemon/backup/parts.h"
+
+namespace conclave::daemon {
+
+namespace backup {
+class Maker;
+}
+
+class Backups {
+ public:
+  explicit Backups(backup::Parts parts);
+  ~Backups();
+
+  ApplyObserver& change_log() { return log_; }
+  /// The schedule of this server's configuration, which it sets while it leads; no destination =
+  /// none.
+  void configure(api::BackupSchedule schedule) { configured_ = std::move(schedule); }
+  /// Before the log is replayed.
+  void start();
+  /// Before a stop: ships the last changes, for two seconds at most.
+  Task<void> ship_rest();
+  void stop();
+
+  // Any loop. The caller has checked the requester's permission.
+  Task<api::BackupReport> report();
+  /// Checks a client's schedule and seals its secret. Without a secret, an unchanged access key
+  /// keeps the stored one.
+  Task<Result<api::BackupSchedule>> accept(api::BackupSchedule schedule);
+
+ private:
+  api::BackupState stored_state() const;
+  bool is_on_duty() const;
+  Nanos tick();
+  Task<void> keep_ticking();
+  Task<void> keep_leading();
+  Task<void> apply_configuration();
+  Task<void> call_servers();
+  Task<backup::Candidate> call(raft::Server server, backup::DutyCall duty);
+  backup::DutyReply answer(backup::DutyCall duty);
+  Task<Result<std::string>> answer_encoded(std::string body);
+  api::BackupReport report_of(const api::BackupState& state) const;
+  void show(const api::BackupState& state);
+  Task<api::BackupReport> report_on_main();
+  Task<Result<api::BackupSchedule>> accept_on_main(api::BackupSchedule schedule);
+
+  const backup::Parts parts_;
+  const std::unique_ptr<Reader> reader_;
+  api::BackupSchedule configured_;
+  std::string configuration_error_;  ///< The last one logged.
+  backup::ChangeLog log_;
+  const std::unique_ptr<backup::Maker> maker_;
+  backup::Roster roster_;  ///< While this server leads.
+  backup::DutyCall duty_;  ///< The leader's last word.
+  Nanos duty_heard_at_{};
+  bool is_ready_ = true;
+  bool is_stopped_ = false;
+
+  Gauge& age_;
+  Gauge& interval_;
+  Gauge& lag_;
+  Gauge& failing_;
+  Gauge& size_;
+  Gauge& buffered_;
+};
+
+}  // namespace conclave::daemon

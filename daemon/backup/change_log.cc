@@ -1,0 +1,101 @@
+#include "daemon/backup/change_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/backup.h"
+#include "api/model/record.h"
+#include "daemon/snapshot/backup_rows.h"
+#include "daemon/tables/meta.h"
+#include "daemon/tables/registry.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon::backup {
+namespace {
+
+/// With the allocator's and the pointer's overhead.
+std::size_t memory_of(const Change& change) { return change.rows.size() + 128; }
+
+}  // namespace
+
+void ChangeLog::begin(std::uint64_t index, std::uint64_t purges) {
+  state_replaced(index);
+  purges_ = purges;
+  is_on_ = true;
+}
+
+void ChangeLog::end() {
+  state_replaced(0);
+  is_on_ = false;
+}
+
+void ChangeLog::state_replaced(std::uint64_t index) {
+  changes_.clear();
+  bytes_ = 0;
+  after_ = through_ = index;
+}
+
+void ChangeLog::drop_through(std::uint64_t index) {
+  after_ = std::clamp(index, after_, through_);
+  while (!changes_.empty() && changes_.front()->index <= after_) {
+    bytes_ -= memory_of(*changes_.front());
+    changes_.pop_front();
+  }
+}
+
+ChangeLog::Cut ChangeLog::cut(std::size_t bytes) const {
+  Cut cut{.through = through_};
+  std::size_t taken = 0;
+  for (const SharedChange& change : changes_) {
+    if (taken >= bytes && change->index > purged_at_) {
+      cut.through = change->index - 1;
+      break;
+    }
+    taken += memory_of(*change);
+    cut.changes.push_back(change);
+  }
+  return cut;
+}
+
+Rows& ChangeLog::observe(Rows& rows) {
+  rows_ = &rows;
+  return is_on_ ? *this : rows;
+}
+
+void ChangeLog::put(std::string_view key, std::string_view row) {
+  // `row` may point into the rows, so it is recorded before they change.
+  const auto table = static_cast<Table>(key.front());
+  if (table == Table::meta) {
+    meta_.assign(row);
+  } else if (table == Table::backup) {
+    const std::uint64_t purges = decode_row<api::BackupState>(row).purges;
+    has_purge_ |= std::exchange(purges_, purges) != purges;
+  } else if (is_backed_up(key)) {
+    append_write(writes_, key, row);
+  }
+  rows_->put(key, row);
+}
+
+void ChangeLog::erase(std::string_view key) {
+  if (is_backed_up(key)) append_write(writes_, key, std::nullopt);
+  rows_->erase(key);
+}
+
+void ChangeLog::entry_applied(std::uint64_t index, const ApplyTime& time) {
+  if (!is_on_) return;
+  through_ = index;
+  if (writes_.empty() && meta_.empty()) return;
+  if (!meta_.empty()) append_write(writes_, meta_key(), meta_);
+  // The state has the time of whole batches only, which differ between servers.
+  append_write(writes_, time_key(), api::encode_record(TimeRow{time.cluster_time_ms}));
+  if (has_purge_) purged_at_ = index;
+  last_time_ = time.wall_time;
+  changes_.push_back(std::make_shared<const Change>(
+      Change{index, time.wall_time, writes_, std::exchange(has_purge_, false)}));
+  bytes_ += memory_of(*changes_.back());
+  writes_.clear();
+  meta_.clear();
+  while (bytes_ > bytes_max_) drop_through(changes_.front()->index);
+}
+
+}  // namespace conclave::daemon::backup

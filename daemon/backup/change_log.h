@@ -1,0 +1,76 @@
+#pragma once
+
+/// The changes that are applied here and not known to be shipped. Every server keeps them while
+/// backups are on, so that any can take over. Beyond its limit it drops the oldest: applying never
+/// waits for storage. Main thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "daemon/backup/piece.h"
+#include "daemon/replica/apply_observer.h"
+
+namespace conclave::daemon::backup {
+
+class ChangeLog final : public ApplyObserver, private Rows {
+ public:
+  explicit ChangeLog(std::size_t bytes_max = 64 << 20) : bytes_max_(bytes_max) {}
+
+  /// Records from the state at `index` on. `purges`: api::BackupState::purges there.
+  void begin(std::uint64_t index, std::uint64_t purges);
+  void end();
+  bool is_on() const { return is_on_; }
+
+  /// It has all changes of the entries after after(), up to through().
+  std::uint64_t after() const { return after_; }
+  std::uint64_t through() const { return through_; }
+  Nanos last_time() const { return last_time_; }
+  std::size_t bytes() const { return bytes_; }
+  void drop_through(std::uint64_t index);
+
+  struct Cut {
+    std::vector<SharedChange> changes = {};
+    std::uint64_t through = 0;
+  };
+  /// The oldest changes: about `bytes` of them, but always up to the last purge.
+  Cut cut(std::size_t bytes) const;
+
+  // ApplyObserver
+  Rows& observe(Rows& rows) override;
+  void entry_applied(std::uint64_t index, const ApplyTime& time) override;
+  void state_replaced(std::uint64_t index) override;
+
+ private:
+  // Rows: the batch's, with a record of the writes.
+  std::optional<std::string_view> get(std::string_view key) const override {
+    return rows_->get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override { rows_->scan(from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    rows_->scan_prefix_from(prefix, from, visit);
+  }
+  void put(std::string_view key, std::string_view row) override;
+  void erase(std::string_view key) override;
+
+  const std::size_t bytes_max_;
+  bool is_on_ = false;
+  std::deque<SharedChange> changes_;
+  std::size_t bytes_ = 0;
+  std::uint64_t after_ = 0;
+  std::uint64_t through_ = 0;
+  Nanos last_time_{};
+  std::uint64_t purges_ = 0;
+  std::uint64_t purged_at_ = 0;  ///< The index of the last purge.
+
+  // Of the entry being applied.
+  Rows* rows_ = nullptr;
+  std::string writes_;
+  std::string meta_;  ///< Every command writes this row, so only the last one is recorded.
+  bool has_purge_ = false;
+};
+
+}  // namespace conclave::daemon::backup

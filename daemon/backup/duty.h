@@ -1,0 +1,83 @@
+#pragma once
+
+/// Which server makes backups. Once a second the leader tells all servers its choice and that
+/// server's progress, and learns the next progress from the replies (RpcMethod::backup_duty). None
+/// of this is in the log, so an idle cluster writes nothing. Two servers on duty at once do no
+/// harm: objects are never overwritten with other contents, and pieces may overlap. Pure.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "api/model/backup.h"
+#include "api/model/field.h"
+
+namespace conclave::daemon::backup {
+
+struct Progress {
+  std::string server = {};  ///< Its name.
+  Nanos since{};            ///< These two are of the api::BackupState that it works for.
+  std::uint64_t requests = 0;
+  std::uint64_t shipped = 0;  ///< Changes up to this index need not be kept.
+  Nanos restorable_until{};
+  std::optional<api::BackupActivity> running = {};
+  std::string error = {};
+
+  static constexpr auto fields() {
+    using api::field;
+    using P = Progress;
+    return api::FieldTable{field(1, "Server", &P::server),
+                           field(2, "Since", &P::since),
+                           field(3, "Requests", &P::requests),
+                           field(4, "Shipped", &P::shipped),
+                           field(5, "RestorableUntil", &P::restorable_until),
+                           field(6, "Running", &P::running),
+                           field(7, "Error", &P::error)};
+  }
+};
+
+struct DutyCall {
+  std::uint64_t term = 0;
+  std::string maker = {};  ///< A node id; "" = none.
+  Progress progress = {};
+
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{field(1, "Term", &DutyCall::term), field(2, "Maker", &DutyCall::maker),
+                           field(3, "Progress", &DutyCall::progress)};
+  }
+};
+
+struct DutyReply {
+  bool is_ready = false;                  ///< It records changes, and is not stopping.
+  std::optional<Progress> progress = {};  ///< If it is on duty.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Ready", &DutyReply::is_ready),
+                           api::field(2, "Progress", &DutyReply::progress)};
+  }
+};
+
+struct Candidate {
+  std::string id;
+  bool is_leader = false;
+  std::optional<DutyReply> reply = {};  ///< nullopt: it did not answer.
+};
+
+/// The leader's choice. It prefers servers that have not failed lately, then followers, and does
+/// not interrupt a snapshot under way.
+class Roster {
+ public:
+  /// Returns the maker's id after a round of calls; "" if no server is ready. `now`: boot time.
+  const std::string& choose(std::span<const Candidate> candidates, Nanos now);
+
+ private:
+  std::string maker_;
+  Nanos heard_at_{};
+  std::optional<Nanos> failing_since_;
+  std::map<std::string, Nanos> failed_at_;
+};
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,100 @@
+#pragma once
+
+/// The names of the objects in a cluster's folder. A name says all that retention and a restore
+/// need for their plans, so both work from a listing, and without the private key. Pure.
+///
+///   snapshots/EPOCH-INDEX-TIME[-gap]/part-NUMBER[.cms]
+///   snapshots/EPOCH-INDEX-TIME[-gap]/manifest.json
+///   changes/EPOCH-THROUGH-AFTER-UNTIL-CHECKSUM.gz[.cms]
+///
+/// Numbers have a fixed width, so names sort in the order of the log.
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/model/field.h"
+#include "api/storage/object_store.h"
+#include "base/core/duration.h"
+
+namespace conclave::daemon::backup {
+
+inline constexpr const char* snapshots_folder = "snapshots/";
+inline constexpr const char* changes_folder = "changes/";
+inline constexpr const char* manifest_name = "manifest.json";
+
+/// A place in the log. A recovery from a lost majority begins a new epoch, and may reuse indexes.
+struct Position {
+  std::uint64_t epoch = 0;
+  std::uint64_t index = 0;
+  friend auto operator<=>(const Position&, const Position&) = default;
+};
+
+/// Names hold times in milliseconds.
+Nanos ceil_to_ms(Nanos time);
+
+struct StoredSnapshot {
+  Position position = {};
+  Nanos time{};              ///< Unix time; the state has no later change.
+  bool fills_gap = false;    ///< It was made only because changes were missing.
+  bool is_complete = false;  ///< It has its manifest, which is written last.
+  bool is_encrypted = false;
+  std::uint64_t bytes = 0;
+  std::vector<std::string> objects = {};  ///< The manifest first.
+
+  std::string folder() const;  ///< Ends in a slash.
+};
+std::string part_name(std::size_t number, bool is_encrypted);
+/// Oldest first. Objects with other names are ignored.
+std::vector<StoredSnapshot> snapshots_in(std::span<const api::StoredObject> objects);
+
+/// The changes of the entries after `after`, up to `through`. Pieces may overlap.
+struct StoredPiece {
+  Position through = {};
+  std::uint64_t after = 0;
+  Nanos until{};  ///< Every write acknowledged before this time is at or before `through`.
+  std::string checksum = {};  ///< checksum_of() the object.
+  bool is_encrypted = false;
+  std::uint64_t bytes = 0;  ///< Not in the name.
+
+  std::string name() const;
+};
+/// The first 128 bits of the SHA-256, in hexadecimal.
+std::string checksum_of(std::string_view object);
+/// In the order of their names. Objects with other names are ignored.
+std::vector<StoredPiece> pieces_in(std::span<const api::StoredObject> objects);
+/// Sorts just before the names of all pieces that end at `position` or later.
+std::string before_pieces_at(Position position);
+
+struct ManifestPart {
+  std::uint64_t bytes = 0;
+  std::string sha256 = {};  ///< Of the object as stored.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(0, "Bytes", &ManifestPart::bytes),
+                           api::field(0, "SHA256", &ManifestPart::sha256)};
+  }
+};
+
+/// manifest.json, which is never encrypted.
+struct Manifest {
+  static constexpr std::uint64_t current_format = 1;
+
+  std::uint64_t format = 0;
+  std::string server = {};
+  std::string recipient = {};  ///< The public key's fingerprint; "" = not encrypted.
+  std::vector<ManifestPart> parts = {};
+
+  static constexpr auto fields() {
+    using api::field;
+    return api::FieldTable{
+        field(0, "Format", &Manifest::format), field(0, "Server", &Manifest::server),
+        field(0, "Recipient", &Manifest::recipient), field(0, "Parts", &Manifest::parts)};
+  }
+};
+
+}  // namespace conclave::daemon::backup

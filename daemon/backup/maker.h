@@ -1,0 +1,86 @@
+#pragma once
+
+/// The work of the server on duty: it ships changes and makes snapshots, each on a thread of its
+/// own. It begins by asking the destination how far the backups reach, so it needs nothing from the
+/// server before it. If its change log does not go back that far, there is a gap, and a snapshot is
+/// due. Main thread.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/model/backup.h"
+#include "daemon/backup/change_log.h"
+#include "daemon/backup/duty.h"
+#include "daemon/backup/parts.h"
+#include "daemon/backup/repository.h"
+#include "daemon/backup/snapshot_job.h"
+#include "daemon/backup/worker.h"
+
+namespace conclave::daemon::backup {
+
+class Maker {
+ public:
+  Maker(const Parts& parts, ChangeLog& log);
+  ~Maker() { resign(); }
+
+  /// Begins whatever is due. Called several times a second while this server is on duty.
+  void work(const api::BackupState& state, const api::BackupTiming& timing);
+  /// Abandons what is under way.
+  void resign();
+  /// nullopt while it is not on duty.
+  std::optional<Progress> progress() const;
+  /// Before a stop: ships the rest as soon as possible. False when there is nothing to wait for.
+  bool is_shipping_rest();
+
+ private:
+  /// Attempts at one kind of work. After a failure the next waits longer, up to a minute.
+  struct Attempts {
+    std::optional<Nanos> began = {};  ///< Boot time, like the next; set while one is under way.
+    Nanos next_at{};
+    Nanos delay{};
+    std::string error = {};
+  };
+  /// One turn of duty for one destination. Tasks of an earlier turn change only their own.
+  struct Turn {
+    api::BackupState state;
+    api::BackupTiming timing;
+    std::shared_ptr<std::atomic<bool>> has_ended = std::make_shared<std::atomic<bool>>(false);
+    std::shared_ptr<Repository> repository;  ///< The shipping thread's.
+    Attempts shipping;
+    Attempts snapshots;
+    std::optional<std::uint64_t> shipped;  ///< An index; nullopt = not looked up yet.
+    bool met_other_history = false;
+    Nanos look_again_at{};
+    Nanos shipped_until{};
+    Nanos restorable_until{};
+    std::optional<std::uint64_t> gap;  ///< A snapshot at this index or later closes it.
+    std::shared_ptr<SnapshotJob> job;
+    std::optional<Nanos> snapshot_began;  ///< The last good one; boot time.
+    std::string prune_error;
+  };
+  using SharedTurn = std::shared_ptr<Turn>;
+  using Attempt = Task<Result<void>> (Maker::*)(SharedTurn);
+
+  void follow(const api::BackupState& state);
+  bool is_snapshot_scheduled(const Turn& turn) const;
+  Task<void> attempt(SharedTurn turn, Attempts Turn::* kind, Attempt run);
+  Result<std::shared_ptr<Repository>> open(const Turn& turn) const;
+  Task<Result<void>> look_up(SharedTurn turn);
+  Task<Result<void>> refuse_other_history(SharedTurn turn);
+  void open_gap(Turn& turn);
+  Task<Result<void>> ship(SharedTurn turn);
+  Task<Result<void>> make_snapshot(SharedTurn turn);
+
+  const Parts& parts_;
+  ChangeLog& log_;
+  Counter& failures_;
+  SharedTurn turn_;
+  bool is_stopping_ = false;
+  Worker shipper_;
+  Worker snapshotter_;
+};
+
+}  // namespace conclave::daemon::backup

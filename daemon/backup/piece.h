@@ -1,0 +1,45 @@
+#pragma once
+
+/// The contents of a piece: the rows that a run of log entries changed. Rows are shipped instead of
+/// commands, so the filter of snapshots (daemon/snapshot/backup_rows.h) applies to them, and a
+/// restore needs no state machine. Pure.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "daemon/store/rows.h"
+
+namespace conclave::daemon::backup {
+
+/// What one log entry did.
+struct Change {
+  std::uint64_t index = 0;
+  Nanos time{};           ///< Unix time at the leader.
+  std::string rows = {};  ///< append_write(), in the order of the writes.
+  bool purges = false;    ///< Not stored.
+};
+using SharedChange = std::shared_ptr<const Change>;
+
+/// `row`: nullopt = erased.
+void append_write(std::string& rows, std::string_view key, std::optional<std::string_view> row);
+using WriteVisitor = FunctionRef<void(std::string_view key, std::optional<std::string_view> row)>;
+/// False if `rows` is malformed.
+bool visit_writes(std::string_view rows, WriteVisitor visit);
+
+/// The last write of each key.
+using Writes = std::map<std::string, std::optional<std::string>, std::less<>>;
+
+/// Compressed. The changes up to the last purge become one, with only the last write of each key.
+std::string encode_piece(std::span<const SharedChange> changes);
+/// Errors: `corrupt`, or `failed` for a piece of a later version.
+Result<std::vector<Change>> decode_piece(std::string_view piece);
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,62 @@
+#pragma once
+
+/// Decisions from a listing: how far a snapshot can be carried forward, which moments can be
+/// restored, and what retention deletes. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "daemon/backup/layout.h"
+
+namespace conclave::daemon::backup {
+
+/// A cluster's objects, oldest first.
+struct Inventory {
+  std::vector<StoredSnapshot> snapshots = {};  ///< Complete ones.
+  std::vector<StoredPiece> pieces = {};
+};
+
+/// The end of a snapshot and the pieces that follow it without a gap.
+struct Reach {
+  Position position = {};
+  Nanos until{};
+
+  static Reach of(const StoredSnapshot& snapshot) { return {snapshot.position, snapshot.time}; }
+  bool is_continued_by(const StoredPiece& piece) const;
+  void extend(const StoredPiece& piece);
+};
+Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredPiece> pieces);
+
+/// Succeeds if `reach` covers `target` (nullopt = the latest state). Otherwise the error names what
+/// is missing, or `damage` if that is not "", and the last moment that can be reached.
+Result<void> check_reach(const Reach& reach, std::optional<Nanos> target,
+                         const Inventory& inventory, const std::string& damage = {});
+
+/// Every moment from `from` to `until` can be restored.
+struct Window {
+  Nanos from{};
+  Nanos until{};
+  friend bool operator==(const Window&, const Window&) = default;
+};
+/// Oldest first; there is a gap between any two.
+std::vector<Window> windows_of(const Inventory& inventory);
+
+struct Retention {
+  std::uint64_t count = 1;
+  Nanos max_age{};  ///< Zero = no limit.
+};
+/// Splits `snapshots` (oldest first, complete or not). The newest complete one is always kept, and
+/// incomplete ones after it are in neither list, because a server may be writing them.
+struct Pruning {
+  std::vector<StoredSnapshot> kept = {};  ///< Both oldest first.
+  std::vector<StoredSnapshot> expired = {};
+};
+Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention, Nanos now);
+/// Whether the piece adds nothing to the oldest snapshot that is kept.
+bool is_before(const StoredPiece& piece, const StoredSnapshot& oldest);
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,163 @@
+#include "daemon/backup/repository.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "api/storage/envelope.h"
+#include "base/core/format_head.h"
+#include "base/core/hash.h"
+#include "base/core/printable.h"
+#include "base/core/text.h"
+
+namespace conclave::daemon::backup {
+namespace {
+
+std::vector<StoredSnapshot> complete_snapshots_in(std::span<const api::StoredObject> objects) {
+  std::vector<StoredSnapshot> snapshots = snapshots_in(objects);
+  std::erase_if(snapshots, [](const StoredSnapshot& one) { return !one.is_complete; });
+  return snapshots;
+}
+
+}  // namespace
+
+Result<std::vector<api::StoredObject>> Repository::list(const std::string& folder,
+                                                        const std::string& after) {
+  CONCLAVE_TRY_ASSIGN(auto objects, store_->list(path(folder), after.empty() ? "" : path(after)));
+  for (api::StoredObject& object : objects) object.name.erase(0, folder_.size());
+  return objects;
+}
+
+Result<Inventory> Repository::inventory() {
+  CONCLAVE_TRY_ASSIGN(const auto snapshots, list(snapshots_folder, ""));
+  CONCLAVE_TRY_ASSIGN(const auto pieces, list(changes_folder, ""));
+  return Inventory{complete_snapshots_in(snapshots), pieces_in(pieces)};
+}
+
+Result<std::optional<Reach>> Repository::latest() {
+  CONCLAVE_TRY_ASSIGN(const auto objects, list(snapshots_folder, ""));
+  const std::vector<StoredSnapshot> snapshots = complete_snapshots_in(objects);
+  if (snapshots.empty()) return std::nullopt;
+  const auto manifest = get_manifest(snapshots.back());
+  if (!manifest && manifest.error().code != ErrorCode::corrupt)
+    return std::unexpected(manifest.error());
+  if (!manifest || manifest->parts.size() + 1 != snapshots.back().objects.size())
+    return std::nullopt;
+  CONCLAVE_TRY_ASSIGN(const auto pieces,
+                      list(changes_folder, before_pieces_at(snapshots.back().position)));
+  return reach_of(snapshots.back(), pieces_in(pieces));
+}
+
+Result<std::string> Repository::as_stored(std::string plain) const {
+  if (encrypts()) return api::encrypt_for(keys_.public_key, plain);
+  return plain;
+}
+
+Result<void> Repository::put_and_compare(const std::string& name, const std::string& object) {
+  CONCLAVE_TRY(store_->put(path(name), object));
+  CONCLAVE_TRY_ASSIGN(const std::string stored, get(name));
+  if (stored == object) return {};
+  std::ignore = store_->remove(path(name));  // A restore would also find it damaged.
+  return damaged(name, "it reads back differently from what was written");
+}
+
+Result<void> Repository::put_piece(StoredPiece piece, std::span<const SharedChange> changes) {
+  CONCLAVE_TRY_ASSIGN(const std::string object, as_stored(encode_piece(changes)));
+  piece.checksum = checksum_of(object);
+  piece.is_encrypted = encrypts();
+  return put_and_compare(piece.name(), object);
+}
+
+Result<void> Repository::put_part(const StoredSnapshot& snapshot, std::string plain,
+                                  Manifest& manifest) {
+  CONCLAVE_TRY_ASSIGN(const std::string object, as_stored(std::move(plain)));
+  CONCLAVE_TRY(
+      put_and_compare(snapshot.folder() + part_name(manifest.parts.size(), encrypts()), object));
+  manifest.parts.push_back({object.size(), encode_hex(sha256(object))});
+  return {};
+}
+
+Result<void> Repository::put_manifest(const StoredSnapshot& snapshot, Manifest manifest) {
+  manifest.format = Manifest::current_format;
+  if (encrypts()) {
+    CONCLAVE_TRY_ASSIGN(manifest.recipient, api::recipient_fingerprint(keys_.public_key));
+  }
+  return put_and_compare(snapshot.folder() + manifest_name, api::to_json(manifest) + "\n");
+}
+
+Result<void> Repository::discard(const StoredSnapshot& snapshot) {
+  CONCLAVE_TRY_ASSIGN(const auto objects, list(snapshot.folder(), ""));
+  for (const api::StoredObject& object : objects) CONCLAVE_TRY(store_->remove(path(object.name)));
+  return {};
+}
+
+Result<void> Repository::prune(Retention retention, Nanos now) {
+  CONCLAVE_TRY_ASSIGN(const auto snapshots, list(snapshots_folder, ""));
+  const Pruning plan = plan_pruning(snapshots_in(snapshots), retention, now);
+  if (plan.expired.empty()) return {};
+  for (const StoredSnapshot& snapshot : plan.expired) {
+    for (const std::string& name : snapshot.objects) CONCLAVE_TRY(store_->remove(path(name)));
+  }
+  CONCLAVE_TRY_ASSIGN(const auto pieces, list(changes_folder, ""));
+  for (const StoredPiece& piece : pieces_in(pieces)) {
+    if (is_before(piece, plan.kept.front())) CONCLAVE_TRY(store_->remove(path(piece.name())));
+  }
+  return {};
+}
+
+std::unexpected<Error> Repository::damaged(std::string_view name, std::string_view how) const {
+  return fail(ErrorCode::corrupt, fmt::format("{} is damaged: {}", path(name), how));
+}
+
+Result<std::string> Repository::get(const std::string& name) {
+  auto object = store_->get(path(name));
+  if (!object && object.error().code == ErrorCode::not_found)
+    return fail(ErrorCode::corrupt, path(name) + " is missing");
+  return object;
+}
+
+Result<std::string> Repository::get_piece(const StoredPiece& piece) {
+  CONCLAVE_TRY_ASSIGN(std::string object, get(piece.name()));
+  if (checksum_of(object) != piece.checksum) return damaged(piece.name(), "wrong checksum");
+  return object;
+}
+
+Result<Manifest> Repository::get_manifest(const StoredSnapshot& snapshot) {
+  const std::string name = snapshot.folder() + manifest_name;
+  CONCLAVE_TRY_ASSIGN(const std::string text, get(name));
+  const auto json = api::parse_json(text);
+  Manifest manifest;
+  const bool is_read = json && api::read_json(*json, manifest);
+  if (manifest.format > Manifest::current_format) {
+    return fail(path(name),
+                fail_later_version(fmt::format("it has format {}", manifest.format)).error());
+  }
+  if (!is_read || manifest.format == 0 || manifest.parts.empty())
+    return damaged(name, "it is not a manifest");
+  return manifest;
+}
+
+Result<std::string> Repository::get_part(const StoredSnapshot& snapshot, const Manifest& manifest,
+                                         std::size_t number) {
+  const std::string name = snapshot.folder() + part_name(number, !manifest.recipient.empty());
+  CONCLAVE_TRY_ASSIGN(std::string object, get(name));
+  if (encode_hex(sha256(object)) != manifest.parts[number].sha256)
+    return damaged(name, "wrong checksum");
+  return object;
+}
+
+Result<std::string> Repository::decrypt(std::string_view name, std::string_view object,
+                                        std::string_view recipient) const {
+  for (const std::string& key : keys_.private_keys) {
+    if (auto plain = api::decrypt_with(key, object)) return plain;
+  }
+  return fail(ErrorCode::denied,
+              fmt::format("{} is encrypted{}, and {}", path(name),
+                          recipient.empty() ? "" : " for the key " + printable(recipient),
+                          decrypts() ? "no given private key opens it" : "needs -private-key"));
+}
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,76 @@
+#pragma once
+
+/// One cluster's folder in a destination: its objects with their checksums and encryption.
+/// Blocking; one thread at a time.
+///
+/// Reads fail with `corrupt` if an object is damaged or missing, so that a restore can try another.
+/// Other errors, such as storage that is away or a wrong key, have other codes.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/storage/object_store.h"
+#include "base/core/result.h"
+#include "daemon/backup/layout.h"
+#include "daemon/backup/piece.h"
+#include "daemon/backup/plan.h"
+
+namespace conclave::daemon::backup {
+
+/// PEM.
+struct Keys {
+  std::string public_key = {};  ///< "" = write in the clear.
+  std::vector<std::string> private_keys = {};
+};
+
+class Repository {
+ public:
+  Repository(std::shared_ptr<api::ObjectStore> store, const std::string& cluster_id, Keys keys)
+      : store_(std::move(store)), folder_(cluster_id + "/"), keys_(std::move(keys)) {}
+
+  /// The object's name in the destination.
+  std::string path(std::string_view name) const { return folder_ + std::string(name); }
+  bool encrypts() const { return !keys_.public_key.empty(); }
+  bool decrypts() const { return !keys_.private_keys.empty(); }
+
+  Result<Inventory> inventory();
+  /// How far the newest snapshot can be carried; nullopt if there is none, or it has lost a part.
+  Result<std::optional<Reach>> latest();
+
+  /// Sets the piece's checksum.
+  Result<void> put_piece(StoredPiece piece, std::span<const SharedChange> changes);
+  /// Stores the next part, reads it back, and adds it to `manifest`.
+  Result<void> put_part(const StoredSnapshot& snapshot, std::string plain, Manifest& manifest);
+  Result<void> put_manifest(const StoredSnapshot& snapshot, Manifest manifest);
+  /// Removes what a failed upload has left.
+  Result<void> discard(const StoredSnapshot& snapshot);
+  Result<void> prune(Retention retention, Nanos now);
+
+  /// These return objects as stored, after comparing their checksums.
+  Result<std::string> get_piece(const StoredPiece& piece);
+  Result<Manifest> get_manifest(const StoredSnapshot& snapshot);
+  Result<std::string> get_part(const StoredSnapshot& snapshot, const Manifest& manifest,
+                               std::size_t number);
+  /// `name` and `recipient` (which may be "") are for errors.
+  Result<std::string> decrypt(std::string_view name, std::string_view object,
+                              std::string_view recipient = {}) const;
+  /// An error for a damaged object.
+  std::unexpected<Error> damaged(std::string_view name, std::string_view how) const;
+
+ private:
+  Result<std::vector<api::StoredObject>> list(const std::string& folder, const std::string& after);
+  Result<std::string> get(const std::string& name);
+  Result<std::string> as_stored(std::string plain) const;
+  Result<void> put_and_compare(const std::string& name, const std::string& object);
+
+  const std::shared_ptr<api::ObjectStore> store_;
+  const std::string folder_;
+  const Keys keys_;
+};
+
+}  // namespace conclave::daemon::backup

@@ -1,0 +1,33 @@
+#pragma once
+
+/// The command for scheduled backups. Like those in command.h, it is part of the log's schema.
+
+#include <cstdint>
+#include <optional>
+
+#include "api/model/backup.h"
+#include "api/model/field.h"
+#include "daemon/command/feature_level.h"
+#include "daemon/command/operation.h"
+
+namespace conclave::daemon {
+
+/// Sets the schedule, or records a finished snapshot. With neither, it requests a snapshot, and
+/// Outcome::done is false if backups are off.
+struct ChangeBackups {
+  static constexpr std::uint32_t record_tag = 40;
+  static constexpr std::uint64_t feature_level = release_0_3_level;
+  static constexpr CommandMetrics metrics = {};
+  bool adds_to_state() const { return false; }
+
+  std::optional<api::BackupSchedule> schedule = {};
+  std::optional<api::BackupSummary> made = {};
+
+  friend bool operator==(const ChangeBackups&, const ChangeBackups&) = default;
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Schedule", &ChangeBackups::schedule),
+                           api::field(2, "Made", &ChangeBackups::made)};
+  }
+};
+
+}  // namespace conclave::daemon

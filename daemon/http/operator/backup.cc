@@ -1,0 +1,74 @@
+// Endpoints for scheduled backups. Each answers with the report.
+
+#include <string>
+#include <utility>
+
+#include "api/codec/reader.h"
+#include "api/codec/writer.h"
+#include "api/rest/respond.h"
+#include "daemon/access/read.h"
+#include "daemon/access/write.h"
+#include "daemon/backup/backups.h"
+#include "daemon/http/handlers.h"
+#include "daemon/http/read.h"
+
+namespace conclave::daemon {
+namespace {
+
+Result<api::BackupSchedule> parse_backup_schedule(const api::Request& request) {
+  api::BackupSchedule schedule;
+  CONCLAVE_TRY_ASSIGN(const api::JsonValue json, api::parse_json(request.body));
+  CONCLAVE_TRY(api::read_json(json, schedule, api::request_rules));
+  if (schedule.destination.empty()) return refuse("Missing Destination");
+  return schedule;
+}
+
+Task<api::Response> change_backups(ServerContext* context, Requester requester,
+                                   ChangeBackups change) {
+  Command command{.body = std::move(change), .request_id = {}};
+  const auto outcome = co_await commit(context, &requester, std::move(command));
+  if (!outcome) co_return api::error_response(outcome.error());
+  co_return api::json_response(api::to_json(co_await context->backups->report()));
+}
+
+}  // namespace
+
+Task<api::Response> backups::report(ServerContext* context, Requester requester,
+                                    api::Request request, std::string) {
+  const auto options = read_options(request, *context->settings);
+  if (!options) co_return api::error_response(options.error());
+  const auto barrier = co_await await_barrier(context, &requester, *options);
+  if (!barrier) co_return api::error_response(barrier.error());
+  co_return api::json_response(api::to_json(co_await context->backups->report()));
+}
+
+Task<api::Response> backups::schedule(ServerContext* context, Requester requester,
+                                      api::Request request, std::string) {
+  auto wanted = parse_backup_schedule(request);
+  if (wanted) wanted = co_await context->backups->accept(std::move(*wanted));
+  if (!wanted) co_return api::error_response(wanted.error());
+  ChangeBackups change{.schedule = std::move(*wanted)};
+  co_return co_await change_backups(context, std::move(requester), std::move(change));
+}
+
+Task<api::Response> backups::stop(ServerContext* context, Requester requester, api::Request,
+                                  std::string) {
+  auto none = co_await context->backups->accept({});
+  if (!none) co_return api::error_response(none.error());
+  // Without a command, so that it does not raise the feature level.
+  const api::BackupReport report = co_await context->backups->report();
+  if (!report.enabled) co_return api::json_response(api::to_json(report));
+  ChangeBackups change{.schedule = std::move(*none)};
+  co_return co_await change_backups(context, std::move(requester), std::move(change));
+}
+
+Task<api::Response> backups::request(ServerContext* context, Requester requester, api::Request,
+                                     std::string) {
+  if (!(co_await context->backups->report()).enabled) {
+    co_return api::error_response(
+        {ErrorCode::conflict, "backups are off: turn them on with `conclave backup schedule`"});
+  }
+  co_return co_await change_backups(context, std::move(requester), {});
+}
+
+}  // namespace conclave::daemon
