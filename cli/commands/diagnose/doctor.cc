@@ -22,6 +22,7 @@
 #include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/datacenters.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/diagnose/doctor_backups.h"
 #include "cli/commands/diagnose/doctor_rules.h"
 
 namespace conclave::cli {
@@ -30,8 +31,8 @@ namespace {
 constexpr std::string_view doctor_usage = R"(Usage: conclave doctor [flags]
 
   Reports problems with the cluster and this host, most urgent first, each with a command to fix or
-  investigate it. Checks configuration, disk space, clocks, certificates, versions, servers and
-  services. Exit codes: 0 no problems, 2 problems found.
+  investigate it. Checks configuration, disk space, clocks, certificates, versions, servers,
+  services, backups and replica verification. Exit codes: 0 no problems, 2 problems found.
 
       $ conclave doctor
       $ conclave doctor -servers -http-addr=10.0.0.1:8500)";
@@ -149,6 +150,9 @@ class Examination {
     if (configuration) facts_.differences = configuration->differences;
     facts_.services = read<std::vector<ServiceState>>("/v1/internal/ui/services", "Services")
                           .value_or(std::vector<ServiceState>{});
+    facts_.backups = read<api::BackupReport>("/v1/operator/backup", "Backups");
+    facts_.verification =
+        read<api::VerificationReport>("/v1/operator/verification", "Replica verification");
     // Ignore errors here: older releases lack these endpoints, and missing permissions were
     // already reported.
     const auto levels = client_.get<api::FeatureLevelReport>("/v1/operator/feature-level");
@@ -285,6 +289,8 @@ int run_doctor(Terminal& terminal, const Arguments& arguments) {
       terminal.out << fmt::format("{} {}\n    {}\n", finding.is_urgent ? "!" : "-", finding.problem,
                                   finding.command);
     }
+    if (facts.backups) terminal.out << backup_line(*facts.backups) << '\n';
+    if (facts.verification) terminal.out << verification_line(*facts.verification) << '\n';
   }
   return findings.empty() ? exit_ok : exit_nothing_matched;
 }

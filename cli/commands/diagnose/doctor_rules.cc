@@ -13,6 +13,7 @@
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "cli/commands/diagnose/doctor_backups.h"
 #include "cli/commands/diagnose/doctor_certificates.h"
 #include "cli/commands/diagnose/doctor_datacenters.h"
 #include "cli/commands/diagnose/doctor_etcd.h"
@@ -428,6 +429,10 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
   std::vector<Finding> more = datacenter_findings(facts);
   if (facts.etcd) std::ranges::move(etcd_findings(*facts.etcd), std::back_inserter(more));
   std::ranges::move(zookeeper_findings(facts), std::back_inserter(more));
+  if (facts.verification) {
+    std::ranges::move(verification_findings(*facts.verification), std::back_inserter(more));
+  }
+  if (facts.backups) std::ranges::move(backup_findings(*facts.backups), std::back_inserter(more));
   for (Finding& finding : more) {
     const auto at = finding.is_urgent ? std::ranges::find(findings, false, &Finding::is_urgent)
                                       : findings.end();

@@ -9,10 +9,12 @@
 
 #include "api/etcd/reports.h"
 #include "api/model/agent_member.h"
+#include "api/model/backup.h"
 #include "api/model/federation_report.h"
 #include "api/model/field.h"
 #include "api/model/operator.h"
 #include "api/model/security_report.h"
+#include "api/model/verification.h"
 #include "api/zookeeper/reports.h"
 #include "base/core/duration.h"
 #include "cli/commands/diagnose/metric_readings.h"
@@ -74,6 +76,8 @@ struct DoctorFacts {
   std::optional<api::zookeeper::TreeReport> zookeeper;
   bool has_access_control = false;  ///< Only asked if the ZooKeeper protocol is in use.
   api::FederationReport federation;
+  std::optional<api::BackupReport> backups;
+  std::optional<api::VerificationReport> verification;
   std::vector<ServiceState> services;
   std::vector<std::string> nodes_shown_alive;  ///< Nodes whose serfHealth is passing.
   std::vector<NodeState> nodes;                ///< The agent first, then the queried servers.

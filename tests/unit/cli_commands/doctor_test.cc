@@ -278,6 +278,38 @@ TEST_F(DoctorShell, one_line_says_that_nothing_is_wrong) {
   EXPECT_EQ(err(), "");
 }
 
+TEST_F(DoctorShell, backups_that_are_off_are_mentioned_without_a_warning) {
+  answers("/v1/operator/backup", R"({"Enabled":false,"Schedule":null,"Last":null})");
+  answers("/v1/operator/verification", R"({"Interval":"24h0m0s","Available":false})");
+  EXPECT_EQ(run(here_), 0);
+  EXPECT_EQ(out(),
+            "No problems found: 1 server (0 may fail), 0 agents, 1 service.\n"
+            "Backups: off. `conclave backup schedule` turns them on.\n"
+            "Replicas: never verified. `conclave operator verify` compares them.\n");
+}
+
+TEST_F(DoctorShell, the_age_of_the_last_backup_follows_the_findings) {
+  answers("/v1/operator/backup",
+          R"({"Enabled":true,"Last":{"Name":"s"},"AgeSeconds":54000,"Overdue":true})");
+  answers("/v1/operator/verification",
+          R"({"Last":{"Result":"disagreement"},"Summary":"All differ.","Advice":"Stop."})");
+  EXPECT_EQ(run(here_), 2);
+  EXPECT_EQ(out(),
+            "! No majority of the servers has the same state. All differ. Stop.\n"
+            "    conclave operator verify\n"
+            "- A backup is overdue: the last good snapshot is 15 hours old.\n"
+            "    conclave backup now\n"
+            "Backups: the last good snapshot is 15 hours old.\n"
+            "Replicas: no verification has passed yet.\n");
+}
+
+TEST_F(DoctorShell, backups_that_cannot_be_read_are_not_called_off) {
+  answers("/v1/operator/backup", "Permission denied", 403);
+  EXPECT_EQ(run(here_), 2);
+  EXPECT_TRUE(out().starts_with("- Backups could not be checked: the token lacks")) << out();
+  EXPECT_FALSE(out().contains("Backups: ")) << out();
+}
+
 TEST_F(DoctorShell, a_zookeeper_port_needs_tls_only_with_access_control) {
   answers("/v1/zookeeper/status",
           R"({"Enabled":true,"InUse":true,"Servers":[{"Name":"n1","Address":"10.0.0.1:2181"}]})");
