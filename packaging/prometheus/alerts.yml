@@ -123,3 +123,53 @@ groups:
         annotations:
           summary: An import has not finished, so the ZooKeeper port closes every connection
           runbook: docs/operations.md#conclavezookeeperimportunfinished
+      # The next alerts take ages from the leader, because those of a server that is cut off grow.
+      # All their metrics are 0 while the feature is off.
+      - alert: ConclaveBackupOverdue
+        expr: >-
+          max((conclave_backup_age_seconds > 2 * conclave_backup_interval_seconds + 600)
+          and on (instance) consul_server_isLeader == 1)
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No backup snapshot has succeeded for {{ $value | humanizeDuration }}"
+          runbook: docs/operations.md#conclavebackupoverdue
+      - alert: ConclaveBackupLagging
+        expr: max(conclave_backup_lag_seconds and on (instance) consul_server_isLeader == 1) > 300
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The writes of the last {{ $value | humanizeDuration }} are in no backup"
+          runbook: docs/operations.md#conclavebackuplagging
+      - alert: ConclaveBackupFailing
+        # The window bridges the moments in which the job moves to another server.
+        expr: max(max_over_time(conclave_backup_failing[3m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: Backups keep failing
+          runbook: docs/operations.md#conclavebackupfailing
+      - alert: ConclaveReplicasDisagree
+        expr: >-
+          max(conclave_verification_disagreement and on (instance) consul_server_isLeader == 1) > 0
+        labels: {severity: page}
+        annotations:
+          summary: The servers have different states, and no majority agrees
+          runbook: docs/operations.md#conclavereplicasdisagree
+      - alert: ConclaveReplicaDiffered
+        # The server heals itself, so the alert stays for an hour.
+        expr: max(max_over_time(conclave_verification_differing_servers[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: The state of a server differed from that of the majority
+          runbook: docs/operations.md#conclavereplicadiffered
+      - alert: ConclaveVerificationOverdue
+        expr: >-
+          max((conclave_verification_age_seconds
+          > 2 * (conclave_verification_interval_seconds > 0) + 3600)
+          and on (instance) consul_server_isLeader == 1)
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No verification of all replicas has passed for {{ $value | humanizeDuration }}"
+          runbook: docs/operations.md#conclaveverificationoverdue

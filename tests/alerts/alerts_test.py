@@ -38,6 +38,14 @@ ORDINARY = {
     'conclave_zookeeper_sessions{instance="a"}': "50x70",
     'conclave_zookeeper_sessions_expired{instance="a"}': "0x70",
     'conclave_zookeeper_importing{instance="a"}': "0x70",
+    'conclave_backup_age_seconds{instance="a"}': "17000+60x70",
+    'conclave_backup_interval_seconds{instance="a"}': "21600x70",
+    'conclave_backup_lag_seconds{instance="a"}': "65x70",
+    'conclave_backup_failing{instance="a"}': "0x70",
+    'conclave_verification_age_seconds{instance="a"}': "85000+60x70",
+    'conclave_verification_interval_seconds{instance="a"}': "86400x70",
+    'conclave_verification_differing_servers{instance="a"}': "0x70",
+    'conclave_verification_disagreement{instance="a"}': "0x70",
     'up{instance="a",job="conclave"}': "1x70",
 }
 # Per alert, the metric overrides that must make it fire.
@@ -64,6 +72,14 @@ BAD_DAYS = {
     "ConclaveZooKeeperSessionsExpiring": {
         'conclave_zookeeper_sessions_expired{instance="a"}': "0x65 40x4"},
     "ConclaveZooKeeperImportUnfinished": {'conclave_zookeeper_importing{instance="a"}': "1x70"},
+    "ConclaveBackupOverdue": {'conclave_backup_age_seconds{instance="a"}': "40000+60x70"},
+    "ConclaveBackupLagging": {'conclave_backup_lag_seconds{instance="a"}': "5x55 60+60x14"},
+    "ConclaveBackupFailing": {'conclave_backup_failing{instance="a"}': "0x54" + " 0 1" * 8},
+    "ConclaveReplicasDisagree": {'conclave_verification_disagreement{instance="a"}': "0x69 1"},
+    "ConclaveReplicaDiffered": {
+        'conclave_verification_differing_servers{instance="a"}': "0x30 1 0x38"},
+    "ConclaveVerificationOverdue": {
+        'conclave_verification_age_seconds{instance="a"}': "175000+60x70"},
 }
 
 
@@ -113,6 +129,19 @@ class Alerts(unittest.TestCase):
         tests = [day(changes, []) for changes in (few_of_few, few_of_many, short_import)]
         self.assertEqual(promtool(tests), "")
 
+    def test_backups_and_verification_fire_nothing_while_off_or_after_a_short_failure(self):
+        off = {name: "0x70" for name in ORDINARY if re.match("conclave_(backup|verif)", name)}
+        on_request = {'conclave_verification_interval_seconds{instance="a"}': "0x70"}
+        short_failure = {'conclave_backup_failing{instance="a"}': "0x65 1x4",
+                         'conclave_backup_lag_seconds{instance="a"}': "5x65 60+60x4"}
+        cut_off_follower = {
+            f'conclave_{name}{{instance="b"}}': values for name, values in (
+                ("backup_age_seconds", "900000x70"), ("backup_interval_seconds", "21600x70"),
+                ("backup_lag_seconds", "900000x70"), ("verification_age_seconds", "900000x70"),
+                ("verification_interval_seconds", "86400x70"))}
+        tests = [day(changes, []) for changes in (off, on_request, short_failure, cut_off_follower)]
+        self.assertEqual(promtool(tests), "")
+
     def test_each_alert_links_to_a_runbook(self):
         manual = (ROOT / "docs" / "operations.md").read_text()
         for rule in self.rules:
@@ -141,6 +170,8 @@ class Alerts(unittest.TestCase):
         hours = number("cli/commands/diagnose/doctor_certificates.cc",
                        "renewed_certificate_min = std::chrono::hours(")
         self.assertEqual(hours * 3600, number(RULES, "consul_agent_tls_cert_expiry < "))
+        grace = number("cli/commands/diagnose/doctor_backups.cc", "grace = std::chrono::seconds(")
+        self.assertEqual(grace, number(RULES, "conclave_verification_interval_seconds > 0) + "))
 
     def test_every_dashboard_panel_has_a_query(self):
         self.assertEqual([path.stem for path in DASHBOARDS], ["agents", "cluster", "locks"])

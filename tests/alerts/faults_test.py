@@ -1,7 +1,10 @@
 """Tests the alerts in packaging/prometheus against real faults. Three servers are scraped while
-they are killed one by one; promtool replays the scrapes in simulated time."""
+they are killed one by one, and one while its backups fail; promtool replays the scrapes in
+simulated time."""
 
+import pathlib
 import re
+import tempfile
 import unittest
 
 from alerts_test import RULES, metrics_of, promtool
@@ -40,6 +43,18 @@ def series_of(servers, scrapes, minutes):
     return series
 
 
+def replay(servers, scrapes, expected):
+    """Returns promtool's complaints. `expected` has the alerts that fire after each scrape's
+    time, each with its number of instances."""
+    checks = [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
+               "eval_time": f"{MINUTES * (at + 1) - 1}m",
+               "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": times}
+                               for name, times in alerts.items()]}
+              for at, alerts in enumerate(expected)]
+    return promtool([{"interval": "1m", "input_series": series_of(servers, scrapes, MINUTES),
+                      "promql_expr_test": checks}])
+
+
 class RealFaults(unittest.TestCase):
     maxDiff = None
 
@@ -69,21 +84,37 @@ class RealFaults(unittest.TestCase):
             shows("^consul_server_isLeader 0$")
             scrapes.append(look())
 
-            # The expected alerts, each with its number of instances.
             expected = [
                 {},
                 {"ConclaveNextFailureStopsWrites": 1, "ConclaveNodeDown": 1,
                  "ConclaveServerUnhealthy": 1},
                 {"ConclaveNextFailureStopsWrites": 1, "ConclaveNodeDown": 1},
                 {"ConclaveNoLeader": 1, "ConclaveNodeDown": 2}]
-            checks = [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
-                       "eval_time": f"{MINUTES * (at + 1) - 1}m",
-                       "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": times}
-                                       for name, times in alerts.items()]}
-                      for at, alerts in enumerate(expected)]
-            test = {"interval": "1m", "input_series": series_of(cluster.members, scrapes, MINUTES),
-                    "promql_expr_test": checks}
-            self.assertEqual(promtool([test]), "")
+            self.assertEqual(replay(cluster.members, scrapes, expected), "")
+
+    def test_failing_backups_fire_their_alert_and_are_named_by_doctor(self):
+        with tempfile.TemporaryDirectory() as top, Cluster(1) as cluster:
+            server = cluster.members[0]
+
+            def when(failing, doctor_says):
+                def holds():
+                    shown = server.run("doctor", "-config=/nowhere").stdout
+                    samples = scrape(server)
+                    return (doctor_says in shown and samples["conclave_backup_failing"] == failing
+                            and {server: samples})
+                return eventually(holds, f"doctor does not say {doctor_says!r}", cluster)
+
+            scrapes = [when("0", "Backups: off.")]
+            obstacle = pathlib.Path(top, "mount")
+            obstacle.touch()
+            answer = server.put("/v1/operator/backup", {"Destination": f"{obstacle}/backups"})
+            self.assertEqual(answer.status, 200, answer.text())
+            failing = when("1", "Backups are failing")
+            obstacle.unlink()
+            (obstacle / "backups").mkdir(parents=True, exist_ok=True)
+            scrapes += [failing, failing, when("0", "Backups: the last good snapshot is")]
+            expected = [{}, {}, {"ConclaveBackupFailing": 1}, {}]
+            self.assertEqual(replay([server], scrapes, expected), "")
 
 
 if __name__ == "__main__":
