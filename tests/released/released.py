@@ -3,7 +3,7 @@
 
   released.py check BINARY [NAME]     opens each archive here (or NAME) with BINARY and compares
                                       the responses with the release's; exits 1 on a difference
-  released.py make BINARY NAME        writes NAME.tar.xz: data directory, snapshot and responses
+  released.py make BINARY NAME        writes NAME.tar.xz: data directory, backups and responses
   released.py make BINARY NAME PART   only one part: `closing` (a cluster being secured),
                                       `locks` (fair locks), `tasks` (task queues, keys with a
                                       TTL, history), `shelves` (prefix retention, a token bucket,
@@ -14,7 +14,6 @@
 The archived server was killed with entries in its log, so a check also replays that release's log.
 """
 
-import base64
 import json
 import os
 import pathlib
@@ -30,6 +29,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 JWT = HERE.parent / "oracle" / "jwt.json"
 sys.path.insert(0, str(HERE.parent / "support"))
 
+import released_backups as backups
+import released_etcd as etcd
 import zookeeper_released as zookeeper
 from server_process import ServerProcess, free_port, wait_until
 
@@ -65,17 +66,6 @@ STREAM = "/v1/stream?on=service:gone&after=1&once"
 # Since feature level 8.
 ONCE_READS = ["/v1/once/nightly", LOCKS + "labelled", "/v1/history/key/purged"]
 MIRROR_READS = ["/v1/operator/datacenters", "/v1/kv/mirrored/a"]
-# Also since level 8: calls of the etcd gateway, as "/v3/PATH BODY". "AA==" to "AA==" is all keys.
-# A restore compacts the history.
-ETCD_LEASE = 7
-ETCD_READS = [
-    '/v3/kv/range {"key": "AA==", "range_end": "AA=="}',
-    f'/v3/lease/timetolive {{"ID": {ETCD_LEASE}, "keys": true}}',
-    '/v3/auth/user/get {"name": "ann"}', '/v3/auth/role/get {"role": "app"}',
-    '/v3/auth/authenticate {"name": "ann", "password": "secret"}',
-]
-ETCD_HISTORY = [f'/v3/kv/range {{"revision": {revision}, "key": "AA==", "range_end": "AA=="}}'
-                for revision in (2, 3, 12, 24)]
 # Fields that describe the running process, not the data. Secrets are not in snapshots; the reader
 # token's responses show that they still work.
 VOLATILE = {"Output", "LTime", "Status", "CreateIndex", "ModifyIndex", "Datacenters", "SecretID",
@@ -89,10 +79,12 @@ class Server(ServerProcess):
     def __init__(self, paths, config, **options):
         """It has only the ports that `paths` need, because they raise the feature level."""
         super().__init__(config, **options)
-        if ETCD_READS[0] in paths:
+        if etcd.READS[0] in paths:
             self.config["ports"] = {"etcd": free_port()}
         if zookeeper.LOGIN in paths:
             zookeeper.open_port(self)
+        if backups.BACKUP in paths:
+            self.config.update(backups.CONFIG)
 
     def etcd(self, path, body):
         """Returns the status and the response."""
@@ -107,6 +99,8 @@ class Server(ServerProcess):
     def answer(self, path):
         if path == zookeeper.LOGIN:
             return zookeeper.log_in(self)
+        if path in backups.READS:
+            return backups.answer(self, path)
         if path.startswith("/v3/"):
             path, body = path.split(" ", 1)
             status, response = self.etcd(path, json.loads(body))
@@ -282,33 +276,6 @@ def run_jobs(server):
     server.change("DELETE", "/v1/history/key/purged")
 
 
-def fill_etcd(server):
-    def call(path, **body):
-        status, response = server.etcd(f"/v3/{path}", body)
-        if status != 200:
-            sys.exit(f"{path}: {status} {response}")
-
-    def text(value):
-        return base64.b64encode(value.encode("latin-1")).decode()
-
-    for number in range(20):
-        call("kv/put", key=text("app/often"), value=text(str(number)))
-    call("lease/grant", ID=ETCD_LEASE, TTL=9_000_000_000)
-    call("kv/put", key=text("app/leased"), lease=ETCD_LEASE)
-    call("kv/txn", success=[{"request_put": {"key": text(key), "value": text("\0\xff")}}
-                            for key in ("\0\xff", "long/" + "k" * 900, "app/gone")])
-    call("kv/put", key=text("app/gone"), value=text("soon"))
-    call("kv/deleterange", key=text("app/gone"))
-    call("kv/compaction", revision=3, physical=True)
-    for user, role in (("root", "root"), ("ann", "app")):
-        call("auth/role/add", name=role)
-        call("auth/user/add", name=user, password="secret")
-        call("auth/user/grant", user=user, role=role)
-    call("auth/role/grant", name="app",
-         perm={"permType": "READWRITE", "key": text("app/"), "range_end": text("app0")})
-    call("auth/enable")
-
-
 def mirror_another(server):
     """Links to a datacenter that is gone afterwards, and mirrors a key and a service."""
     with Server([], {**CLOSED, "datacenter": "dc2"}) as other:
@@ -329,7 +296,7 @@ def fill_all(server):
     fill_shelf(server)
     leave_trails(server)
     run_jobs(server)
-    fill_etcd(server)
+    etcd.fill(server)
     zookeeper.fill(server)
     mirror_another(server)
     return leave_versions(server)
@@ -338,8 +305,8 @@ def fill_all(server):
 # The parts of an archive: the function that writes each, and the reads that check it.
 PARTS = {
     "all": (fill_all, [SECURITY, *READS, *ACL_READS, *LOCK_READS, *TASK_READS, *SHELF_READS,
-                       STREAM, *ONCE_READS, *MIRROR_READS, *ETCD_READS, *ETCD_HISTORY,
-                       *zookeeper.READS]),
+                       STREAM, *ONCE_READS, *MIRROR_READS, *etcd.READS, *etcd.HISTORY,
+                       *zookeeper.READS, *backups.READS]),
     "closing": (begin_to_close, [SECURITY]),
     "locks": (take_locks, LOCK_READS),
     "tasks": (put_tasks, TASK_READS),
@@ -354,7 +321,11 @@ def make(name, part):
     with tempfile.TemporaryDirectory() as top:
         config = CLOSED if part == "all" else None
         with Server(paths, config, data_dir=pathlib.Path(top, "data")) as server:
+            if part == "all":
+                backups.begin(server, pathlib.Path(top))
             paths = paths + (write(server) or [])
+            if part == "all":
+                backups.finish(server)
             pathlib.Path(top, "snapshot.tgz").write_bytes(server.get("/v1/snapshot").body)
             answers = {path: server.answer(path) for path in paths}
             server.change("PUT", f"/v1/kv/{WRITTEN_LAST}", b"just before the end")
@@ -362,8 +333,8 @@ def make(name, part):
             server.kill()
         text = json.dumps(answers, indent=1, sort_keys=True, ensure_ascii=False)
         pathlib.Path(top, "answers.json").write_text(text)
-        subprocess.run(["tar", "-C", top, "--sparse", "-cJf", str(HERE / f"{name}.tar.xz"), "data",
-                        "snapshot.tgz", "answers.json"], check=True)
+        subprocess.run(["tar", "-C", top, "--sparse", "-cJf", str(HERE / f"{name}.tar.xz"),
+                        *sorted(os.listdir(top))], check=True)
 
 
 def covers(got, want):
@@ -418,14 +389,17 @@ def check(archive):
             server.change("PUT", f"/v1/event/fire/later?lock=later&fence={fence}")
             server.change("PUT", "/v1/operator/feature-level")
             wait_until(lambda: names_nodes(server))
-        with Server(expected, config) as server:
-            server.change("PUT", "/v1/snapshot", pathlib.Path(top, "snapshot.tgz").read_bytes())
-            own = {path: want for path, want in expected.items()
-                   if not path.startswith(("/v1/agent/", SECURITY, "/v1/lock", "/v1/history/",
-                                           STREAM))
-                   and not path.endswith(WRITTEN_LAST) and "at=" not in path
-                   and path not in ETCD_HISTORY + zookeeper.NOT_RESTORED}
-            differences += compare("snapshot", own, server)
+        snapshots = {"snapshot": pathlib.Path(top, "snapshot.tgz").read_bytes()}
+        if backups.BACKUP in expected:
+            snapshots["scheduled backups"] = backups.latest_state(pathlib.Path(top))
+        own = {path: want for path, want in expected.items()
+               if not path.startswith(("/v1/agent/", SECURITY, "/v1/lock", "/v1/history/", STREAM))
+               and not path.endswith(WRITTEN_LAST) and "at=" not in path
+               and path not in etcd.HISTORY + zookeeper.NOT_RESTORED + backups.READS}
+        for what, snapshot in snapshots.items():
+            with Server(expected, config) as server:
+                server.change("PUT", "/v1/snapshot", snapshot)
+                differences += compare(what, own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")
     return differences
 
