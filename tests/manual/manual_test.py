@@ -114,9 +114,9 @@ def three_servers():
         first.request("POST", f"/v1/operator/raft/transfer-leader?id={NODE_IDS[0]}")
         return False
 
-    with cluster:
+    with tempfile.TemporaryDirectory() as backups, cluster:
         eventually(leads, "server-1 does not lead", cluster)
-        yield [("127.0.0.1:8500", first.address),
+        yield [("127.0.0.1:8500", first.address), ("/mnt/backups", backups),
                *((f"10.0.0.{number}:8300", member.rpc_address)
                  for number, member in enumerate(cluster.members, 1))]
 

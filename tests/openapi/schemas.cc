@@ -13,6 +13,7 @@
 #include "api/model/agent_member.h"
 #include "api/model/agent_service.h"
 #include "api/model/autopilot.h"
+#include "api/model/backup.h"
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
@@ -22,6 +23,8 @@
 #include "api/model/once.h"
 #include "api/model/prepared_query.h"
 #include "api/model/queue.h"
+#include "api/model/trends.h"
+#include "api/model/verification.h"
 #include "api/zookeeper/import.h"
 #include "api/zookeeper/reports.h"
 
@@ -125,6 +128,8 @@ std::string all_schemas() {
   schemas.add<AgentService>("AgentService");
   schemas.add<AgentServiceHealth>("AgentServiceHealth");
   schemas.add<AutopilotConfig>("AutopilotConfiguration");
+  schemas.add<BackupReport>("BackupReport");
+  schemas.add<BackupSchedule>("BackupSchedule");
   schemas.add<CheckDefinition>("CheckDefinition");
   schemas.add<CheckUpdate>("CheckUpdate");
   schemas.add<etcd::KeyReport>("EtcdKey");
@@ -146,11 +151,13 @@ std::string all_schemas() {
   schemas.add<PreparedQuery>("PreparedQuery");
   schemas.add<QueueInfo>("QueueInfo");
   schemas.add<QueueSummary>("QueueSummary");
+  schemas.add<RecentMetrics>("RecentMetrics");
   schemas.add<ServiceDefinition>("ServiceDefinition");
   schemas.add<ServiceEntry>("ServiceEntry");
   schemas.add<ServiceNode>("ServiceNode");
   schemas.add<Session>("Session");
   schemas.add<UserEvent>("UserEvent");
+  schemas.add<VerificationReport>("VerificationReport");
   schemas.add<zookeeper::IdentityReport>("ZooKeeperIdentity");
   schemas.add<zookeeper::IdentityRequest>("ZooKeeperIdentityRequest");
   schemas.add<zookeeper::ImportRequest>("ZooKeeperImportRequest");

@@ -164,6 +164,14 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "--+++"},
       {put_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "---++"},
       {post_it, "/v1/operator/restore-plan", "/v1/operator/restore-plan", "---- "},
+      {get_it, "/v1/operator/verification", "/v1/operator/verification", "--+++"},
+      {put_it, "/v1/operator/verification", "/v1/operator/verification", "---++"},
+      {get_it, "/v1/operator/recent-metrics", "/v1/operator/recent-metrics", "--+++"},
+      // The fixture makes no backups: tests/backup has the rest.
+      {get_it, "/v1/operator/backup", "/v1/operator/backup", "--   "},
+      {put_it, "/v1/operator/backup", "/v1/operator/backup", "---- ", "{}"},
+      {delete_it, "/v1/operator/backup", "/v1/operator/backup", "---- "},
+      {post_it, "/v1/operator/backup/snapshot", "/v1/operator/backup/snapshot", "---- "},
       // The fixture has no other datacenters: tests/datacenters has the rest.
       {get_it, "/v1/datacenters/service/:", "", "     "},
       {get_it, "/v1/operator/datacenters", "/v1/operator/datacenters", "--   "},
