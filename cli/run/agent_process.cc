@@ -24,6 +24,7 @@
 #include "cli/run/dns_part.h"
 #include "cli/run/host_interfaces.h"
 #include "cli/run/listeners.h"
+#include "cli/run/rejoin.h"
 #include "cli/run/role.h"
 #include "cli/run/security/tls_part.h"
 #include "cli/run/surroundings.h"
@@ -57,6 +58,8 @@ class AgentProcess {
         signals_(main_.context(), SIGINT, SIGTERM, SIGHUP) {}
 
   Result<int> run();
+  /// The process has stopped for quarantine (rejoin.h).
+  bool must_restart() const { return must_restart_; }
 
  private:
   Result<void> build();
@@ -98,6 +101,7 @@ class AgentProcess {
   std::unique_ptr<Role> role_;
   std::unique_ptr<AgentPart> agent_;
   bool ending_ = false;
+  bool must_restart_ = false;
   int exit_code_ = 0;
   std::string failure_;  ///< Why the process exits, for standard error; "" if it was told to.
 };
@@ -148,6 +152,7 @@ Result<void> AgentProcess::build() {
                                             : DataDir::open(config_.data_dir, config_.node_id));
   data_dir_.emplace(std::move(data_dir));
   identity_ = {data_dir_->node_id(), address, data_dir_->path()};
+  if (config_.server && !config_.data_dir.empty()) quarantine_on_damage(identity_.data_dir);
   tokens_.emplace(config_.acl, config_.dev ? "" : own_tokens_path(identity_.data_dir));
   CONCLAVE_TRY(tokens_->load());
   CONCLAVE_TRY_ASSIGN(audit_, api::AuditLog::open(config_.audit, metrics_));
@@ -304,12 +309,15 @@ void AgentProcess::end(bool graceful) {
 void AgentProcess::give_up(const std::string& sentence) {
   log_error("agent", "{}", sentence);
   failure_ = sentence;
-  if (!ending_) end(false);
+  if (ending_) return;
+  must_restart_ = is_quarantined(identity_.data_dir);
+  end(false);
 }
 
 Task<void> AgentProcess::force_end() {
   co_await sleep_for(main_, shutdown_max + config_.leave_drain_time);
   log_error("agent", "Shutdown took too long: exiting now");
+  if (must_restart_) restart_process();
   stop_log();
   std::_Exit(1);
 }
@@ -317,7 +325,8 @@ Task<void> AgentProcess::force_end() {
 /// The reverse of the start: accept no more requests, answer the remaining ones, then stop the
 /// parts.
 Task<void> AgentProcess::shut_down(bool graceful) {
-  notify_systemd("STOPPING=1");
+  // For systemd, a process that restarts itself keeps running.
+  if (!must_restart_) notify_systemd("STOPPING=1");
   log_info("agent", "Requesting shutdown");
   exit_code_ = graceful ? 0 : 1;
   tls_->stop();
@@ -386,10 +395,14 @@ Result<int> run_agent_process(AgentConfig config, LoadConfig load, std::ostream&
   CONCLAVE_TRY_ASSIGN(const LogLevel level, parse_log_level(config.log_level));
   copy_log_to(log_copies(config));
   start_log(level, config.log_json);
+  bool must_restart = false;
   auto ended = [&] {
     AgentProcess process(std::move(config), std::move(load), out);
-    return process.run();
+    Result<int> code = process.run();
+    must_restart = process.must_restart();
+    return code;
   }();
+  if (must_restart) restart_process();
   stop_log();
   return ended;
 }

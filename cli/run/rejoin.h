@@ -14,7 +14,12 @@
 /// The file <data_dir>/rejoin exists from that decision until the server has a log again. It
 /// contains the addresses of the other servers, one per line. While it exists, this server never
 /// founds a cluster, whatever its flags say, because it belongs to one.
+///
+/// A running server that meets a damaged row, or that a verification has found to differ, goes into
+/// *quarantine*: it writes the reason to <data_dir>/state/quarantine and restarts. The start treats
+/// the state as damaged, and the file moves aside with it.
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,6 +45,22 @@ struct Introducer {
 /// with `damage` if the log names no other voter that could have the data, and when the process is
 /// told to end.
 Result<void> begin_anew(const std::string& data_dir, Introducer introducer, const Error& damage);
+
+/// Takes the reason: a first line for the log, then details that only the file may hold.
+using Quarantine = std::function<void(const std::string& reason)>;
+/// Writes the file, then calls `give_up`, which stops the process in order.
+Quarantine quarantine_by(std::string data_dir, std::function<void(const std::string&)> give_up);
+bool is_quarantined(const std::string& data_dir);
+/// From now on, damage that a read finds leads to quarantine and an immediate restart.
+void quarantine_on_damage(std::string data_dir);
+/// Replaces this process by a new run of the same program with the same arguments, so that healing
+/// needs no supervisor. Stops the log. Returns only if that fails.
+void restart_process();
+
+/// For every start: begin_anew() if this server is in quarantine. If the cluster has no majority
+/// without this server, it fails once with the reason, and the next start uses the data as it is.
+Result<void> end_quarantine(const std::string& data_dir,
+                            const std::function<Introducer()>& introducer);
 
 /// Call when there is a log again: removes the file.
 Result<void> end_rejoin(const std::string& data_dir);

@@ -4,6 +4,7 @@
 
 #include "daemon/access/authorization/permissions.h"
 #include "daemon/snapshot/access_rows.h"
+#include "daemon/state/verification.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"
 
@@ -42,6 +43,12 @@ Result<api::AutopilotConfig> read_autopilot_config(AccessContext& context,
 Result<api::HistoryConfig> read_history_config(AccessContext& context, const Requester& requester) {
   CONCLAVE_TRY(check_operator_read(context, requester));
   return read_history(whole_state(context).rows()).value_or(api::HistoryConfig{});
+}
+
+Result<api::VerificationState> read_verification_state(AccessContext& context,
+                                                       const Requester& requester) {
+  CONCLAVE_TRY(check_operator_read(context, requester));
+  return read_verification(whole_state(context).rows());
 }
 
 Result<UsageRead> read_cluster_usage(AccessContext& context, const Requester& requester) {

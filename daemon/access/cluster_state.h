@@ -8,6 +8,7 @@
 
 #include "api/model/autopilot.h"
 #include "api/model/history.h"
+#include "api/model/verification.h"
 #include "base/core/result.h"
 #include "daemon/access/authorization/restored_access.h"
 #include "daemon/access/context.h"
@@ -27,6 +28,8 @@ std::string node_ca_bundle(const AccessContext& context);
 Result<api::AutopilotConfig> read_autopilot_config(AccessContext& context,
                                                    const Requester& requester);
 Result<api::HistoryConfig> read_history_config(AccessContext& context, const Requester& requester);
+Result<api::VerificationState> read_verification_state(AccessContext& context,
+                                                       const Requester& requester);
 Result<UsageRead> read_cluster_usage(AccessContext& context, const Requester& requester);
 
 /// The parts of the current cluster that a restore preserves. Needs `acl:write`.

@@ -68,14 +68,9 @@ void Applier::apply(std::span<const raft::Entry> entries) {
   const Nanos began = context_.clock.boot_now();
   const auto changes = std::make_shared<ChangeSet>();
   std::vector<Decided> decided;
-  {
-    const auto batch = context_.store.begin();
-    batch_time_.reset();
-    for (const raft::Entry& entry : entries) {
-      apply_entry(entry, batch->rows(), *changes, decided);
-    }
-    if (batch_time_) record_time(*batch_time_, batch->rows());
-    batch->commit({entries.back().index.value, entries.back().term.value});
+  for (std::span<const raft::Entry> left = entries; !left.empty();) {
+    left = apply_batch(left, *changes, decided);
+    if (std::exchange(is_at_verification_, false) && on_verification_) on_verification_();
   }
   context_.metrics.applied_entries.add(entries.size());
   context_.metrics.applied_index.set(static_cast<double>(entries.back().index.value));
@@ -93,6 +88,25 @@ void Applier::apply(std::span<const raft::Entry> entries) {
   proposer_.settle_doubts();
   reads_.applied();
   context_.answers.deliver();
+}
+
+std::span<const raft::Entry> Applier::apply_batch(std::span<const raft::Entry> entries,
+                                                  ChangeSet& changes,
+                                                  std::vector<Decided>& decided) {
+  const auto batch = context_.store.begin();
+  batch_time_.reset();
+  Rows& rows = observer_ != nullptr ? observer_->observe(batch->rows()) : batch->rows();
+  std::size_t count = 0;
+  while (count < entries.size() && !is_at_verification_) {
+    const raft::Entry& entry = entries[count++];
+    apply_entry(entry, rows, changes, decided);
+    if (observer_ != nullptr) {
+      observer_->entry_applied(entry.index.value, batch_time_.value_or(ApplyTime{}));
+    }
+  }
+  if (batch_time_) record_time(*batch_time_, batch->rows());
+  batch->commit({entries[count - 1].index.value, entries[count - 1].term.value});
+  return entries.subspan(count);
 }
 
 void Applier::apply_entry(const raft::Entry& entry, Rows& rows, ChangeSet& changes,
@@ -151,6 +165,9 @@ Outcome Applier::apply_command(const Command& command, const ApplyTime& time, Ro
   const Nanos began = context_.clock.boot_now();
   Outcome outcome = daemon::apply(command, time, rows, changes);
   times_.observe_apply(command, context_.clock.boot_now() - began);
+  if (outcome.done && body_as<ChangeVerification>(command.body) != nullptr) {
+    is_at_verification_ = true;
+  }
   return outcome;
 }
 
@@ -223,6 +240,7 @@ void Applier::notify_listeners(const std::shared_ptr<const ChangeSet>& changes) 
 void Applier::state_replaced() {
   log_info("raft", "snapshot installed at index {}", context_.applied().value);
   restoring_ = restored_ = {};
+  if (observer_ != nullptr) observer_->state_replaced(context_.applied().value);
   const auto changes = std::make_shared<ChangeSet>();
   changes->topics.push_back({TopicKind::restore, ""});
   {

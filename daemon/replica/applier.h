@@ -13,6 +13,7 @@
 #include <span>
 #include <vector>
 
+#include "daemon/replica/apply_observer.h"
 #include "daemon/replica/command_times.h"
 #include "daemon/replica/context.h"
 #include "daemon/replica/proposer.h"
@@ -30,7 +31,12 @@ class Applier {
       : context_(context), proposer_(proposer), reads_(reads), times_(metrics) {}
 
   void set_restorer(Restorer& restorer) { restorer_ = &restorer; }
+  void set_observer(ApplyObserver& observer) { observer_ = &observer; }
   void on_changes(Listener listener) { listeners_.push_back(std::move(listener)); }
+
+  /// `listener` is called after each entry that began or ended a verification, when the store holds
+  /// exactly the state after that entry. It must not propose or apply anything.
+  void on_verification(std::function<void()> listener) { on_verification_ = std::move(listener); }
 
   /// Returns how many of these entries may be applied now; stops at an unfinished restore.
   std::size_t may_apply(std::span<const raft::Entry> entries);
@@ -45,6 +51,9 @@ class Applier {
     std::vector<Outcome> outcomes;
   };
 
+  /// Commits one transaction, and returns the entries that are left for the next.
+  std::span<const raft::Entry> apply_batch(std::span<const raft::Entry> entries, ChangeSet& changes,
+                                           std::vector<Decided>& decided);
   void apply_entry(const raft::Entry& entry, Rows& rows, ChangeSet& changes,
                    std::vector<Decided>& decided);
   void apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
@@ -66,7 +75,10 @@ class Applier {
   std::vector<Listener> listeners_;
   /// Timestamp of the batch being applied; stored once, at the end of the batch.
   std::optional<ApplyTime> batch_time_;
+  std::function<void()> on_verification_;
+  bool is_at_verification_ = false;  ///< The entry being applied ends the transaction.
   Restorer* restorer_ = nullptr;
+  ApplyObserver* observer_ = nullptr;
   raft::Index restoring_;  ///< The entry being restored; 0 = none.
   raft::Index restored_;   ///< The entry whose restore is complete; it is applied next.
 };

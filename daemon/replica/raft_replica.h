@@ -75,6 +75,8 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   void stop();
   /// Who carries out restore commands; without one, such an entry ends this server. Before start().
   void set_restorer(Restorer& restorer);
+  /// `observer` outlives stop(). Before start().
+  void set_observer(ApplyObserver& observer) { applier_.set_observer(observer); }
   /// Another state is in the place of the one that was (a snapshot of a later index was installed):
   /// everybody who waits for a change looks again. Main.
   void state_replaced() { applier_.state_replaced(); }
@@ -86,6 +88,10 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   /// Who sees to it that commands of a higher feature level are admitted one day (daemon/locks).
   void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {
     proposer_.on_feature_wanted(std::move(listener));
+  }
+  /// See Applier::on_verification(). Before start().
+  void on_verification(std::function<void()> listener) {
+    applier_.on_verification(std::move(listener));
   }
 
   // Replica

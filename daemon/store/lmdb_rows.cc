@@ -10,6 +10,7 @@
 #include "base/core/crc32c.h"
 #include "base/core/text.h"
 #include "base/run/log.h"
+#include "daemon/store/damage.h"
 
 namespace conclave::daemon {
 namespace {
@@ -21,13 +22,25 @@ std::string_view as_view(const MDB_val& value) {
 }
 
 [[noreturn]] void die_lmdb(std::string_view doing, const Environment& environment, int code) {
-  die("store", fail_lmdb(doing, environment.directory(), code).error().message);
+  const Error error = fail_lmdb(doing, environment.directory(), code).error();
+  if (error.code == ErrorCode::corrupt) die_of_damage(error.message);
+  die("store", error.message);
 }
 
 [[noreturn]] void die_damaged(std::string_view key, const Environment& environment) {
-  die("store", fmt::format("the row with key 0x{} in {}/data.mdb is damaged: checksum mismatch; "
-                           "check the disk, then rebuild this server's state (docs/operations.md)",
-                           encode_hex(key), environment.directory()));
+  die_of_damage(
+      fmt::format("the row with key 0x{} in {}/data.mdb is damaged: checksum mismatch; "
+                  "check the disk (docs/operations.md)",
+                  encode_hex(key.substr(0, row_key_bytes_max)), environment.directory()));
+}
+
+/// LMDB trusts the sizes in its pages, and a damaged one may reach beyond the file.
+bool fits_in_page(std::string_view key, std::string_view value) {
+  return key.size() <= row_key_bytes_max && value.size() <= lmdb_page_bytes;
+}
+
+std::optional<RowFrame> intact_frame(std::string_view key, std::string_view framed) {
+  return fits_in_page(key, framed) ? read_frame(key, framed) : std::nullopt;
 }
 
 }  // namespace
@@ -46,7 +59,7 @@ std::optional<std::string_view> RowReading::get(std::string_view key) {
   if (!framed) return std::nullopt;
   const RowFrame frame = checked_frame(key, *framed);
   if (frame.kind == RowKind::in_place) return frame.row;
-  assemble(key, frame.chunked, assembled_.emplace_back());
+  if (!assemble(frame.chunked, assembled_.emplace_back())) die_damaged(key, environment_);
   return assembled_.back();
 }
 
@@ -59,13 +72,12 @@ void RowReading::scan(std::string_view from, ReadRows::Visitor visit) {
   std::string whole;
   int code = mdb_cursor_get(cursor, &key, &value, from.empty() ? MDB_FIRST : MDB_SET_RANGE);
   while (code == 0) {
-    const RowFrame frame = checked_frame(as_view(key), as_view(value));
-    std::string_view row = frame.row;
-    if (frame.kind == RowKind::chunked) {
-      assemble(as_view(key), frame.chunked, whole);
-      row = whole;
+    const std::optional<RowFrame> frame = intact_frame(as_view(key), as_view(value));
+    if (frame && (frame->kind == RowKind::in_place || assemble(frame->chunked, whole))) {
+      if (!visit(as_view(key), frame->kind == RowKind::in_place ? frame->row : whole)) break;
+    } else if (!SkipDamagedRows::skips(as_view(key).substr(0, row_key_bytes_max))) {
+      die_damaged(as_view(key), environment_);
     }
-    if (!visit(as_view(key), row)) break;
     code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
   }
   if (code != 0 && code != MDB_NOTFOUND) die_lmdb("scan rows", environment_, code);
@@ -82,22 +94,23 @@ Position RowReading::position() {
   return *position;
 }
 
-void RowReading::assemble(std::string_view key, const ChunkedRow& row, std::string& out) {
+bool RowReading::assemble(const ChunkedRow& row, std::string& out) {
   out.clear();
   for (std::uint32_t number = 0; number < row.chunk_count(); ++number) {
     const std::string name = chunk_key(row.chunk_id, number);
     MDB_val chunk = as_value(name);
     MDB_val value{};
     const int code = mdb_get(txn_, environment_.chunks(), &chunk, &value);
-    if (code == MDB_NOTFOUND) die_damaged(key, environment_);
+    if (code == MDB_NOTFOUND) return false;
     if (code != 0) die_lmdb("read a row chunk", environment_, code);
+    if (!fits_in_page(name, as_view(value))) return false;
     out.append(as_view(value));
   }
-  if (out.size() != row.size || crc32c(out) != row.crc) die_damaged(key, environment_);
+  return out.size() == row.size && crc32c(out) == row.crc;
 }
 
 RowFrame RowReading::checked_frame(std::string_view key, std::string_view framed) const {
-  const std::optional<RowFrame> frame = read_frame(key, framed);
+  const std::optional<RowFrame> frame = intact_frame(key, framed);
   if (!frame) die_damaged(key, environment_);
   return *frame;
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Rows over an LMDB transaction: framing, checksums, chunks and the state hash, all invisible
-/// above the Rows port. A row with a wrong checksum ends the process: nothing may be built on it.
+/// above the Rows port. A row with a wrong checksum ends the process (damage.h).
 ///
 /// Not thread-safe; used on the thread that owns the transaction.
 
@@ -34,8 +34,8 @@ class RowReading {
   /// Moves the cursor to the key; the bytes that stand there, or nullopt.
   std::optional<std::string_view> find(MDB_cursor* cursor, std::string_view key) const;
 
-  /// Reads a chunked row whole.
-  void assemble(std::string_view key, const ChunkedRow& row, std::string& out);
+  /// Reads a chunked row whole. False: it is damaged.
+  bool assemble(const ChunkedRow& row, std::string& out);
   RowFrame checked_frame(std::string_view key, std::string_view framed) const;
   /// Ends what was handed out of chunked rows.
   void forget_assembled() { assembled_.clear(); }

@@ -87,7 +87,8 @@ void WriteBuffer::scan(const ReadRows& stored, std::string_view from,
 
 void WriteBuffer::replace(std::string_view key, std::string_view before, std::string_view row) {
   auto bytes = std::make_shared_for_overwrite<char[]>(key.size() + row.size());
-  std::ranges::copy(row, std::ranges::copy(key, bytes.get()).out);
+  key.copy(bytes.get(), key.size());
+  row.copy(bytes.get() + key.size(), row.size());
   Entry entry{.bytes = std::move(bytes),
               .key_size = static_cast<std::uint32_t>(key.size()),
               .row_size = static_cast<std::uint32_t>(row.size()),

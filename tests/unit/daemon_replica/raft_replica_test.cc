@@ -40,6 +40,31 @@ TEST_F(ReplicaTest, the_proposals_of_one_turn_are_one_entry) {
   }
 }
 
+TEST_F(ReplicaTest, a_verification_sees_the_state_at_its_entry_within_a_batch) {
+  initial.hard_state.current_term = raft::Term{1};
+  initial.entries = {raft::first_entry(raft::voters(servers))};
+  const Command mark{.body = ChangeVerification{.verb = VerificationVerb::begin}};
+  // The second mark is refused, because the first verification is running.
+  for (const Command& command : {set_key("a"), mark, set_key("b"), mark, set_key("c")}) {
+    raft::Entry entry = initial.entries.back();
+    entry.index = next(entry.index);
+    entry.kind = raft::EntryKind::command;
+    entry.payload = api::encode_record(
+        EntryPayload{.cluster_time_ms = 10 * entry.index.value, .commands = {command}});
+    initial.entries.push_back(std::move(entry));
+  }
+  initial.commit_index = initial.entries.back().index;
+  make_replica();
+  std::vector<std::uint64_t> seen;
+  replica->on_verification([&] {
+    seen.insert(seen.end(), {store.applied().index, stored_revision(store.rows()),
+                             stored_cluster_time_ms(store.rows())});
+  });
+  start_host();
+  EXPECT_EQ(seen, (std::vector<std::uint64_t>{3, 2, 30}));
+  EXPECT_EQ(stored_revision(store.rows()), 4U);
+}
+
 TEST_F(ReplicaTest, the_time_of_a_command_is_counted_for_what_it_is) {
   start_leading();
   propose(set_key("a"));

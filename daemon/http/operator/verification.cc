@@ -1,0 +1,66 @@
+// Endpoints of replica verification. Any server answers, from its own state.
+
+#include <string>
+#include <utility>
+
+#include "api/codec/writer.h"
+#include "api/rest/respond.h"
+#include "daemon/access/cluster_state.h"
+#include "daemon/access/read.h"
+#include "daemon/access/write.h"
+#include "daemon/http/handlers.h"
+#include "daemon/http/parameters.h"
+#include "daemon/verification/report.h"
+#include "daemon/verification/verifier.h"
+
+namespace conclave::daemon {
+namespace {
+
+api::Response verification_response(ServerContext& context, const Requester& requester) {
+  const auto state = read_verification_state(context, requester);
+  if (!state) return api::error_response(state.error());
+  // Such a token can download the whole state anyway.
+  const auto may_read_all =
+      check_permission(context, requester, api::Resource::acl, api::Level::write);
+  ReportSetting setting{.now = context.clock.wall_now(),
+                        .is_available = current_feature_level(context) >= release_0_3_level,
+                        .shows_keys = may_read_all.has_value()};
+  if (context.verifier != nullptr) {
+    setting.interval = context.verifier->interval();
+    setting.percent = context.verifier->percent();
+  }
+  return api::json_response(api::to_json(verification_report(*state, setting)));
+}
+
+}  // namespace
+
+Task<api::Response> verification::read(ServerContext* context, Requester requester,
+                                       api::Request request, std::string) {
+  const auto options = read_options(request, *context->settings);
+  if (!options) co_return api::error_response(options.error());
+  const auto barrier = co_await await_barrier(context, &requester, *options);
+  if (!barrier) co_return api::error_response(barrier.error());
+  co_return verification_response(*context, requester);
+}
+
+/// The response names the verification as `Running`, or as `Last` if it has ended already.
+Task<api::Response> verification::begin(ServerContext* context, Requester requester, api::Request,
+                                        std::string) {
+  auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+  if (!barrier) co_return api::error_response(barrier.error());
+  if (current_feature_level(*context) < release_0_3_level) {
+    // A check must not take away the option to downgrade.
+    co_return api::text_response(409,
+                                 "verification needs feature level 8: upgrade all servers, then "
+                                 "run `conclave operator feature-level -raise`");
+  }
+  Command command{.body = ChangeVerification{.verb = VerificationVerb::begin},
+                  .request_id = server_request_id()};
+  const auto outcome = co_await commit(context, &requester, std::move(command));
+  if (!outcome) co_return api::error_response(outcome.error());
+  barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
+  if (!barrier) co_return api::error_response(barrier.error());
+  co_return verification_response(*context, requester);
+}
+
+}  // namespace conclave::daemon

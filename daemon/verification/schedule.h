@@ -1,0 +1,27 @@
+#pragma once
+
+/// When the next verification is due. The times are in the replicated state, so the schedule
+/// survives restarts and changes of leader. Pure; all times are Unix times.
+
+#include <chrono>
+#include <optional>
+
+#include "api/model/verification.h"
+#include "base/core/duration.h"
+
+namespace conclave::daemon {
+
+/// The pause after a verification that did not pass. It doubles with each further one, up to the
+/// interval, because a server that differs again and again keeps another copy of its files each
+/// time.
+inline constexpr Nanos verification_retry_min = std::chrono::minutes(10);
+
+/// nullopt: `interval` is zero, one is running, or the schedule has not begun. It is `now` if the
+/// clock was set back by more than the interval.
+std::optional<Nanos> next_verification(const api::VerificationState& state, Nanos interval,
+                                       Nanos now);
+
+/// Since all servers last passed, or else since the cluster could first verify; zero if unknown.
+Nanos verification_age(const api::VerificationState& state, Nanos now);
+
+}  // namespace conclave::daemon

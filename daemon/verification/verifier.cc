@@ -1,0 +1,156 @@
+#include "daemon/verification/verifier.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "api/model/record.h"
+#include "base/core/uuid.h"
+#include "base/core/version.h"
+#include "base/run/log.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/state/verification.h"
+#include "daemon/verification/judge.h"
+#include "daemon/verification/report.h"
+#include "daemon/verification/schedule.h"
+#include "raft/core/configuration.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos verifier_watch_period = std::chrono::seconds(1);
+/// Writes cannot reuse the pages of the frozen state. Hashing is given up when the state file has
+/// grown by this much, or by half of the disk's free space.
+constexpr std::uint64_t hashing_growth_bytes_max = std::uint64_t{8} << 30;
+
+}  // namespace
+
+Verifier::Verifier(Parts parts)
+    : parts_(std::move(parts)),
+      reader_(parts_.store.make_reader()),
+      changed_(parts_.main),
+      age_(parts_.metrics.gauge("conclave.verification.age_seconds",
+                                "Time since all servers passed a verification, or since the "
+                                "cluster could first verify")),
+      interval_(
+          parts_.metrics.gauge("conclave.verification.interval_seconds",
+                               "Time between scheduled verifications; 0: none are scheduled")),
+      disagreement_(parts_.metrics.gauge(
+          "conclave.verification.disagreement",
+          "1 if the last verification found differences or damage, and no agreeing majority")),
+      differing_(parts_.metrics.gauge(
+          "conclave.verification.differing_servers",
+          "Servers that differed from the majority in the last verification")) {
+  parts_.replica.on_verification([this] { on_applied(); });
+  parts_.handlers.add(api::RpcMethod::replica_digest,
+                      [this](const api::RpcPeer& peer, std::string body) {
+                        return answer_call(peer.may_serve, std::move(body));
+                      });
+}
+
+void Verifier::start() {
+  show(read_state());
+  parts_.main.spawn("verification", keep_watch());
+  parts_.main.spawn("verification schedule", keep_leading());
+}
+
+void Verifier::stop() {
+  stopped_ = true;
+  changed_.notify_all();
+  hasher_.stop();
+}
+
+api::VerificationState Verifier::read_state() { return read_verification(reader_->open().rows()); }
+
+/// Also while the log is replayed, so a server that restarts soon enough still takes part.
+void Verifier::on_applied() {
+  if (stopped_) return;
+  const api::VerificationState state = read_state();
+  note_verdict(state);
+  show(state);
+  if (!state.is_running()) {
+    hasher_.discard();
+  } else if (std::exchange(hashed_number_, state.number) != state.number) {
+    abandoned_.clear();
+    percent_ = 0;
+    hasher_.begin(parts_.store.freeze());
+    file_bytes_at_mark_ = parts_.store.usage().file_bytes;
+  }
+  changed_.notify_all();
+}
+
+void Verifier::note_verdict(const api::VerificationState& state) {
+  if (!state.last || std::exchange(noted_number_, state.last->number) == state.last->number) return;
+  const auto* self = find_differing(*state.last, parts_.node_id, parts_.incarnation());
+  if (self != nullptr) quarantine_reason_ = quarantine_reason(*state.last, *self);
+}
+
+Task<void> Verifier::keep_watch() {
+  for (;;) {
+    co_await changed_.wait_for(verifier_watch_period);
+    if (stopped_) co_return;
+    // A verdict may also be in the state at the start, or arrive in a snapshot.
+    const api::VerificationState state = read_state();
+    note_verdict(state);
+    show(state);
+    if (!state.is_running() || state.number != hashed_number_) hasher_.discard();
+    limit_growth();
+    if (!leads()) percent_ = hasher_.percent();
+    // Servers may have been removed since the verdict.
+    const auto is_other = [this](const raft::NodeId& id) { return id.value != parts_.node_id; };
+    if (!quarantine_reason_.empty() && raft::has_quorum(parts_.raft.configuration(), is_other)) {
+      parts_.quarantine(quarantine_reason_);
+      co_return;
+    }
+  }
+}
+
+void Verifier::limit_growth() {
+  if (!hasher_.is_hashing()) return;
+  const Store::Usage usage = parts_.store.usage();
+  const std::uint64_t growth = usage.file_bytes - std::min(usage.file_bytes, file_bytes_at_mark_);
+  if (growth <= std::min(usage.disk_free_bytes, hashing_growth_bytes_max)) return;
+  hasher_.discard();
+  abandoned_ = "it stopped hashing because writes made its state file grow too much";
+  log_warn("verify", "hashing stopped: the state file has grown by {} bytes meanwhile", growth);
+}
+
+void Verifier::show(const api::VerificationState& state) {
+  const Nanos age = verification_age(state, parts_.clock.wall_now());
+  age_.set(std::chrono::duration<double>(age).count());
+  const bool is_available = feature_level(reader_->open().rows()) >= release_0_3_level;
+  interval_.set(is_available ? std::chrono::duration<double>(parts_.interval).count() : 0);
+  if (!state.last) return;
+  disagreement_.set(state.last->result == api::verification_result::disagreement ? 1 : 0);
+  differing_.set(static_cast<double>(std::ranges::count(
+      state.last->servers, api::replica_status::differs, &api::VerifiedServer::status)));
+}
+
+Task<Result<std::string>> Verifier::answer_call(bool may_serve, std::string body) {
+  if (!may_serve) co_return fail(ErrorCode::denied, "only servers may ask for a digest");
+  const Result<DigestCall> call = api::decode_record<DigestCall>(body);
+  if (!call) co_return fail(ErrorCode::bad_request, "the call cannot be decoded");
+  co_return api::encode_record(own_answer(call->number));
+}
+
+DigestAnswer Verifier::own_answer(std::uint64_t number) {
+  DigestAnswer answer{.node_id = parts_.node_id,
+                      .incarnation = format_uuid(parts_.incarnation()),
+                      .version = std::string(conclave_version)};
+  const bool has_mark = hashed_number_ == number;
+  if (has_mark && hasher_.is_hashing()) {
+    answer.progress = hasher_.rows_done();
+    answer.percent = hasher_.percent();
+  } else if (const StateDigest* digest = hasher_.digest(); has_mark && digest != nullptr) {
+    answer.digest = *digest;
+  } else if (has_mark && !abandoned_.empty()) {
+    answer.problem = abandoned_;
+  } else if (read_state().number >= number) {
+    answer.problem = "it restarted or installed a snapshot during the verification";
+  } else {
+    answer.progress = parts_.store.applied().index;
+  }
+  return answer;
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,94 @@
+#pragma once
+
+/// Replica verification (docs/verification.md). A command marks a log index; every server hashes
+/// its state as it was there (hasher.h); the leader collects the digests (collection.h), judges
+/// them (judge.h) and commits the verdict. A server that the verdict names goes into quarantine.
+///
+/// The leader keeps nothing of its own: a new one finds the running verification in the state, and
+/// collects the digests again. Main thread, but for interval() and percent().
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "api/model/verification.h"
+#include "api/rpc/rpc.h"
+#include "base/run/clock.h"
+#include "base/run/condition.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "daemon/members/raft_control.h"
+#include "daemon/replica/raft_replica.h"
+#include "daemon/store/store.h"
+#include "daemon/verification/collection.h"
+#include "daemon/verification/hasher.h"
+
+namespace conclave::daemon {
+
+class Verifier {
+ public:
+  /// The references outlive the verifier.
+  struct Parts {
+    Loop& main;
+    const Clock& clock;
+    Metrics& metrics;
+    GenerationStore& store;
+    RaftReplica& replica;  ///< Not started yet.
+    RaftControl& raft;
+    api::Rpc& rpc;
+    api::RpcHandlers& handlers;
+    std::string node_id;
+    Nanos interval{};  ///< Zero = only on request.
+    std::function<raft::Incarnation()> incarnation;
+    /// Stops this server and replaces its state (cli/run/rejoin.h). Called at most once.
+    std::function<void(const std::string& reason)> quarantine;
+  };
+  explicit Verifier(Parts parts);
+
+  void start();
+  void stop();
+
+  Nanos interval() const { return parts_.interval; }
+  /// Of the running verification: see api::RunningVerification.
+  std::uint64_t percent() const { return percent_; }
+
+ private:
+  // Every server.
+  void on_applied();
+  void note_verdict(const api::VerificationState& state);
+  Task<void> keep_watch();
+  void limit_growth();
+  void show(const api::VerificationState& state);
+  Task<Result<std::string>> answer_call(bool may_serve, std::string body);
+  DigestAnswer own_answer(std::uint64_t number);
+  // The leader (verifier_leader.cc).
+  Task<void> keep_leading();
+  void hand_over_if_damaged(const api::Verdict& verdict);
+  Task<void> conclude(std::uint64_t number);
+  Task<Result<DigestAnswer>> ask(raft::Server server, std::uint64_t number);
+  bool leads() const { return !stopped_ && parts_.raft.is_leader(); }
+
+  api::VerificationState read_state();
+
+  const Parts parts_;
+  const std::unique_ptr<Reader> reader_;
+  Condition changed_;
+  StateHasher hasher_;
+  std::uint64_t hashed_number_ = 0;  ///< The verification that `hasher_` works for.
+  std::uint64_t file_bytes_at_mark_ = 0;
+  std::string abandoned_;  ///< Why hashing was given up; "" = it was not.
+  std::string quarantine_reason_;
+  std::uint64_t noted_number_ = 0;  ///< Of the last verdict that was looked at.
+  Nanos next_hand_over_{};
+  std::atomic<std::uint64_t> percent_ = 0;
+  bool stopped_ = false;
+
+  Gauge& age_;
+  Gauge& interval_;
+  Gauge& disagreement_;
+  Gauge& differing_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,139 @@
+// The leader's part of verifier.h.
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "api/model/record.h"
+#include "base/run/log.h"
+#include "base/run/run_together.h"
+#include "base/run/sleep.h"
+#include "daemon/members/node_names.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/state/verification.h"
+#include "daemon/verification/report.h"
+#include "daemon/verification/schedule.h"
+#include "daemon/verification/verifier.h"
+
+namespace conclave::daemon {
+namespace {
+
+constexpr Nanos verifier_lead_period = std::chrono::seconds(1);
+/// How long a server runs before it begins the schedule or a scheduled verification, unless the
+/// interval is shorter. After an outage the other servers are back by then.
+constexpr Nanos verifier_warm_up = std::chrono::minutes(1);
+/// Writes wait during a transfer, so one that fails is not repeated at once.
+constexpr Nanos damaged_hand_over_pause = std::chrono::seconds(10);
+constexpr Nanos digest_call_timeout = std::chrono::seconds(5);
+/// The pause between two polls doubles from the first value to the second.
+constexpr Nanos digest_poll_min = std::chrono::milliseconds(10);
+constexpr Nanos digest_poll_max = std::chrono::milliseconds(500);
+
+Command verification_command(VerificationVerb verb, std::optional<api::Verdict> verdict = {}) {
+  return {.body = ChangeVerification{.verb = verb, .verdict = std::move(verdict)}};
+}
+
+void log_verdict(const api::Verdict& verdict) {
+  LogLevel level = LogLevel::error;
+  if (verdict.result == api::verification_result::passed) level = LogLevel::info;
+  if (verdict.result == api::verification_result::incomplete) level = LogLevel::warn;
+  const std::string advice = verdict_advice(verdict);
+  log(level, "verify", "verification {} at index {}: {}{}{}", verdict.number, verdict.index,
+      verdict_summary(verdict), advice.empty() ? "" : " ", advice);
+}
+
+}  // namespace
+
+Task<void> Verifier::keep_leading() {
+  const Nanos warm_at = parts_.clock.boot_now() + std::min(parts_.interval, verifier_warm_up);
+  while (!stopped_) {
+    co_await changed_.wait_for(verifier_lead_period);
+    // A command would raise a lower level, and rule out a downgrade.
+    if (!leads() || feature_level(reader_->open().rows()) < release_0_3_level) continue;
+    api::VerificationState state = read_state();
+    if (parts_.interval > Nanos{} && parts_.clock.boot_now() >= warm_at) {
+      const Nanos now = parts_.clock.wall_now();
+      const auto due = next_verification(state, parts_.interval, now);
+      const bool is_due = due && *due <= now;
+      if (is_due || state.scheduled_at == Nanos{}) {
+        Command command =
+            verification_command(is_due ? VerificationVerb::begin : VerificationVerb::schedule);
+        const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
+        if (!outcome || !leads()) continue;
+        state = read_state();
+      }
+    }
+    if (state.last) hand_over_if_damaged(*state.last);
+    if (state.is_running()) co_await conclude(state.number);
+  }
+}
+
+void Verifier::hand_over_if_damaged(const api::Verdict& verdict) {
+  if (parts_.clock.boot_now() < next_hand_over_) return;
+  const auto better = better_leaders(verdict, parts_.node_id, parts_.incarnation());
+  if (better.empty()) return;
+  for (const raft::PeerStanding& peer : parts_.raft.peers()) {
+    const Nanos silence =
+        parts_.raft.tick_length() * static_cast<std::int64_t>(peer.ticks_since_heard);
+    const bool is_ready =
+        peer.match_index >= parts_.raft.commit_index() && silence <= 3 * parts_.raft.heartbeat();
+    if (!is_ready || std::ranges::find(better, peer.id.value) == better.end()) continue;
+    if (!parts_.raft.transfer_leadership(peer.id)) continue;
+    log_warn("verify", "transferring leadership, because this server's state is damaged");
+    next_hand_over_ = parts_.clock.boot_now() + damaged_hand_over_pause;
+    return;
+  }
+}
+
+/// Returns early when leadership is lost.
+Task<void> Verifier::conclude(std::uint64_t number) {
+  const raft::Term term = parts_.raft.term();
+  NodeNames names(*reader_);
+  std::map<std::string, DigestWait> waits;
+  for (Nanos pause = digest_poll_min;; pause = std::min(2 * pause, digest_poll_max)) {
+    std::vector<DigestWait*> asked;
+    std::vector<Task<Result<DigestAnswer>>> calls;
+    const raft::Configuration configuration = parts_.raft.configuration();
+    for (const raft::Server& server : configuration.servers) {
+      const std::string& id = server.id.value;
+      if (!waits.contains(id)) {
+        waits.emplace(id, DigestWait(id, names.name_of(id), parts_.clock.boot_now()));
+      }
+      if (waits.at(id).is_over()) continue;
+      asked.push_back(&waits.at(id));
+      calls.push_back(ask(server, number));
+    }
+    auto answers = co_await run_together(&parts_.main, "digest", std::move(calls));
+    std::uint64_t slowest = 100;
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      asked[i]->note(std::move(answers[i]), parts_.clock.boot_now());
+      slowest = std::min(slowest, asked[i]->percent());
+    }
+    percent_ = slowest;
+    const bool is_over = std::ranges::all_of(asked, &DigestWait::is_over);
+    if (!is_over) co_await sleep_for(parts_.main, pause);
+    if (!leads() || parts_.raft.term() != term) co_return;
+    if (is_over) break;
+  }
+  std::vector<ServerDigest> digests;
+  digests.reserve(waits.size());
+  for (const auto& [id, wait] : waits) digests.push_back(wait.result());
+  const api::Verdict verdict = judge_digests(number, parts_.raft.configuration(), digests);
+  Command command = verification_command(VerificationVerb::end, verdict);
+  const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
+  if (outcome && outcome->done) log_verdict(verdict);
+}
+
+Task<Result<DigestAnswer>> Verifier::ask(raft::Server server, std::uint64_t number) {
+  if (stopped_) co_return std::unexpected(not_leading());
+  if (server.id.value == parts_.node_id) co_return own_answer(number);
+  std::string call = api::encode_record(DigestCall{number});
+  const auto body = co_await parts_.rpc.call(server.address, api::RpcMethod::replica_digest,
+                                             std::move(call), digest_call_timeout);
+  if (!body) co_return std::unexpected(body.error());
+  co_return api::decode_record<DigestAnswer>(*body);
+}
+
+}  // namespace conclave::daemon
