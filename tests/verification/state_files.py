@@ -1,0 +1,51 @@
+"""Edits a key's value in the state file of a stopped server (docs/internals/formats.md 3.1)."""
+
+import pathlib
+import re
+import struct
+
+KV_TABLE = b"\x10"
+FRAME_HEAD = 5  # The kind, then the checksum.
+
+
+def crc32c(data):
+    crc = 0xFFFFFFFF
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
+    return crc ^ 0xFFFFFFFF
+
+
+def state_file(server):
+    assert not server.is_running()
+    (path,) = pathlib.Path(server.data_dir, "state").glob("*/data.mdb")
+    return path
+
+
+def flip_byte(server, text):
+    """Flips one bit wherever the file has these bytes. No checksum is adjusted."""
+    path = state_file(server)
+    data = path.read_bytes()
+    assert text in data
+    path.write_bytes(data.replace(text, bytes([text[0] ^ 1]) + text[1:]))
+
+
+def forge_value(server, key, old, new):
+    """Gives a small key another value of the same length, with a valid checksum."""
+    assert len(old) == len(new)
+    path = state_file(server)
+    data = bytearray(path.read_bytes())
+    row_key, forged = KV_TABLE + key.encode(), 0
+    # An LMDB node: the size of the data, flags, the size of the key, the key, the data.
+    for found in re.finditer(re.escape(struct.pack("<H", len(row_key)) + row_key), bytes(data)):
+        (size,) = struct.unpack_from("<I", data, found.start() - 6)
+        frame = data[found.end():found.end() + size]
+        if old not in frame:
+            continue
+        row = frame[FRAME_HEAD:].replace(old, new)
+        checksum = struct.pack("<I", crc32c(row_key + frame[:1] + row))
+        data[found.end():found.end() + size] = frame[:1] + checksum + row
+        forged += 1
+    assert forged
+    path.write_bytes(data)
