@@ -14,6 +14,7 @@ import member_faults  # noqa: F401
 import network_faults as network
 import process_faults as process
 from harm import FAULTS, fault
+from verifications import Verifications
 from workload import Workload
 
 LEADER_WITHIN, WRITES_WITHIN = 10, 15
@@ -85,6 +86,7 @@ class Phase:
         if whole is None:
             raise RuntimeError(f"not all servers vote before {self.name}\n{self.machines.logs()}")
         self.run.start()
+        verifications = Verifications(self.machines)
         time.sleep(2)
         began = time.monotonic_ns()
         notes = self.do_harm(function)
@@ -92,6 +94,7 @@ class Phase:
         ready = self.wait_for_calm()
         time.sleep(3)
         self.run.stop()
+        verifications.stop()
         silence = self.run.longest_silence(began)
         leader = self.run.slowest_recovery(began, self.machines.causes)
         if leader > LEADER_WITHIN * self.machines.patience:
@@ -99,10 +102,13 @@ class Phase:
                                "cause")
         self.look_for_dead()
         facts = self.run.check()
+        logs = {machine.node: self.log_of(machine) for machine in self.machines.everybody()}
+        for violation in verifications.check(logs):
+            self.run.violation(violation)
         result = {"fault": self.name, "told": notes, "seed": self.options.seed,
                   **self.run.tally, "silence": round(silence, 2), "seconds": round(seconds, 1),
                   "leader_after": round(leader, 2), "ready_after": ready, **facts,
-                  "lost": self.run.lost,
+                  "lost": self.run.lost, "verifications": verifications.count(logs),
                   "errors": dict(self.run.errors.most_common(12)),
                   "violations": self.run.violations}
         (self.out / "result.json").write_text(json.dumps(result, indent=1))
@@ -140,10 +146,12 @@ class Phase:
                 machine.start()
                 self.machines.settle(30)
 
+    def log_of(self, machine):
+        return machine.log()[self.log_sizes.get(machine, 0):]
+
     def keep_logs(self):
         for machine in self.machines.everybody():
-            text = machine.log()[self.log_sizes.get(machine, 0):]
-            (self.out / f"{machine.node}.log").write_text(text)
+            (self.out / f"{machine.node}.log").write_text(self.log_of(machine))
 
 
 def run_phase(machines, name, options, function=None):

@@ -137,6 +137,12 @@ class ChecksCanFail(unittest.TestCase):
                               done={1: 60, 2: 60}))                            # Too many attempts.
         self.assertTrue(tasks(two, attempt(1, 5), done={1: 5, 2: 5}, order="o"))
 
+    def test_verifications(self):
+        from verifications import alarms
+        self.assertFalse(alarms({"a": "[INFO] verify: verification 1 at index 9: All 3 servers"}))
+        self.assertTrue(alarms({"a": "[ERROR] verify: verification 1 at index 9: b differed"}))
+        self.assertTrue(alarms({"a": "[WARN] server: restarting to replace this server's state"}))
+
     def test_recoveries(self):
         from workload import Workload
         run = Workload(NoMachines, "p", 0, None, None)
@@ -180,6 +186,7 @@ class ShortRun(unittest.TestCase):
         for result in results:
             self.assertEqual(result["violations"], [], result["fault"])
             self.assertGreater(result["history"], 100)
+            self.assertGreater(result["verifications"], 1)
         for kind in ("locks", "fair_locks", "tasks"):
             self.assertGreater(sum(result[kind] for result in results), 2, kind)
 
