@@ -34,6 +34,10 @@ leave_on_terminate = false
 # a key, any host that can reach port 8300 can read the traffic and join the cluster.
 # encrypt = ""
 
+# Servers only: scheduled backups, to S3 or to a directory (/usr/share/doc/conclave/backups.md).
+# A directory must be listed in ReadWritePaths= with `systemctl edit conclave-server`.
+# backup = { destination = "s3://bucket/prefix?region=eu-west-1" }
+
 # Allow script checks, but only those defined in this directory. They need the systemd drop-in from
 # /usr/share/doc/conclave/script-checks.conf.
 # enable_local_script_checks = true

@@ -34,6 +34,7 @@ server:
   extraVolumes: []
   extraVolumeMounts: []
   # Any keys of docs/configuration.md. They override the chart's; leave the ports as they are.
+  # For example, backup: {destination: "s3://bucket/prefix"}, with credentials in extraEnv.
   config: {}
 
 # One agent on each node, behind a Service that keeps requests on that node.

@@ -10,10 +10,10 @@ import sys
 
 INTRODUCTION = """\
 Conclave provides service discovery, health checks, a key/value store, sessions and locks through
-an HTTP API with watches. It is compatible with Consul's API, configuration keys and command line. A
-cluster has one, three or five servers (\\fBconclave agent \\-server\\fR) and an agent on every
-other host. All other commands send requests to an agent. Flags take one or two dashes, and a value
-follows \\fB=\\fR or a space.
+an HTTP API with watches. It is compatible with Consul's API, configuration keys and command line.
+Servers can also serve the clients of etcd and ZooKeeper. A cluster has one, three or five servers
+(\\fBconclave agent \\-server\\fR) and an agent on every other host. Most other commands send
+requests to an agent. Flags take one or two dashes, and a value follows \\fB=\\fR or a space.
 """
 
 FILES = """\
