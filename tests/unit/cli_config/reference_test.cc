@@ -72,8 +72,9 @@ TEST(Reference, implemented_keys_are_those_that_the_loader_reads) {
   std::string loader;
   for (const char* file :
        {"acl_config.cc", "address_templates.cc", "agent_config.cc", "audit_config.cc",
-        "check_config.cc", "dns_config.cc", "join_config.cc", "quota_config.cc",
-        "process_config.cc", "request_limits_config.cc", "tls_config.cc", "ui_config.cc"}) {
+        "backups/backup_config.cc", "check_config.cc", "dns_config.cc", "join_config.cc",
+        "quota_config.cc", "process_config.cc", "request_limits_config.cc", "tls_config.cc",
+        "ui_config.cc"}) {
     loader += read_file(source_root / "cli" / "config" / file);
   }
   ASSERT_FALSE(loader.empty());
