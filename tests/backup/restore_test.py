@@ -1,0 +1,211 @@
+"""What a destination holds and what can be restored from it: moments, damage, encryption, retention
+and purged secrets."""
+
+import gzip
+import json
+import os
+import pathlib
+import re
+import time
+import unittest
+
+from backed_up import (BACKUP, BackupTest, changes_in, holders_of, make_key, moment, openssl,
+                       parts_of, seconds_of, snapshots_in)
+from destinations import MockS3, flipped
+
+
+class Destination(BackupTest):
+    def test_each_moment_is_restored_across_snapshots(self):
+        too_early = moment()
+        self.schedule(self.directory)
+        self.write("n", "first")
+        first = moment()
+        self.write("n", "second")  # Probably in the same shipment.
+        self.snapshot()
+        self.must("DELETE", "/v1/kv/n")
+        deleted = moment()
+        self.write("n", "last")
+        self.stop_backups()
+        for then, value in ((first, "first"), (deleted, None)):
+            self.assert_restores(self.directory, "n", value, "-to", then)
+        self.restore(self.directory, "-to", too_early, code=1)
+        self.restore(self.directory, "-dry-run")
+        file = str(self.scratch / "latest.snap")
+        self.restore(self.directory, "-output", file)
+        self.assertIsNone(self.read("n"))
+        self.conclave("snapshot", "restore", file)
+        self.assertEqual(self.read("n"), "last")
+
+    def test_a_restore_keeps_the_schedule_and_can_be_undone(self):
+        self.schedule(self.directory)
+        good = self.ship("n", "good")
+        later = self.ship("n", "later")
+        self.schedule(self.directory, Retain=7)
+        self.conclave("backup", "restore", "-to", good)
+        self.assertEqual((self.read("n"), self.report()["Schedule"]["Retain"]), ("good", 7))
+        self.ship("after", "the restore")
+        self.stop_backups()
+        self.assert_restores(self.directory, "after", "the restore")
+        self.assertEqual(self.read("n"), "good")
+        self.assert_restores(self.directory, "n", "later", "-to", later)
+
+    def test_a_missing_or_damaged_piece_is_named_with_the_last_reachable_moment(self):
+        self.schedule(self.directory)
+        reachable = self.ship("n", "before the piece")
+        self.ship("n", "within the piece")
+        self.ship("n", "after the piece")
+        self.stop_backups()
+        [piece] = holders_of("within the piece", self.directory.items())
+        intact = self.directory[piece]
+
+        self.directory[piece] = flipped(intact)
+        for command in (("restore",), ("verify", "-all")):
+            printed = self.conclave("backup", *command, "-from", self.directory.destination, code=1)
+            self.assertIn(os.path.basename(piece), printed)
+        del self.directory[piece]
+        printed = self.restore(self.directory, code=1)
+        self.assertIn("missing", printed)
+        self.assertEqual(self.read("n"), "after the piece")
+
+        advised = re.search(r"last moment that can be reached is (\S+Z)", printed)[1]
+        self.assertGreaterEqual(seconds_of(advised), seconds_of(reachable), printed)
+        self.assert_restores(self.directory, "n", "before the piece", "-to", advised)
+
+    def test_a_damaged_snapshot_is_skipped_for_the_one_before(self):
+        oldest = self.schedule(self.directory)
+        self.write("between", "the snapshots")
+        newest = self.snapshot()
+        self.write("n", "latest")
+        self.stop_backups()
+        [part] = parts_of(self.directory, newest)
+        self.directory[part] = flipped(self.directory[part])
+        printed = self.assert_restores(self.directory, "n", "latest")
+        self.assertIn(os.path.basename(newest), printed)
+        self.assertEqual(self.read("between"), "the snapshots")
+        del self.directory[parts_of(self.directory, oldest)[0]]
+        self.restore(self.directory, code=1)
+
+    def test_only_the_private_key_opens_encrypted_backups(self):
+        (old_key, old_public), (key, public) = (make_key(self.scratch / name) for name in "ab")
+        self.write("n", "in the snapshot")
+        self.schedule(self.directory, PublicKey=pathlib.Path(old_public).read_text())
+        then = self.ship("n", "for the old key")
+        snapshot = self.schedule(self.directory, PublicKey=pathlib.Path(public).read_text())
+        self.write("n", "for the new key")
+        self.stop_backups()
+        self.assertEqual(len(snapshots_in(self.directory)), 2)
+        for name in self.directory:
+            self.assertRegex(name, r"\.cms$|/manifest\.json$")
+
+        def decrypt(name):
+            return openssl("cms", "-decrypt", "-inform", "DER", "-binary", "-inkey", key,
+                           data=self.directory[name])
+        saved = gzip.decompress(b"".join(map(decrypt, parts_of(self.directory, snapshot))))
+        self.assertIn(b"for the old key", saved)
+
+        self.conclave("backup", "verify", "-all", "-from", self.directory.destination)
+        self.assertIn("-private-key", self.restore(self.directory, code=1))
+        self.assertIn("key", self.restore(self.directory, "-private-key", old_key, code=1))
+        both = ("-private-key", key, "-private-key", old_key)
+        self.assert_restores(self.directory, "n", "for the old key", "-to", then, *both)
+        self.assert_restores(self.directory, "n", "for the new key", "-private-key", key)
+
+    def test_retention_by_count_and_age(self):
+        self.schedule(self.directory, Retain=2)
+        forgotten = self.ship("n", "forgotten")
+        self.ship("n", "superseded")
+        older = self.snapshot()
+        kept = self.ship("n", "kept")
+        newer = self.snapshot()
+        self.soon(lambda: not holders_of("forgotten", self.directory.items()), "nothing is pruned")
+        self.assertEqual(snapshots_in(self.directory), [older, newer])
+        self.assertEqual(len([name for name in self.directory if "/snapshots/" in name]), 4)
+        self.restore(self.directory, "-dry-run", "-to", forgotten, code=1)
+        self.restore(self.directory, "-dry-run", "-to", kept)
+
+        self.schedule(self.directory, MaxAge="1s")
+        time.sleep(1.1)
+        newest = self.snapshot()
+        self.soon(lambda: snapshots_in(self.directory) == [newest], "old snapshots stay")
+        time.sleep(1.1)
+        self.write("n", "last")
+        self.stop_backups()
+        self.assert_restores(self.directory, "n", "last")  # The newest is never too old.
+
+    def test_snapshots_follow_the_interval(self):
+        self.schedule(self.directory, Interval="1s")
+        self.soon(lambda: len(snapshots_in(self.directory)) >= 3, "no snapshots follow")
+        report, metrics = self.report(), self.metrics()
+        self.assertEqual((report["Server"], report["Error"]), (self.server.node, ""))
+        self.assertEqual((metrics["interval_seconds"], metrics["failing"]), (1, 0))
+        self.assertGreater(metrics["size_bytes"], 0)
+
+    def test_a_snapshot_follows_when_an_object_disappears(self):
+        self.schedule(self.directory)
+        for find in (lambda objects, _: changes_in(objects), parts_of):
+            last = self.wait_for_snapshot()
+            self.ship("n", "lost")
+            for name in find(self.directory, last):
+                del self.directory[name]
+            self.soon(lambda: snapshots_in(self.directory)[-1] != last, "the loss is not noticed")
+        self.write("n", "found")
+        self.stop_backups()
+        self.assert_restores(self.directory, "n", "found")
+
+    def leak(self):
+        """Stores a secret and a harmless value. Returns the secret."""
+        secret = os.urandom(12).hex()
+        self.write("password", secret)
+        self.write("n", "harmless")
+        return secret
+
+    def purge(self):
+        self.must("DELETE", "/v1/kv/password")
+        self.must("DELETE", "/v1/history/key/password")
+
+    def assert_never_stored(self, secret, storage):
+        self.stop_backups()
+        self.assertTrue(holders_of("harmless", storage.stored))
+        self.assertEqual(holders_of(secret, storage.stored), [])
+        self.assert_restores(storage, "n", "harmless")
+        self.assertIsNone(self.read("password"))
+
+    def test_a_secret_purged_between_two_shipments_is_never_stored(self):
+        storage = self.enterContext(MockS3())
+        self.schedule(storage, ShipInterval="1m")
+        secret = self.leak()
+        self.purge()
+        storage.stored.clear()
+        self.schedule(storage)
+        self.assert_never_stored(secret, storage)
+
+    def test_a_secret_purged_while_the_storage_fails_is_never_stored(self):
+        """The client's retries and a snapshot under way hold it at the time of the purge."""
+        for fault in ("away", "stalled"):
+            with self.subTest(fault), MockS3() as storage:
+                self.schedule(storage)
+                with storage.failing(fault):
+                    secret = self.leak()
+                    self.request_snapshot()
+                    self.soon(lambda: storage.stalled or self.report()["Error"], "nothing is tried")
+                    self.purge()
+                self.wait_for_snapshot()
+                self.assert_never_stored(secret, storage)
+
+    def test_retaining_one_snapshot_removes_a_secret_that_was_stored(self):
+        self.schedule(self.directory)
+        secret = self.leak()
+        self.snapshot()
+        self.wait_for_shipment()
+        self.assertTrue(holders_of(secret, self.directory.items()))
+        self.purge()
+        self.conclave("backup", "schedule", "-retain", "1")
+        self.conclave("backup", "now")
+        self.soon(lambda: not holders_of(secret, self.directory.items()), "the secret stays")
+        self.assertEqual(json.loads(self.conclave("backup", "status", "-format=json"))["Schedule"],
+                         {**self.must("GET", BACKUP).json()["Schedule"], "Retain": 1,
+                          "ShipInterval": "100ms"})
+
+
+if __name__ == "__main__":
+    unittest.main()
