@@ -73,7 +73,6 @@ def add_options(group):
     group.add_argument("--scenario", action="append", choices=[*SCENARIOS, "memory"],
                        help="run only this one; may be repeated")
     group.add_argument("--only", choices=SYSTEMS, help="run only this system")
-    group.add_argument("--binary", type=pathlib.Path, help="Conclave, if not the one of --built")
 
 
 def measure_rates(bench, ensemble, names, nodes):

@@ -63,12 +63,14 @@ void print_result(const Options& options, const LoopResult& result, double cpu, 
   const double operations = static_cast<double>(std::max<std::uint64_t>(result.operations, 1));
   fmt::print(
       "{{\"server\":\"{}\",\"workload\":\"{}\",\"connections\":{},\"operations\":{},"
-      "\"per_second\":{:.0f},\"p50_us\":{:.1f},\"p99_us\":{:.1f},\"cpu_us_per_op\":{:.2f},"
-      "\"anonymous_bytes\":{},\"resident_bytes\":{},\"lost_cpu_share\":{:.4f}}}\n",
+      "\"per_second\":{:.0f},\"p50_us\":{:.1f},\"p99_us\":{:.1f},\"p999_us\":{:.1f},"
+      "\"cpu_us_per_op\":{:.2f},\"anonymous_bytes\":{},\"resident_bytes\":{},"
+      "\"lost_cpu_share\":{:.4f}}}\n",
       options.server, options.workload, options.connections, result.operations,
       static_cast<double>(result.operations) / result.seconds,
       static_cast<double>(result.latency.percentile(0.50)) / 1e3,
-      static_cast<double>(result.latency.percentile(0.99)) / 1e3, cpu * 1e6 / operations,
+      static_cast<double>(result.latency.percentile(0.99)) / 1e3,
+      static_cast<double>(result.latency.percentile(0.999)) / 1e3, cpu * 1e6 / operations,
       anonymous_bytes(first_pid(options)), resident_bytes(first_pid(options)), lost);
 }
 
