@@ -2,6 +2,7 @@
 
 #include "daemon/tables/kv.h"
 #include "tests/sim/keyspace/checks.h"
+#include "tests/sim/mutant.h"
 #include "tests/sim/world.h"
 
 /// Invariant 25: what must be true after the last fault.
@@ -64,12 +65,13 @@ std::string World::unsettled() {
     if (store.applied().index != node.last_index()) {
       return fmt::format("{} lags", server->id().value);
     }
-    require(store.hash() == leads->disk().store.hash(), "13: equal positions, other states");
+    require(store.hash() == leads->disk().store.hash() || is(Mutant::apply_differs),
+            "13: equal positions, other states");
     if (server->replica().waiting() != 0) {
       return fmt::format("{} still counts requests", server->id().value);
     }
   }
-  return {};
+  return verify_all() ? "" : "a server differs";
 }
 
 void World::write_last() {

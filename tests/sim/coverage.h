@@ -34,6 +34,8 @@ struct Coverage {
   std::uint64_t zookeeper_resumptions = 0;
   std::uint64_t zookeeper_unconfirmed = 0;
   std::uint64_t zookeeper_locks = 0;
+  std::uint64_t verifications = 0;
+  std::uint64_t quarantines = 0;
   std::uint64_t faults = 0;
   std::uint64_t installs = 0;
   std::uint64_t entry_requests = 0;

@@ -27,6 +27,7 @@ enum class Mutant : std::uint8_t {
   dials_the_record,        ///< Links lead to the addresses on record, whatever servers prove.
   believes_a_copy,         ///< A member is moved to wherever one of its name says that it is.
   gives_up_unasked,        ///< What cannot be read is given up, whether the others have it or not.
+  apply_differs,           ///< One server leaves a stray row. Verification has to heal that.
   etcd_watch_skips,        ///< A watcher whose events were swept goes on at the oldest one left.
   etcd_shows_pending,      ///< Watchers get the first slice of a pending revision.
   etcd_lease_from_grant,   ///< A new leader counts a lease's time from its grant.

@@ -6,6 +6,8 @@
 #include "api/model/record.h"
 #include "base/core/assert.h"
 #include "daemon/state/state_machine.h"
+#include "daemon/tables/key.h"
+#include "tests/sim/mutant.h"
 #include "tests/sim/replica.h"
 #include "tests/sim/server.h"
 #include "tests/sim/zookeeper/host.h"
@@ -26,6 +28,21 @@ constexpr std::size_t entry_bytes_max = 64 << 10;
 Executor no_executor() {
   static boost::asio::io_context context;
   return context.get_executor();
+}
+
+/// In a table that no client reads.
+void apply_differently(SimServer& server, const Entry& entry) {
+  constexpr std::uint64_t from_index = 50;
+  const bool is_faulty = server.id().value == "b" && server.incarnation()[0] == 1;
+  if (!is_faulty || entry.index.value < from_index) return;
+  server.disk().store.put(daemon::name_key(daemon::Table::node_ids, "stray"), "row");
+}
+
+void show_applied(const SimServer& server, const Entry& entry) {
+  // Invariant 13 would report that mutant before verification could.
+  const std::uint64_t hash = is(Mutant::apply_differs) ? 0 : server.disk().store.hash();
+  server.outside().observer.applied(entry, hash);
+  server.outside().applied(server);
 }
 
 }  // namespace
@@ -106,7 +123,7 @@ void SimReplica::apply_entry(const Entry& entry, daemon::ChangeSet& changes) {
   }
   if (entry.kind != raft::EntryKind::command) {
     store.advance(std::move(position));
-    outside.observer.applied(entry, store.hash());
+    show_applied(server_, entry);
     return;
   }
   const auto payload = api::decode_record<daemon::EntryPayload>(entry.payload);
@@ -118,8 +135,9 @@ void SimReplica::apply_entry(const Entry& entry, daemon::ChangeSet& changes) {
   }
   daemon::record_time(time, store);
   cluster_clock_.applied(time.cluster_time_ms);
+  if (is(Mutant::apply_differs)) apply_differently(server_, entry);
   store.advance(std::move(position));
-  outside.observer.applied(entry, store.hash());
+  show_applied(server_, entry);
   outside.truth.applied(entry, *payload, outcomes, store);
   if (!own) return;
   // Committed under the configuration at the entry or a later one: its own write may have taken

@@ -133,6 +133,8 @@ void Totals::add(const World& world) {
   add("events", world.events());
   add("simulated seconds", world.now() / seconds);
   add("faults", c.faults);
+  add("verifications amid faults", c.verifications);
+  add("quarantines", c.quarantines);
   add("leader changes", o.leaders > 0 ? o.leaders - 1 : 0);
   add("log truncations", world.truncations());
   add("snapshot installs", c.installs);

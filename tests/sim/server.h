@@ -47,6 +47,8 @@ struct Outside {
   std::function<bool(const SimServer&)> lives_without;
   /// Do a quorum's disks hold what is acknowledged?
   std::function<bool(const raft::Configuration&, raft::Index, raft::Term)> quorum_holds;
+  /// The server has applied an entry.
+  std::function<void(const SimServer&)> applied = {};
 };
 
 class SimServer final : public raft::LogPort,

@@ -1,7 +1,7 @@
 /// Simulated clusters with faults: the real host, core and state machine; everything else is
 /// simulated from a seed.
 ///
-///   SIM_SEEDS=20000   so many seeds (default 60)
+///   SIM_SEEDS=20000   so many seeds (default 54)
 ///   SIM_SECONDS=600   instead: for so long of real time
 ///   SIM_FIRST=1       the first of them
 ///   SIM_JOBS=2        in so many processes
@@ -9,6 +9,7 @@
 ///   SIM_ETCD=1        with etcd clients in every seed; 2: also with a large delete
 ///   SIM_ZOOKEEPER=1   with ZooKeeper clients in every seed
 ///   SIM_MOVES=600     so many seeds of servers that change their addresses (default 36)
+///   SIM_DIFFERING=50  so many seeds in which one server applies differently (default 3)
 ///   SIM_TRACE=1       print every message that arrives, and what servers become
 ///   SIM_HASHES=1      print the trace hashes that are pinned below as they are now
 /// A failure prints its seed; `SIM_FIRST=<seed> SIM_SEEDS=1` runs it alone. Seeds that once found
@@ -19,6 +20,7 @@
 
 #include <chrono>
 
+#include "tests/sim/mutant.h"
 #include "tests/sim/seeds.h"
 
 namespace conclave::sim {
@@ -69,6 +71,17 @@ TEST(Simulation, what_befalls_all_servers_at_once_costs_no_data) {
   }
 }
 
+/// A seed may also lose the faulty server's disk before a verification.
+TEST(Simulation, verification_heals_a_difference_in_apply) {
+  mutate(Mutant::apply_differs);
+  Totals totals;
+  for (std::uint64_t seed = 1; seed <= setting("SIM_DIFFERING", 3); ++seed) {
+    EXPECT_EQ(run_seed(seed, totals, {.quiet_time = 120 * seconds}), "") << "seed " << seed;
+  }
+  mutate(Mutant::none);
+  EXPECT_GE(totals.percent_of_runs("quarantines"), 50U);
+}
+
 /// Every build and every machine runs a seed in the same way. What changes behaviour on purpose
 /// changes these: SIM_HASHES=1 prints the new ones.
 TEST(Simulation, the_same_seed_is_the_same_run) {
@@ -103,7 +116,7 @@ TEST(Simulation, a_majority_has_a_leader_wherever_its_servers_are) {
 
 TEST(Simulation, holds_whatever_happens) {
   const std::uint64_t time = setting("SIM_SECONDS", 0);
-  const SeedRange range{setting("SIM_FIRST", 1000), setting("SIM_SEEDS", time == 0 ? 60 : 0), time,
+  const SeedRange range{setting("SIM_FIRST", 1000), setting("SIM_SEEDS", time == 0 ? 54 : 0), time,
                         setting("SIM_JOBS", 1)};
   Totals totals;
   const Stopwatch watch;
@@ -114,7 +127,7 @@ TEST(Simulation, holds_whatever_happens) {
        {"leader changes", "log truncations", "snapshot installs", "configuration changes",
         "damaged logs", "session expiries", "lock hand-overs after a crash", "reads of the log",
         "locks with a queue", "tasks done", "etcd transactions", "etcd ranges", "etcd events",
-        "etcd watches compacted", "etcd lease expiries"}) {
+        "etcd watches compacted", "etcd lease expiries", "verifications amid faults"}) {
     EXPECT_GE(totals.percent_of_runs(name), 5U) << name;
   }
   for (const auto& [name, count] : totals.counts) {

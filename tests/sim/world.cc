@@ -58,6 +58,7 @@ World::World(std::uint64_t seed, bool trace)
     return locate(book, id);
   };
   outside_.elected = [this](SimServer& server) { elected(server); };
+  outside_.applied = [this](const SimServer& server) { note_applied(server); };
   outside_.lives_without = [this](const SimServer& server) { return lives_without(server); };
   outside_.quorum_holds = [this](const raft::Configuration& configuration, raft::Index index,
                                  raft::Term term) {

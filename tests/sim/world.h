@@ -6,11 +6,15 @@
 /// the cluster must converge within `quiet_time` (invariant 25).
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "daemon/verification/judge.h"
 #include "tests/sim/client.h"
 #include "tests/sim/gate.h"
 #include "tests/sim/server.h"
@@ -95,6 +99,12 @@ class World {
   void change(SimServer& leader, std::span<const raft::MembershipChange> changes);
   void change_several(SimServer& leader);
 
+  // verification.cc
+  void note_applied(const SimServer& server);
+  /// False if a server has to heal.
+  bool verify_all();
+  void act_on(const api::Verdict& verdict);
+
   // convergence.cc
   void converge(SimTime limit);
   void close();
@@ -118,6 +128,8 @@ class World {
   Public public_;
   std::vector<std::unique_ptr<Client>> clients_;
   StreamClient* stream_ = nullptr;
+  std::map<raft::Index, std::vector<daemon::ServerDigest>> digests_;
+  std::set<std::pair<std::size_t, raft::Incarnation>> quarantined_;  ///< By server number.
   bool quiet_ = false;
   bool moves_ = false;  ///< run_with_moves()
   bool wrote_last_ = false;
