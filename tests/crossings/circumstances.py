@@ -166,6 +166,19 @@ def secured_total_loss(run):
     lose_and_restore(run, secure=True)
 
 
+def total_loss_with_scheduled_backups(run):
+    """Nearly all of the state comes from shipped changes: the snapshot is of the first moments."""
+    run.secure()
+    run.work()
+    destination, client_token = run.ship_everything(), run.site.client_token
+    run.site.lose_everything()
+    run.site.build()
+    run.site.secure()
+    run.site.operate("backup", "restore", "-from", destination)
+    run.site.client_token = client_token
+    run.work()
+
+
 def open_backup_into_a_secured_cluster(run):
     run.work()
     backup = run.back_up()
@@ -262,4 +275,5 @@ CIRCUMSTANCES = (
     directly_at_the_servers, through_an_agent, behind_nginx, behind_haproxy, rolling_restart,
     leader_cut_off, restore, total_loss, secured_rolling_restart, secured_restore,
     secured_total_loss, open_backup_into_a_secured_cluster, narrow_token_withdrawn, ca_rotation,
-    crash_during_ca_rotation, all_servers_move, another_datacenter, servers_restart, upgrade)
+    crash_during_ca_rotation, all_servers_move, another_datacenter, servers_restart, upgrade,
+    total_loss_with_scheduled_backups)

@@ -182,11 +182,12 @@ class Queues(Workload):
     def take(self):
         # The earlier release rejects a request id combined with a wait.
         wait = "0s" if self.site.has_earlier_release() else "5s"
-        for _ in range(DEADLINE_S * 10):
+        deadline = time.monotonic() + DEADLINE_S
+        while time.monotonic() < deadline:
             answer = self.client.call("PUT", f"{self.path}/take?lease=1h&wait={wait}", b"")
             if answer.status != 404:
                 return answer
-        raise AssertionError("the task is lost")
+        raise AssertionError(f"the task is lost: {self.client.call('GET', self.path).text()}")
 
     def step(self):
         number, task = self.state

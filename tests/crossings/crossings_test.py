@@ -1,4 +1,4 @@
-"""Runs every feature (workloads.py, coordination.py, *_workload.py) in every circumstance
+"""Runs every feature (workloads.py, coordination.py, *_workload*.py) in every circumstance
 (circumstances.py), followed each time by the manual's recipes (recipes.py).
 
 CONCLAVE_CROSSINGS=all runs all circumstances; CONCLAVE_CROSSINGS=restore,upgrade runs those listed.
@@ -16,13 +16,15 @@ from cluster import eventually
 from coordination import Connections, Elections, Locks, Once, Queues, Streams
 from etcd_workload import EtcdKeyspace
 from mirror_workload import Mirrors
+from operator_workloads import Backups, RecentMetrics, Verification
 from recipes import run_recipes
 from site_under_test import DEADLINE_S, Site
 from workloads import History, Keys, Probes, Services, Sessions, Tokens
 from zookeeper_workload import ZooKeeperTree
 
 WORKLOADS = (Keys, Sessions, Services, Tokens, History, Locks, Elections, Once, Connections, Queues,
-             Streams, EtcdKeyspace, ZooKeeperTree, Probes, Mirrors)
+             Streams, EtcdKeyspace, ZooKeeperTree, Probes, Mirrors, Backups, Verification,
+             RecentMetrics)
 SAMPLE_SIZE = 2
 STEP_PAUSE_S = 0.05
 
@@ -68,8 +70,15 @@ class Run:
     def wait_for_progress(self):
         """Waits until every workload has completed a full new step."""
         goal = {one: count + 2 for one, count in self.steps.items()}
-        eventually(lambda: self.failures or all(self.steps[one] >= goal[one] for one in goal),
-                   "a workload makes no progress", self.site.cluster, 2 * DEADLINE_S)
+
+        def behind():
+            return [type(one).__name__ for one in goal if self.steps[one] < goal[one]]
+        try:
+            eventually(lambda: self.failures or not behind(), "a workload makes no progress",
+                       self.site.cluster, 2 * DEADLINE_S)
+        except AssertionError as error:
+            error.add_note(f"without progress: {behind()}")
+            raise
 
     def work(self):
         with self.working():
@@ -96,6 +105,12 @@ class Run:
         for workload, state in zip(self.workloads, states, strict=True):
             workload.state = state
 
+    def ship_everything(self):
+        """Returns the destination of the scheduled backups, once it has every write."""
+        backups = next(one for one in self.workloads if isinstance(one, Backups))
+        backups.wait_for_shipment()
+        return backups.destination
+
 
 def chosen():
     wanted = os.environ.get("CONCLAVE_CROSSINGS", "")
@@ -119,6 +134,7 @@ class Crossings(unittest.TestCase):
             self.addCleanup(workload.close)
         circumstance(run)
         for workload in run.workloads:
+            workload.finish()
             workload.close()
         run_recipes(site)
 

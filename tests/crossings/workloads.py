@@ -29,6 +29,9 @@ class Workload:
         """Returns the status of one of this feature's writes with the given token."""
         raise NotImplementedError
 
+    def finish(self):
+        """Called once after the circumstance, for checks that are too costly for every step."""
+
     def close(self):
         """Releases resources that outlive a step."""
 
