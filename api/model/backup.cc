@@ -38,7 +38,8 @@ Result<BackupTiming> backup_timing(const BackupSchedule& schedule) {
                                                          timing.ship_interval));
   if (pieces <= pieces_max) return timing;
   return refuse("this would retain " + std::to_string(pieces) +
-                " shipments of changes, and the limit is 500000: ship less often, or retain less");
+                " shipments of changes (retain x interval / shipping interval), and the limit is "
+                "500000: lower retain or the interval, or ship less often");
 }
 
 }  // namespace conclave::api

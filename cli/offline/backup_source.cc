@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <utility>
 
@@ -53,6 +55,11 @@ Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const Clien
     destination = report->schedule->destination;
     if (wanted.empty() && unnamed == Unnamed::own) wanted = report->cluster_id;
   }
+  if (!destination.empty() && !destination.contains(':')) {
+    if (!path_exists(destination)) return refuse(destination + " does not exist on this host");
+    std::error_code unknown;
+    destination = std::filesystem::canonical(destination, unknown).string();
+  }
   CONCLAVE_TRY_ASSIGN(const std::shared_ptr<api::ObjectStore> store,
                       api::open_object_store({.destination = destination}));
   CONCLAVE_TRY_ASSIGN(const std::vector<std::string> folders, store->folders(""));
@@ -65,6 +72,8 @@ Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const Clien
       clusters.push_back({id, std::move(repository), std::move(inventory)});
   }
   if (!clusters.empty()) return clusters;
+  if (std::ranges::count(folders, "snapshots") > 0)
+    return refuse(destination + " is one cluster's folder: name the folder above it");
   return fail(ErrorCode::not_found,
               fmt::format("{} has no backups{}{}", destination,
                           wanted.empty() ? "" : " of cluster " + wanted,

@@ -26,7 +26,6 @@ constexpr Nanos duty_call_timeout = 2s;
 /// Long enough for an election, so that shipping goes on through it.
 constexpr Nanos duty_lease = 15s;
 constexpr Nanos duty_tick = 100ms;
-constexpr Nanos last_shipment_max = 2s;
 constexpr Nanos overdue_grace = 10min;
 constexpr Nanos lag_max = 5min;
 
@@ -55,6 +54,7 @@ api::BackupSchedule with_plain_secret(api::BackupSchedule schedule, const Seal& 
 Backups::Backups(backup::Parts parts)
     : parts_(std::move(parts)),
       reader_(parts_.store.make_reader()),
+      log_(parts_.clock),
       maker_(std::make_unique<backup::Maker>(parts_, log_)),
       age_(parts_.metrics.gauge("conclave.backup.age_seconds",
                                 "Age of the last good snapshot, or time since backups began.")),
@@ -86,11 +86,7 @@ void Backups::stop() {
 }
 
 Task<void> Backups::ship_rest() {
-  const Nanos deadline = parts_.clock.boot_now() + last_shipment_max;
-  while (maker_->is_shipping_rest() && parts_.clock.boot_now() < deadline) {
-    tick();
-    co_await sleep_for(parts_.main, 10ms);
-  }
+  while (maker_->ship_rest()) co_await sleep_for(parts_.main, 10ms);
   is_ready_ = false;
 }
 
@@ -104,8 +100,9 @@ bool Backups::is_on_duty() const {
 Nanos Backups::tick() {
   const api::BackupState state = stored_state();
   if (state.is_on() && !log_.is_on()) log_.begin(parts_.store.applied().index, state.purges);
-  if (!state.is_on() && log_.is_on()) log_.end();
   show(state);
+  if (!state.is_on() && maker_->ship_rest()) return duty_tick;
+  if (!state.is_on() && log_.is_on()) log_.end();
   const auto timing = api::backup_timing(state.schedule);
   if (!state.is_on() || !timing || !is_on_duty()) {
     maker_->resign();
@@ -156,6 +153,7 @@ Task<void> Backups::call_servers() {
     calls.push_back(call(std::move(server), duty));
   const auto candidates = co_await run_together(&parts_.main, "backup duty", std::move(calls));
   if (is_stopped_ || duty_.term != duty.term) co_return;
+  if (!stored_state().is_on()) co_return;
   duty.maker = roster_.choose(candidates, parts_.clock.boot_now());
   duty.progress.running.reset();
   for (const backup::Candidate& one : candidates) {

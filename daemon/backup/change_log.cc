@@ -5,6 +5,7 @@
 
 #include "api/model/backup.h"
 #include "api/model/record.h"
+#include "daemon/backup/layout.h"
 #include "daemon/snapshot/backup_rows.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/registry.h"
@@ -19,23 +20,35 @@ std::size_t memory_of(const Change& change) { return change.rows.size() + 128; }
 }  // namespace
 
 void ChangeLog::begin(std::uint64_t index, std::uint64_t purges) {
-  state_replaced(index);
+  restart_at(index);
   purges_ = purges;
   is_on_ = true;
 }
 
 void ChangeLog::end() {
-  state_replaced(0);
+  restart_at(0);
   is_on_ = false;
 }
 
 void ChangeLog::state_replaced(std::uint64_t index) {
+  std::optional<Cut> rest;
+  if (is_on_ && index == through_ + 1 && bytes_ <= bytes_max_ / 4) {
+    rest = cut(bytes_max_);
+    rest->until = std::max(rest->until, ceil_to_ms(clock_.wall_now()));
+  }
+  restart_at(index);
+  before_restore_ = std::move(rest);
+}
+
+void ChangeLog::restart_at(std::uint64_t index) {
+  before_restore_.reset();
   changes_.clear();
   bytes_ = 0;
   after_ = through_ = index;
 }
 
 void ChangeLog::drop_through(std::uint64_t index) {
+  if (before_restore_ && index >= before_restore_->through) before_restore_.reset();
   after_ = std::clamp(index, after_, through_);
   while (!changes_.empty() && changes_.front()->index <= after_) {
     bytes_ -= memory_of(*changes_.front());
@@ -44,7 +57,7 @@ void ChangeLog::drop_through(std::uint64_t index) {
 }
 
 ChangeLog::Cut ChangeLog::cut(std::size_t bytes) const {
-  Cut cut{.through = through_};
+  Cut cut{.after = after_, .through = through_};
   std::size_t taken = 0;
   for (const SharedChange& change : changes_) {
     if (taken >= bytes && change->index > purged_at_) {
@@ -53,6 +66,7 @@ ChangeLog::Cut ChangeLog::cut(std::size_t bytes) const {
     }
     taken += memory_of(*change);
     cut.changes.push_back(change);
+    cut.until = ceil_to_ms(change->time);
   }
   return cut;
 }
@@ -88,7 +102,10 @@ void ChangeLog::entry_applied(std::uint64_t index, const ApplyTime& time) {
   if (!meta_.empty()) append_write(writes_, meta_key(), meta_);
   // The state has the time of whole batches only, which differ between servers.
   append_write(writes_, time_key(), api::encode_record(TimeRow{time.cluster_time_ms}));
-  if (has_purge_) purged_at_ = index;
+  if (has_purge_) {
+    purged_at_ = index;
+    before_restore_.reset();
+  }
   last_time_ = time.wall_time;
   changes_.push_back(std::make_shared<const Change>(
       Change{index, time.wall_time, writes_, std::exchange(has_purge_, false)}));

@@ -7,9 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/run/clock.h"
 #include "daemon/backup/piece.h"
 #include "daemon/replica/apply_observer.h"
 
@@ -17,7 +19,8 @@ namespace conclave::daemon::backup {
 
 class ChangeLog final : public ApplyObserver, private Rows {
  public:
-  explicit ChangeLog(std::size_t bytes_max = 64 << 20) : bytes_max_(bytes_max) {}
+  explicit ChangeLog(const Clock& clock, std::size_t bytes_max = 64 << 20)
+      : clock_(clock), bytes_max_(bytes_max) {}
 
   /// Records from the state at `index` on. `purges`: api::BackupState::purges there.
   void begin(std::uint64_t index, std::uint64_t purges);
@@ -33,10 +36,15 @@ class ChangeLog final : public ApplyObserver, private Rows {
 
   struct Cut {
     std::vector<SharedChange> changes = {};
+    std::uint64_t after = 0;
     std::uint64_t through = 0;
+    Nanos until{};  ///< As in StoredPiece.
   };
   /// The oldest changes: about `bytes` of them, but always up to the last purge.
   Cut cut(std::size_t bytes) const;
+  /// What was not shipped when a restore replaced the state, unless that was much. It is kept until
+  /// it is dropped or purged, so that the restore can be undone.
+  const std::optional<Cut>& before_restore() const { return before_restore_; }
 
   // ApplyObserver
   Rows& observe(Rows& rows) override;
@@ -44,6 +52,8 @@ class ChangeLog final : public ApplyObserver, private Rows {
   void state_replaced(std::uint64_t index) override;
 
  private:
+  void restart_at(std::uint64_t index);
+
   // Rows: the batch's, with a record of the writes.
   std::optional<std::string_view> get(std::string_view key) const override {
     return rows_->get(key);
@@ -56,9 +66,11 @@ class ChangeLog final : public ApplyObserver, private Rows {
   void put(std::string_view key, std::string_view row) override;
   void erase(std::string_view key) override;
 
+  const Clock& clock_;
   const std::size_t bytes_max_;
   bool is_on_ = false;
   std::deque<SharedChange> changes_;
+  std::optional<Cut> before_restore_;
   std::size_t bytes_ = 0;
   std::uint64_t after_ = 0;
   std::uint64_t through_ = 0;

@@ -27,6 +27,7 @@ constexpr int idle_intervals = 12;
 constexpr int look_again_intervals = 60;
 constexpr Nanos retry_delay_max = 1min;
 constexpr Nanos shipment_stalled = 30s;
+constexpr Nanos last_shipment_max = 2s;
 
 /// What a turn of duty is for. A purge ends it, and with it any upload of older changes.
 auto target_of(const api::BackupState& state) {
@@ -78,19 +79,23 @@ bool Maker::is_snapshot_scheduled(const Turn& turn) const {
 
 void Maker::work(const api::BackupState& state, const api::BackupTiming& timing) {
   follow(state);
+  if (std::exchange(turn_->timing, timing).ship_interval != timing.ship_interval)
+    turn_->shipping.next_at = {};
+  begin_what_is_due();
+}
+
+void Maker::begin_what_is_due() {
   Turn& turn = *turn_;
-  if (std::exchange(turn.timing, timing).ship_interval != timing.ship_interval)
-    turn.shipping.next_at = {};
   const Nanos now = parts_.clock.boot_now();
   const auto begin = [&](Attempts Turn::* kind, Attempt run) {
     (turn.*kind).began = now;
     parts_.main.spawn("backup", attempt(turn_, kind, run));
   };
-  const bool hurries =
-      turn.shipping.error.empty() && (is_stopping_ || log_.bytes() >= shipment_bytes);
+  const bool hurries = turn.shipping.error.empty() &&
+                       (turn.ends_at || log_.before_restore() || log_.bytes() >= shipment_bytes);
   if (!turn.shipping.began && (hurries || now >= turn.shipping.next_at))
     begin(&Turn::shipping, &Maker::ship);
-  if (!turn.snapshots.began && now >= turn.snapshots.next_at && turn.shipped && !is_stopping_ &&
+  if (!turn.snapshots.began && now >= turn.snapshots.next_at && turn.shipped && !turn.ends_at &&
       (turn.gap || is_snapshot_scheduled(turn))) {
     begin(&Turn::snapshots, &Maker::make_snapshot);
   }
@@ -108,7 +113,9 @@ Task<void> Maker::attempt(SharedTurn turn, Attempts Turn::* kind, Attempt run) {
     attempts = {.next_at = began + (kind == &Turn::shipping ? turn->timing.ship_interval : 0s)};
     co_return;
   }
-  const char* const what = kind == &Turn::shipping ? "ship changes" : "make a snapshot";
+  const char* const what = kind != &Turn::shipping ? "make a snapshot"
+                           : turn->shipped         ? "ship changes"
+                                                   : "use the destination";
   std::string error = fmt::format("cannot {}: {}", what, done.error().message);
   if (attempts.error.empty() || attempts.delay == retry_delay_max) log_warn("backup", "{}", error);
   failures_.add();
@@ -183,9 +190,25 @@ Task<Result<void>> Maker::refuse_other_history(SharedTurn turn) {
                  "copied or rolled back, give it a destination of its own");
 }
 
+Task<Result<void>> Maker::put(SharedTurn turn, ChangeLog::Cut cut) {
+  const StoredPiece piece{
+      {parts_.epoch(), cut.through}, cut.after, std::max(cut.until, turn->shipped_until)};
+  const Result<void> stored = co_await shipper_.run<Result<void>>(
+      [repository = turn->repository, piece, changes = std::move(cut.changes)] {
+        return repository->put_piece(piece, changes);
+      });
+  if (!stored || *turn->has_ended) co_return stored;
+  turn->shipped = piece.through.index;
+  turn->shipped_until = piece.until;
+  if (!turn->gap) turn->restorable_until = std::max(turn->restorable_until, piece.until);
+  if (piece.through.index >= log_.after()) log_.drop_through(piece.through.index);
+  co_return stored;
+}
+
 Task<Result<void>> Maker::ship(SharedTurn turn) {
-  const bool can_confirm = !is_stopping_ && !parts_.replica.leader().leader_id.empty();
-  const bool is_settled = can_confirm && !turn->gap && !turn->snapshots.began;
+  const bool can_confirm = !turn->ends_at && !parts_.replica.leader().leader_id.empty();
+  const bool is_settled =
+      can_confirm && !turn->gap && !turn->snapshots.began && !log_.before_restore();
   if (!turn->shipped || (is_settled && parts_.clock.boot_now() >= turn->look_again_at)) {
     if (auto looked = co_await look_up(turn); !looked) co_return looked;
   }
@@ -194,28 +217,19 @@ Task<Result<void>> Maker::ship(SharedTurn turn) {
   bool is_current = false;
   if (can_confirm)
     is_current = (co_await parts_.replica.read_permit(Consistency::standard)).has_value();
+  if (const auto& rest = log_.before_restore(); rest && !*turn->has_ended) {
+    if (auto stored = co_await put(turn, *rest); !stored) co_return stored;
+  }
   if (*turn->has_ended) co_return Result<void>();
   if (turn->shipped < log_.after()) open_gap(*turn);
 
   ChangeLog::Cut cut = log_.cut(shipment_bytes);
-  StoredPiece piece{.through = {parts_.epoch(), cut.through}, .after = log_.after()};
-  if (!cut.changes.empty()) piece.until = ceil_to_ms(cut.changes.back()->time);
-  if (is_current && cut.through == log_.through()) piece.until = std::max(piece.until, asked);
+  if (is_current && cut.through == log_.through()) cut.until = std::max(cut.until, asked);
   const Nanos idle_max = std::min<Nanos>(idle_intervals * turn->timing.ship_interval, 1min);
-  const bool is_due = !cut.changes.empty() || piece.until - turn->shipped_until >= idle_max ||
-                      (is_stopping_ && cut.through > piece.after);
+  const bool is_due = !cut.changes.empty() || cut.until - turn->shipped_until >= idle_max ||
+                      (turn->ends_at && cut.through > cut.after);
   if (!is_due) co_return Result<void>();
-  piece.until = std::max(piece.until, turn->shipped_until);
-  const Result<void> put = co_await shipper_.run<Result<void>>(
-      [repository = turn->repository, piece, changes = std::move(cut.changes)] {
-        return repository->put_piece(piece, changes);
-      });
-  if (!put || *turn->has_ended) co_return put;
-  turn->shipped = piece.through.index;
-  turn->shipped_until = piece.until;
-  if (!turn->gap) turn->restorable_until = std::max(turn->restorable_until, piece.until);
-  log_.drop_through(piece.through.index);
-  co_return put;
+  co_return co_await put(std::move(turn), std::move(cut));
 }
 
 Task<Result<void>> Maker::make_snapshot(SharedTurn turn) {
@@ -303,9 +317,17 @@ std::optional<Progress> Maker::progress() const {
   return progress;
 }
 
-bool Maker::is_shipping_rest() {
-  is_stopping_ = true;
-  return turn_ && turn_->shipping.error.empty() && turn_->shipped < log_.through();
+bool Maker::ship_rest() {
+  if (!turn_) return false;
+  const Nanos now = parts_.clock.boot_now();
+  if (!turn_->ends_at) {
+    turn_->ends_at = log_.through();
+    turn_->ends_by = now + last_shipment_max;
+  }
+  if (turn_->shipped >= turn_->ends_at || now >= turn_->ends_by || !turn_->shipping.error.empty())
+    return false;
+  begin_what_is_due();
+  return true;
 }
 
 }  // namespace conclave::daemon::backup

@@ -32,8 +32,9 @@ class Maker {
   void resign();
   /// nullopt while it is not on duty.
   std::optional<Progress> progress() const;
-  /// Before a stop: ships the rest as soon as possible. False when there is nothing to wait for.
-  bool is_shipping_rest();
+  /// Ships the last changes before backups or this server stop. Call it until it returns false,
+  /// which it does after two seconds at the latest.
+  bool ship_rest();
 
  private:
   /// Attempts at one kind of work. After a failure the next waits longer, up to a minute.
@@ -60,17 +61,21 @@ class Maker {
     std::shared_ptr<SnapshotJob> job;
     std::optional<Nanos> snapshot_began;  ///< The last good one; boot time.
     std::string prune_error;
+    std::optional<std::uint64_t> ends_at;  ///< The index up to which ship_rest() ships.
+    Nanos ends_by{};
   };
   using SharedTurn = std::shared_ptr<Turn>;
   using Attempt = Task<Result<void>> (Maker::*)(SharedTurn);
 
   void follow(const api::BackupState& state);
   bool is_snapshot_scheduled(const Turn& turn) const;
+  void begin_what_is_due();
   Task<void> attempt(SharedTurn turn, Attempts Turn::* kind, Attempt run);
   Result<std::shared_ptr<Repository>> open(const Turn& turn) const;
   Task<Result<void>> look_up(SharedTurn turn);
   Task<Result<void>> refuse_other_history(SharedTurn turn);
   void open_gap(Turn& turn);
+  Task<Result<void>> put(SharedTurn turn, ChangeLog::Cut cut);
   Task<Result<void>> ship(SharedTurn turn);
   Task<Result<void>> make_snapshot(SharedTurn turn);
 
@@ -78,7 +83,6 @@ class Maker {
   ChangeLog& log_;
   Counter& failures_;
   SharedTurn turn_;
-  bool is_stopping_ = false;
   Worker shipper_;
   Worker snapshotter_;
 };

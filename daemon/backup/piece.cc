@@ -79,6 +79,7 @@ std::string encode_piece(std::span<const SharedChange> changes) {
   const auto purge =
       std::find_if(changes.rbegin(), changes.rend(), [](const auto& one) { return one->purges; });
   const auto purged = static_cast<std::size_t>(changes.rend() - purge);
+  if (purged > 1) append_change(plain, {changes.front()->index, changes.front()->time});
   if (purged > 0) append_change(plain, merged(changes.first(purged)));
   for (const SharedChange& change : changes.subspan(purged)) append_change(plain, *change);
   return api::gzip(plain);

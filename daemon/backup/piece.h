@@ -38,6 +38,7 @@ bool visit_writes(std::string_view rows, WriteVisitor visit);
 using Writes = std::map<std::string, std::optional<std::string>, std::less<>>;
 
 /// Compressed. The changes up to the last purge become one, with only the last write of each key.
+/// A change without rows before it has the index and the time of the first of them.
 std::string encode_piece(std::span<const SharedChange> changes);
 /// Errors: `corrupt`, or `failed` for a piece of a later version.
 Result<std::vector<Change>> decode_piece(std::string_view piece);

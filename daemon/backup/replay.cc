@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "api/archive/archive_reader.h"
@@ -70,6 +71,17 @@ std::uint64_t bytes_up_to(const StoredSnapshot& snapshot, std::span<const Stored
   return bytes;
 }
 
+Result<void> check_not_merged(const std::vector<Change>& changes, std::optional<Nanos> target) {
+  if (!target || changes.size() < 2 || !changes[0].rows.empty()) return {};
+  if (*target < changes[0].time || *target >= changes[1].time) return {};
+  return fail(
+      ErrorCode::not_found,
+      fmt::format("a purge has merged the changes around that moment. The last moment before "
+                  "them is {}, and the next one is {}",
+                  format_utc(ceil_to_ms(changes[0].time) - std::chrono::milliseconds(1)),
+                  format_utc(ceil_to_ms(changes[1].time))));
+}
+
 /// Applies the pieces that follow the snapshot. An overlapping piece may stand in for a damaged
 /// one.
 Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapshot, Descriptor file,
@@ -89,6 +101,7 @@ Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapsho
       }
       if (!changes) return std::unexpected(changes.error());
       damage.clear();
+      CONCLAVE_TRY(check_not_merged(*changes, target));
       for (const Change& change : *changes) {
         if (change.index <= reach.position.index) continue;
         if (target && change.time > *target) {

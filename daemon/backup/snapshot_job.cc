@@ -14,6 +14,7 @@
 #include "daemon/backup/state_file.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/snapshot/snapshot_writer.h"
+#include "daemon/store/damage.h"
 
 namespace conclave::daemon::backup {
 namespace {
@@ -68,10 +69,16 @@ Result<std::uint64_t> SnapshotJob::make(Repository& repository, GenerationStore:
 
 Result<std::unique_ptr<SnapshotWriter>> SnapshotJob::write(GenerationStore::Frozen state) {
   begin(Phase::writing, order_.estimated_bytes);
+  // No client needs that row yet, and all servers may have one: this is no reason to stop.
+  bool is_damaged = false;
+  const SkipDamagedRows skipping([&](std::string_view) { is_damaged = true; });
   CONCLAVE_TRY_ASSIGN(auto writer, SnapshotWriter::begin_backup(order_.path, std::move(state),
                                                                 order_.configuration));
   for (;;) {
     CONCLAVE_TRY_ASSIGN(const bool is_whole, writer->step());
+    if (is_damaged)
+      return fail(ErrorCode::corrupt,
+                  "its state has a damaged row: run `conclave operator verify`");
     if (is_whole) return writer;
     CONCLAVE_TRY(rest(writer->size()));
   }

@@ -156,10 +156,12 @@ std::string backup_status_text(const api::BackupReport& report) {
             : fmt::format("{} ({})", report.restorable_until, seconds_ago(report.lag_seconds))) +
            (report.is_lagging ? ": LATE" : "")}};
   if (const auto& running = report.running) {
-    rows.push_back(
-        {"Under way", fmt::format("{}, {} of {}", running->phase,
-                                  bytes_in_words(static_cast<double>(running->done_bytes)),
-                                  bytes_in_words(static_cast<double>(running->total_bytes)))});
+    rows.push_back({"Under way",
+                    running->total_bytes == 0
+                        ? running->phase
+                        : fmt::format("{}, {} of {}", running->phase,
+                                      bytes_in_words(static_cast<double>(running->done_bytes)),
+                                      bytes_in_words(static_cast<double>(running->total_bytes)))});
   }
   if (!report.error.empty()) rows.push_back({"Error", report.error});
   return align_columns(std::move(rows));

@@ -90,7 +90,7 @@ struct ReplayTest : testing::Test {
   }
 
   MemoryRows rows;
-  ChangeLog log{64 << 10};
+  ChangeLog log{system_clock(), 64 << 10};
   std::uint64_t index = 0;
 };
 
@@ -119,9 +119,20 @@ TEST_F(ReplayTest, a_value_that_was_purged_before_it_was_shipped_is_in_no_piece)
   run(PurgeHistory{"password", false});
   const std::string piece = ship(1);
   const auto changes = decode_piece(piece).value();
-  ASSERT_EQ(changes.size(), 1U);
-  EXPECT_FALSE(changes[0].rows.contains("hunter2"));
+  ASSERT_EQ(changes.size(), 2U);
+  EXPECT_EQ(changes[0].rows, "");
+  EXPECT_FALSE(changes[1].rows.contains("hunter2"));
   EXPECT_EQ(replayed(base, {piece}), backup_of_state());
+}
+
+TEST_F(ReplayTest, changes_before_a_restore_are_kept_until_they_are_purged) {
+  write(KvVerb::set, "a", "1");
+  log.state_replaced(++index);
+  EXPECT_EQ(log.before_restore().value_or(ChangeLog::Cut{}).changes.size(), 1U);
+  run(PurgeHistory{"a", false});
+  EXPECT_FALSE(log.before_restore());
+  log.state_replaced(index + 10);
+  EXPECT_FALSE(log.before_restore()) << "a snapshot from the leader skips entries";
 }
 
 TEST_F(ReplayTest, a_full_log_drops_its_oldest_changes_and_says_so) {
