@@ -9,11 +9,12 @@ function(conclave_backup_test name script)
                    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/${script}" -v)
   math(EXPR timeout "900 * ${CONCLAVE_TIMEOUT_FACTOR}")
   set_tests_properties(${name} PROPERTIES LABELS cluster TIMEOUT ${timeout} SKIP_RETURN_CODE 77
-    COST 100 ENVIRONMENT
-    "CONCLAVE_BINARY=$<TARGET_FILE:conclave>;PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support")
+    COST 100 ENVIRONMENT "CONCLAVE_BINARY=$<TARGET_FILE:conclave>;\
+PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support:${CMAKE_SOURCE_DIR}/tests/verification")
 endfunction()
 
 conclave_backup_test(backup_drill drill_test.py)
+conclave_backup_test(backup_own_disk own_disk_test.py)
 conclave_backup_test(backup_restore restore_test.py)
 conclave_backup_test(backup_settings settings_test.py)
 conclave_backup_test(backup_storage_faults storage_faults_test.py)

@@ -93,7 +93,7 @@ class BackupTest(unittest.TestCase):
         self.server.delete(BACKUP)  # Before its destination goes.
 
     def logs(self):
-        return f"{self.server.get(BACKUP).text()}\n{self.server.log()[-3000:]}"
+        return self.server.log()[-3000:]
 
     def soon(self, condition, complaint):
         return eventually(condition, complaint, self, DEADLINE_S)

@@ -49,6 +49,26 @@ class Destination(BackupTest):
         self.assertEqual(self.read("n"), "good")
         self.assert_restores(self.directory, "n", "later", "-to", later)
 
+    def test_a_restore_does_not_lose_the_changes_that_wait_for_a_shipment(self):
+        self.write("n", "earlier")
+        self.schedule(self.directory, ShipInterval="1m")
+        earlier = self.report()["Last"]["Time"]
+        self.write("n", "not shipped yet")
+        before_the_restore = moment()
+        self.conclave("backup", "restore", "-to", earlier)
+        self.assertEqual(self.read("n"), "earlier")
+        self.soon(lambda: holders_of("not shipped yet", self.directory.items()), "it is lost")
+        self.must("DELETE", BACKUP)
+        self.assert_restores(self.directory, "n", "not shipped yet", "-to", before_the_restore)
+
+    def test_turning_backups_off_ships_the_writes_until_then(self):
+        self.schedule(self.directory, ShipInterval="1m")
+        self.write("n", "the last write")
+        self.must("DELETE", BACKUP)
+        self.write("n", "too late")
+        self.soon(lambda: holders_of("the last write", self.directory.items()), "it is lost")
+        self.assert_restores(self.directory, "n", "the last write")
+
     def test_a_missing_or_damaged_piece_is_named_with_the_last_reachable_moment(self):
         self.schedule(self.directory)
         reachable = self.ship("n", "before the piece")
@@ -174,10 +194,15 @@ class Destination(BackupTest):
         storage = self.enterContext(MockS3())
         self.schedule(storage, ShipInterval="1m")
         secret = self.leak()
+        merged = moment()
         self.purge()
-        storage.stored.clear()
         self.schedule(storage)
         self.assert_never_stored(secret, storage)
+        printed = self.restore(storage, "-to", merged, code=1)
+        nearest = re.search(r"a purge has merged.* is (\S+Z), and the next one is (\S+Z)", printed)
+        self.assertTrue(nearest, printed)
+        for then, value in zip(nearest.groups(), (None, "harmless"), strict=True):
+            self.assert_restores(storage, "n", value, "-to", then)
 
     def test_a_secret_purged_while_the_storage_fails_is_never_stored(self):
         """The client's retries and a snapshot under way hold it at the time of the purge."""
