@@ -148,9 +148,8 @@ Result<void> end_quarantine(const std::string& data_dir,
   }
   CONCLAVE_TRY(remove_file(path));
   return fail(ErrorCode::corrupt,
-              reason +
-                  ". The cluster has no majority without this server, so its data stays in place "
-                  "(docs/verification.md)");
+              fmt::format("{}. The cluster has no majority without this server, so {}", reason,
+                          daemon::kept_damage_advice));
 }
 
 Result<void> end_rejoin(const std::string& data_dir) {

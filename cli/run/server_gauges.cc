@@ -8,6 +8,7 @@
 
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
+#include "daemon/store/damage.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/meta.h"
 
@@ -118,6 +119,7 @@ void ServerGauges::begin_count() {
       std::make_shared<std::optional<daemon::GenerationStore::Frozen>>(subjects_.store.freeze());
   thread_.post([this, state] {
     const Nanos began = clock_.boot_now();
+    const daemon::SkipDamagedRows skipping([](std::string_view) {});
     const daemon::StateCounts counts =
         daemon::count_state((*state)->snapshot.rows(), (*state)->rows);
     state->reset();

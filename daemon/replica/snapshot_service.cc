@@ -10,6 +10,7 @@
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/snapshot/snapshot_writer.h"
 #include "daemon/state/restore.h"
+#include "daemon/store/damage.h"
 #include "raft/core/configuration.h"
 
 namespace conclave::daemon {
@@ -22,10 +23,13 @@ Task<Result<void>> write_whole(Loop* main, Snapshots* snapshots,
                                std::function<Result<std::unique_ptr<Writer>>()> begin) {
   const auto is_whole = std::make_shared<bool>(false);
   const std::function<Result<void>()> step = [writer, is_whole, begin]() -> Result<void> {
+    bool is_damaged = false;
+    const SkipDamagedRows skipping([&](std::string_view) { is_damaged = true; });
     if (!*writer) {
       CONCLAVE_TRY_ASSIGN(*writer, begin());
     }
     CONCLAVE_TRY_ASSIGN(*is_whole, (*writer)->step());
+    if (is_damaged) return fail_damaged_state();
     return {};
   };
   Result<void> done;

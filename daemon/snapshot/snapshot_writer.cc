@@ -5,6 +5,7 @@
 #include "base/core/assert.h"
 #include "daemon/snapshot/backup_rows.h"
 #include "daemon/state/state_machine.h"
+#include "daemon/store/damage.h"
 
 namespace conclave::daemon {
 
@@ -35,6 +36,8 @@ Result<bool> SnapshotWriter::step() {
   CONCLAVE_ASSERT_WHY(id().empty(), "step() called on a finished snapshot");
   bool more = false;
   std::string changed;
+  bool is_damaged = false;
+  const SkipDamagedRows skipping([&](std::string_view) { is_damaged = true; });
   state_->snapshot.rows().scan(last_key_, [&](std::string_view key, std::string_view row) {
     if (key == last_key_) return true;
     const auto kept = is_backup_ ? backup_row(key, row, changed) : row;
@@ -42,6 +45,7 @@ Result<bool> SnapshotWriter::step() {
     last_key_.assign(key);
     return !more;
   });
+  if (is_damaged) return fail_damaged_state();
   if (more) {
     CONCLAVE_TRY(output_->write_piece());
     return false;

@@ -7,16 +7,25 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/result.h"
+
 namespace conclave::daemon {
 
 /// Runs on the thread that found the damage, before the process ends, and need not return.
 using DamageHandler = std::function<void(const std::string& sentence)>;
 /// For the whole process; nullptr = none. Any thread.
 void set_damage_handler(DamageHandler handler);
+/// While it is set, the handler is not called. For when other servers may be damaged too.
+void keep_damaged_data(bool keep);
 [[noreturn]] void die_of_damage(const std::string& sentence);
 
+/// For the message of a server that ends and keeps its damaged data.
+inline constexpr std::string_view kept_damage_advice =
+    "its data stays in place. If the cluster cannot go on, move the data directories away, start "
+    "with empty ones and run `conclave backup restore -from DESTINATION` (docs/verification.md)";
+
 /// While it lives, scans on its thread leave damaged rows out and report their keys, which may be
-/// damaged too.
+/// damaged too. For background work, which must not end the server. The innermost one counts.
 class SkipDamagedRows {
  public:
   explicit SkipDamagedRows(std::function<void(std::string_view key)> report);
@@ -26,9 +35,18 @@ class SkipDamagedRows {
 
   /// For scans. False if this thread does not skip damaged rows.
   static bool skips(std::string_view key);
+  /// Whether any thread of this process has skipped a row.
+  static bool has_skipped();
 
  private:
+  const SkipDamagedRows* const outer_;
   const std::function<void(std::string_view)> report_;
 };
+
+/// The error of work that has skipped a row and needs all.
+inline std::unexpected<Error> fail_damaged_state() {
+  return fail(ErrorCode::failed,
+              "this server's state has a damaged row: see `conclave operator verify`");
+}
 
 }  // namespace conclave::daemon

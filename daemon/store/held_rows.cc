@@ -17,8 +17,13 @@ std::optional<std::string_view> HeldRows::get(std::string_view key) const {
 
 /// Held rows that the scan may come by are put in their places first.
 void HeldRows::scan(std::string_view from, Visitor visit) const {
+  scan_prefix_from("", from, visit);
+}
+
+void HeldRows::scan_prefix_from(std::string_view prefix, std::string_view from,
+                                Visitor visit) const {
   if (!held_.empty() && held_.rbegin()->first >= from) flush();
-  below_.scan(from, visit);
+  below_.scan_prefix_from(prefix, from, visit);
 }
 
 void HeldRows::put(std::string_view key, std::string_view row) {

@@ -23,6 +23,8 @@ class HeldRows final : public Rows {
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override;
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override;
   void put(std::string_view key, std::string_view row) override;
   void erase(std::string_view key) override;
 

@@ -63,7 +63,7 @@ std::optional<std::string_view> RowReading::get(std::string_view key) {
   return assembled_.back();
 }
 
-void RowReading::scan(std::string_view from, ReadRows::Visitor visit) {
+void RowReading::scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit) {
   const std::size_t place = place_of_cursor(from);
   cursors_[place].is_scanning = true;
   MDB_cursor* const cursor = cursors_[place].handle;
@@ -71,14 +71,24 @@ void RowReading::scan(std::string_view from, ReadRows::Visitor visit) {
   MDB_val value{};
   std::string whole;
   int code = mdb_cursor_get(cursor, &key, &value, from.empty() ? MDB_FIRST : MDB_SET_RANGE);
-  while (code == 0) {
+  const auto meet_damage = [this](std::string_view at) {
+    if (!SkipDamagedRows::skips(at.substr(0, row_key_bytes_max))) die_damaged(at, environment_);
+  };
+  // A damaged row without the prefix. If a row with the prefix follows, it was one of them.
+  std::optional<std::string_view> stray;
+  for (; code == 0; code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) {
     const std::optional<RowFrame> frame = intact_frame(as_view(key), as_view(value));
-    if (frame && (frame->kind == RowKind::in_place || assemble(frame->chunked, whole))) {
-      if (!visit(as_view(key), frame->kind == RowKind::in_place ? frame->row : whole)) break;
-    } else if (!SkipDamagedRows::skips(as_view(key).substr(0, row_key_bytes_max))) {
-      die_damaged(as_view(key), environment_);
+    if (!as_view(key).starts_with(prefix)) {
+      if (frame) break;
+      stray = as_view(key);
+      continue;
     }
-    code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+    if (stray) meet_damage(*std::exchange(stray, std::nullopt));
+    if (!frame || (frame->kind == RowKind::chunked && !assemble(frame->chunked, whole))) {
+      meet_damage(as_view(key));
+    } else if (!visit(as_view(key), frame->kind == RowKind::in_place ? frame->row : whole)) {
+      break;
+    }
   }
   if (code != 0 && code != MDB_NOTFOUND) die_lmdb("scan rows", environment_, code);
   cursors_[place].is_scanning = false;

@@ -24,7 +24,8 @@ class RowReading {
   RowReading& operator=(const RowReading&) = delete;
 
   std::optional<std::string_view> get(std::string_view key);
-  void scan(std::string_view from, ReadRows::Visitor visit);
+  /// Only rows with `prefix`. Damage in the row that follows them does not matter.
+  void scan(std::string_view prefix, std::string_view from, ReadRows::Visitor visit);
   Position position();
 
   /// The cursor for all keys that begin with the same byte, which are those of a table. Reads and
@@ -66,7 +67,11 @@ class LmdbReadRows final : public ReadRows {
   std::optional<std::string_view> get(std::string_view key) const override {
     return reading_.get(key);
   }
-  void scan(std::string_view from, Visitor visit) const override { reading_.scan(from, visit); }
+  void scan(std::string_view from, Visitor visit) const override { reading_.scan("", from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    reading_.scan(prefix, from, visit);
+  }
   RowReading& reading() const { return reading_; }
 
  private:
@@ -81,7 +86,11 @@ class LmdbRows final : public Rows {
   std::optional<std::string_view> get(std::string_view key) const override {
     return reading_.get(key);
   }
-  void scan(std::string_view from, Visitor visit) const override { reading_.scan(from, visit); }
+  void scan(std::string_view from, Visitor visit) const override { reading_.scan("", from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    reading_.scan(prefix, from, visit);
+  }
   void put(std::string_view key, std::string_view row) override;
   void erase(std::string_view key) override;
 

@@ -29,7 +29,11 @@ class BufferedSnapshot final : public ReadSnapshot::Impl, ReadRows {
     return buffered ? buffered : stored_.rows().get(key);
   }
   void scan(std::string_view from, Visitor visit) const override {
-    buffer_->scan(stored_.rows(), from, visit);
+    buffer_->scan(stored_.rows(), "", from, visit);
+  }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    buffer_->scan(stored_.rows(), prefix, from, visit);
   }
 
   const ReadSnapshot stored_;
@@ -69,11 +73,11 @@ std::optional<std::string_view> WriteBuffer::get(std::string_view key) const {
   return leaves_[place.leaf].leaf->entries[place.entry].row();
 }
 
-void WriteBuffer::scan(const ReadRows& stored, std::string_view from,
+void WriteBuffer::scan(const ReadRows& stored, std::string_view prefix, std::string_view from,
                        ReadRows::Visitor visit) const {
-  if (empty()) return stored.scan(from, visit);
+  if (empty()) return stored.scan_prefix_from(prefix, from, visit);
   Place next = locate(from);
-  stored.scan(from, [&](std::string_view key, std::string_view row) {
+  stored.scan_prefix_from(prefix, from, [&](std::string_view key, std::string_view row) {
     if (next.leaf < leaves_.size() && next.entry == leaves_[next.leaf].leaf->entries.size()) {
       next = {.leaf = next.leaf + 1};
     }

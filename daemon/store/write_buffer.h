@@ -24,7 +24,8 @@ class WriteBuffer {
  public:
   std::optional<std::string_view> get(std::string_view key) const;
   /// Scans `stored` with the buffered rows in place of its own.
-  void scan(const ReadRows& stored, std::string_view from, ReadRows::Visitor visit) const;
+  void scan(const ReadRows& stored, std::string_view prefix, std::string_view from,
+            ReadRows::Visitor visit) const;
 
   /// `before`: the key's current row, buffered or stored. Both rows may be views into the buffer.
   void replace(std::string_view key, std::string_view before, std::string_view row);
@@ -97,7 +98,11 @@ class BufferedRows final : public Rows {
 
   std::optional<std::string_view> get(std::string_view key) const override;
   void scan(std::string_view from, Visitor visit) const override {
-    buffer_.scan(stored_, from, visit);
+    buffer_.scan(stored_, "", from, visit);
+  }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    buffer_.scan(stored_, prefix, from, visit);
   }
   void put(std::string_view key, std::string_view row) override;
   void erase(std::string_view key) override;

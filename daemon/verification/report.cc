@@ -78,6 +78,10 @@ std::string verdict_advice(const api::Verdict& verdict) {
     advice =
         "A server that differs restarts by itself and receives the state again. Check its disk and "
         "memory, and keep damaged-<time> in its data directory as evidence.";
+  } else if (verdict.servers.size() == 1) {
+    advice =
+        "The server keeps its data, and ends if a client reads a damaged row. Check its disk, copy "
+        "its data directory, and restore a backup (docs/verification.md).";
   } else if (!absent.empty()) {
     advice = "No server gives up its data. " + bring_back + " That may decide it.";
   } else {

@@ -10,6 +10,7 @@
 #include "base/run/log.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/state/verification.h"
+#include "daemon/store/damage.h"
 #include "daemon/verification/judge.h"
 #include "daemon/verification/report.h"
 #include "daemon/verification/schedule.h"
@@ -22,6 +23,10 @@ constexpr Nanos verifier_watch_period = std::chrono::seconds(1);
 /// Writes cannot reuse the pages of the frozen state. Hashing is given up when the state file has
 /// grown by this much, or by half of the disk's free space.
 constexpr std::uint64_t hashing_growth_bytes_max = std::uint64_t{8} << 30;
+
+bool is_disagreement(const api::VerificationState& state) {
+  return state.last && state.last->result == api::verification_result::disagreement;
+}
 
 }  // namespace
 
@@ -49,7 +54,9 @@ Verifier::Verifier(Parts parts)
 }
 
 void Verifier::start() {
-  show(read_state());
+  const api::VerificationState state = read_state();
+  note_verdict(state);
+  show(state);
   parts_.main.spawn("verification", keep_watch());
   parts_.main.spawn("verification schedule", keep_leading());
 }
@@ -81,6 +88,14 @@ void Verifier::on_applied() {
 
 void Verifier::note_verdict(const api::VerificationState& state) {
   if (!state.last || std::exchange(noted_number_, state.last->number) == state.last->number) return;
+  // The leader that would prove that the cluster works without this server may be damaged too.
+  keep_damaged_data(is_disagreement(state));
+  has_reported_damage_ =
+      has_reported_damage_ ||
+      std::ranges::any_of(state.last->servers, [this](const api::VerifiedServer& server) {
+        return server.id == parts_.node_id && !server.problem.empty() &&
+               server.incarnation == format_uuid(parts_.incarnation());
+      });
   const auto* self = find_differing(*state.last, parts_.node_id, parts_.incarnation());
   if (self != nullptr) quarantine_reason_ = quarantine_reason(*state.last, *self);
 }
@@ -102,7 +117,21 @@ Task<void> Verifier::keep_watch() {
       parts_.quarantine(quarantine_reason_);
       co_return;
     }
+    if (SkipDamagedRows::has_skipped() && !has_reported_damage_ && !state.is_running()) {
+      co_await report_damage();
+    }
   }
+}
+
+/// Background work has met a damaged row. A verification decides what follows from that.
+Task<void> Verifier::report_damage() {
+  if (feature_level(reader_->open().rows()) < release_0_3_level) co_return;
+  Command command{.body = ChangeVerification{.verb = VerificationVerb::begin}};
+  const auto outcome = co_await parts_.replica.propose(std::move(command));
+  if (!outcome) co_return;
+  has_reported_damage_ = true;
+  log_warn("verify", "verification {} was requested because this server has a damaged row",
+           outcome->fence);
 }
 
 void Verifier::limit_growth() {
@@ -121,7 +150,7 @@ void Verifier::show(const api::VerificationState& state) {
   const bool is_available = feature_level(reader_->open().rows()) >= release_0_3_level;
   interval_.set(is_available ? std::chrono::duration<double>(parts_.interval).count() : 0);
   if (!state.last) return;
-  disagreement_.set(state.last->result == api::verification_result::disagreement ? 1 : 0);
+  disagreement_.set(is_disagreement(state) ? 1 : 0);
   differing_.set(static_cast<double>(std::ranges::count(
       state.last->servers, api::replica_status::differs, &api::VerifiedServer::status)));
 }

@@ -59,6 +59,7 @@ class Verifier {
   void on_applied();
   void note_verdict(const api::VerificationState& state);
   Task<void> keep_watch();
+  Task<void> report_damage();
   void limit_growth();
   void show(const api::VerificationState& state);
   Task<Result<std::string>> answer_call(bool may_serve, std::string body);
@@ -84,6 +85,7 @@ class Verifier {
   Nanos next_hand_over_{};
   std::atomic<std::uint64_t> percent_ = 0;
   bool stopped_ = false;
+  bool has_reported_damage_ = false;  ///< A verdict has it, or a verification was requested.
 
   Gauge& age_;
   Gauge& interval_;

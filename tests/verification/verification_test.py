@@ -73,8 +73,6 @@ class Verification(unittest.TestCase):
     def begin(self, cluster):
         self.cluster = self.enterContext(cluster)
         self.soon(lambda: self.status()["Available"], "the feature level is not 8")
-        # Counting keys for the metrics reads the first one, so that one is never damaged.
-        self.store("0", b"first")
 
     def soon(self, condition, complaint):
         return eventually(condition, complaint, self.cluster)
@@ -178,11 +176,31 @@ class Healing(Verification):
             self.assertLessEqual(writer.acknowledged, set(server.get("/v1/kv/load/?keys").json()))
         self.assertEqual(sum(len(evidence(server)) for server in self.cluster.members), 2)
 
-    def test_only_a_working_majority_lets_a_server_give_up_its_data(self):
+    def test_damage_that_a_read_or_a_snapshot_meets_is_healed(self):
+        self.begin(Cluster(3, CONFIG))
+        first, second, _ = self.cluster.members
+        self.store("a", b"value of a")
+        self.edit(second, flip_byte, b"value of a")
+        first.stop()
+        with self.assertRaises(OSError):
+            self.value(second, "a")
+        self.soon(lambda: "waits until the other servers elect" in second.log(), "no wait")
+        self.assertFalse(evidence(second), "the others have no majority")
+        first.start(wait=False)
+        self.assertIn("checksum mismatch", self.expect_healed(second, "a", b"value of a"))
+
+        # The snapshot fails, and the server asks for a verification.
+        self.edit(first, flip_byte, b"value of a")
+        self.assertIn("damaged row", first.get("/v1/snapshot?stale").text())
+        self.assertIn("verification 1 found", self.expect_healed(first, "a", b"value of a"))
+
+    def test_without_an_agreeing_majority_no_server_gives_up_its_data(self):
         self.begin(Cluster(3, CONFIG))
         first, second, third = self.cluster.members
         self.store("a", b"value of a")
         self.store("b", b"value of b")
+        backup = self.enterContext(tempfile.TemporaryDirectory()) + "/backup.snap"
+        self.command(third, "snapshot", "save", backup)
         self.edit(first, forge_value, "a", b"value of a", b"VALUE OF A")
         self.edit(second, flip_byte, b"value of b")
         report = self.verify(third, 2)
@@ -192,17 +210,18 @@ class Healing(Verification):
         for server in self.cluster.members:
             self.soon(lambda server=server: gauge(server, "disagreement") == 1, "no alarm")
         self.soon(lambda: self.cluster.leader() is third, "the intact server does not lead")
-        self.assertEqual(self.value(first, "a"), b"VALUE OF A")
-        self.assertFalse([server for server in self.cluster.members if evidence(server)])
 
-        # A read meets the damaged row while the others have no majority.
-        first.stop()
+        self.assertIn("damaged row", second.get("/v1/snapshot?stale").text())
         with self.assertRaises(OSError):
             self.value(second, "b")
-        self.soon(lambda: "waits until the other servers elect" in second.log(), "no wait")
-        self.assertFalse(evidence(second))
-        first.start(wait=False)
-        self.assertIn("checksum mismatch", self.expect_healed(second, "b", b"value of b"))
+        self.assertEqual(second.wait(), 1)
+        self.assertIn("its data stays in place", second.log())
+        second.start()
+        self.assertEqual(self.value(first, "a"), b"VALUE OF A")
+
+        self.command(third, "snapshot", "restore", backup)
+        self.verify(third, 0)
+        self.assertFalse([server for server in self.cluster.members if evidence(server)])
 
     def test_a_secured_cluster_heals_and_hides_keys_from_operators(self):
         cluster = Cluster(3, CONFIG)
@@ -243,14 +262,14 @@ class SmallClusters(Verification):
                          {voter.node: "agrees", "replica": "differs"})
         self.expect_healed(replica, "a", b"value of a")
 
+        # The voter ends at a damaged row, and starts again with its data.
         self.edit(voter, flip_byte, b"value of a")
-        self.assertEqual(self.verify(voter, 2)["Last"]["Result"], "disagreement")
-        # It ends at the damaged row, and starts again with its data.
         with self.assertRaises(OSError):
             self.value(voter, "a")
         self.assertEqual(voter.wait(), 1)
-        self.assertIn("its data stays in place", voter.log())
+        self.assertIn("backup restore -from", voter.log())
         voter.start()
+        self.assertEqual(self.verify(voter, 2)["Last"]["Result"], "disagreement")
         self.assertEqual((len(evidence(voter)), len(evidence(replica))), (0, 1))
 
     def test_the_schedule_is_in_the_state(self):

@@ -33,6 +33,14 @@ constexpr Nanos verification_poll_interval = std::chrono::milliseconds(200);
 constexpr Nanos verification_request_timeout = std::chrono::seconds(10);
 /// The server that answers may be the one that restarts to replace its state.
 constexpr Nanos verification_outage_max = std::chrono::minutes(2);
+/// Such a server reopens its port at once.
+constexpr Nanos verification_refusal_max = std::chrono::seconds(15);
+
+bool is_worth_waiting(const Error& error, Nanos outage) {
+  if (error.message.contains("Permission denied")) return false;
+  const bool is_refused = error.message.contains("connection refused");
+  return outage < (is_refused ? verification_refusal_max : verification_outage_max);
+}
 
 Result<api::VerificationReport> poll_verification(const AgentClient& client) {
   api::ClientRequest request = client.request("GET", verification_path);
@@ -58,8 +66,7 @@ Result<api::VerificationReport> verify_and_wait(Terminal& terminal, const AgentC
     if (report) {
       answered_at = now;
       show(fmt::format("Verifying: {}%", report->running ? report->running->percent : 0));
-    } else if (now - answered_at < verification_outage_max &&
-               !report.error().message.contains("Permission denied")) {
+    } else if (is_worth_waiting(report.error(), now - answered_at)) {
       show("Verifying: waiting for the server to answer");
     } else {
       break;

@@ -175,6 +175,29 @@ TEST_F(StoreDamageDeathTest, damaged_row_ends_the_process_when_it_is_read) {
   EXPECT_DEATH(get("key"), "0x6b6579.*damaged");
 }
 
+TEST_F(StoreDamageDeathTest, a_prefix_scan_minds_only_damage_among_its_rows) {
+  open();
+  commit(1, [](Rows& rows) {
+    for (const char* key : {"a/1", "b/first", "b/lost", "b/more"}) rows.put(key, key);
+  });
+  checkpoint();
+  const auto damage = [&](std::string_view text) {
+    abandon();
+    std::fstream file(data(), std::ios::in | std::ios::binary);
+    flip(data(), std::string(std::istreambuf_iterator<char>(file), {}).find(text));
+    open();
+  };
+  const auto count = [&](std::string_view prefix) {
+    int rows = 0;
+    store->freeze().snapshot.rows().scan_prefix(prefix, [&](auto, auto) { return ++rows > 0; });
+    return rows;
+  };
+  damage("/lost");
+  EXPECT_DEATH(count("b/"), "damaged");
+  damage("first");
+  EXPECT_EQ(count("a/"), 1);
+}
+
 // Whatever has become of a page, the walk ends, inside the file, and says so.
 TEST_F(StoreDamage, page_walk_survives_any_damage) {
   fill();
