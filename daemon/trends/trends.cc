@@ -14,6 +14,7 @@
 namespace conclave::daemon {
 namespace {
 
+constexpr std::uint64_t leader_silence_ms_max = 5000;
 constexpr Nanos exchange_timeout = std::chrono::seconds(2);
 /// By this long after an interval's end, all servers are expected to have its sample.
 constexpr std::uint64_t settling_s = 1;
@@ -26,7 +27,7 @@ std::uint64_t nearest_interval_end(std::uint64_t time) {
 
 }  // namespace
 
-Trends::Trends(Loop& main, const Clock& clock, const Metrics& metrics, const Replica& replica,
+Trends::Trends(Loop& main, const Clock& clock, const Metrics& metrics, Replica& replica,
                api::Rpc& rpc, api::RpcHandlers& handlers, std::string node_name)
     : main_(main),
       clock_(clock),
@@ -57,7 +58,12 @@ Task<void> Trends::sample_until_stopped() {
 }
 
 void Trends::take_sample() {
-  auto sample = sampler_.take(clock_.boot_now(), replica_.leader());
+  LeaderInfo leader = replica_.leader();
+  // A learner never campaigns, so it remembers a leader that is long gone.
+  ReadPermit contact;
+  replica_.read_permit_now(Consistency::stale, contact);
+  if (contact.last_contact_ms > leader_silence_ms_max) leader.leader_id.clear();
+  auto sample = sampler_.take(clock_.boot_now(), leader);
   if (!sample) return;
   const std::uint64_t now = unix_now();
   sample->time = nearest_interval_end(now);

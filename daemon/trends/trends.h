@@ -28,8 +28,8 @@ class Trends {
   };
 
   /// All references outlive this object.
-  Trends(Loop& main, const Clock& clock, const Metrics& metrics, const Replica& replica,
-         api::Rpc& rpc, api::RpcHandlers& handlers, std::string node_name);
+  Trends(Loop& main, const Clock& clock, const Metrics& metrics, Replica& replica, api::Rpc& rpc,
+         api::RpcHandlers& handlers, std::string node_name);
 
   /// Calls take_sample() and exchange_with_leader() in every interval.
   void start();
@@ -50,7 +50,7 @@ class Trends {
 
   Loop& main_;
   const Clock& clock_;
-  const Replica& replica_;
+  Replica& replica_;
   api::Rpc& rpc_;
   const std::string node_name_;
   MetricsSampler sampler_;

@@ -44,7 +44,10 @@ class FakeReplica final : public Replica {
     if (no_lease) co_return fail(ErrorCode::no_leader, "No cluster leader");
     co_return ReadPermit{.known_leader = true};
   }
-  bool read_permit_now(Consistency, ReadPermit&) override { return !no_lease; }
+  bool read_permit_now(Consistency, ReadPermit& permit) override {
+    permit.last_contact_ms = last_contact_ms;
+    return !no_lease;
+  }
   LeaderInfo leader() const override { return known_leader; }
   std::uint64_t cluster_time_ms() const override { return now_ms; }
   void on_changes(std::function<void(const std::shared_ptr<const ChangeSet>&)> f) override {
@@ -69,6 +72,7 @@ class FakeReplica final : public Replica {
   bool held = false;  ///< Proposals wait for release().
   bool no_lease = false;
   LeaderInfo known_leader;
+  std::uint64_t last_contact_ms = 0;
   std::optional<Error> failure;  ///< What proposals get.
 
  private:

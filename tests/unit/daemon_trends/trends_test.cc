@@ -90,6 +90,16 @@ class TrendsTest : public testing::Test, public Clock, public api::Rpc {
   std::map<std::string, std::unique_ptr<Node>> nodes;
 };
 
+TEST_F(TrendsTest, ALeaderThatALearnerOnlyRemembersDoesNotCount) {
+  nodes.erase("a");
+  nodes["b"]->replica.known_leader = {};
+  nodes["c"]->replica.last_contact_ms = 9000;
+  pass(1);
+  const api::RecentMetrics report = ask("b");
+  ASSERT_EQ(report.points.size(), 1U);
+  EXPECT_FALSE(report.points[0].has_leader);
+}
+
 TEST_F(TrendsTest, APointShowsWhatTheServersMeasured) {
   nodes["a"]->metrics.gauge("consul.watch.waiters", "").set(1);
   for (int front = 0; front < 2; ++front) {
