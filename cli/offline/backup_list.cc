@@ -6,6 +6,7 @@
 
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
+#include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "cli/commands/backup/backup_client.h"
 #include "cli/commands/columns.h"
@@ -51,6 +52,8 @@ struct ListedWindow {
 
 struct ListedCluster {
   std::string id;
+  std::string datacenter;
+  std::string title;
   std::vector<ListedSnapshot> snapshots = {};
   std::uint64_t pieces = 0;
   std::uint64_t piece_bytes = 0;
@@ -61,15 +64,20 @@ struct ListedCluster {
     using api::field;
     using C = ListedCluster;
     return api::FieldTable{
-        field(0, "ClusterID", &C::id),          field(0, "Snapshots", &C::snapshots),
-        field(0, "Pieces", &C::pieces),         field(0, "PieceBytes", &C::piece_bytes),
-        field(0, "Restorable", &C::restorable), field(0, "Problem", &C::problem)};
+        field(0, "ClusterID", &C::id),           field(0, "Datacenter", &C::datacenter),
+        field(0, "Snapshots", &C::snapshots),    field(0, "Pieces", &C::pieces),
+        field(0, "PieceBytes", &C::piece_bytes), field(0, "Restorable", &C::restorable),
+        field(0, "Problem", &C::problem)};
   }
 };
 
 ListedCluster listed(const ClusterBackups& backups) {
   const daemon::backup::Inventory& inventory = backups.inventory;
-  ListedCluster cluster{.id = backups.id, .pieces = inventory.pieces.size()};
+  ListedCluster cluster{.id = backups.id,
+                        .datacenter = backups.datacenter,
+                        .title = backups.title(),
+                        .pieces = inventory.pieces.size(),
+                        .problem = backups.shortfall};
   for (const auto& one : inventory.snapshots) {
     cluster.snapshots.push_back({backups.repository.path(one.folder()), format_utc(one.time),
                                  one.position.index, one.bytes, one.is_encrypted});
@@ -90,7 +98,7 @@ void print_cluster(std::ostream& out, const ListedCluster& cluster) {
                     bytes_in_words(static_cast<double>(one.bytes)),
                     one.is_encrypted ? "yes" : "no"});
   }
-  out << "Cluster " << cluster.id << "\n" << align_columns(std::move(rows));
+  out << "Cluster " << cluster.title << "\n" << align_columns(std::move(rows));
   out << fmt::format("Pieces of changes: {} ({})\n", cluster.pieces,
                      bytes_in_words(static_cast<double>(cluster.piece_bytes)));
   for (const ListedWindow& window : cluster.restorable) {
@@ -98,7 +106,7 @@ void print_cluster(std::ostream& out, const ListedCluster& cluster) {
     out << fmt::format("{} from {} to {}\n", is_first ? "Restorable" : "After a gap,", window.from,
                        window.until);
   }
-  if (!cluster.problem.empty()) out << "Warning: " << cluster.problem << "\n";
+  if (!cluster.problem.empty()) out << "Warning: " << printable(cluster.problem) << "\n";
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ auto read_backups(Terminal& terminal, ClusterBackups& backups, bool& has_damage,
 std::string describe(const ClusterBackups& backups, const backup::BuiltState& state) {
   return fmt::format(
       "the state of {} of cluster {}\nSnapshot: {}, later log entries: {}{}",
-      format_utc(state.time), backups.id, format_utc(state.snapshot_time), state.changes,
+      format_utc(state.time), backups.title(), format_utc(state.snapshot_time), state.changes,
       state.changes == 0 ? "" : ", the last at " + format_utc(state.last_change_time));
 }
 
@@ -122,6 +122,7 @@ Result<SizedFile> build_archive(Terminal& terminal, const ClientCommand& command
   const auto build = [&](backup::Reading& reading) { return build_state(reading, target); };
   CONCLAVE_TRY_ASSIGN(auto state, read_backups(terminal, backups, has_damage, build));
   terminal.out << "Built " << describe(backups, state) << std::endl;
+  if (!target && !backups.shortfall.empty()) return refuse(backups.shortfall + "; or give -to");
 
   const std::string directory = work_directory(terminal);
   SizedFile archive;
@@ -176,6 +177,7 @@ Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
     terminal.out << fmt::format("Gap from {} to {}\n", format_utc(windows[i - 1].until),
                                 format_utc(windows[i].from));
   }
+  if (!backups.shortfall.empty()) return refuse(backups.shortfall);
   if (has_damage)
     return refuse("some objects are damaged. Make a new snapshot with `conclave backup now`");
   return {};

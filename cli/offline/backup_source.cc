@@ -9,6 +9,7 @@
 
 #include "api/storage/envelope.h"
 #include "api/storage/object_store.h"
+#include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "base/core/uuid.h"
 #include "base/run/file.h"
@@ -30,7 +31,24 @@ Result<daemon::backup::Keys> read_private_keys(const ParsedFlags& flags) {
   return keys;
 }
 
+std::string shortfall_of(const daemon::backup::Inventory& inventory,
+                         const api::BackupReport& report) {
+  Nanos end = inventory.snapshots.back().time;
+  for (const auto& piece : inventory.pieces) end = std::max(end, piece.until);
+  if (end >= parse_utc(report.restorable_until).value_or(Nanos{})) return {};
+  return fmt::format(
+      "these backups end at {}, but {} has stored some until {}. If the destination is a "
+      "directory that the servers do not share, run this command on that server",
+      format_utc(end), report.server.empty() ? "a server" : report.server, report.restorable_until);
+}
+
 }  // namespace
+
+std::string ClusterBackups::title() const {
+  const std::string origin =
+      server.empty() ? "unknown origin" : datacenter + ", last made by " + server;
+  return fmt::format("{} ({}{})", id, printable(origin), is_own ? ", this cluster" : "");
+}
 
 std::vector<FlagSpec> with_source_flags(std::vector<FlagSpec> own) {
   own.insert(own.begin(),
@@ -46,12 +64,14 @@ Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const Clien
   CONCLAVE_TRY_ASSIGN(const auto keys, read_private_keys(flags));
   std::string destination = flags.value("from").value_or("");
   std::string wanted = flags.value("cluster").value_or("");
+  api::BackupReport own;
   if (!flags.value("from")) {
     const auto report = call_backups(*command.client, "GET");
     if (!report)
       return fail("without -from, the cluster must name its destination", report.error());
     if (!report->schedule)
       return refuse("this cluster's backups are off: name a destination with -from");
+    own = *report;
     destination = report->schedule->destination;
     if (wanted.empty() && unnamed == Unnamed::own) wanted = report->cluster_id;
   }
@@ -68,8 +88,13 @@ Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const Clien
     if (!is_uuid(id) || !id.starts_with(wanted)) continue;
     daemon::backup::Repository repository(store, id, keys);
     CONCLAVE_TRY_ASSIGN(auto inventory, repository.inventory());
-    if (!inventory.snapshots.empty())
-      clusters.push_back({id, std::move(repository), std::move(inventory)});
+    if (inventory.snapshots.empty()) continue;
+    const auto manifest =
+        repository.get_manifest(inventory.snapshots.back()).value_or(daemon::backup::Manifest{});
+    const bool is_own = id == own.cluster_id;
+    std::string shortfall = is_own ? shortfall_of(inventory, own) : "";
+    clusters.push_back({id, std::move(repository), std::move(inventory), manifest.datacenter,
+                        manifest.server, is_own, std::move(shortfall)});
   }
   if (!clusters.empty()) return clusters;
   if (std::ranges::count(folders, "snapshots") > 0)
@@ -89,8 +114,8 @@ Result<ClusterBackups> find_one_cluster(Terminal& terminal, const ClientCommand&
   for (const ClusterBackups& cluster : clusters) {
     const auto windows = daemon::backup::windows_of(cluster.inventory);
     const auto bytes = static_cast<double>(cluster.inventory.snapshots.back().bytes);
-    choices.push_back(fmt::format("{} ({}, {} to {})", cluster.id, bytes_in_words(bytes),
-                                  format_utc(windows.front().from),
+    choices.push_back(fmt::format("{} with {} from {} to {}", cluster.title(),
+                                  bytes_in_words(bytes), format_utc(windows.front().from),
                                   format_utc(windows.back().until)));
   }
   return refuse("several clusters have backups there; choose one with -cluster: " +

@@ -16,6 +16,14 @@ struct ClusterBackups {
   std::string id;
   daemon::backup::Repository repository;
   daemon::backup::Inventory inventory;  ///< Has at least one snapshot.
+  std::string datacenter = {};          ///< These two are "" if the newest manifest cannot be read.
+  std::string server = {};
+  bool is_own = false;  ///< Of the agent's cluster; known only without -from.
+  /// Not "": the agent's cluster reports later backups than these.
+  std::string shortfall = {};
+
+  /// "ID (dc1, last made by s2, this cluster)"
+  std::string title() const;
 };
 
 /// -from and -cluster, before `own`.

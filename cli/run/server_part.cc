@@ -116,6 +116,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                 .seal = *seal_,
                 .node_id = identity.node_id,
                 .node_name = config.node_name,
+                .datacenter = config.datacenter,
                 .free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes),
                 .cluster_id = [this] { return cluster_identity(log_identity_).id; },
                 .epoch = [this] { return log_identity_.recovery_epoch; }}),

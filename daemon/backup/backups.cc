@@ -102,7 +102,7 @@ Nanos Backups::tick() {
   if (state.is_on() && !log_.is_on()) log_.begin(parts_.store.applied().index, state.purges);
   show(state);
   if (!state.is_on() && maker_->ship_rest()) return duty_tick;
-  if (!state.is_on() && log_.is_on()) log_.end();
+  if (!state.is_on()) log_.end();
   const auto timing = api::backup_timing(state.schedule);
   if (!state.is_on() || !timing || !is_on_duty()) {
     maker_->resign();

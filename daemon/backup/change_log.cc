@@ -43,6 +43,9 @@ void ChangeLog::state_replaced(std::uint64_t index) {
 void ChangeLog::restart_at(std::uint64_t index) {
   before_restore_.reset();
   changes_.clear();
+  writes_.clear();
+  meta_.clear();
+  has_purge_ = false;
   bytes_ = 0;
   after_ = through_ = index;
 }
@@ -82,8 +85,9 @@ void ChangeLog::put(std::string_view key, std::string_view row) {
   if (table == Table::meta) {
     meta_.assign(row);
   } else if (table == Table::backup) {
-    const std::uint64_t purges = decode_row<api::BackupState>(row).purges;
-    has_purge_ |= std::exchange(purges_, purges) != purges;
+    const auto state = decode_row<api::BackupState>(row);
+    has_purge_ |= std::exchange(purges_, state.purges) != state.purges;
+    is_on_ &= state.is_on();  // What it has is still shipped, but nothing later.
   } else if (is_backed_up(key)) {
     append_write(writes_, key, row);
   }

@@ -22,7 +22,8 @@ class ChangeLog final : public ApplyObserver, private Rows {
   explicit ChangeLog(const Clock& clock, std::size_t bytes_max = 64 << 20)
       : clock_(clock), bytes_max_(bytes_max) {}
 
-  /// Records from the state at `index` on. `purges`: api::BackupState::purges there.
+  /// Records from the state at `index` on, until backups are turned off.
+  /// `purges`: api::BackupState::purges there.
   void begin(std::uint64_t index, std::uint64_t purges);
   void end();
   bool is_on() const { return is_on_; }

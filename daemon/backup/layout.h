@@ -85,6 +85,7 @@ struct Manifest {
   static constexpr std::uint64_t current_format = 1;
 
   std::uint64_t format = 0;
+  std::string datacenter = {};
   std::string server = {};
   std::string recipient = {};  ///< The public key's fingerprint; "" = not encrypted.
   std::vector<ManifestPart> parts = {};
@@ -92,8 +93,9 @@ struct Manifest {
   static constexpr auto fields() {
     using api::field;
     return api::FieldTable{
-        field(0, "Format", &Manifest::format), field(0, "Server", &Manifest::server),
-        field(0, "Recipient", &Manifest::recipient), field(0, "Parts", &Manifest::parts)};
+        field(0, "Format", &Manifest::format), field(0, "Datacenter", &Manifest::datacenter),
+        field(0, "Server", &Manifest::server), field(0, "Recipient", &Manifest::recipient),
+        field(0, "Parts", &Manifest::parts)};
   }
 };
 

@@ -259,6 +259,7 @@ Task<Result<void>> Maker::make_snapshot(SharedTurn turn) {
                          .now = std::min(snapshot.time, log_.last_time() + turn->timing.interval),
                          .path = parts_.snapshots.new_path(),
                          .configuration = raft::encode_configuration(parts_.raft.configuration()),
+                         .datacenter = parts_.datacenter,
                          .server = parts_.node_name,
                          .estimated_bytes = usage.data_bytes});
   turn->job = job;

@@ -101,7 +101,7 @@ Result<std::uint64_t> SnapshotJob::upload(Repository& repository, const Snapshot
   CONCLAVE_TRY_ASSIGN(Descriptor file, open_file(order_.path, O_RDONLY));
   api::ArchiveWriter archive(archive_meta_of(written.header(), written.id(), written.size()),
                              std::move(file), order_.snapshot.time / std::chrono::seconds(1));
-  Manifest manifest{.server = order_.server};
+  Manifest manifest{.datacenter = order_.datacenter, .server = order_.server};
   std::uint64_t stored_bytes = 0;
   std::string part;
   for (bool is_last = false; !is_last;) {

@@ -29,6 +29,7 @@ class SnapshotJob {
     Nanos now{};  ///< For the retention. One clock that is ahead must not make everything too old.
     std::string path;           ///< For the local file.
     std::string configuration;  ///< Raft's, encoded.
+    std::string datacenter;
     std::string server;
     std::uint64_t estimated_bytes = 0;
   };

@@ -97,6 +97,21 @@ class Settings(BackupTest):
         self.assertEqual(len(snapshots_in(other)), 2)
         self.assertFalse(self.must("DELETE", BACKUP).json()["Enabled"])
 
+    def test_a_directory_that_lacks_the_latest_backups_is_not_taken_for_them(self):
+        """As on a server whose own directory ends where another server took over."""
+        self.schedule(self.directory)
+        self.ship("n", "old")
+        self.schedule(self.directory, ShipInterval="1m")
+        earlier = set(self.directory)
+        self.write("n", "new")
+        self.snapshot()
+        for name in set(self.directory) - earlier:
+            del self.directory[name]
+        self.assertIn("(dc1, last made by", self.conclave("backup", "list"))
+        for command in ("verify", "restore"):
+            self.assertIn("do not share", self.conclave("backup", command, code=1))
+        self.assertEqual(self.read("n"), "new")
+
     def test_two_clusters_share_a_destination(self):
         with ServerProcess({"backup": {"destination": self.directory.destination}}) as lost:
             lost.put("/v1/kv/owner", "the lost cluster")
