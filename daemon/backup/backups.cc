@@ -26,6 +26,7 @@ constexpr Nanos duty_call_timeout = 2s;
 /// Long enough for an election, so that shipping goes on through it.
 constexpr Nanos duty_lease = 15s;
 constexpr Nanos duty_tick = 100ms;
+constexpr Nanos last_shipment_wait = 3s;
 constexpr Nanos overdue_grace = 10min;
 constexpr Nanos lag_max = 5min;
 
@@ -241,6 +242,21 @@ void Backups::show(const api::BackupState& state) {
 Task<api::BackupReport> Backups::report() { return run_on(parts_.main, report_on_main()); }
 
 Task<api::BackupReport> Backups::report_on_main() { co_return report_of(stored_state()); }
+
+Task<void> Backups::await_last_shipment() {
+  return run_on(parts_.main, await_last_shipment_on_main());
+}
+
+Task<void> Backups::await_last_shipment_on_main() {
+  const std::vector<raft::Server> servers = parts_.raft.configuration().servers;
+  const auto maker = std::ranges::find(servers, raft::NodeId{duty_.maker}, &raft::Server::id);
+  const Nanos deadline = parts_.clock.boot_now() + last_shipment_wait;
+  while (maker != servers.end() && parts_.clock.boot_now() < deadline) {
+    const backup::Candidate asked = co_await call(*maker, duty_);
+    if (!asked.reply || !asked.reply->progress) co_return;
+    co_await sleep_for(parts_.main, 20ms);
+  }
+}
 
 Task<Result<api::BackupSchedule>> Backups::accept(api::BackupSchedule schedule) {
   return run_on(parts_.main, accept_on_main(std::move(schedule)));

@@ -40,6 +40,8 @@ class Backups {
   /// Checks a client's schedule and seals its secret. Without a secret, an unchanged access key
   /// keeps the stored one.
   Task<Result<api::BackupSchedule>> accept(api::BackupSchedule schedule);
+  /// On the leader, after backups were turned off: waits a few seconds for the last shipment.
+  Task<void> await_last_shipment();
 
  private:
   api::BackupState stored_state() const;
@@ -55,6 +57,7 @@ class Backups {
   api::BackupReport report_of(const api::BackupState& state) const;
   void show(const api::BackupState& state);
   Task<api::BackupReport> report_on_main();
+  Task<void> await_last_shipment_on_main();
   Task<Result<api::BackupSchedule>> accept_on_main(api::BackupSchedule schedule);
 
   const backup::Parts parts_;

@@ -41,7 +41,8 @@ constexpr std::string_view backup_status_usage = R"(Usage: conclave backup statu
   1 if backups are failing or late.)";
 constexpr std::string_view backup_stop_usage = R"(Usage: conclave backup stop [flags]
 
-  Turns scheduled backups off and forgets their settings. Nothing in the destination is deleted.)";
+  Ships the last changes, turns scheduled backups off and forgets their settings. Nothing in the
+  destination is deleted.)";
 
 constexpr auto backup_poll = std::chrono::milliseconds(250);
 /// Polls that may fail in a row, for example during an election.

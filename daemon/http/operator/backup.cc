@@ -59,7 +59,10 @@ Task<api::Response> backups::stop(ServerContext* context, Requester requester, a
   const api::BackupReport report = co_await context->backups->report();
   if (!report.enabled) co_return api::json_response(api::to_json(report));
   ChangeBackups change{.schedule = std::move(*none)};
-  co_return co_await change_backups(context, std::move(requester), std::move(change));
+  api::Response response =
+      co_await change_backups(context, std::move(requester), std::move(change));
+  if (response.status == 200) co_await context->backups->await_last_shipment();
+  co_return response;
 }
 
 Task<api::Response> backups::request(ServerContext* context, Requester requester, api::Request,
