@@ -98,7 +98,7 @@ Result<void> begin_anew(const std::string& data_dir, Introducer introducer, cons
   CONCLAVE_TRY(
       write_file_atomically(note_path(data_dir), fmt::format("{}\n", fmt::join(others, "\n"))));
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(system_clock().wall_now());
-  CONCLAVE_TRY_ASSIGN(const std::string aside, daemon::set_aside(data_dir, "damaged", now.count()));
+  CONCLAVE_TRY(daemon::set_aside(data_dir, "damaged", now.count()));
   return {};
 }
 

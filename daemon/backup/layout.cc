@@ -57,9 +57,9 @@ std::optional<StoredSnapshot> snapshot_of_object(std::string_view name) {
   if (!name.starts_with(snapshots_folder)) return std::nullopt;
   const std::string_view inside = name.substr(std::string_view(snapshots_folder).size());
   NameFields fields(inside.substr(0, inside.find('/')));
-  const StoredSnapshot snapshot{.position = {fields.number(), fields.number()},
-                                .time = fields.time(),
-                                .fills_gap = fields.text() == "gap"};
+  StoredSnapshot snapshot{.position = {fields.number(), fields.number()},
+                          .time = fields.time(),
+                          .fills_gap = fields.text() == "gap"};
   if (!name.starts_with(snapshot.folder())) return std::nullopt;
   return snapshot;
 }

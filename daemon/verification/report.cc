@@ -70,7 +70,7 @@ std::string verdict_summary(const api::Verdict& verdict) {
 std::string verdict_advice(const api::Verdict& verdict) {
   if (verdict.result == api::verification_result::passed) return "";
   const std::string absent = names_with(verdict, api::replica_status::absent);
-  const std::string bring_back =
+  std::string bring_back =
       fmt::format("Run `conclave operator verify` again when {} can take part.", absent);
   if (verdict.result == api::verification_result::incomplete) return bring_back;
   std::string advice;
