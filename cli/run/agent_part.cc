@@ -81,10 +81,9 @@ Task<void> AgentPart::stop() { co_await run_on(loop_, stop_on_loop()); }
 
 Task<void> AgentPart::stop_on_loop() {
   stopped_ = true;
-  watches_.stop();
   syncer_.stop();
   checks_.stop();
-  co_return;
+  co_await watches_.stop();
 }
 
 void AgentPart::join() {

@@ -23,6 +23,9 @@ namespace {
 
 /// How long one request blocks. A removed watch keeps its request for at most this long.
 constexpr Nanos wait_at_once = std::chrono::minutes(1);
+/// How long a handler has between SIGTERM and SIGKILL when the agent stops.
+constexpr Nanos handler_grace = std::chrono::seconds(5);
+constexpr Nanos handler_poll = std::chrono::milliseconds(10);
 /// How much of a handler's output is logged.
 constexpr std::size_t output_bytes_max = 4096;
 /// The limit of Go's client, which Consul uses.
@@ -120,6 +123,7 @@ class Watches::Watch {
   void end_handler() {
     if (child_ != nullptr) child_->send_signal(SIGTERM);
   }
+  bool runs_handler() const { return child_ != nullptr; }
   const WatchDefinition& definition() const { return definition_; }
 
  private:
@@ -215,10 +219,15 @@ void Watches::follow(const std::vector<WatchDefinition>& definitions) {
   for (const auto& watch : before) watch->stop();
 }
 
-void Watches::stop() {
-  for (const auto& watch : watches_) {
+Task<void> Watches::stop() {
+  const std::vector<std::shared_ptr<Watch>> watches = std::exchange(watches_, {});
+  for (const auto& watch : watches) {
     watch->stop();
     watch->end_handler();
+  }
+  for (Nanos waited{0}; waited < handler_grace; waited += handler_poll) {
+    if (std::ranges::none_of(watches, &Watch::runs_handler)) break;
+    co_await sleep_for(loop_, handler_poll);
   }
 }
 

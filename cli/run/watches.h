@@ -28,8 +28,9 @@ class Watches {
   /// Replaces the watches. Unchanged ones continue without running their handlers. A running
   /// handler of a removed watch may finish.
   void follow(const std::vector<WatchDefinition>& definitions);
-  /// Tells running handlers to end. Those still running when the loop is destroyed are killed.
-  void stop();
+  /// Tells running handlers to end, and waits a few seconds for them. Those still running when the
+  /// loop is destroyed are killed.
+  Task<void> stop();
 
  private:
   class Watch;

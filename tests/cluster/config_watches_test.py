@@ -98,7 +98,8 @@ class ConfigWatches(unittest.TestCase):
         self.configure(kept, {"type": "key", "key": "gone", "args": self.appends_to("gone")})
         self.server.start()
         self.wait(lambda: self.lines("kept") == ["null"] and self.lines("gone") == ["null"])
-        sleeper = ["/bin/sh", "-c", f"trap 'echo ended > {self.path('ended')}; exit' TERM; "
+        sleeper = ["/bin/sh", "-c", f"end() {{ sleep 0.3; echo ended > {self.path('ended')}; }}; "
+                                    "trap 'end; exit' TERM; "
                                     f"echo began > {self.path('began')}; "
                                     "for _ in $(seq 1200); do sleep 0.1; done"]
         self.configure(kept, {"type": "nodes", "args": sleeper},
