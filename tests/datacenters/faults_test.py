@@ -4,6 +4,7 @@ CONCLAVE_FAULT_ROUNDS is how often each fault strikes, and CONCLAVE_FAULT_SEED t
 CONCLAVE_OLD_BINARY, a datacenter of that earlier release is also upgraded and linked.
 """
 
+import base64
 import contextlib
 import itertools
 import os
@@ -33,7 +34,7 @@ class Clients:
         self.dc1, self.dc2 = world.all.values()
         self.narrow = self.dc1.new_token("narrow", 'key_prefix "narrow/" { policy = "write" }')
         self.numbers = itertools.count(1)
-        self.acknowledged = self.tried = self.seen = 0
+        self.acknowledged, self.tried, self.seen = set(), 0, 0
 
     def ask(self, method, target, body=None, token=MANAGER, headers=None):
         """Asks any server of dc2, and returns None if it fails."""
@@ -44,15 +45,24 @@ class Clients:
         return None
 
     def add(self):
-        """No write is applied twice, with or without a request id, and none is lost."""
+        """No write is applied twice, with or without a request id. Each adds to its own key,
+        because one that got no answer may still be applied after later ones."""
         self.tried += 1
+        key = f"sum/{self.tried}"
         headers = {"X-Conclave-Request-Id": str(uuid.uuid4())} if self.tried % 2 else {}
         for _ in range(3 if headers else 1):
-            if answer := self.ask("PUT", "/v1/kv/sum?add=1&dc=dc1", b"", headers=headers):
-                assert self.acknowledged < answer.json() <= self.tried, (answer.text(), self.tried)
-                self.acknowledged = self.tried = answer.json()
+            if answer := self.ask("PUT", f"/v1/kv/{key}?add=1&dc=dc1", b"", headers=headers):
+                assert answer.json() == 1, (key, answer.text())
+                self.acknowledged.add(key)
                 return True
         return False
+
+    def check_sums(self):
+        """No acknowledged write is lost, and no write at all was applied twice."""
+        sums = {one["Key"]: base64.b64decode(one["Value"])
+                for one in self.dc1.must("GET", "/v1/kv/sum/?recurse&consistent").json()}
+        assert self.acknowledged <= sums.keys(), self.acknowledged - sums.keys()
+        assert set(sums.values()) == {b"1"}, sums
 
     def transact(self):
         """Transaction n sets the key `last`, and one of the slots, to n."""
@@ -124,6 +134,7 @@ class Faults(unittest.TestCase):
                 thread.join()
             if self.failures:
                 raise self.failures[0]
+        clients.check_sums()
 
     def wait_for_progress(self):
         before = dict(self.successes)
@@ -156,7 +167,7 @@ class Faults(unittest.TestCase):
         """The mirror of a restored source must be told to follow. A restored mirror catches up."""
         clients = self.clients
         datacenter.operate("snapshot", "save", self.backup)
-        saved = clients.acknowledged
+        saved = set(clients.acknowledged)
         with self.working():
             time.sleep(0.1)
         datacenter.operate("snapshot", "restore", self.backup)
@@ -178,7 +189,7 @@ class Faults(unittest.TestCase):
             fault()
         eventually(lambda: self.dc2.keys("shared/") == self.dc1.keys("shared/"),
                    "the mirror differs", self.dc2)
-        for key in ("sum", "narrow/a"):
+        for key in ("sum/?recurse", "narrow/a"):
             self.assertEqual(self.dc2.call("GET", f"/v1/kv/{key}").status, 404)
         self.assertEqual(self.dc1.call("GET", "/v1/kv/local").status, 404)
 
