@@ -27,12 +27,15 @@ class QueueCommands(unittest.TestCase):
         return process
 
     def test_a_task_is_done_when_its_command_succeeds(self):
-        for task in ("one", "two"):
-            self.assertEqual(self.run_one("queue", "put", "jobs", task)[0], 0)
+        for words in (("-pause=1h", "jobs", "one"), ("jobs", "two"), ("jobs", "three")):
+            self.assertEqual(self.run_one("queue", "put", *words)[0], 0)
         self.assertEqual(self.run_one("queue", "take", "jobs", "cat; exit 3"), (3, "one"))
         self.assertIn("delayed", self.run_one("queue", "list", "jobs")[1])
-        self.assertEqual(self.run_one("queue", "take", "-all", "-wait=5s", "jobs", "cat; echo"),
-                         (0, "two\none\n"))
+        self.assertEqual(self.run_one("queue", "take", "-all", "-wait=1s", "jobs", "cat; echo"),
+                         (0, "two\nthree\n"))
+        self.assertEqual(self.run_one("queue", "put", "jobs", "retried")[0], 0)
+        self.assertEqual(self.run_one("queue", "take", "jobs", "cat; exit 3"), (3, "retried"))
+        self.assertEqual(self.run_one("queue", "take", "-wait=1m", "jobs", "cat"), (0, "retried"))
         self.assertEqual(self.run_one("queue", "take", "jobs", "cat"), (124, ""))
 
     def test_a_repeated_take_whose_task_was_requeued_waits_again(self):
