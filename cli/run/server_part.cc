@@ -68,7 +68,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       zookeeper_watches_(main, rpc_client_, rpc_server_,
                          zookeeper_port_ ? &zookeeper_port_->connections() : nullptr,
                          config.node_name),
-      feature_demand_(main, rpc_client_, replica_, raft_),
+      feature_demand_(main, rpc_client_, replica_, raft_, *seal_),
       verifier_({.main = main,
                  .clock = clock,
                  .metrics = metrics,

@@ -98,7 +98,7 @@ Task<Result<api::NewJoinToken>> Federation::create_link_token(api::LinkTokenRequ
   });
   if (!done) co_return std::unexpected(done.error());
   if (is_first) co_await sleep_for(parts_.main, servers_enter_within);
-  // This server first: the others may not have the seal's key yet.
+  // This server first: the others may not have applied the key yet.
   std::vector<api::WanServer> servers{parts_.options.server};
   for (const api::WanServer& server : find_datacenter(parts_.stored, token.datacenter)->servers) {
     if (!server.has_left && server.id != servers.front().id) servers.push_back(server);

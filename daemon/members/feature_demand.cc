@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include "api/model/record.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
 #include "daemon/members/seal_exchange.h"
@@ -46,22 +45,16 @@ Task<void> FeatureDemand::raise(std::uint64_t level, int attempts) {
   is_checking_ = false;
 }
 
-/// Uses a seal exchange without keys, because its reply contains the server's feature level.
 Task<Result<void>> FeatureDemand::ask_servers(std::uint64_t level) {
+  if (level >= release_0_3_level) {
+    if (auto ensured = seal_.ensure_key(); !ensured) co_return ensured;
+  }
   const std::string self = replica_.leader().leader_id;
-  const std::string request =
-      api::encode_record(SealExchange{.feature_level = supported_feature_level, .keys = {}});
   for (const raft::Server& server : raft_.configuration().servers) {
     if (server.id.value == self) continue;
-    const std::string server_label = "server " + server.address;
-    const auto reply =
-        co_await rpc_.call(server.address, exchange_seal, request, version_call_timeout);
-    if (!reply) co_return fail(server_label, reply.error());
-    const auto exchange = api::decode_record<SealExchange>(*reply);
-    if (!exchange) co_return fail(server_label, exchange.error());
-    if (exchange->feature_level < level) {
-      co_return fail(ErrorCode::failed, server_label + " runs an older version");
-    }
+    const auto shared =
+        co_await exchange_seal_keys(&rpc_, &seal_, server.address, level, version_call_timeout);
+    if (!shared) co_return fail("server " + server.address, shared.error());
   }
   co_return Result<void>();
 }

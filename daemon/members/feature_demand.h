@@ -1,13 +1,16 @@
 #pragma once
 
 /// Raises the cluster's feature level when a request needs a higher one and every server supports
-/// it. Until then, older versions can read everything that is written. Main thread of the leader.
+/// it. Until then, older versions can read everything that is written. The same call distributes
+/// the seal's keys, so no secret of the new level is readable by one server only. Main thread of
+/// the leader.
 
 #include <cstdint>
 
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
+#include "base/run/seal.h"
 #include "daemon/members/raft_control.h"
 #include "daemon/replica/replica.h"
 
@@ -16,8 +19,8 @@ namespace conclave::daemon {
 class FeatureDemand {
  public:
   /// All references outlive this object.
-  FeatureDemand(Loop& main, api::Rpc& rpc, Replica& replica, RaftControl& raft)
-      : main_(main), rpc_(rpc), replica_(replica), raft_(raft) {}
+  FeatureDemand(Loop& main, api::Rpc& rpc, Replica& replica, RaftControl& raft, Seal& seal)
+      : main_(main), rpc_(rpc), replica_(replica), raft_(raft), seal_(seal) {}
 
   /// Called when a command that needs `level` was refused. Does nothing if a check is running.
   void want(std::uint64_t level) { start_check(level, 1); }
@@ -36,6 +39,7 @@ class FeatureDemand {
   api::Rpc& rpc_;
   Replica& replica_;
   RaftControl& raft_;
+  Seal& seal_;
   bool is_checking_ = false;
 };
 

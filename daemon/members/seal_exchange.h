@@ -3,10 +3,14 @@
 /// The RPC that the leader uses to share the seal keys with a server and get its feature level.
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/model/field.h"
 #include "api/rpc/rpc.h"
+#include "base/core/result.h"
+#include "base/run/seal.h"
 
 namespace conclave::daemon {
 
@@ -23,5 +27,13 @@ struct SealExchange {
                            api::field(2, "Keys", &SealExchange::keys)};
   }
 };
+
+/// The leader's side: both ends keep the union of their keys, which is returned. Fails with
+/// `failed` or `not_found` if the server at `address` does not support feature level `level`.
+Task<Result<std::vector<std::string>>> exchange_seal_keys(api::Rpc* rpc, Seal* seal,
+                                                          std::string address, std::uint64_t level,
+                                                          Nanos timeout);
+/// The other server's side: adopts the keys of `request`, and returns the reply.
+Result<std::string> answer_seal_exchange(Seal& seal, std::string_view request);
 
 }  // namespace conclave::daemon

@@ -4,30 +4,17 @@
 #include <utility>
 
 #include "api/acl/built_in.h"
-#include "api/model/record.h"
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "daemon/consul/access_records.h"
+#include "daemon/members/seal_exchange.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/consul_records.h"
-#include "daemon/tables/federation.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
 namespace {
-
-SealExchange exchange_of(const Seal& seal) {
-  SealExchange exchange{.feature_level = supported_feature_level};
-  for (std::string& key : seal.keys()) exchange.keys.push_back({std::move(key)});
-  return exchange;
-}
-
-std::vector<std::string> keys_of(const SealExchange& exchange) {
-  std::vector<std::string> keys;
-  for (const api::Bytes& key : exchange.keys) keys.push_back(key.data);
-  return keys;
-}
 
 Result<std::vector<api::AclObject>> read_consul_records(const ReadRows& rows, Seal& seal) {
   std::vector<api::AclObject> objects;
@@ -85,10 +72,13 @@ void AclReconciler::set_leading(bool leading) {
   may_have_orphans_ = leading;
 }
 
+bool AclReconciler::uses_access_control() {
+  return parts_.options.access.enabled || read_security(parts_.reader.open().rows());
+}
+
 bool AclReconciler::is_needed() {
-  const ReadSnapshot snapshot = parts_.reader.open();
-  return parts_.options.access.enabled || read_security(snapshot.rows()) ||
-         snapshot.rows().get(federation_key()) || snapshot.rows().get(backup_key());
+  return uses_access_control() ||
+         read_meta(parts_.reader.open().rows()).feature_level >= release_0_3_level;
 }
 
 Task<void> AclReconciler::round() {
@@ -139,43 +129,26 @@ Task<Result<void>> AclReconciler::prepare(api::SecurityStep step) {
 }
 
 Task<Result<void>> AclReconciler::share_keys() {
+  Seal* seal = parts_.options.access.seal.get();
   Result<void> all;
   for (const raft::Server& server : parts_.raft.configuration().servers) {
     const std::string& id = server.id.value;
-    if (id == parts_.card().node.id) continue;
-    const auto shared = server_keys_.find(id);
-    if (shared != server_keys_.end() && shared->second == parts_.options.access.seal->keys())
+    if (id == parts_.card().node.id || server_keys_[id] == seal->keys()) continue;
+    const auto keys = co_await exchange_seal_keys(&parts_.rpc, seal, server.address,
+                                                  access_control_level, membership_call_timeout);
+    if (keys) {
+      server_keys_[id] = *keys;
       continue;
-    const auto done = co_await share_keys_with(server);
-    if (done) continue;
+    }
     const std::string what =
         "server " + parts_.names.name_of(id) + " is not ready for access control yet";
-    log_failure(what, done.error());
-    if (all) all = fail(what, done.error());
+    if (uses_access_control()) log_failure(what, keys.error());
+    if (all) all = fail(what, keys.error());
   }
   co_return all;
 }
 
-Task<Result<void>> AclReconciler::share_keys_with(raft::Server server) {
-  Seal& seal = *parts_.options.access.seal;
-  const auto reply =
-      co_await parts_.rpc.call(server.address, exchange_seal, api::encode_record(exchange_of(seal)),
-                               membership_call_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  const auto exchange = api::decode_record<SealExchange>(*reply);
-  if (!exchange) co_return std::unexpected(exchange.error());
-  if (exchange->feature_level < access_control_level) {
-    co_return fail(ErrorCode::failed, "it runs an older version");
-  }
-  const std::vector<std::string> keys = keys_of(*exchange);
-  const auto adopted = seal.adopt(keys);
-  if (adopted) server_keys_[server.id.value] = keys;
-  co_return adopted;
-}
-
 Task<Result<std::string>> AclReconciler::on_exchange(api::RpcPeer peer, std::string body) {
-  const auto exchange = api::decode_record<SealExchange>(body);
-  if (!exchange) co_return std::unexpected(exchange.error());
   if (parts_.replica.leader().leader_id != peer.node_id) {
     co_return fail(ErrorCode::denied, "only the leader may exchange seal keys");
   }
@@ -183,9 +156,7 @@ Task<Result<std::string>> AclReconciler::on_exchange(api::RpcPeer peer, std::str
   if (seal == nullptr) {
     co_return fail(ErrorCode::failed, "this server has no seal keys");
   }
-  const auto adopted = seal->adopt(keys_of(*exchange));
-  if (!adopted) co_return std::unexpected(adopted.error());
-  co_return api::encode_record(exchange_of(*seal));
+  co_return answer_seal_exchange(*seal, body);
 }
 
 Task<Result<void>> AclReconciler::write(WriteAcl body) {

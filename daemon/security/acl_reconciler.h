@@ -18,9 +18,7 @@
 #include "base/net/repeats.h"
 #include "daemon/command/command.h"
 #include "daemon/members/membership_parts.h"
-#include "daemon/members/seal_exchange.h"
 #include "daemon/security/node_tokens.h"
-#include "raft/core/configuration.h"
 
 namespace conclave::daemon {
 
@@ -38,12 +36,14 @@ class AclReconciler {
   Task<Result<std::string>> on_exchange(api::RpcPeer peer, std::string body);
 
  private:
-  /// Whether access control is on, or the cluster has a CA or links to other datacenters.
+  /// Whether access control is on, or the cluster has a CA.
+  bool uses_access_control();
+  /// From release_0_3_level on, every server needs the seal's keys: it may seal the secret of a
+  /// link, a mirror or a backup at any time, and that secret must outlive it.
   bool is_needed();
   Task<void> reconcile();
   /// Fails if a server does not respond or does not support access control.
   Task<Result<void>> share_keys();
-  Task<Result<void>> share_keys_with(raft::Server server);
   Task<Result<void>> raise_level();
   Task<Result<void>> take_over_consul_records();
   Task<Result<void>> write_what_is_missing();

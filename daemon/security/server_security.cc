@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "daemon/members/seal_exchange.h"
+
 namespace conclave::daemon {
 
 ServerSecurity::ServerSecurity(MembershipParts& parts, api::RpcHandlers& handlers)

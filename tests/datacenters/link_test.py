@@ -123,6 +123,14 @@ class OpenDatacenters(unittest.TestCase):
             world.network.heal()
             here.wait_for("/v1/kv/none?dc=dc2", status=404)
 
+    def test_a_link_outlives_the_server_that_made_it(self):
+        with Datacenters(dc1=1, dc2=3) as world:
+            token = world["dc1"].operate("cluster", "link-token").strip()
+            maker = world["dc2"].members[0]
+            maker.run("cluster", "link", token).check_returncode()
+            maker.kill()
+            world.wait_for_path("dc2", "dc1")
+
     def test_wan_settings_that_lead_nowhere_do_not_keep_a_cluster_from_serving(self):
         config = {"retry_join_wan": [f"127.0.0.1:{free_port()}", "no address:at all"],
                   "retry_max_wan": 1, "retry_interval_wan": "100ms", "serf_wan": "192.0.2.1",

@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "api/model/record.h"
+#include "daemon/members/seal_exchange.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/meta.h"
@@ -68,6 +69,23 @@ TEST_F(AclReconcilerTest, servers_share_the_seal_keys) {
   run(seconds(15));
   const std::string sealed = node(1).options.access.seal->close("secret").value();
   EXPECT_EQ(node(2).options.access.seal->reveal(sealed), "secret");
+}
+
+TEST_F(AclReconcilerTest, a_new_server_gets_the_seal_keys_without_access_control) {
+  auto first = closed(1);
+  first.access.enabled = false;
+  first.card.bootstrap = true;
+  TestNode& leader = start(std::move(first));
+  run(seconds(2));
+  const SetFeatureLevel raised{release_0_3_level};
+  ASSERT_TRUE(finish(leader.propose({.body = raised, .request_id = {}}))->done);
+  auto joining = closed(2);
+  joining.access.enabled = false;
+  joining.retry_join = {"10.0.0.1"};
+  start(std::move(joining));
+  run(seconds(15));
+  const std::string sealed = node(2).options.access.seal->close("secret").value();
+  EXPECT_EQ(node(1).options.access.seal->reveal(sealed), "secret");
 }
 
 TEST_F(AclReconcilerTest, waits_for_a_server_without_acl_support) {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/security/acl_reconciler.h"
+#include "daemon/members/seal_exchange.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {
@@ -41,19 +41,23 @@ class Others final : public api::Rpc {
   Task<Result<std::string>> call(std::string address, api::RpcMethod method, std::string body,
                                  Nanos) override {
     EXPECT_EQ(method, exchange_seal);
-    EXPECT_TRUE(api::decode_record<SealExchange>(body)->keys.empty()) << "no secrets are told";
+    const auto reply = answer_seal_exchange(address == "c" ? last_seal : second_seal, body);
     const std::uint64_t level = address == "c" ? level_of_last : supported_feature_level;
     if (level == 0) co_return fail(ErrorCode::not_found, "method 14 is not supported here");
-    co_return api::encode_record(SealExchange{.feature_level = level, .keys = {}});
+    SealExchange exchange = api::decode_record<SealExchange>(reply.value()).value();
+    exchange.feature_level = level;
+    co_return api::encode_record(exchange);
   }
   std::uint64_t level_of_last = supported_feature_level;
+  Seal second_seal{"", {}};
+  Seal last_seal{"", {}};
 };
 
 class FeatureDemandTest : public testing::Test {
  protected:
   FeatureDemandTest() { replica.known_leader = {.is_leader = true, .leader_id = "a"}; }
-  std::uint64_t level_after_demand() {
-    demand.want(locks_level);
+  std::uint64_t level_after_demand(std::uint64_t level = locks_level) {
+    demand.want(level);
     loop.run_ready();
     return feature_level(replica.rows);
   }
@@ -62,11 +66,26 @@ class FeatureDemandTest : public testing::Test {
   FakeReplica replica{loop};
   ThreeServers servers;
   Others others;
-  FeatureDemand demand{loop, others, replica, servers};
+  Seal seal{"", {}};
+  FeatureDemand demand{loop, others, replica, servers, seal};
 };
 
 TEST_F(FeatureDemandTest, rises_if_all_servers_support_it) {
   EXPECT_EQ(level_after_demand(), locks_level);
+  EXPECT_TRUE(seal.keys().empty());
+}
+
+TEST_F(FeatureDemandTest, all_servers_can_unseal_what_the_leader_seals_at_the_new_level) {
+  EXPECT_EQ(level_after_demand(release_0_3_level), release_0_3_level);
+  const std::string sealed = seal.close("secret").value();
+  EXPECT_EQ(others.second_seal.reveal(sealed), "secret");
+  EXPECT_EQ(others.last_seal.reveal(sealed), "secret");
+}
+
+TEST_F(FeatureDemandTest, a_secret_that_a_follower_sealed_for_the_refused_command_outlives_it) {
+  const std::string sealed = others.second_seal.close("secret").value();
+  EXPECT_EQ(level_after_demand(release_0_3_level), release_0_3_level);
+  EXPECT_EQ(seal.reveal(sealed), "secret");
 }
 
 TEST_F(FeatureDemandTest, one_server_with_an_earlier_version_is_enough_to_prevent_it) {
