@@ -1,6 +1,7 @@
 """Workload for two session locks: one key is released and the other deleted when the session ends.
 Guarded writes carry fencing tokens."""
 
+import collections
 import time
 
 from order import check_holders, check_rising
@@ -8,6 +9,12 @@ from registers import decoded, encoded
 
 KINDS = ("release", "delete")
 TTL_NS = 10e9
+
+
+class Session(collections.namedtuple("Session", "id host incarnation")):
+    def may_have_left(self):
+        """A session ends with its node, before its TTL. Only the fence protects the lock then."""
+        return self.host.left_in >= self.incarnation
 
 
 class Locks:
@@ -32,14 +39,16 @@ class Locks:
         run, rnd = self.run, self.run.random(f"lock-{kind}{number}")
         options = {"TTL": "10s", "Behavior": kind, "LockDelay": "200ms"}
         while not run.stopping.is_set():
-            reply = run.ask(run.any_server(rnd), "PUT", "/v1/session/create", options, write=True)
+            host = run.any_server(rnd)
+            incarnation = host.incarnation
+            reply = run.ask(host, "PUT", "/v1/session/create", options, write=True)
             if reply.status != 200:
                 run.pause(rnd, 0.3)
                 continue
-            session, renewed = reply.json()["ID"], reply.call
+            session, renewed = Session(reply.json()["ID"], host, incarnation), reply.call
             while not run.stopping.is_set() and time.monotonic_ns() - renewed < 0.8 * TTL_NS:
                 reply = run.ask(run.any_server(rnd), "PUT",
-                                f"/v1/kv/{self.key(kind)}?acquire={session}", kind, write=True)
+                                f"/v1/kv/{self.key(kind)}?acquire={session.id}", kind, write=True)
                 if reply.is_true():
                     fence = int(reply.headers["X-Conclave-Fence"])
                     self.acquired.append((kind, reply.call, reply.end, fence))
@@ -47,7 +56,7 @@ class Locks:
                     break
                 run.pause(rnd, 0.25)
             if rnd.random() < 0.9:
-                run.ask(run.any_server(rnd), "PUT", f"/v1/session/destroy/{session}", write=True)
+                run.ask(run.any_server(rnd), "PUT", f"/v1/session/destroy/{session.id}", write=True)
 
     def hold(self, rnd, kind, session, fence, renewed):
         """Holds the lock for a second, and occasionally across a renewal."""
@@ -57,7 +66,7 @@ class Locks:
             until += 1.2 * TTL_NS
         while time.monotonic_ns() < until and not run.stopping.is_set():
             if time.monotonic_ns() - renewed > 0.3 * TTL_NS:
-                reply = run.ask(run.any_server(rnd), "PUT", f"/v1/session/renew/{session}",
+                reply = run.ask(run.any_server(rnd), "PUT", f"/v1/session/renew/{session.id}",
                                 timeout=2)
                 if reply.status == 404:
                     return
@@ -67,17 +76,17 @@ class Locks:
                 return
             run.pause(rnd, 0.2)
         if rnd.random() < 0.7:
-            run.ask(run.any_server(rnd), "PUT", f"/v1/kv/{self.key(kind)}?release={session}",
+            run.ask(run.any_server(rnd), "PUT", f"/v1/kv/{self.key(kind)}?release={session.id}",
                     write=True)
 
     def use(self, rnd, kind, session, fence, renewed):
         """Writes and reads the guarded key. Returns False if the lock was lost."""
         run, now = self.run, time.monotonic_ns()
-        if now - renewed < TTL_NS:
+        if now - renewed < TTL_NS and not session.may_have_left():
             with run.lock:
                 self.believed.append((kind, now, fence))
         reply = run.ask(run.any_server(rnd), "PUT", "/v1/txn", [
-            {"KV": {"Verb": "check-session", "Key": self.key(kind), "Session": session}},
+            {"KV": {"Verb": "check-session", "Key": self.key(kind), "Session": session.id}},
             {"KV": {"Verb": "set", "Key": self.guarded(kind), "Value": encoded(fence)}},
         ], write=True)
         if reply.status == 409:

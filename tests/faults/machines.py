@@ -82,6 +82,7 @@ class Machine:
 
     disk = None
     incarnation = 0
+    left_in = -1  # The last incarnation that was told to leave.
     environment = None
     user = 0
 
@@ -106,6 +107,10 @@ class Machine:
         super().start(wait)
         self.cause()
         return self
+
+    def leave(self):
+        self.left_in = self.incarnation
+        return self.ask("PUT", "/v1/agent/leave", timeout=15)
 
     def signal(self, number):
         if self.is_running():

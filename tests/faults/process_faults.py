@@ -38,7 +38,7 @@ def stop_leader(machines, rnd, seconds):
 def leader_leaves(machines, rnd, seconds):
     """The leader leaves the cluster and rejoins as a new member."""
     leader, _ = parts(machines, rnd)
-    reply = leader.ask("PUT", "/v1/agent/leave", timeout=15)
+    reply = leader.leave()
     code = leader.end(0)
     time.sleep(seconds / 4)
     leader.start()
