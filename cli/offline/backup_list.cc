@@ -2,6 +2,7 @@
 
 #include <ostream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/codec/indent.h"
@@ -20,7 +21,7 @@ namespace {
 constexpr std::string_view backup_list_usage = R"(Usage: conclave backup list [flags]
 
   Lists the snapshots in a destination, and the times that can be restored. It reads only the
-  objects' names; `backup verify` reads their contents.
+  objects' names and the manifests; `backup verify` reads the contents.
 
       $ conclave backup list -from s3://acme-backups/conclave)";
 
@@ -30,13 +31,17 @@ struct ListedSnapshot {
   std::uint64_t index = 0;
   std::uint64_t bytes = 0;
   bool is_encrypted = false;
+  std::string problem = {};  ///< Why it cannot be restored.
 
   static constexpr auto fields() {
     using api::field;
     using S = ListedSnapshot;
-    return api::FieldTable{field(0, "Name", &S::name), field(0, "Time", &S::time),
-                           field(0, "Index", &S::index), field(0, "Bytes", &S::bytes),
-                           field(0, "Encrypted", &S::is_encrypted)};
+    return api::FieldTable{field(0, "Name", &S::name),
+                           field(0, "Time", &S::time),
+                           field(0, "Index", &S::index),
+                           field(0, "Bytes", &S::bytes),
+                           field(0, "Encrypted", &S::is_encrypted),
+                           field(0, "Problem", &S::problem)};
   }
 };
 
@@ -71,22 +76,29 @@ struct ListedCluster {
   }
 };
 
-ListedCluster listed(const ClusterBackups& backups) {
-  const daemon::backup::Inventory& inventory = backups.inventory;
+ListedCluster listed(ClusterBackups backups) {
   ListedCluster cluster{.id = backups.id,
                         .datacenter = backups.datacenter,
                         .title = backups.title(),
-                        .pieces = inventory.pieces.size(),
+                        .pieces = backups.inventory.pieces.size(),
                         .problem = backups.shortfall};
-  for (const auto& one : inventory.snapshots) {
+  daemon::backup::Inventory usable{.pieces = std::move(backups.inventory.pieces)};
+  for (const auto& one : backups.inventory.snapshots) {
+    const Result<void> whole = backups.repository.check_parts(one);
+    if (whole) usable.snapshots.push_back(one);
     cluster.snapshots.push_back({backups.repository.path(one.folder()), format_utc(one.time),
-                                 one.position.index, one.bytes, one.is_encrypted});
+                                 one.position.index, one.bytes, one.is_encrypted,
+                                 whole ? "" : whole.error().message});
   }
-  for (const auto& piece : inventory.pieces) cluster.piece_bytes += piece.bytes;
-  for (const auto& window : windows_of(inventory))
+  for (const auto& piece : usable.pieces) cluster.piece_bytes += piece.bytes;
+  for (const auto& window : windows_of(usable))
     cluster.restorable.push_back({format_utc(window.from), format_utc(window.until)});
-  const auto reach = reach_of(inventory.snapshots.back(), inventory.pieces);
-  if (const auto latest = check_reach(reach, std::nullopt, inventory); !latest)
+  if (usable.snapshots.empty()) {
+    cluster.problem = "no snapshot can be restored";
+    return cluster;
+  }
+  const auto reach = reach_of(usable.snapshots.back(), usable.pieces);
+  if (const auto latest = check_reach(reach, std::nullopt, usable); !latest)
     cluster.problem = latest.error().message;
   return cluster;
 }
@@ -106,6 +118,9 @@ void print_cluster(std::ostream& out, const ListedCluster& cluster) {
     out << fmt::format("{} from {} to {}\n", is_first ? "Restorable" : "After a gap,", window.from,
                        window.until);
   }
+  for (const ListedSnapshot& one : cluster.snapshots) {
+    if (!one.problem.empty()) out << "Warning: " << printable(one.problem) << "\n";
+  }
   if (!cluster.problem.empty()) out << "Warning: " << printable(cluster.problem) << "\n";
 }
 
@@ -116,10 +131,10 @@ int run_backup_list(Terminal& terminal, const Arguments& arguments) {
       begin_backup_command(terminal, backup_list_usage,
                            with_source_flags({{"format", false, "pretty or json"}}), arguments);
   if (command.exit_code) return *command.exit_code;
-  const auto found = find_backups(terminal, command, Unnamed::any);
+  auto found = find_backups(terminal, command, Unnamed::any);
   if (!found) return complain_of_error(terminal, found.error().message);
   std::vector<ListedCluster> clusters;
-  for (const ClusterBackups& one : *found) clusters.push_back(listed(one));
+  for (ClusterBackups& one : *found) clusters.push_back(listed(std::move(one)));
   if (command.flags->value("format") == "json") {
     terminal.out << api::indent_json(api::to_json(clusters));
     return exit_ok;

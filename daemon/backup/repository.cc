@@ -41,14 +41,20 @@ Result<std::optional<Reach>> Repository::latest() {
   CONCLAVE_TRY_ASSIGN(const auto objects, list(snapshots_folder, ""));
   const std::vector<StoredSnapshot> snapshots = complete_snapshots_in(objects);
   if (snapshots.empty()) return std::nullopt;
-  const auto manifest = get_manifest(snapshots.back());
-  if (!manifest && manifest.error().code != ErrorCode::corrupt)
-    return std::unexpected(manifest.error());
-  if (!manifest || manifest->parts.size() + 1 != snapshots.back().objects.size())
-    return std::nullopt;
+  const Result<void> whole = check_parts(snapshots.back());
+  if (!whole && whole.error().code == ErrorCode::corrupt) return std::nullopt;
+  CONCLAVE_TRY(whole);
   CONCLAVE_TRY_ASSIGN(const auto pieces,
                       list(changes_folder, before_pieces_at(snapshots.back().position)));
   return reach_of(snapshots.back(), pieces_in(pieces));
+}
+
+Result<void> Repository::check_parts(const StoredSnapshot& snapshot) {
+  CONCLAVE_TRY_ASSIGN(const Manifest manifest, get_manifest(snapshot));
+  const std::size_t listed = snapshot.objects.size() - 1;
+  if (listed == manifest.parts.size()) return {};
+  return damaged(snapshot.folder(),
+                 fmt::format("it has {} of {} parts", listed, manifest.parts.size()));
 }
 
 Result<std::string> Repository::as_stored(std::string plain) const {
@@ -143,8 +149,10 @@ Result<Manifest> Repository::get_manifest(const StoredSnapshot& snapshot) {
 Result<std::string> Repository::get_part(const StoredSnapshot& snapshot, const Manifest& manifest,
                                          std::size_t number) {
   const std::string name = snapshot.folder() + part_name(number, !manifest.recipient.empty());
-  CONCLAVE_TRY_ASSIGN(std::string object, get(name));
-  if (encode_hex(sha256(object)) != manifest.parts[number].sha256)
+  auto object = get(name);
+  if (!object && object.error().code != ErrorCode::corrupt && list(snapshot.folder(), ""))
+    return fail(ErrorCode::corrupt, path(name) + " cannot be read: " + object.error().message);
+  if (object && encode_hex(sha256(*object)) != manifest.parts[number].sha256)
     return damaged(name, "wrong checksum");
   return object;
 }

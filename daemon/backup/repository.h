@@ -41,6 +41,8 @@ class Repository {
   Result<Inventory> inventory();
   /// How far the newest snapshot can be carried; nullopt if there is none, or it has lost a part.
   Result<std::optional<Reach>> latest();
+  /// Whether the listing had all parts that the manifest names. It does not read them.
+  Result<void> check_parts(const StoredSnapshot& snapshot);
 
   /// Sets the piece's checksum.
   Result<void> put_piece(StoredPiece piece, std::span<const SharedChange> changes);
@@ -54,6 +56,7 @@ class Repository {
   /// These return objects as stored, after comparing their checksums.
   Result<std::string> get_piece(const StoredPiece& piece);
   Result<Manifest> get_manifest(const StoredSnapshot& snapshot);
+  /// A part that cannot be read although its folder can be listed counts as damaged.
   Result<std::string> get_part(const StoredSnapshot& snapshot, const Manifest& manifest,
                                std::size_t number);
   /// `name` and `recipient` (which may be "") are for errors.

@@ -73,6 +73,7 @@ class MockS3(collections.UserDict):
     def __init__(self):
         super().__init__()
         self.fault = None
+        self.archived = set()  # Names of objects that are listed but cannot be read.
         self.stalled = 0  # Requests that wait now.
         self.stored = []  # (name, bytes) of every upload, also of objects that were deleted.
         self.access_keys = set()
@@ -131,6 +132,8 @@ class MockS3(collections.UserDict):
                 return 200, self.listing(query)
             if name not in self.data:
                 return error(404, "NoSuchKey")
+            if name in self.archived:
+                return error(403, "InvalidObjectState")
             return 200, flipped(self.data[name]) if self.fault == "garbling" else self.data[name]
 
     def listing(self, query):

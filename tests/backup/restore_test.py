@@ -105,6 +105,32 @@ class Destination(BackupTest):
         del self.directory[parts_of(self.directory, oldest)[0]]
         self.restore(self.directory, code=1)
 
+    def test_a_snapshot_that_cannot_be_read_is_skipped_for_the_one_before(self):
+        storage = self.enterContext(MockS3())
+        self.schedule(storage)
+        self.write("between", "the snapshots")
+        newest = self.snapshot()
+        self.write("n", "latest")
+        self.stop_backups()
+        storage.archived.update(parts_of(storage, newest))
+        self.assertIn("InvalidObjectState", self.assert_restores(storage, "n", "latest"))
+
+    def test_the_list_does_not_count_on_a_snapshot_that_lacks_a_part(self):
+        oldest = self.schedule(self.directory)
+        self.ship("between", "the snapshots")
+        newest = self.snapshot()
+        self.stop_backups()
+        listing = ("backup", "list", "-from", self.directory.destination)
+        del self.directory[parts_of(self.directory, oldest)[0]]
+        [cluster] = json.loads(self.conclave(*listing, "-format=json"))
+        first, second = cluster["Snapshots"]
+        self.assertIn("it has 0 of 1 parts", first["Problem"])
+        self.assertEqual([one["From"] for one in cluster["Restorable"]], [second["Time"]])
+        del self.directory[parts_of(self.directory, newest)[0]]
+        printed = self.conclave(*listing)
+        self.assertIn("no snapshot can be restored", printed)
+        self.assertNotIn("Restorable", printed)
+
     def test_only_the_private_key_opens_encrypted_backups(self):
         (old_key, old_public), (key, public) = (make_key(self.scratch / name) for name in "ab")
         self.write("n", "in the snapshot")
