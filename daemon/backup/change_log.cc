@@ -109,6 +109,7 @@ void ChangeLog::entry_applied(std::uint64_t index, const ApplyTime& time) {
   if (has_purge_) {
     purged_at_ = index;
     before_restore_.reset();
+    on_purge_();
   }
   last_time_ = time.wall_time;
   changes_.push_back(std::make_shared<const Change>(

@@ -7,8 +7,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/run/clock.h"
@@ -27,6 +29,8 @@ class ChangeLog final : public ApplyObserver, private Rows {
   void begin(std::uint64_t index, std::uint64_t purges);
   void end();
   bool is_on() const { return is_on_; }
+  /// `notify` is called while a purge is applied, so before this server acknowledges it.
+  void on_purge(std::function<void()> notify) { on_purge_ = std::move(notify); }
 
   /// It has all changes of the entries after after(), up to through().
   std::uint64_t after() const { return after_; }
@@ -69,6 +73,7 @@ class ChangeLog final : public ApplyObserver, private Rows {
 
   const Clock& clock_;
   const std::size_t bytes_max_;
+  std::function<void()> on_purge_ = [] {};
   bool is_on_ = false;
   std::deque<SharedChange> changes_;
   std::optional<Cut> before_restore_;

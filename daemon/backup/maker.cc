@@ -44,13 +44,24 @@ Maker::Maker(const Parts& parts, ChangeLog& log)
       failures_(parts.metrics.counter("conclave.backup.failures",
                                       "Snapshots and shipments of changes that failed here.")),
       shipper_(parts.main, "backup-ship"),
-      snapshotter_(parts.main, "backup") {}
+      snapshotter_(parts.main, "backup") {
+  log_.on_purge([this] { restart_turn(); });
+}
 
 void Maker::resign() {
   if (!turn_) return;
   *turn_->has_ended = true;
   if (turn_->job) turn_->job->cancel();
   turn_.reset();
+}
+
+void Maker::restart_turn() {
+  if (!turn_) return;
+  const SharedTurn old = turn_;
+  resign();
+  turn_ = std::make_shared<Turn>();
+  turn_->state = old->state;
+  turn_->timing = old->timing;
 }
 
 void Maker::follow(const api::BackupState& state) {

@@ -67,6 +67,8 @@ class Maker {
   using SharedTurn = std::shared_ptr<Turn>;
   using Attempt = Task<Result<void>> (Maker::*)(SharedTurn);
 
+  /// Abandons what is under way without waiting for the next work(): it may hold a purged value.
+  void restart_turn();
   void follow(const api::BackupState& state);
   bool is_snapshot_scheduled(const Turn& turn) const;
   void begin_what_is_due();

@@ -74,6 +74,7 @@ class MockS3(collections.UserDict):
         super().__init__()
         self.fault = None
         self.archived = set()  # Names of objects that are listed but cannot be read.
+        self.listings = 0  # Also those that failed.
         self.stalled = 0  # Requests that wait now.
         self.stored = []  # (name, bytes) of every upload, also of objects that were deleted.
         self.access_keys = set()
@@ -112,6 +113,7 @@ class MockS3(collections.UserDict):
     def answer(self, method, name, query, body):
         """Returns the status and the body, or None to hang up."""
         with self.changed:
+            self.listings += "list-type" in query
             if self.fault == "stalled":
                 self.stalled += 1
                 self.changed.wait_for(lambda: self.fault != "stalled")

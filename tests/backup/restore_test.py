@@ -239,7 +239,10 @@ class Destination(BackupTest):
                     secret = self.leak()
                     self.request_snapshot()
                     self.soon(lambda: storage.stalled or self.report()["Error"], "nothing is tried")
+                    listings = storage.listings
                     self.purge()
+                    # A request that was sent before the purge must not outlast the fault.
+                    self.soon(lambda before=listings: storage.listings > before, "nothing restarts")
                 self.wait_for_snapshot()
                 self.assert_never_stored(secret, storage)
 

@@ -125,6 +125,18 @@ TEST_F(ReplayTest, a_value_that_was_purged_before_it_was_shipped_is_in_no_piece)
   EXPECT_EQ(replayed(base, {piece}), backup_of_state());
 }
 
+TEST_F(ReplayTest, a_purge_is_announced_while_it_is_applied) {
+  int purges = 0;
+  log.on_purge([&] { ++purges; });
+  write(KvVerb::set, "password", "hunter2");
+  write(KvVerb::remove, "password");
+  EXPECT_EQ(purges, 0);
+  run(PurgeHistory{"password", false});
+  EXPECT_EQ(purges, 1);
+  write(KvVerb::set, "later", "kept");
+  EXPECT_EQ(purges, 1);
+}
+
 TEST_F(ReplayTest, changes_before_a_restore_are_kept_until_they_are_purged) {
   write(KvVerb::set, "a", "1");
   log.state_replaced(++index);
