@@ -84,16 +84,17 @@ static_assert(std::to_underlying(LogLevel::trace) == spdlog::level::trace &&
               std::to_underlying(LogLevel::error) == spdlog::level::err);
 
 struct Writer {
-  explicit Writer(std::vector<LogCopy> copies)
-      : logger(std::make_shared<spdlog::async_logger>(
-            "conclave", std::make_shared<LineSink>(std::move(copies)), pool,
-            spdlog::async_overflow_policy::overrun_oldest)) {
+  explicit Writer(std::vector<LogCopy> copies) {
+    logger = std::make_shared<spdlog::async_logger>(
+        "conclave", std::make_shared<LineSink>(std::move(copies)), pool,
+        spdlog::async_overflow_policy::overrun_oldest);
     logger->set_level(spdlog::level::trace);
   }
 
+  /// Outlives the pool's thread: ThreadSanitizer cannot see reference counts inside libspdlog.
+  std::shared_ptr<spdlog::async_logger> logger;
   std::shared_ptr<spdlog::details::thread_pool> pool =
       std::make_shared<spdlog::details::thread_pool>(queue_lines, 1);
-  std::shared_ptr<spdlog::async_logger> logger;
 };
 
 /// The process's log. Never destroyed: threads may log until the very end.
