@@ -43,7 +43,7 @@ class Issuers(Logins):
         return {"JWKSURL": url + "/keys", "JWKSCACert": self.authority}
 
     def test_a_hundred_logins_with_a_new_key_share_their_fetches(self):
-        self.start(limits={"http_max_conns_per_client": 500})
+        self.start_with_one_cache(limits={"http_max_conns_per_client": 500})
         self.make_method("ci", "jwt", self.keys_at(self.url), BindName="web")
         second = Key(self.certs.directory, "second")
         self.issue(second)
@@ -56,7 +56,7 @@ class Issuers(Logins):
         self.assertIn(self.stand_in.asked.count("/keys"), (2, 3))
 
     def test_cached_keys_work_and_the_error_is_logged_while_the_issuer_is_down(self):
-        self.start()
+        self.start_with_one_cache()
         seen = []
         keys = self.stand_in.pages["/keys"]
         self.stand_in.pages["/keys"] = lambda _, headers, __: seen.append(headers) or keys
@@ -82,7 +82,7 @@ class Issuers(Logins):
         self.addCleanup(proxy.shutdown)
         variables = {"HTTPS_PROXY": f"me:secret@127.0.0.1:{proxy.server_port}", "NO_PROXY": "other"}
         with unittest.mock.patch.dict(os.environ, variables):
-            self.start()
+            self.start_with_one_cache()
         name = f"server.dc1.consul:{self.stand_in.server_port}"
         self.make_method("ci", "jwt", self.keys_at(f"https://{name}"), BindName="web")
         self.assertEqual(self.log_in("ci", self.key.sign(sub="a")).status, 200)

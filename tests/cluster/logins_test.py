@@ -107,6 +107,10 @@ class Logins(unittest.TestCase):
         self.server.start(wait=False)
         wait_until(self.is_ready)
 
+    def start_with_one_cache(self, **config):
+        """For tests that count fetches: each front thread caches an issuer's keys itself."""
+        self.start(performance={"front_threads": 0}, **config)
+
     def is_ready(self):
         try:
             return self.ask_as_manager("GET", "/v1/acl/tokens").status == 200
@@ -143,7 +147,7 @@ class Logins(unittest.TestCase):
 class Tokens(Logins):
     def setUp(self):
         super().setUp()
-        self.start()
+        self.start_with_one_cache()
         self.key = Key(self.certs.directory, "first")
 
     def config(self, **more):

@@ -1,6 +1,5 @@
 /// A data directory tolerates external readers, kernels with larger pages, and package rollbacks.
 
-#include <dlfcn.h>
 #include <lmdb.h>
 #include <unistd.h>
 
@@ -121,10 +120,13 @@ TEST_F(Surroundings, files_of_a_later_version_are_refused_by_number_and_left_as_
 }  // namespace
 }  // namespace conclave::daemon
 
+#ifdef __clang__
+/// ThreadSanitizer calls sysconf() before it has started.
+extern "C" [[clang::disable_sanitizer_instrumentation]] long sysconf(int name) noexcept;
+#endif
+
 /// Overrides sysconf(), which LMDB calls to get the page size.
 extern "C" long sysconf(int name) noexcept {
-  using Real = long (*)(int);
-  static const auto real = reinterpret_cast<Real>(::dlsym(RTLD_NEXT, "sysconf"));
   const long faked = conclave::daemon::kernel_page_bytes;
-  return name == _SC_PAGESIZE && faked != 0 ? faked : real(name);
+  return name == _SC_PAGESIZE && faked != 0 ? faked : __sysconf(name);
 }
