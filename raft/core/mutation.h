@@ -1,8 +1,9 @@
 #pragma once
 
 /// Deliberate mistakes, for the simulator, which has to notice each of them
-/// (tests/sim/mutants_test.cc). Only a program that is compiled with CONCLAVE_CORE_MUTATIONS can
-/// make them: the simulator compiles the core itself. Elsewhere they are constants, all false.
+/// (tests/simulation/sim/mutants_test.cc). Only a program that is compiled with
+/// CONCLAVE_CORE_MUTATIONS can make them: the simulator compiles the core itself. Elsewhere they
+/// are constants, all false.
 
 namespace conclave::raft {
 

@@ -1,4 +1,4 @@
-# Also tests of the cluster (tests/cluster), so they are built everywhere.
+# Also tests of the cluster (tests/e2e/cluster), so they are built everywhere.
 conclave_program(NAME bench_failover
   SOURCES acknowledgements.cc failover.cc retry_client.cc writer.cc
   DEPS base_core fmt::fmt CLI11::CLI11 Threads::Threads)

@@ -9,7 +9,7 @@ import sys
 from bench_measure import Bench, say
 from bench_servers import ROOT, Conclave, request
 
-sys.path.append(str(ROOT / "tests" / "web"))
+sys.path.append(str(ROOT / "tests" / "e2e" / "web"))
 
 from browser import browse, obstacle
 

@@ -60,7 +60,7 @@ class ReleasedZooKeeper(ZooKeeper):
 
     def __init__(self, _arguments):
         super().__init__("zookeeper", 3)
-        install = ROOT / "tests" / "consumers" / "zookeeper" / "install"
+        install = ROOT / "tests" / "compat" / "consumers" / "zookeeper" / "install"
         if subprocess.run([install, "zookeeper"], stdout=sys.stderr, check=False).returncode != 0:
             sys.exit("scripts/bench: ZooKeeper could not be installed")
 

@@ -16,8 +16,8 @@
 #include "daemon/state/state_machine.h"
 #include "daemon/store/memory_rows.h"
 #include "tests/fuzz/input.h"
-#include "tests/sim/keyspace/checks.h"
-#include "tests/sim/keyspace/requests.h"
+#include "tests/simulation/sim/keyspace/checks.h"
+#include "tests/simulation/sim/keyspace/requests.h"
 
 namespace conclave::fuzz {
 namespace {

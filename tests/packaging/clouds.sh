@@ -2,7 +2,7 @@
 # retry_join against moto's EC2, which verifies signatures, and a real Kubernetes API server. Every
 # endpoint is a loopback address.
 source "$(dirname "$0")/main_job.sh"
-source tests/consumers/kube_apiserver.sh
+source tests/compat/consumers/kube_apiserver.sh
 
 # Three servers that know only `entry`. They must have the addresses 127.0.1.11 to 13.
 form_cluster() {  # what entry [variables...]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The Helm chart on a real node, in a namespace with the pod security level `restricted`.
 source "$(dirname "$0")/main_job.sh"
-source tests/consumers/kube_apiserver.sh
+source tests/compat/consumers/kube_apiserver.sh
 source tests/packaging/podman.sh
 source tests/packaging/kubelet.sh
 

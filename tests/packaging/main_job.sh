@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# What the tests of scripts/test-package share: the harness of tests/consumers, the commands of
-# docs/install.md, and the main job. WORK is an empty directory.
+# What the tests of scripts/test-package share: the harness of tests/compat/consumers, the commands
+# of docs/install.md, and the main job. WORK is an empty directory.
 
 : "${WORK:?run this through scripts/test-package}"
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-source "$ROOT/tests/consumers/harness.sh"
+source "$ROOT/tests/compat/consumers/harness.sh"
 cd "$ROOT" || exit
 
 passed() { [[ ${#FAILED[@]} -eq 0 ]]; }

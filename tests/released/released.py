@@ -26,7 +26,7 @@ import urllib.error
 import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
-JWT = HERE.parent / "oracle" / "jwt.json"
+JWT = HERE.parent / "compat" / "oracle" / "jwt.json"
 sys.path.insert(0, str(HERE.parent / "support"))
 
 import released_backups as backups

@@ -1,7 +1,7 @@
 """ZooKeeper's client protocol: the bytes of every request and reply. No sockets here.
 
 Integers are big-endian. A string or buffer is [int32 length][bytes], a list is [int32 count]
-[items]; -1 means null. Request.text is how tests/zookeeper/recording shows a request.
+[items]; -1 means null. Request.text is how tests/e2e/zookeeper/recording shows a request.
 """
 
 import base64

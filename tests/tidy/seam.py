@@ -5,7 +5,8 @@ import re
 from layers import reach
 from tree import code_of
 
-PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/", "daemon/zookeeper/", "tests/protocol/")
+PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/", "daemon/zookeeper/",
+             "tests/unit/protocol/")
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
 HTTP = ("api/http/", "api/rest/", "daemon/http/")
 
@@ -18,7 +19,7 @@ def unchecked_reads(tree):
 
 def http_below_other_protocols(tree):
     for path in tree.sources():
-        if path.startswith("tests/protocol/"):
+        if path.startswith("tests/unit/protocol/"):
             for included, way in reach(tree, path, {}).items():
                 if included.startswith(HTTP):
                     yield " includes ".join(way)

@@ -64,7 +64,7 @@ def test_folders(tree):
     """A test folder is named after the library it tests, and has a list file."""
     for path in tree.paths:
         parts = path.split("/")
-        if parts[:2] == ["tests", "unit"] and len(parts) > 3:
+        if parts[:2] == ["tests", "unit"] and len(parts) > 3 and parts[2] != "protocol":
             library = parts[2].replace("_", "/", 1)
             if not any(other.startswith(library + "/") for other in tree.paths):
                 yield f"{path}: there is no library {library}"

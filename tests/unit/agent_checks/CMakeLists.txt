@@ -3,7 +3,7 @@ conclave_test(
   LABEL unit
   SOURCES check_runners_test.cc docker_test.cc http2_server.cc http2_test.cc os_service_test.cc
           probe_test.cc tls_probe_test.cc udp_test.cc
-  DEPS agent_checks tests_tls_server PkgConfig::NGHTTP2)
+  DEPS agent_checks tests_support_tls_server PkgConfig::NGHTTP2)
 # The addresses that checks may not reach are tried where they lead nowhere.
 add_test(NAME unit_agent_checks_guards
          COMMAND "${CMAKE_SOURCE_DIR}/tests/support/loopback_only" $<TARGET_FILE:unit_agent_checks>

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/tls_server/authority.h"
+#include "tests/support/tls_server/authority.h"
 
 struct ssl_ctx_st;
 struct ssl_st;

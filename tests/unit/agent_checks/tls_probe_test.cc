@@ -6,7 +6,7 @@
 #include <string>
 
 #include "agent/checks/probes.h"
-#include "tests/tls_server/tls_server.h"
+#include "tests/support/tls_server/tls_server.h"
 #include "tests/unit/agent_checks/target.h"
 
 namespace conclave::agent {

@@ -1,5 +1,5 @@
 // How an agent tracks the resume position of a relayed stream. Failover itself is tested in
-// tests/cluster/stream_test.py.
+// tests/e2e/cluster/stream_test.py.
 #include "agent/http/stream_source.h"
 
 #include <gtest/gtest.h>

@@ -3,4 +3,4 @@ conclave_test(
   LABEL unit
   SOURCES client_test.cc connections_test.cc https_test.cc proxy_test.cc
           requests_test.cc target_test.cc test_server.cc
-  DEPS api_http tests_tls_server OpenSSL::SSL)
+  DEPS api_http tests_support_tls_server OpenSSL::SSL)

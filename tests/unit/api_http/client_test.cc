@@ -9,7 +9,7 @@
 #include "api/http/client.h"
 #include "api/http/response_parser.h"
 #include "api/http/url.h"
-#include "tests/tls_server/tls_server.h"
+#include "tests/support/tls_server/tls_server.h"
 #include "tests/unit/api_http/test_server.h"
 
 namespace conclave::api {

@@ -10,7 +10,7 @@
 
 #include <csignal>
 
-#include "tests/tls_server/authority.h"
+#include "tests/support/tls_server/authority.h"
 #include "tests/unit/api_http/test_server.h"
 
 namespace conclave::api {

@@ -4,4 +4,4 @@ conclave_test(
   SOURCES certificates_test.cc certified_node_test.cc connection_test.cc frame_test.cc
           framed_stream_test.cc listener_test.cc node_tls_test.cc patient_connection_test.cc
           self_signed_test.cc
-  DEPS base_net tests_tls_server OpenSSL::SSL)
+  DEPS base_net tests_support_tls_server OpenSSL::SSL)

@@ -6,7 +6,7 @@
 
 #include "base/net/tls/listener_tls.h"
 #include "base/run/clock.h"
-#include "tests/tls_server/authority.h"
+#include "tests/support/tls_server/authority.h"
 
 namespace conclave {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "base/run/clock.h"
 #include "base/run/file.h"
-#include "tests/tls_server/tls_server.h"
+#include "tests/support/tls_server/tls_server.h"
 #include "tests/unit/base_net/visit.h"
 
 namespace conclave {

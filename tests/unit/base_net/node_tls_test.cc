@@ -13,7 +13,7 @@
 #include "base/net/listener.h"
 #include "base/net/tls/certificates.h"
 #include "base/run/clock.h"
-#include "tests/tls_server/authority.h"
+#include "tests/support/tls_server/authority.h"
 
 namespace conclave {
 namespace {

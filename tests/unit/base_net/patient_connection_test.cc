@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "base/run/file.h"
-#include "tests/tls_server/tls_server.h"
+#include "tests/support/tls_server/tls_server.h"
 #include "tests/unit/base_net/visit.h"
 
 namespace conclave {

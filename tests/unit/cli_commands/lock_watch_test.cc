@@ -1,4 +1,4 @@
-// The parts of `lock` and `watch` that need no agent; tests/cluster has the rest.
+// The parts of `lock` and `watch` that need no agent; tests/e2e/cluster has the rest.
 
 #include "api/codec/writer.h"
 #include "api/model/event.h"

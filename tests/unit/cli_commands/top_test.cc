@@ -1,4 +1,4 @@
-// Screen rendering of `conclave top`. tests/cluster runs the command itself.
+// Screen rendering of `conclave top`. tests/e2e/cluster runs the command itself.
 
 #include "cli/commands/diagnose/top_screen.h"
 #include "tests/unit/cli_commands/agent_shell.h"

@@ -1,4 +1,4 @@
-// Converts Consul state to native rows and back. tests/cluster/consul_snapshot_test.py covers
+// Converts Consul state to native rows and back. tests/e2e/cluster/consul_snapshot_test.py covers
 // snapshots from a real Consul.
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The ACL endpoints. tests/oracle compares their response format with a real Consul's.
+// The ACL endpoints. tests/compat/oracle compares their response format with a real Consul's.
 
 #include "daemon/tables/acl.h"
 #include "api/acl/built_in.h"

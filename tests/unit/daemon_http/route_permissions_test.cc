@@ -80,7 +80,8 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/stream", "/v1/stream?snapshot&once", ".-!!!"},
       {get_it, "/v1/stream", "/v1/stream?after=1&once", ".-!!!"},
 
-      // The fixture has no etcd keyspace: tests/cluster/commands/etcd_view_test.py has the rest.
+      // The fixture has no etcd keyspace: tests/e2e/cluster/commands/etcd_view_test.py has the
+      // rest.
       {get_it, "/v1/etcd/status", "/v1/etcd/status", "--   "},
       {get_it, "/v1/etcd/keys", "", "     "},
       {get_it, "/v1/etcd/key", "", "     "},
@@ -167,12 +168,12 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/operator/verification", "/v1/operator/verification", "--+++"},
       {put_it, "/v1/operator/verification", "/v1/operator/verification", "---++"},
       {get_it, "/v1/operator/recent-metrics", "/v1/operator/recent-metrics", "--+++"},
-      // The fixture makes no backups: tests/backup has the rest.
+      // The fixture makes no backups: tests/e2e/backup has the rest.
       {get_it, "/v1/operator/backup", "/v1/operator/backup", "--   "},
       {put_it, "/v1/operator/backup", "/v1/operator/backup", "---- ", "{}"},
       {delete_it, "/v1/operator/backup", "/v1/operator/backup", "---- "},
       {post_it, "/v1/operator/backup/snapshot", "/v1/operator/backup/snapshot", "---- "},
-      // The fixture has no other datacenters: tests/datacenters has the rest.
+      // The fixture has no other datacenters: tests/e2e/datacenters has the rest.
       {get_it, "/v1/datacenters/service/:", "", "     "},
       {get_it, "/v1/operator/datacenters", "/v1/operator/datacenters", "--   "},
       {delete_it, "/v1/operator/datacenters/:", "/v1/operator/datacenters/x", "---  "},

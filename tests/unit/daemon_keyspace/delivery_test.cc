@@ -10,7 +10,7 @@
 #include "daemon/keyspace/feed.h"
 #include "daemon/keyspace/response_writer.h"
 #include "daemon/state/etcd/writer.h"
-#include "tests/sim/keyspace/requests.h"
+#include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_keyspace/modelled.h"
 
 namespace conclave::daemon::etcd {

@@ -9,8 +9,8 @@
 
 #include "daemon/state/etcd/writer.h"
 #include "daemon/state/state_machine.h"
-#include "tests/sim/keyspace/checks.h"
-#include "tests/sim/keyspace/requests.h"
+#include "tests/simulation/sim/keyspace/checks.h"
+#include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_keyspace/modelled.h"
 
 namespace conclave::daemon::etcd {

@@ -10,7 +10,7 @@
 
 #include "daemon/state/etcd/writer.h"
 #include "daemon/tables/etcd/leases.h"
-#include "tests/sim/keyspace/requests.h"
+#include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_keyspace/modelled.h"
 
 namespace conclave::daemon::etcd {

@@ -10,8 +10,8 @@
 #include "daemon/state/restore.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/key.h"
-#include "tests/sim/keyspace/checks.h"
-#include "tests/sim/keyspace/requests.h"
+#include "tests/simulation/sim/keyspace/checks.h"
+#include "tests/simulation/sim/keyspace/requests.h"
 
 namespace conclave::daemon::etcd {
 

@@ -11,7 +11,7 @@
 #include "base/core/rng.h"
 #include "daemon/command/command.h"
 #include "daemon/store/memory_rows.h"
-#include "tests/sim/keyspace/model.h"
+#include "tests/simulation/sim/keyspace/model.h"
 
 namespace conclave::daemon::etcd {
 

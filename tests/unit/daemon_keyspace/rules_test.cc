@@ -16,7 +16,7 @@
 #include "daemon/keyspace/compaction_policy.h"
 #include "daemon/keyspace/credentials.h"
 #include "daemon/tables/etcd/auth.h"
-#include "tests/sim/keyspace/requests.h"
+#include "tests/simulation/sim/keyspace/requests.h"
 #include "tests/unit/daemon_keyspace/modelled.h"
 
 namespace conclave::daemon::etcd {

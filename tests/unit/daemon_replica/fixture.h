@@ -18,7 +18,7 @@
 #include "daemon/replica/raft_replica.h"
 #include "daemon/store/memory_rows.h"
 #include "raft/core/configuration.h"
-#include "tests/raft_cluster/cluster.h"
+#include "tests/simulation/raft_cluster/cluster.h"
 
 namespace conclave::daemon {
 

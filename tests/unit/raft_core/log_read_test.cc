@@ -1,6 +1,6 @@
 /// Entries that a follower lacks after a snapshot and that its leader has on disk only.
 
-#include "tests/paper/fixture.h"
+#include "tests/simulation/paper/fixture.h"
 
 namespace conclave::raft {
 namespace {

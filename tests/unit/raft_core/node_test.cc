@@ -1,9 +1,9 @@
 /// What Node promises beyond the paper: a lone voter, limits, flow control, determinism. The
-/// paper's rules are in tests/paper.
+/// paper's rules are in tests/simulation/paper.
 
 #include "raft/core/node.h"
 
-#include "tests/paper/fixture.h"
+#include "tests/simulation/paper/fixture.h"
 
 namespace conclave::raft {
 namespace {

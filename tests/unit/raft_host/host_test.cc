@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "raft/core/configuration.h"
-#include "tests/raft_cluster/cluster.h"
+#include "tests/simulation/raft_cluster/cluster.h"
 
 namespace conclave::raft {
 namespace {

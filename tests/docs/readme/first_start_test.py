@@ -1,0 +1,89 @@
+"""Runs the README's first command: scripts/run builds the binary and starts a server.
+
+The script runs unchanged, but in a tree whose build only symlinks the binary under test. With
+CONCLAVE_REAL_BUILD=1 it runs in this repository and compiles everything.
+"""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import time
+import unittest
+
+from server_process import ServerProcess, binary
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+
+
+class FirstStartTest(unittest.TestCase):
+    def scratch(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def tree_that_builds_by(self, command, preset):
+        tree = self.scratch()
+        (tree / "scripts").symlink_to(ROOT / "scripts")
+        (tree / "CMakePresets.json").symlink_to(ROOT / "CMakePresets.json")
+        (tree / "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(stand_in NONE)\n"
+            f'if(NOT CMAKE_BINARY_DIR MATCHES "/{preset}$")\n'
+            '  message(FATAL_ERROR "another preset")\nendif()\n'
+            f"add_custom_target(conclave COMMAND {command})\n")
+        return tree
+
+    def start_and_stop(self, preset, *arguments):
+        """Returns the output of scripts/run and the server that it starts."""
+        tree = ROOT
+        if not os.environ.get("CONCLAVE_REAL_BUILD"):
+            link = f'ln -sf "{os.path.abspath(binary())}" conclave'
+            tree = self.tree_that_builds_by(link, preset)
+        server = ServerProcess(dev=True)
+        self.addCleanup(server.close)
+        flags = server.command()[3:]  # The arguments after "conclave agent -dev".
+        with open(server.log_path, "w") as log:
+            run = subprocess.Popen([tree / "scripts" / "run", *arguments, *flags],
+                                   stdout=log, stderr=log)
+        self.addCleanup(run.kill)
+        while run.poll() is None and not self.has_leader(server):
+            time.sleep(0.2)
+        self.assertIsNone(run.poll(), server.log())
+        run.terminate()
+        run.wait(timeout=60)
+        self.assertIn(f"build/{preset}", server.log())
+        self.assertIn("shutdown complete", server.log())
+        return server.log()
+
+    def test_scripts_run_builds_and_starts_a_server(self):
+        self.assertRegex(self.start_and_stop("trial"), "not optimised.*scripts/run --release")
+
+    def test_release_starts_the_optimised_program(self):
+        self.assertNotIn("not optimised", self.start_and_stop("release", "--release"))
+
+    def test_a_failed_build_is_shown(self):
+        tree = self.tree_that_builds_by("echo no such header COMMAND false", "trial")
+        done = subprocess.run([tree / "scripts" / "run"], capture_output=True, text=True,
+                              check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("no such header", done.stderr)
+        self.assertIn("the build failed", done.stderr)
+
+    def test_every_preset_configures_and_knows_how_to_build_the_program(self):
+        for preset in ("trial", "release", "edit", "tsan", "fuzz"):
+            folder = self.scratch()
+            for command in (["cmake", "--preset", preset, "-B", folder],
+                            ["ninja", "-C", folder, "-t", "commands", "conclave"]):
+                done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True,
+                                      check=False)
+                self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual("-include-pch" in done.stdout, preset != "edit", preset)
+
+    @staticmethod
+    def has_leader(server):
+        try:
+            return server.get("/v1/status/leader").text() != '""'
+        except OSError:
+            return False
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,63 @@
+"""Runs the tour in docs/getting-started.md against a real `agent -dev`.
+
+All ```sh blocks run in order, in one shell. Only the two ports, the scratch directory and the
+binary's directory are replaced, so that the test can run in parallel with others.
+"""
+
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from server_process import ServerProcess, binary, free_port
+
+PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "getting-started.md"
+
+
+def tour():
+    """The commands of the tour as one script."""
+    blocks = re.findall(r"^```sh\n(.*?)^```$", PAGE.read_text(), re.MULTILINE | re.DOTALL)
+    return "\n".join(blocks)
+
+
+class ReadmeTourTest(unittest.TestCase):
+    def test_every_command_of_the_tour_works(self):
+        with ServerProcess(dev=True) as server, tempfile.TemporaryDirectory() as scratch:
+            script = "set -euo pipefail\n" + tour()
+            for written, actual in (
+                ("127.0.0.1:8500", server.address),
+                ("18080", str(free_port())),
+                ("/tmp/conclave-tour", f"{scratch}/tour"),
+                ("$PWD/build/trial", f"{scratch}/built"),
+            ):
+                self.assertIn(written, script)
+                script = script.replace(written, actual)
+            os.mkdir(f"{scratch}/built")
+            os.symlink(binary(), f"{scratch}/built/conclave")
+            environment = {**os.environ, "CONSUL_HTTP_ADDR": server.address}
+            shell = subprocess.Popen(
+                ["bash", "-c", script], env=environment, text=True,
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
+            )
+            try:
+                output, _ = shell.communicate(timeout=120)
+            finally:
+                try:
+                    os.killpg(shell.pid, signal.SIGKILL)
+                except ProcessLookupError:
+                    pass
+            self.assertEqual(shell.returncode, 0, output)
+            self.assertIn('"Service": "web"', output)
+            self.assertRegex(output, r"(?i)x-conclave-fence: \d+")
+            self.assertRegex(output, r"mine, with token \d+")
+            self.assertIn("debug=false", output)
+            self.assertIn("Success! Data written to: app/limit", output)
+            self.assertRegex(output, r"(?m)^test-node\s+127\.0\.0\.1:\d+\s+alive")
+            self.assertIn("consul_raft", output)
+
+
+if __name__ == "__main__":
+    unittest.main()

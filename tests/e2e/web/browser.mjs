@@ -1,0 +1,53 @@
+// Launches Chromium for a test, and provides the checks that every page must pass.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+
+const fromWeb = createRequire(new URL('../../../web/package.json', import.meta.url));
+const { chromium } = fromWeb('playwright-core');
+const axe = readFileSync(fromWeb.resolve('axe-core/axe.min.js'), 'utf8');
+const [address, executablePath] = process.argv.slice(2);
+
+/** These flags stop Chromium from contacting its vendor's servers. */
+const args = [
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+];
+
+/** Runs work(page, open) in a browser context with these options. open('#/keys') navigates. */
+export async function browse(options, work) {
+  const browser = await chromium.launch({ executablePath, args });
+  try {
+    const context = await browser.newContext(options);
+    context.setDefaultTimeout(30_000);
+    const page = await context.newPage();
+    const complaints = [];
+    page.on('pageerror', (error) => complaints.push(error.message));
+    page.on('dialog', (dialog) => complaints.push(`a dialog: ${dialog.message()}`));
+    page.on('console', (message) => {
+      // Expected: 401 (access control is disabled), 403 (login required), 404 (no such key).
+      const isKnown = /status of 40[134]|ERR_INTERNET_DISCONNECTED/.test(message.text());
+      if (message.type() === 'error' && !isKnown) complaints.push(message.text());
+    });
+    await page.goto(address);
+    await work(page, (hash) => page.evaluate((to) => (location.hash = to), hash));
+    assert.deepEqual(complaints, []);
+  } finally {
+    await browser.close();
+  }
+}
+
+/** Asserts that the page has no accessibility violations and no horizontal overflow. */
+export async function check(page, name) {
+  await page.evaluate(axe);
+  const { violations } = await page.evaluate(() => globalThis.axe.run());
+  const found = violations.map((one) => `${one.id}: ${one.nodes[0].html}`);
+  assert.deepEqual(found, [], name);
+  const isWider = await page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
+  assert.ok(!isWider, `${name} is wider than the screen`);
+}

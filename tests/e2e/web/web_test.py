@@ -1,0 +1,202 @@
+"""Tests the web UI in Debian's Chromium against three real servers. The .mjs files in this
+directory drive the browser. This file runs the servers and injects their failures.
+"""
+
+import base64
+import contextlib
+import http.client
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import zookeeper_wire as wire
+from browser import browse, obstacle
+from cluster import Cluster, eventually
+from datacenters import Datacenters
+from sample import Filler
+from server_process import ServerProcess, free_port, wait_until
+from zookeeper_client import ZooKeeper, ZooKeeperServer
+
+SKIPPED = 77
+TIMEOUT_S = 120
+MANAGER = "6ae0405b-9e34-4665-b481-08e1d7a6addc"
+
+
+class WebTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(3, {"ui_config": {"enabled": True}})
+        cls.cluster.members[0].extra = {"max_query_time": "5m"}
+        cls.cluster.start()
+        cls.addClassCleanup(cls.cluster.close)
+        cls.server = cls.cluster.leader()
+        if cls.server.get("/ui/").status == 404:
+            raise unittest.SkipTest("the program was built without the web interface")
+
+        def request(method, path, body):
+            response = cls.server.request(method, path, body)
+            assert response.status == 200, (path, response.text())
+            return response.json()
+        Filler(request).fill()
+        cls.watched = cls.start_watched_server()
+
+    @classmethod
+    def start_watched_server(cls):
+        """One watcher of each kind. It starts early, so that no test waits for its samples."""
+        port = free_port()
+        server = cls.enterClassContext(ZooKeeperServer({"ports": {"etcd": port}}, dev=True))
+        cls.enterClassContext(ZooKeeper(server.zookeeper_address, timeout_ms=40_000)).add_watch("/")
+        for address, method, target, body in (
+                (server.address, "GET", "/v1/kv/a?index=999999&wait=10m", None),
+                (server.address, "GET", "/v1/stream?on=kv:a", None),
+                (f"127.0.0.1:{port}", "POST", "/v3/watch", '{"create_request":{"key":"YQ=="}}')):
+            connection = http.client.HTTPConnection(address)
+            cls.addClassCleanup(connection.close)
+            connection.request(method, target, body)
+        return server
+
+    def browse(self, script, server=None):
+        return browse(script, (server or self.server).address)
+
+    def finish(self, browser, stdin=None):
+        output, _ = browser.communicate(stdin, timeout=TIMEOUT_S)
+        self.assertEqual(browser.returncode, 0, output)
+
+    def test_every_page_renders_and_is_accessible(self):
+        self.finish(self.browse("pages.mjs"))
+
+    def test_the_overview_shows_the_last_hour_backups_and_verification(self):
+        self.finish(self.browse("hour.mjs"))
+
+    def test_watchers_of_every_protocol_are_sampled(self):
+        kinds = ("BlockingQueries", "Streams", "EtcdWatches", "ZooKeeperWatches")
+
+        def counted():
+            points = self.watched.get("/v1/operator/recent-metrics").json()["Points"]
+            return any(all(point[kind] >= 1 for kind in kinds) for point in points)
+        eventually(counted, "no point has a watcher of each kind")
+
+    def test_fast_typing_loses_no_keystrokes(self):
+        self.finish(self.browse("keyboard.mjs"))
+
+    def test_nothing_needs_a_mouse(self):
+        self.finish(self.browse("reach.mjs"))
+
+    def test_the_editor_supports_json_and_yaml(self):
+        self.finish(self.browse("texts.mjs"))
+
+    def test_a_large_folder_is_loaded_page_by_page(self):
+        self.finish(self.browse("folders.mjs"))
+
+    def test_concurrent_edits_are_not_overwritten(self):
+        self.finish(self.browse("edits.mjs"))
+
+    def test_key_changes_appear_live(self):
+        self.finish(self.browse("changes.mjs"))
+
+    def test_a_lock_can_be_force_released(self):
+        self.finish(self.browse("locks.mjs"))
+
+    def test_queues_and_runs_are_shown_and_dead_letters_retried(self):
+        self.finish(self.browse("jobs.mjs"))
+
+    def test_an_earlier_version_can_be_restored(self):
+        self.finish(self.browse("history.mjs"))
+
+    def test_a_denied_request_is_explained(self):
+        access = {"enabled": True, "default_policy": "deny",
+                  "tokens": {"initial_management": MANAGER}}
+        server = ServerProcess({"ui_config": {"enabled": True}, "acl": access})
+        self.addCleanup(server.close)
+
+        def is_ready():
+            try:
+                token = {"X-Consul-Token": MANAGER}
+                return server.get("/v1/acl/tokens", headers=token).status == 200
+            except OSError:
+                return False
+        # The default readiness check reads the node, which requires a token here.
+        server.start(wait=False)
+        wait_until(is_ready)
+        self.finish(self.browse("access.mjs", server), MANAGER + "\n")
+
+    def test_etcd_keys_and_leases_can_be_browsed(self):
+        port = free_port()
+        config = {"ui_config": {"enabled": True}, "ports": {"etcd": port}}
+        with (ServerProcess(config, dev=True) as server,
+              contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as etcd):
+            def call(path, **body):
+                text = json.dumps(body, default=lambda data: base64.b64encode(data).decode())
+                etcd.request("POST", f"/v3/{path}", text)
+                response = etcd.getresponse()
+                self.assertEqual(response.status, 200, response.read())
+            call("lease/grant", ID=255, TTL=600)
+            call("kv/put", key=b"raw\xff\0\\", value=b"k8s\0", lease=255)
+            for number in range(101):
+                call("kv/put", key=b"/pods/%03d" % number, value=b"<b>pod</b>")
+            self.finish(self.browse("etcd.mjs", server))
+
+    def test_zookeeper_nodes_sessions_and_watches_can_be_browsed(self):
+        with (ZooKeeperServer({"ui_config": {"enabled": True}}, dev=True) as server,
+              ZooKeeper(server.zookeeper_address) as client):
+            client.create("/a & b", b"<b>text</b>")
+            for number in range(100):
+                client.create(f"/a & b/{number:03}")
+            client.create("/a & b/leader", b"zk\0", wire.EPHEMERAL)
+            client.children("/a & b", watch=True)
+            client.get("/a & b/leader", watch=True)
+            self.finish(self.browse("zookeeper.mjs", server))
+
+    def test_it_works_below_the_path_of_a_proxy(self):
+        port = free_port()
+        manual = (pathlib.Path(__file__).resolve().parents[3] / "docs/web.md").read_text()
+        location = re.search(r"(?s)location /conclave/ \{.*?\}", manual)[0]
+        scratch = self.enterContext(tempfile.TemporaryDirectory())
+        folders = "".join(f"{kind}_temp_path {scratch};"
+                          for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        config = pathlib.Path(scratch, "nginx.conf")
+        config.write_text(f"""daemon off; master_process off; pid {scratch}/pid; user root;
+            events {{}} http {{ access_log off; {folders} server {{ listen 127.0.0.1:{port};
+            {location.replace("127.0.0.1:8500", self.server.address)} }} }}""")
+        nginx = shutil.which("nginx") or "/usr/sbin/nginx"
+        proxy = self.enterContext(subprocess.Popen([nginx, "-e", "stderr", "-c", config]))
+        self.addCleanup(proxy.terminate)
+        wait_until(pathlib.Path(scratch, "pid").exists)
+        self.finish(browse("proxied.mjs", f"127.0.0.1:{port}/conclave"))
+
+    def test_another_datacenter_can_be_chosen(self):
+        world = self.enterContext(Datacenters(dc1={"config": {"ui": True}}, dc2=1))
+        world.join("dc2", "dc1")
+        for name in ("dc1", "dc2"):
+            world[name].must("PUT", f"/v1/kv/only-in-{name}", b"")
+        world["dc1"].operate("mirror", "add", "-from", "dc2", "kv:shared/*")
+        hour = world["dc1"].must("GET", "/v1/operator/recent-metrics?dc=dc2").json()
+        self.assertEqual(hour["Unanswered"], [])
+        self.finish(browse("datacenters.mjs", world["dc1"].entrance().address))
+
+    def test_bulk_and_operator_actions_take_effect(self):
+        self.finish(self.browse("operations.mjs"))
+
+    def test_the_overview_shows_a_server_fail_and_recover(self):
+        others = (self.server, self.cluster.leader())
+        follower = next(one for one in self.cluster.members if one not in others)
+        browser = self.browse("failure.mjs")
+        print(follower.node, file=browser.stdin, flush=True)
+        self.assertEqual(browser.stdout.readline(), "watching\n")
+        follower.kill()
+        self.assertEqual(browser.stdout.readline(), "seen\n")
+        follower.start(wait=False)
+        self.finish(browser)
+
+
+if __name__ == "__main__":
+    reason = obstacle()
+    if reason:
+        print(json.dumps({"skipped": reason}))
+        sys.exit(SKIPPED)
+    unittest.main()

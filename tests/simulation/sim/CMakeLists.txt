@@ -1,0 +1,30 @@
+add_subdirectory(keyspace)
+
+# The core that can make mistakes (raft/core/mutation.h) is compiled into the program. It defines
+# all that the library raft_core does, so the linker takes nothing from there.
+file(GLOB core_sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
+     "${CMAKE_SOURCE_DIR}/raft/core/*.cc")
+conclave_test(
+  NAME sim
+  LABEL sim
+  HOT
+  SOURCES ${core_sources}
+          client.cc convergence.cc disk.cc etcd_clients.cc faults.cc gate.cc lock_client.cc
+          model.cc moves.cc mutants_test.cc network.cc number_client.cc observer.cc operator.cc
+          ports.cc queue_client.cc queues.cc replica.cc replica_etcd.cc replica_write.cc seeds.cc
+          server.cc sim_test.cc store.cc task_client.cc tasks.cc truth.cc truth_etcd.cc
+          verification.cc world.cc
+          zookeeper/client.cc zookeeper/host.cc zookeeper/model.cc zookeeper/socket.cc
+          zookeeper/timers.cc zookeeper/truth.cc zookeeper/wire.cc zookeeper/witness.cc
+          zookeeper/workload.cc
+  DEPS base_core raft_core raft_host raft_net daemon_expiry daemon_read daemon_replica daemon_state
+       daemon_verification daemon_znodes tests_simulation_raft_cluster
+       tests_simulation_sim_keyspace fmt::fmt
+  TIMEOUT 900)
+target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)
+# The program is one; its mistakes on purpose are an entry of their own.
+set_property(TEST sim PROPERTY ENVIRONMENT GTEST_FILTER=-*Mutants*)
+add_test(NAME sim_mutants COMMAND sim)
+set_tests_properties(
+  sim_mutants PROPERTIES LABELS sim TIMEOUT 900 ENVIRONMENT GTEST_FILTER=*Mutants*)
+set_tests_properties(sim PROPERTIES COST 300)

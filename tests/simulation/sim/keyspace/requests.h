@@ -1,0 +1,49 @@
+#pragma once
+
+/// Random requests on a few keys. Their revisions and leases are close to those of a model, so that
+/// both outcomes of each condition are common.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/core/rng.h"
+#include "tests/simulation/sim/keyspace/model.h"
+
+namespace conclave::daemon::etcd {
+
+class RandomRequests {
+ public:
+  /// Both references outlive this object.
+  RandomRequests(Rng& rng, const KeyspaceModel& model, std::vector<std::string> keys)
+      : rng_(rng), model_(model), keys_(std::move(keys)) {}
+
+  /// It passes check_txn().
+  TxnRequest txn();
+  RangeRequest range();
+  DeleteRangeRequest interval();
+  /// From just before the compacted one to just after the present one.
+  std::int64_t revision();
+  /// Mostly one that exists.
+  std::int64_t lease();
+
+ private:
+  TxnRequest any_txn(int depth);
+  RequestOp operation(int depth);
+  Compare compare();
+  std::int64_t number(std::int64_t low, std::int64_t high);
+  const std::string& key() { return keys_[rng_.below(keys_.size())]; }
+
+  Rng& rng_;
+  const KeyspaceModel& model_;
+  const std::vector<std::string> keys_;
+};
+
+/// Puts `count` keys: `prefix` and a number, from `first` on.
+TxnRequest put_many(const std::string& prefix, std::size_t first, std::size_t count,
+                    std::int64_t lease = 0);
+TxnRequest delete_prefix(const std::string& prefix);
+
+}  // namespace conclave::daemon::etcd

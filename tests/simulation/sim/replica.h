@@ -1,0 +1,169 @@
+#pragma once
+
+/// Does what daemon/replica, daemon/expiry and daemon/access do on a server, in simulated time:
+/// proposes commands, permits reads, times sessions and wakes watches. Decisions are made by the
+/// real objects (Proposals, ClusterClock, LeaseClock, SessionTimers, apply); the coroutines and
+/// timers around them are replaced by callbacks.
+
+#include <deque>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "daemon/expiry/session_timers.h"
+#include "daemon/replica/cluster_clock.h"
+#include "daemon/replica/lease_clock.h"
+#include "daemon/replica/proposals.h"
+#include "daemon/replica/replica.h"
+#include "daemon/state/change_set.h"
+#include "raft/core/node.h"
+#include "tests/simulation/sim/model.h"
+#include "tests/simulation/sim/timeline.h"
+#include "tests/simulation/sim/truth.h"
+
+namespace conclave::sim {
+
+class SimServer;
+class TreeHost;
+using daemon::Consistency;
+
+/// A key as a server shows it.
+struct Answer {
+  raft::Index at;  ///< Applied when it was looked up.
+  std::optional<ModelEntry> entry;
+  std::uint64_t index = 0;
+};
+
+template <class T>
+using Done = std::move_only_function<void(Result<T>)>;
+
+/// What has become of a claim to locks.
+enum class HoldState : std::uint8_t { waiting, held, gone };
+
+/// What SimReplica::renew() takes for a lease of the etcd keyspace.
+inline constexpr std::string_view lease_timer_prefix = "etcd ";
+inline std::string lease_timer_id(std::int64_t lease) {
+  return std::string(lease_timer_prefix) + std::to_string(lease);
+}
+/// The same for a ZooKeeper session.
+inline constexpr std::string_view zookeeper_timer_prefix = "zookeeper ";
+inline std::string zookeeper_timer_id(std::uint64_t session) {
+  return std::string(zookeeper_timer_prefix) + std::to_string(session);
+}
+
+class SimReplica {
+ public:
+  explicit SimReplica(SimServer& server);
+  ~SimReplica();
+
+  // --- what clients ask of any server
+  void write(daemon::Command command, Done<daemon::Outcome> done);
+  void permit(Consistency consistency, Done<void> done);
+  Answer look_up(const std::string& key) const;
+  const daemon::ReadRows& rows() const;
+  HoldState standing_of(std::uint64_t lock_request) const;
+  /// Answers when the key has a newer index than that, or after `wait`.
+  void watch(std::string key, std::uint64_t index, SimTime wait, Done<Answer> done);
+  std::vector<Change> changes_after(std::uint64_t revision) const;
+  /// True: renewed; false: unknown or expired. With the time when it was granted.
+  struct Renewal {
+    bool granted = false;
+    SimTime at = 0;
+  };
+  void renew(std::string session, Done<Renewal> done);
+  /// It starts with the first connection.
+  TreeHost& zookeeper();
+
+  // --- what the server tells it
+  void apply(std::span<const raft::Entry> entries);
+  void leadership_changed();
+  void ready_for_proposal();
+  /// A snapshot has replaced the state. Entries may be applied between this and installed().
+  void replaced();
+  void installed();
+  void ticks();   ///< A tick is about to happen.
+  void ticked();  ///< It has.
+
+  bool has_lease() const;
+  bool leads() const { return leading_; }
+  /// 25: proposals, reads and watches that somebody waits for.
+  std::uint64_t waiting() const { return proposals_.count() + reads_.size(); }
+  std::uint64_t cluster_time_ms() const;
+
+ private:
+  struct WaitingRead {
+    raft::Index index;
+    Done<void> done;
+  };
+  struct Waiter {
+    std::string key;
+    std::uint64_t index = 0;
+    SimTime until = 0;
+    Done<Answer> done;
+  };
+
+  // replica_write.cc
+  /// `office`: by right of the present leadership only (Proposal::office).
+  void submit(daemon::Command command, bool office, Done<daemon::Outcome> done);
+  void refuse_outdated();
+  void flush_soon();
+  void flush();
+  void apply_entry(const raft::Entry& entry, daemon::ChangeSet& changes);
+  void expire_proposals();
+  // replica_etcd.cc
+  void restart_lease_timers();
+  void time_leases(const daemon::ChangeSet& changes);
+  void keep_up_etcd();
+  void expire_lease(daemon::EtcdRevoke revoke, std::uint64_t leadership);
+  // zookeeper/timers.cc
+  void restart_zookeeper_timers();
+  void time_zookeeper_sessions(const daemon::ChangeSet& changes);
+  void keep_up_zookeeper();
+  void expire_zookeeper_session(daemon::ZkExpire expire, std::uint64_t leadership);
+  // replica.cc
+  void read_index(Consistency consistency, Done<raft::Index> done);
+  void when_applied(raft::Index index, Done<void> done);
+  void answer_reads();
+  void wake(const daemon::ChangeSet& changes);
+  void wake_all();
+  void look_at_timers();
+  void expire_session(std::string id, std::uint64_t leadership);
+  void end_overdue();
+  daemon::SessionTimers& timers_of(std::string_view session);
+  void renew_here(std::string session, SimTime give_up, Done<Renewal> done);
+  void renew_by_timer(std::string session, SimTime give_up, Done<Renewal> done);
+  raft::Index applied() const;
+  SimTime now() const;
+  /// Asks this server if it leads, or whoever it takes for the leader, once; without a leader it
+  /// waits for one.
+  template <class T>
+  using Question = std::move_only_function<void(SimReplica&, Done<T>)>;
+  template <class T>
+  void ask_leader(Question<T> question, SimTime give_up, Done<T> done);
+
+  SimServer& server_;
+  daemon::Proposals proposals_;
+  bool flush_scheduled_ = false;
+  bool leading_ = false;
+  std::uint64_t leadership_ = 0;
+  daemon::ClusterClock cluster_clock_;
+  daemon::LeaseClock lease_clock_;
+  daemon::SessionTimers timers_;
+  daemon::SessionTimers lease_timers_{1};
+  daemon::SessionTimers zookeeper_timers_{1};
+  bool ends_overdue_ = false;  ///< An EndOverdue has no outcome yet.
+  std::list<WaitingRead> reads_;
+  std::list<Waiter> waiters_;
+  struct Decided {
+    daemon::Proposal proposal;
+    daemon::Outcome outcome;
+  };
+  std::vector<Decided> decided_;
+  std::unique_ptr<TreeHost> zookeeper_;
+};
+
+}  // namespace conclave::sim

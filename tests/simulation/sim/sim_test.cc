@@ -1,0 +1,144 @@
+/// Simulated clusters with faults: the real host, core and state machine; everything else is
+/// simulated from a seed.
+///
+///   SIM_SEEDS=20000   so many seeds (default 54)
+///   SIM_SECONDS=600   instead: for so long of real time
+///   SIM_FIRST=1       the first of them
+///   SIM_JOBS=2        in so many processes
+///   SIM_QUEUES=1      with clients of locks and queues in every seed, and not in every other one
+///   SIM_ETCD=1        with etcd clients in every seed; 2: also with a large delete
+///   SIM_ZOOKEEPER=1   with ZooKeeper clients in every seed
+///   SIM_MOVES=600     so many seeds of servers that change their addresses (default 36)
+///   SIM_DIFFERING=50  so many seeds in which one server applies differently (default 3)
+///   SIM_TRACE=1       print every message that arrives, and what servers become
+///   SIM_HASHES=1      print the trace hashes that are pinned below as they are now
+/// A failure prints its seed; `SIM_FIRST=<seed> SIM_SEEDS=1` runs it alone. Seeds that once found
+/// something are in `regressions` below.
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+
+#include "tests/simulation/sim/mutant.h"
+#include "tests/simulation/sim/seeds.h"
+
+namespace conclave::sim {
+namespace {
+
+class Stopwatch {
+ public:
+  double seconds() const {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin_).count();
+  }
+
+ private:
+  const std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
+};
+
+TEST(Simulation, seeds_that_once_found_something_hold) {
+  Totals totals;
+  const std::uint64_t regressions[] = {
+      1008,    // Entries under way to a follower were lost, then compacted: it was never helped
+               // again.
+      74,      // Whoever lost its vote by an entry that others lacked neither campaigned nor let
+               // them win: nobody led any more.
+      1463,    // A follower with half of a snapshot waited for the rest although a later leader had
+      1638,    // only an older one.
+      70058,   // A voter that had just been demoted got its vote back at once, for what it had been
+               // as a learner before; its disk was lost.
+      208699,  // Whoever was alone by an entry that was not committed yet led at once when it
+               // started, beside the lease of the leader that had removed itself.
+      102262,  // A leader that was deposed and elected again went on from the time of entries that
+      105182,  // nobody had committed: lock-delays passed in no time.
+      106325, 200617, 205231,
+      104457,  // An expiry that another leader's entry had overwritten was proposed again by the
+      107566,  // right of an earlier term.
+      300447,
+      203154,   // The check: a learner's disk was lost, and it got its vote before anybody noticed.
+      4001934,  // The check: a disk was lost that a change needed of which a deposed leader, who
+                // was asked, did not know.
+  };
+  for (const std::uint64_t seed : regressions) {
+    EXPECT_EQ(run_seed(seed, totals), "") << "seed " << seed;
+  }
+}
+
+TEST(Simulation, what_befalls_all_servers_at_once_costs_no_data) {
+  Totals totals;
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    EXPECT_EQ(run_seed(seed, totals, {.shared_cause_at = 20 * seconds}), "") << "seed " << seed;
+  }
+}
+
+/// A seed may also lose the faulty server's disk before a verification.
+TEST(Simulation, verification_heals_a_difference_in_apply) {
+  mutate(Mutant::apply_differs);
+  Totals totals;
+  for (std::uint64_t seed = 1; seed <= setting("SIM_DIFFERING", 3); ++seed) {
+    EXPECT_EQ(run_seed(seed, totals, {.quiet_time = 120 * seconds}), "") << "seed " << seed;
+  }
+  mutate(Mutant::none);
+  EXPECT_GE(totals.percent_of_runs("quarantines"), 50U);
+}
+
+/// Every build and every machine runs a seed in the same way. What changes behaviour on purpose
+/// changes these: SIM_HASHES=1 prints the new ones.
+TEST(Simulation, the_same_seed_is_the_same_run) {
+  struct Pinned {
+    std::uint64_t seed;
+    std::uint64_t hash;
+  };
+  constexpr Pinned pinned[] = {
+      {7, 0x2797433f2a4fa901}, {8, 0x70cce87d15dac386}, {9, 0x35db41212b1c7764}};
+  for (const Pinned& one : pinned) {
+    World world(one.seed);
+    world.run();
+    if (setting("SIM_HASHES", 0) != 0) {
+      fmt::print("{{{}, 0x{:016x}}},\n", one.seed, world.trace_hash());
+    } else {
+      EXPECT_EQ(world.trace_hash(), one.hash) << "seed " << one.seed;
+    }
+  }
+}
+
+/// One of three is down and another one comes back at a new address, or all of them do; or a copy
+/// of a server's directory is started.
+TEST(Simulation, a_majority_has_a_leader_wherever_its_servers_are) {
+  const std::uint64_t first = setting("SIM_FIRST", 1);
+  Totals totals;
+  const Stopwatch watch;
+  for (std::uint64_t seed = first; seed < first + setting("SIM_MOVES", 36); ++seed) {
+    ASSERT_EQ(run_moves(seed, totals), "") << "seed " << seed;
+  }
+  totals.print(watch.seconds());
+}
+
+TEST(Simulation, holds_whatever_happens) {
+  const std::uint64_t time = setting("SIM_SECONDS", 0);
+  const SeedRange range{setting("SIM_FIRST", 1000), setting("SIM_SEEDS", time == 0 ? 54 : 0), time,
+                        setting("SIM_JOBS", 1)};
+  Totals totals;
+  const Stopwatch watch;
+  EXPECT_TRUE(run_seeds(range, totals));
+  totals.print(watch.seconds());
+  if (totals.runs < 50) return;
+  for (const char* name :
+       {"leader changes", "log truncations", "snapshot installs", "configuration changes",
+        "damaged logs", "session expiries", "lock hand-overs after a crash", "reads of the log",
+        "locks with a queue", "tasks done", "etcd transactions", "etcd ranges", "etcd events",
+        "etcd lease expiries", "verifications amid faults"}) {
+    EXPECT_GE(totals.percent_of_runs(name), 5U) << name;
+  }
+  for (const auto& [name, count] : totals.counts) {
+    if (!name.starts_with("ZooKeeper")) continue;
+    EXPECT_GE(totals.percent_of_runs(name), 5U) << name;
+  }
+  // Each occurs in 4 % of 10,000 seeds; a quarter of the seeds have etcd clients.
+  for (const char* name : {"etcd pending revisions", "etcd watches compacted"}) {
+    EXPECT_GT(totals.percent_of_runs(name), 0U) << name;
+  }
+}
+
+}  // namespace
+}  // namespace conclave::sim

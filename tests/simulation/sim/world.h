@@ -1,0 +1,139 @@
+#pragma once
+
+/// A simulated cluster with network, clients, operator and faults, all determined by one seed.
+///
+/// A run has two parts: faults for `fault_time`; then all faults end, stopped servers return, and
+/// the cluster must converge within `quiet_time` (invariant 25).
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "daemon/verification/judge.h"
+#include "tests/simulation/sim/client.h"
+#include "tests/simulation/sim/gate.h"
+#include "tests/simulation/sim/server.h"
+
+namespace conclave::sim {
+
+struct RunLength {
+  SimTime fault_time = 60 * seconds;
+  SimTime quiet_time = 60 * seconds;
+  SimTime shared_cause_at = 0;     ///< When no server can read its data for a while; 0 = never.
+  bool with_queues = false;        ///< Some clients use locks with a queue, and queues of tasks.
+  bool with_etcd = false;          ///< Some clients use the etcd keyspace.
+  bool with_large_delete = false;  ///< One of them makes a revision that takes several commands.
+  bool with_zookeeper = false;     ///< Some clients speak the ZooKeeper protocol.
+};
+
+constexpr std::size_t copies_max = 4;
+/// In each run: of clients, and by the world.
+constexpr std::uint64_t operations_min = 300;
+constexpr std::uint64_t faults_min = 5;
+
+class World {
+ public:
+  /// With `trace`, every message that arrives is printed.
+  explicit World(std::uint64_t seed, bool trace = false);
+  ~World();
+  /// Throws Violation.
+  void run(const RunLength& length = {});
+  /// Another kind of run: while some servers are down, others return at new addresses, or one is
+  /// started a second time on a copy of its directory. Whenever a majority is running, there must
+  /// soon be a leader.
+  void run_with_moves();
+
+  const Coverage& coverage() const { return coverage_; }
+  const Observer& observer() const { return observer_; }
+  const Truth& truth() const { return truth_; }
+  std::uint64_t truncations() const;
+  std::uint64_t events() const { return timeline_.happened(); }
+  SimTime now() const { return timeline_.now(); }
+  /// A hash of everything that happened, to compare runs.
+  std::uint64_t trace_hash() const { return trace_hash_; }
+
+ private:
+  void deliver(const Process& from, std::size_t to, raft::Message message);
+  void elected(SimServer& server);
+  SimServer* at(const std::string& address);
+  std::optional<std::size_t> locate(const raft::AddressBook& book, const raft::NodeId& id);
+  SimServer* leader();
+  SimServer& any() { return *servers_[rng_.below(servers_.size())]; }
+  bool quorum_holds(const raft::Configuration& configuration, raft::Index index,
+                    raft::Term term) const;
+  void checkpoints();
+  /// True when the configuration has a quorum of members that have their disks, without that one.
+  bool has_enough(const raft::Configuration& configuration, const SimServer* without) const;
+
+  // faults.cc
+  void schedule_faults();
+  void fault();
+  void partition();
+  void crash_some();
+  void start_later(SimServer& server, SimTime longest);
+  void bounce_behind_a_leader();
+  void lose_a_disk();
+  void copy_a_disk();
+  void share_a_cause();
+  bool lives_without(const SimServer& server);
+  bool may_lose_a_disk(const SimServer& server);
+  void heal();
+
+  // moves.cc
+  void begin();
+  std::vector<SimServer*> stop_a_minority();
+  void move_some(const std::vector<SimServer*>& stopped);
+  void start_a_copy();
+  void look_around();
+  void present(SimServer& server);
+  void admit(SimServer& leads, const SimServer& newcomer);
+
+  // operator.cc
+  void operate();
+  void change_membership(SimServer& leader);
+  void change(SimServer& leader, std::span<const raft::MembershipChange> changes);
+  void change_several(SimServer& leader);
+
+  // verification.cc
+  void note_applied(const SimServer& server);
+  /// False if a server has to heal.
+  bool verify_all();
+  void act_on(const api::Verdict& verdict);
+
+  // convergence.cc
+  void converge(SimTime limit);
+  void close();
+  std::string unsettled();
+  void write_last();
+  void compare_with_model() const;
+  std::string statuses() const;
+
+  const bool trace_;
+  Rng rng_;
+  Timeline timeline_;
+  Observer observer_;
+  Truth truth_;
+  Coverage coverage_;
+  Network network_;
+  Outside outside_;
+  raft::Options options_;
+  std::vector<std::unique_ptr<SimServer>> servers_;
+  std::vector<std::unique_ptr<SimServer>> copies_;  ///< Second servers under a first one's id.
+  Gate gate_;
+  Public public_;
+  std::vector<std::unique_ptr<Client>> clients_;
+  StreamClient* stream_ = nullptr;
+  std::map<raft::Index, std::vector<daemon::ServerDigest>> digests_;
+  std::set<std::pair<std::size_t, raft::Incarnation>> quarantined_;  ///< By server number.
+  bool quiet_ = false;
+  bool moves_ = false;  ///< run_with_moves()
+  bool wrote_last_ = false;
+  std::uint64_t trace_hash_ = 0;
+};
+
+}  // namespace conclave::sim

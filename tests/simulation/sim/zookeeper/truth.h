@@ -1,0 +1,59 @@
+#pragma once
+
+/// What the committed log says about ZooKeeper's connections and sessions: each write is applied
+/// once and in order (invariant 33), and no session ends while its client trusts it (37). A
+/// connection is named by its client's address, which no other has.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "daemon/store/rows.h"
+#include "tests/simulation/sim/timeline.h"
+#include "tests/simulation/sim/zookeeper/model.h"
+
+namespace conclave::sim {
+
+class TreeTruth {
+ public:
+  struct Connection {
+    std::uint64_t session = 0;  ///< 0 = its handshake is not in the log.
+    std::uint64_t zxid = 0;     ///< Of the handshake.
+    std::vector<daemon::ZkWrite> sent;
+    std::vector<WriteAnswer> applied;
+  };
+
+  TreeTruth(const Timeline& timeline, const TreeModel& model)
+      : timeline_(timeline), model_(model) {}
+
+  /// The model has applied the change.
+  void note(const daemon::ZkChange& change, const TreeAnswer& answer);
+  /// An address for a new connection.
+  std::string open();
+  void sent(const std::string& address, const daemon::ZkWrite& write);
+  const Connection& connection(const std::string& address) const {
+    return connections_.at(address);
+  }
+  /// The client trusts its session until then, and the lock if it holds it. 0 = no longer.
+  void believes(std::uint64_t session, SimTime until, bool holds_lock);
+  /// 32: a server that has applied the whole log has the model's tree.
+  void compare(const daemon::ReadRows& rows) const;
+
+  std::uint64_t expiries = 0;
+  std::uint64_t repeated_batches = 0;
+
+ private:
+  struct Belief {
+    SimTime until = 0;
+    bool holds_lock = false;
+  };
+
+  const Timeline& timeline_;
+  const TreeModel& model_;
+  std::map<std::string, Connection> connections_;
+  std::map<std::uint64_t, Belief> beliefs_;  ///< By session.
+};
+
+}  // namespace conclave::sim

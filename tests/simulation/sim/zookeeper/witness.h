@@ -1,0 +1,59 @@
+#pragma once
+
+/// Checks all that one session receives against the model (invariants 32 to 36). From the zxids of
+/// the replies and the watches that they have set, it knows exactly which events are due.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "tests/simulation/sim/coverage.h"
+#include "tests/simulation/sim/truth.h"
+#include "tests/simulation/sim/zookeeper/wire.h"
+
+namespace conclave::sim {
+
+class Witness {
+ public:
+  Witness(const Truth& truth, Coverage& coverage) : truth_(truth), coverage_(coverage) {}
+
+  /// The handshake of the connection from that address was answered.
+  void connected(std::string address, std::uint64_t session);
+  void see_event(const TreeEvent& event);
+  /// `text`: of render_reply().
+  void see_reply(const TreeRequest& request, std::uint64_t zxid, const std::string& text);
+
+  std::uint64_t last_zxid() const { return last_zxid_; }
+  /// Those whose event the client still waits for.
+  const TreeWatches& watches() const { return held_; }
+
+ private:
+  const TreeModel& model() const { return truth_.model().tree(); }
+  /// Lets the changes up to that zxid trigger the connection's watches.
+  void advance(std::uint64_t zxid);
+  void check_write(const TreeRequest& request, std::uint64_t zxid, const std::string& text);
+  void check_read(const TreeRequest& request, std::uint64_t zxid, const std::string& text);
+  void check_restored(const TreeWatches& restored, std::uint64_t zxid);
+  void set_watch(const TreeRequest& request, std::uint64_t zxid, bool has_node);
+  [[noreturn]] void violate(int invariant, const std::string& what) const;
+
+  const Truth& truth_;
+  Coverage& coverage_;
+  std::uint64_t session_ = 0;
+  std::uint64_t last_zxid_ = 0;
+  std::uint64_t last_write_zxid_ = 0;
+  TreeWatches held_;
+
+  // Of the present connection.
+  std::string address_;
+  std::size_t writes_answered_ = 0;
+  std::uint64_t position_ = 0;  ///< Changes up to here have triggered active_.
+  TreeWatches active_;          ///< What the server must have at position_.
+  std::deque<TreeEvent> due_;
+  std::multiset<std::pair<std::string, zk::EventType>> missed_;  ///< Events of setWatches.
+};
+
+}  // namespace conclave::sim
