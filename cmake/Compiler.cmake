@@ -67,7 +67,8 @@ endif()
 
 # Tests get so many times their seconds before they count as hung.
 set(CONCLAVE_TIMEOUT_FACTOR 1)
-if(CONCLAVE_SANITIZE MATCHES "thread")
+# scripts/test-full runs the long variants of the tests on the release build.
+if(CONCLAVE_SANITIZE MATCHES "thread" OR CMAKE_BUILD_TYPE STREQUAL "Release")
   set(CONCLAVE_TIMEOUT_FACTOR 4)
 endif()
 

@@ -10,6 +10,7 @@
 # And ALONE, for sources that must not be joined because they have options of their own.
 
 include(Joining)
+include(Tests)
 
 # Gives `target` its sources, warnings and the precompiled header of its `kind`.
 function(conclave_compile target kind)
@@ -53,14 +54,10 @@ function(conclave_program)
 endfunction()
 
 function(conclave_test)
-  cmake_parse_arguments(ARG "HOT" "NAME;LABEL;TIMEOUT" "SOURCES;ALONE;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "HOT" "NAME;LABEL;TIMEOUT" "SOURCES;ALONE;DEPS" TIMEOUT 300 ${ARGN})
   add_executable(${ARG_NAME})
   target_link_libraries(${ARG_NAME} PRIVATE ${ARG_DEPS} GTest::gtest_main)
   conclave_compile(${ARG_NAME} test HOT ${ARG_HOT} SOURCES ${ARG_SOURCES} ALONE ${ARG_ALONE})
-  add_test(NAME ${ARG_NAME} COMMAND ${ARG_NAME})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 120)
-  endif()
-  math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * ${CONCLAVE_TIMEOUT_FACTOR}")
-  set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT ${ARG_TIMEOUT})
+  conclave_add_test(NAME ${ARG_NAME} LABEL ${ARG_LABEL} TIMEOUT ${ARG_TIMEOUT} NEEDS ${ARG_NAME}
+                    COMMAND $<TARGET_FILE:${ARG_NAME}>)
 endfunction()

@@ -4,9 +4,5 @@ file(GLOB test_folders CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
      "${CMAKE_CURRENT_SOURCE_DIR}/*/*/CMakeLists.txt")
 foreach(list_file ${test_folders})
   get_filename_component(folder "${list_file}" DIRECTORY)
-  if(NOT TARGET conclave AND folder MATCHES
-     "^(bench|clients|cluster|compatibility|completions|manual|metrics|oracle|packaging)$")
-    continue()  # These run the program.
-  endif()
   add_subdirectory(${folder})
 endforeach()

@@ -12,9 +12,8 @@ function(conclave_fuzz name)
   if(CONCLAVE_SANITIZE MATCHES "fuzzer")
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   endif()
-  add_test(NAME fuzz_${name}
-           COMMAND fuzz_${name} -runs=0 "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
-  set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 120)
+  conclave_add_test(NAME fuzz_${name} LABEL fuzz NEEDS fuzz_${name}
+    COMMAND $<TARGET_FILE:fuzz_${name}> -runs=0 "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
 endfunction()
 
 conclave_fuzz(address_template SOURCES address_template_fuzz.cc DEPS cli_sockaddr)

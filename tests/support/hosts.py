@@ -23,7 +23,7 @@ def ip(*words):
     subprocess.run(["ip", *words], check=True, capture_output=True)
 
 
-def enter_own_network(keep_rights=False, skipped=0):
+def enter_own_network(keep_rights=False, skipped=77):
     """Returns only inside the namespaces. If the machine does not allow them, the program exits
     with the code for a skipped test. With `keep_rights`, root stays root and can mount things."""
     if os.environ.get(INSIDE):

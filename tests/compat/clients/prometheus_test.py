@@ -61,7 +61,7 @@ def knows_consul():
 
 
 def build_discovery():
-    """Builds the separate discovery program; exits with 77 if that fails."""
+    """Builds the separate discovery program."""
     if not shutil.which("go"):
         print("skipped: this Prometheus has no consul_sd_configs, and there is no Go toolchain")
         sys.exit(77)
@@ -69,9 +69,7 @@ def build_discovery():
     program.parent.mkdir(parents=True, exist_ok=True)
     built = go_build(HERE / "go" / "discovery", program)
     if built.returncode != 0:
-        print("skipped: this Prometheus has no consul_sd_configs, and go build failed, perhaps "
-              f"there is no module proxy:\n{built.stderr}")
-        sys.exit(77)
+        sys.exit(f"go build failed:\n{built.stderr}")
     return program
 
 
@@ -154,4 +152,5 @@ class PrometheusTest(unittest.TestCase):
 
 if __name__ == "__main__":
     PROGRAM = None if knows_consul() else build_discovery()
-    unittest.main()
+    if "--fetch" not in sys.argv:
+        unittest.main()

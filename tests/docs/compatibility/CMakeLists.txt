@@ -1,8 +1,1 @@
-if(NOT TARGET conclave)
-  return()
-endif()
-add_test(NAME docs_compatibility
-  COMMAND /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/compatibility_test.py" -v)
-set_tests_properties(docs_compatibility PROPERTIES LABELS cluster TIMEOUT 180)
-set_property(TEST docs_compatibility PROPERTY ENVIRONMENT
-  "CONCLAVE_BINARY=$<TARGET_FILE:conclave>" "PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support")
+conclave_process_test(NAME docs_compatibility SCRIPT compatibility_test.py)

@@ -24,7 +24,10 @@ conclave_test(
 target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)
 # The program is one; its mistakes on purpose are an entry of their own.
 set_property(TEST sim PROPERTY ENVIRONMENT GTEST_FILTER=-*Mutants*)
-add_test(NAME sim_mutants COMMAND sim)
-set_tests_properties(
-  sim_mutants PROPERTIES LABELS sim TIMEOUT 900 ENVIRONMENT GTEST_FILTER=*Mutants*)
-set_tests_properties(sim PROPERTIES COST 300)
+set_tests_properties(sim PROPERTIES COST 300 PROCESSORS 2)
+conclave_add_test(NAME sim_mutants LABEL sim TIMEOUT 600 COST 100 PROCESSORS 2 NEEDS sim
+  COMMAND $<TARGET_FILE:sim> --gtest_filter=*Mutants*)
+# Four consecutive seeds include the clients of every protocol.
+conclave_add_test(NAME sim_commit_seeds LABEL sim NEEDS sim
+  COMMAND $<TARGET_FILE:sim> --gtest_filter=Simulation.holds_whatever_happens
+  ENVIRONMENT SIM_FIRST=${CONCLAVE_COMMIT_SEED} SIM_SEEDS=4)

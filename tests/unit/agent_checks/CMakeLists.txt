@@ -5,8 +5,6 @@ conclave_test(
           probe_test.cc tls_probe_test.cc udp_test.cc
   DEPS agent_checks tests_support_tls_server PkgConfig::NGHTTP2)
 # The addresses that checks may not reach are tried where they lead nowhere.
-add_test(NAME unit_agent_checks_guards
-         COMMAND "${CMAKE_SOURCE_DIR}/tests/support/loopback_only" $<TARGET_FILE:unit_agent_checks>
-                 --gtest_filter=Guards.*)
-set_tests_properties(unit_agent_checks_guards PROPERTIES LABELS unit TIMEOUT 120
-                     SKIP_RETURN_CODE 77)
+set_property(TEST unit_agent_checks PROPERTY ENVIRONMENT GTEST_FILTER=-Guards.*)
+conclave_add_test(NAME unit_agent_checks_guards LABEL unit NAMESPACE required
+  NEEDS unit_agent_checks COMMAND $<TARGET_FILE:unit_agent_checks> --gtest_filter=Guards.*)

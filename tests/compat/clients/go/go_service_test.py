@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 def build(name):
-    """Builds the program in this folder and returns its path; exits with 77 if that fails."""
+    """Builds the program in this folder and returns its path."""
     if not shutil.which("go"):
         print("skipped: there is no Go toolchain: `go` is not on PATH")
         sys.exit(77)
@@ -27,8 +27,7 @@ def build(name):
     program.parent.mkdir(parents=True, exist_ok=True)
     done = go_build(HERE / name, program)
     if done.returncode != 0:
-        print(f"skipped: go build failed, perhaps there is no module proxy:\n{done.stderr}")
-        sys.exit(77)
+        sys.exit(f"go build failed:\n{done.stderr}")
     return program
 
 
@@ -65,4 +64,7 @@ class GoServiceTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    if "--fetch" in sys.argv:
+        build("service")
+    else:
+        unittest.main()

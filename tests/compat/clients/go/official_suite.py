@@ -13,7 +13,7 @@ Excluded tests run only with --all, which then lists those that now pass. REGEX 
 name. A test that fails runs once more on its own, because these tests use short deadlines and the
 machine may be busy; the summary lists them.
 
-Exits with 0 if all results are as expected, 1 if not, 77 without a Go toolchain or proxy.
+Exits with 0 if all results are as expected, 1 if not, 77 without a Go toolchain.
 """
 
 import argparse
@@ -102,7 +102,7 @@ class Suite:
             del self.environment[name]
         fetched = self.go("mod", "download", "-json", module, folder=scratch)
         if fetched.returncode != 0:
-            skip(f"the Go module proxy does not give {module}:\n{fetched.stdout}{fetched.stderr}")
+            sys.exit(f"cannot download {module}:\n{fetched.stdout}{fetched.stderr}")
         shutil.copytree(json.loads(fetched.stdout)["Dir"], self.folder, copy_function=copy_writable)
         for path in [self.folder, *self.folder.rglob("*")]:
             if path.is_dir():
@@ -112,7 +112,7 @@ class Suite:
         self.go("mod", "edit", "-dropreplace=github.com/hashicorp/consul/sdk")
         built = self.go("test", "-vet=off", "-run", "^$", "./...")
         if built.returncode != 0:
-            skip(f"the tests of {module} cannot be built:\n{built.stdout}{built.stderr}")
+            sys.exit(f"the tests of {module} cannot be built:\n{built.stdout}{built.stderr}")
 
     def go(self, *words, folder=None):
         return subprocess.run(["go", *words], cwd=folder or self.folder, env=self.environment,

@@ -6,6 +6,7 @@ Oracle: the sources and the documentation of Vault's Consul storage and service 
 
 import os
 import subprocess
+import sys
 import unittest
 
 from closed_server import ClosedServer
@@ -47,4 +48,7 @@ class VaultTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    if "--fetch" in sys.argv:
+        build("vault")
+    else:
+        unittest.main()

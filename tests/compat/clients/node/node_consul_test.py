@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 def install():
-    """Installs the locked packages into the build directory; exits with 77 if that fails."""
+    """Installs the locked packages into the build directory."""
     if not shutil.which("npm") or not shutil.which("node"):
         print("skipped: node and npm are not installed")
         sys.exit(77)
@@ -32,8 +32,7 @@ def install():
             cwd=target, capture_output=True, text=True, timeout=240, check=False,
         )
         if done.returncode != 0:
-            print(f"skipped: npm ci failed:\n{done.stderr}")
-            sys.exit(77)
+            sys.exit(f"npm ci failed:\n{done.stderr}")
         stamp.write_bytes(lock)
     shutil.copy(HERE / "client.mjs", target / "client.mjs")
     return target
@@ -52,4 +51,5 @@ class NodeConsulTest(unittest.TestCase):
 
 if __name__ == "__main__":
     FOLDER = install()
-    unittest.main()
+    if "--fetch" not in sys.argv:
+        unittest.main()
