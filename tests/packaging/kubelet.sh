@@ -52,7 +52,7 @@ serve_names() {
       /apis/discovery.k8s.io/v1/namespaces/trial/endpointslices >"$WORK/names"
     kill -HUP "${PID[dns]}"
   done &
-  PID[names]=$!
+  PID['names']=$!
 }
 
 start_node() {

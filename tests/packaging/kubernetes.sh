@@ -31,7 +31,7 @@ add_volumes 5
 export REGISTRY
 succeeds "as documented" sh -ec "$(documented Kubernetes)" || exit
 running() { ask '[.items[] | select(.status.phase == "Running")] | length' "$SERVER_PODS"; }
-SERVER_PODS=/api/v1/namespaces/trial/pods?labelSelector=app.kubernetes.io/component=server
+SERVER_PODS='/api/v1/namespaces/trial/pods?labelSelector=app.kubernetes.io/component=server'
 expect "anti-affinity allows one server on a node" 1 120 running
 upgrade() {
   helm upgrade conclave packaging/helm --reuse-values --wait --wait-for-jobs --timeout 8m "$@"

@@ -50,14 +50,14 @@ start_writing() {  # command...
   (
     for ((n = 1; n < 100000; n++)); do
       if [[ -e $WORK/enough ]]; then break; fi
-      echo "$("$@" "$n" 2>&1)"
+      printf '%s\n' "$("$@" "$n" 2>&1)"
     done >"$WORK/writes"
   ) &
-  PID[writer]=$!
+  PID['writer']=$!
 }
 stop_writing() {
   touch "$WORK/enough"
-  wait "${PID[writer]}"
+  wait "${PID['writer']}"
   unset 'PID[writer]'
   WRITES=$(wc -l <"$WORK/writes")
   same "failures among $WRITES writes" "" "$(grep -vx true "$WORK/writes" | sort | uniq -c)"

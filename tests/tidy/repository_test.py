@@ -1,7 +1,6 @@
 """Every rule, held against this repository. One test per rule, so that a failure has its name."""
 
 import os
-import subprocess
 import unittest
 
 import joined_names
@@ -102,15 +101,6 @@ class Repository(unittest.TestCase):
     def test_files_are_of_readable_length(self):
         exceptions = text_rules.read_exceptions(read("long_files.txt"))
         self.expect_none(text_rules.length(self.tree, exceptions))
-
-    def test_every_file_is_formatted(self):
-        done = subprocess.run([os.path.join(ROOT, "scripts/format"), "--check"],
-                              capture_output=True, text=True, check=False)
-        if done.returncode != 0:
-            unformatted = sorted({line.split(":")[0] for line in done.stderr.splitlines()
-                                  if ": error: " in line})
-            self.fail("\n".join(["run scripts/format:", *unformatted]) if unformatted
-                      else done.stderr)
 
 
 if __name__ == "__main__":

@@ -197,7 +197,8 @@ class StrayRules(Rules):
     def test_a_python_file_that_nothing_runs_fails(self):
         tree = self.tree(files={
             "tests/x/CMakeLists.txt": "add_test(NAME x COMMAND python3 run_test.py)",
-            "tests/x/run_test.py": "from support import this\n",
+            "tests/x/run_test.py": "from support import this\nfrom a.b import (c,\n  d)\n",
+            "tests/x/a/b/d.py": "",
             "tests/x/support.py": "", "tests/x/forgotten.py": "",
         })
         self.expect(stray.unrun_programs(tree), "tests/x/forgotten.py")
@@ -305,6 +306,10 @@ class FormatRule(Rules):
             return subprocess.run(["bash", os.path.join(self.root, "scripts/format"), "--check"],
                                   capture_output=True, check=False).returncode
 
+        self.assertNotEqual(check(), 0, "the packages of web/ are missing")
+        prettier = "web/node_modules/.bin/prettier"
+        self.tree(files={"web/install.js": "", prettier: "#!/bin/sh\n"})
+        os.chmod(os.path.join(self.root, prettier), 0o755)
         self.assertEqual(check(), 0)
         self.tree(files={"base/a.h": "int   a ;\n"})
         self.assertNotEqual(check(), 0)

@@ -3,6 +3,9 @@
 import os
 import re
 
+# Any name in the statement may be a module, as in "from package import (one, other)".
+IMPORT = re.compile(r"^ *(?:from [\w.]+ )?import (?:\([^)]*\)|[\w., ]+)", re.MULTILINE)
+
 
 def listed_words(text):
     """Every word of a CMakeLists.txt, comments left out."""
@@ -47,10 +50,10 @@ def unused_headers(tree):
 def unrun_programs(tree):
     """A Python file is run by ctest or a script, or imported by another one."""
     pythons = [path for path in tree.paths if path.endswith(".py")]
-    imported = set()
+    imported = {"__init__"}
     for path in pythons + [path for path in tree.paths if path.startswith("scripts/")]:
-        imports = re.findall(r"^\s*(?:from|import)\s+([\w.]+)", tree.text(path), re.MULTILINE)
-        imported.update(imports)
+        for statement in IMPORT.findall(tree.text(path)):
+            imported.update(re.findall(r"\w+", statement))
     mentions = "\n".join(tree.text(path) for path in tree.paths
                          if os.path.basename(path) == "CMakeLists.txt" or path.endswith(".cmake")
                          or path.startswith(("scripts/", ".ci/")))

@@ -34,6 +34,7 @@ postgresql:
 CONFIG
   setpriv --reuid nobody --regid nogroup --clear-groups env -C "$folder" "${CLEAN[@]}" \
     "${PATRONI[@]}" patroni.yml >>"$SCRATCH/$1.log" 2>&1 &
+  # shellcheck disable=SC2034  # The harness reads it.
   PID[$1]=$!
 }
 rest() {  # name path [arguments of curl]
