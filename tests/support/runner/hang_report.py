@@ -45,7 +45,7 @@ def show_native_stacks(pids):
     # The servers come first, in case the time does not suffice for all processes.
     for pid in sorted(pids, key=lambda pid: not program_of(pid).startswith("conclave")):
         heading(f"native stacks of {pid} ({program_of(pid)})")
-        run_tool(["gdb", "--batch", "--nx", "--readnever", "-iex", "set debuginfod enabled off",
+        run_tool(["gdb", "--batch", "--nx", "-iex", "set debuginfod enabled off",
                   "-iex", "set sysroot /", "-iex", "set auto-load off", "--pid", str(pid),
                   "-ex", "thread apply all backtrace 40"], deadline - time.monotonic())
 
