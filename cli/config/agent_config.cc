@@ -214,6 +214,9 @@ void fill_server(Filler& filler, AgentConfig& config) {
   filler.fill("discovery_max_stale", config.discovery_max_stale);
   filler.fill("storage.quota_bytes", config.quota_bytes);
   filler.fill("storage.free_space_min_bytes", config.free_space_min_bytes);
+  filler.fill("storage.log_segment_bytes", config.log_segment_bytes);
+  filler.fill("storage.log_retention_bytes", config.log_retention_bytes);
+  filler.fill("storage.checkpoint_interval", config.checkpoint_interval);
   filler.fill("verification.interval", config.verification_interval);
 }
 

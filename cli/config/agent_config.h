@@ -177,6 +177,9 @@ struct AgentConfig {
   std::int64_t quota_bytes = 0;  ///< 0 = none.
   std::vector<api::KeyQuota> key_quotas;
   std::int64_t free_space_min_bytes = 64ll << 20;
+  std::int64_t log_segment_bytes = 64ll << 20;
+  std::int64_t log_retention_bytes = 16ll << 20;
+  Nanos checkpoint_interval = std::chrono::minutes(1);
 
   std::vector<api::ServiceDefinition> services;
   std::vector<api::CheckDefinition> checks;

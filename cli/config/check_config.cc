@@ -163,6 +163,8 @@ constexpr NumberRule number_rules[] = {
     {"http_config.max_header_bytes", &AgentConfig::http_max_header_bytes, 0, 16 << 20},
     {"storage.quota_bytes", &AgentConfig::quota_bytes, 0, std::int64_t{1} << 50},
     {"storage.free_space_min_bytes", &AgentConfig::free_space_min_bytes, 0, std::int64_t{1} << 50},
+    {"storage.log_segment_bytes", &AgentConfig::log_segment_bytes, 1 << 20, 64 << 20},
+    {"storage.log_retention_bytes", &AgentConfig::log_retention_bytes, 1 << 20, 1 << 30},
 };
 
 struct PortRule {
@@ -201,6 +203,8 @@ constexpr DurationRule duration_rules[] = {
     {"max_query_time", &AgentConfig::max_query_time, Nanos{1}},
     {"session_ttl_min", &AgentConfig::session_ttl_min, Nanos{0}},
     {"telemetry.prometheus_retention_time", &AgentConfig::prometheus_retention_time, Nanos{0}},
+    {"storage.checkpoint_interval", &AgentConfig::checkpoint_interval,
+     std::chrono::milliseconds(100)},
 };
 
 /// The table of changes alone takes up to 16 MiB, however little is stored.

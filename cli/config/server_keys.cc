@@ -105,10 +105,20 @@ constexpr KeyEntry server_entries[] = {
     {"session_ttl_min", duration, implemented, "\"10s\"", "minimum TTL of a session"},
     {"snapshot_agent", any, later, "", "settings of Consul's snapshot agent",
      "use the backup block"},
+    // This key and the log's keys list no default. Release 0.3.0 lacks them, so `doctor` would
+    // report a default as a difference between servers during an upgrade.
+    {"storage.checkpoint_interval", duration, implemented, "",
+     "Conclave only: begin a checkpoint of the state at most this long after a write; at least "
+     "100ms. A server never waits longer than a minute"},
     {"storage.free_space_min_bytes", integer, implemented, "67108864",
      "Conclave only: refuse writes when free disk space falls below this many bytes"},
     {"storage.key_quotas", any, implemented, "",
      "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per prefix"},
+    {"storage.log_retention_bytes", integer, implemented, "",
+     "Conclave only: how much of the Raft log before a checkpoint is kept for slow followers, up "
+     "to 8,192 entries; 1 MiB to 1 GiB, 16 MiB if unset"},
+    {"storage.log_segment_bytes", integer, implemented, "",
+     "Conclave only: size of a Raft log segment; 1 MiB to 64 MiB, 64 MiB if unset"},
     {"storage.quota_bytes", integer, implemented, "0",
      "Conclave only: refuse writes that add data when the state exceeds this many bytes; at least "
      "64 MiB, or 0: no limit"},

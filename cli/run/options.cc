@@ -124,6 +124,8 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
          static_cast<char>(daemon::Table::znodes), static_cast<char>(daemon::Table::znode_data)});
     options.write_buffer_bytes -= hash64(identity.node_id) % (4 << 20);
   }
+  options.checkpoint_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(
+      options.checkpoint_ms, config.checkpoint_interval / std::chrono::milliseconds(1)));
   return options;
 }
 
@@ -156,7 +158,7 @@ raft::Options raft_options(const AgentConfig& config) {
       raft::options_for_multiplier(static_cast<std::uint32_t>(config.raft_multiplier));
   options.automatic_promotion = false;
   options.trailing_entries = 8192;
-  options.retained_bytes_max = 16 << 20;
+  options.retained_bytes_max = static_cast<std::uint64_t>(config.log_retention_bytes);
   options.applied_bytes_max = 8 << 20;
   return options;
 }

@@ -17,18 +17,20 @@
 namespace conclave::cli {
 namespace {
 
-raft::WalOptions wal_options(const Identity& identity) {
+raft::WalOptions wal_options(const AgentConfig& config, const Identity& identity) {
   raft::WalOptions options;
   options.directory = identity.data_dir + "/raft/wal";
+  options.segment_bytes = static_cast<std::uint64_t>(config.log_segment_bytes);
   return options;
 }
 
 /// nullopt: there is none, and no state that would need one.
-Result<std::optional<raft::Wal::Opened>> open_log(const Identity& identity,
+Result<std::optional<raft::Wal::Opened>> open_log(const AgentConfig& config,
+                                                  const Identity& identity,
                                                   const daemon::GenerationStore& store, Loop& main,
                                                   Metrics& metrics) {
   const daemon::AppliedPosition applied = store.applied();
-  const raft::WalOptions options = wal_options(identity);
+  const raft::WalOptions options = wal_options(config, identity);
   if (raft::Wal::exists(options.directory)) {
     CONCLAVE_TRY_ASSIGN(const auto base, daemon::installed_base(store));
     CONCLAVE_TRY_ASSIGN(auto log,
@@ -79,7 +81,7 @@ Result<ServerPart::Files> ServerPart::open_files(const AgentConfig& config,
   CONCLAVE_TRY_ASSIGN(files.snapshots,
                       daemon::Snapshots::open({.directory = identity.data_dir + "/snapshots"}, main,
                                               metrics, *files.store));
-  CONCLAVE_TRY_ASSIGN(files.log, open_log(identity, *files.store, main, metrics));
+  CONCLAVE_TRY_ASSIGN(files.log, open_log(config, identity, *files.store, main, metrics));
   return files;
 }
 
@@ -121,8 +123,8 @@ Result<void> ServerPart::initialise(const daemon::NewLog& made) {
                                    static_cast<std::uint32_t>(made.recovery_epoch)};
   std::vector<raft::Entry> first;
   if (made.first) first.push_back(raft::first_entry(*made.first));
-  CONCLAVE_TRY_ASSIGN(auto log,
-                      raft::Wal::create(wal_options(identity_), identity, first, main_, metrics_));
+  CONCLAVE_TRY_ASSIGN(auto log, raft::Wal::create(wal_options(config_, identity_), identity, first,
+                                                  main_, metrics_));
   log_identity_ = identity;
   CONCLAVE_TRY(end_rejoin(identity_.data_dir));
   enter(std::move(log));
