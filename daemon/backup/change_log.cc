@@ -5,6 +5,7 @@
 
 #include "api/model/backup.h"
 #include "api/model/record.h"
+#include "base/core/assert.h"
 #include "daemon/backup/layout.h"
 #include "daemon/snapshot/backup_rows.h"
 #include "daemon/tables/meta.h"
@@ -57,6 +58,7 @@ void ChangeLog::drop_through(std::uint64_t index) {
     bytes_ -= memory_of(*changes_.front());
     changes_.pop_front();
   }
+  CONCLAVE_ASSERT_WHY(changes_.empty() == (bytes_ == 0), "bytes_ counts the buffered changes");
 }
 
 ChangeLog::Cut ChangeLog::cut(std::size_t bytes) const {
@@ -67,6 +69,8 @@ ChangeLog::Cut ChangeLog::cut(std::size_t bytes) const {
       cut.through = change->index - 1;
       break;
     }
+    CONCLAVE_ASSERT_WHY(change->index > after_ && change->index <= through_,
+                        "a piece holds only changes of its own range");
     taken += memory_of(*change);
     cut.changes.push_back(change);
     cut.until = ceil_to_ms(change->time);
@@ -101,6 +105,7 @@ void ChangeLog::erase(std::string_view key) {
 
 void ChangeLog::entry_applied(std::uint64_t index, const ApplyTime& time) {
   if (!is_on_) return;
+  CONCLAVE_ASSERT_WHY(index > through_, "entries are applied once, in log order");
   through_ = index;
   if (writes_.empty() && meta_.empty()) return;
   if (!meta_.empty()) append_write(writes_, meta_key(), meta_);

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/core/assert.h"
 #include "base/core/utc.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
@@ -202,6 +203,7 @@ Task<Result<void>> Maker::refuse_other_history(SharedTurn turn) {
 }
 
 Task<Result<void>> Maker::put(SharedTurn turn, ChangeLog::Cut cut) {
+  CONCLAVE_ASSERT_WHY(cut.after <= cut.through, "a piece does not end before it begins");
   const StoredPiece piece{
       {parts_.epoch(), cut.through}, cut.after, std::max(cut.until, turn->shipped_until)};
   const Result<void> stored = co_await shipper_.run<Result<void>>(
@@ -235,6 +237,8 @@ Task<Result<void>> Maker::ship(SharedTurn turn) {
   if (turn->shipped < log_.after()) open_gap(*turn);
 
   ChangeLog::Cut cut = log_.cut(shipment_bytes);
+  CONCLAVE_ASSERT_WHY(turn->shipped >= cut.after,
+                      "pieces are contiguous unless a gap was recorded");
   if (is_current && cut.through == log_.through()) cut.until = std::max(cut.until, asked);
   const Nanos idle_max = std::min<Nanos>(idle_intervals * turn->timing.ship_interval, 1min);
   const bool is_due = !cut.changes.empty() || cut.until - turn->shipped_until >= idle_max ||

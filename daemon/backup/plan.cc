@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/assert.h"
 #include "base/core/utc.h"
 
 namespace conclave::daemon::backup {
@@ -32,6 +33,7 @@ bool Reach::is_continued_by(const StoredPiece& piece) const {
 }
 
 void Reach::extend(const StoredPiece& piece) {
+  CONCLAVE_ASSERT_WHY(is_continued_by(piece), "a restore applies only contiguous pieces");
   position = piece.through;
   until = std::max(until, piece.until);
 }
@@ -86,6 +88,8 @@ Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention,
     of_its_kind += is_kept ? 1 : 0;
     (is_kept ? plan.kept : plan.expired).push_back(std::move(*one));
   }
+  CONCLAVE_ASSERT_WHY(plan.expired.empty() || !plan.kept.empty(),
+                      "pruning never removes the last complete snapshot");
   std::ranges::reverse(plan.kept);
   std::ranges::reverse(plan.expired);
   return plan;

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "api/etcd/watch.h"
+#include "base/core/assert.h"
 #include "base/run/sleep.h"
 #include "daemon/keyspace/authorization.h"
 #include "daemon/keyspace/events.h"
@@ -149,6 +150,8 @@ void WatchStream::begin_watch(const WatchCreateRequest& request) {
   while (request.watch_id == 0 && watches_.contains(next_id_)) ++next_id_;
   const std::int64_t id = request.watch_id != 0 ? request.watch_id : next_id_++;
   const Summary summary = keyspace_.summary();
+  CONCLAVE_ASSERT_WHY(!watches_.contains(id), "watch ids are unique within a stream");
+  CONCLAVE_ASSERT_WHY(watches_.size() < watches_max, "create() enforces the limit");
   Watch& watch = watches_[id];
   watch.query = {
       .watch_id = id,
@@ -194,6 +197,7 @@ Task<GrpcResult<void>> WatchStream::deliver(Watch* watch, std::int64_t target) {
     if (events->batch.compact_revision != 0)
       cancel_as_compacted(*watch, events->batch.compact_revision);
     if (events->batch.events == 0) break;
+    CONCLAVE_ASSERT_WHY(watch->subscription, "a cancelled watch gets no events");
     watch->has_had_events = true;
     goes_on = events->batch.is_fragment;
     if (auto sent = co_await send_body(&call_, std::move(events->response)); !sent) co_return sent;

@@ -9,6 +9,7 @@
 #include "api/model/agent_catalog.h"
 #include "api/query/options.h"
 #include "api/rpc/repeat.h"
+#include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/run/log.h"
 #include "daemon/federation/directory.h"
@@ -219,6 +220,7 @@ Task<Result<api::Response>> Links::call(std::string datacenter, api::Request req
         api::RpcMethod::link_request,
         envelope(datacenter, parts_.options.datacenter, api::encode_forwarded(request, node)),
         link_call_max, cancel);
+    CONCLAVE_ASSERT_WHY(writes_ >= write, "writes_ counts the forwarded writes in flight");
     writes_ -= write;
     if (reply) co_return api::decode_answer(std::move(*reply));
     const Error& error = reply.error();

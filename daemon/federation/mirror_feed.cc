@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "base/core/printable.h"
 #include "daemon/read/health_read.h"
@@ -63,6 +64,7 @@ class FeedWriter {
         CONCLAVE_TRY(rows_.check(api::Resource::key, api::Level::read, key));
       }
       if (changed.through == revision_) add_state(rows_, changed, position);
+      CONCLAVE_ASSERT_WHY(changed.through >= position, "the position of a feed never decreases");
       position = changed.through;
       has_news_ =
           has_news_ || position < revision_ || !step_.keys.empty() || !step_.services.empty();

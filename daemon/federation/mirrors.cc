@@ -1,6 +1,7 @@
 #include "daemon/federation/mirrors.h"
 
 #include "api/http/target.h"
+#include "base/core/assert.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
 #include "daemon/tables/federation.h"
@@ -67,6 +68,7 @@ Task<void> MirrorFollower::follow(std::string datacenter) {
     }
     co_await sleep_for(parts_.main, std::chrono::milliseconds(stops ? 2000 : 250));
   }
+  CONCLAVE_ASSERT_WHY(followed_.contains(datacenter), "only one task follows a mirror");
   followed_.erase(datacenter);
 }
 
@@ -115,6 +117,7 @@ Task<Result<void>> MirrorFollower::advance(api::Mirror mirror) {
     }
     std::vector<ChangeMirror> commands =
         plan_mirror_step(parts_.reader.open().rows(), mirror, std::move(step), received_at);
+    CONCLAVE_ASSERT_WHY(!commands.empty(), "every step records its position");
     mirror = commands.back().mirror;
     ++mirror.version;
     for (ChangeMirror& command : commands) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/core/assert.h"
 #include "daemon/federation/directory.h"
 
 namespace conclave::daemon {
@@ -34,6 +35,8 @@ bool responds(const std::vector<Path>& paths, const std::string& datacenter,
   return std::ranges::any_of(paths, [&](const Path& path) {
     if (path.link->peer.datacenter == datacenter) return path.link->peer.server_id == server.id;
     const auto reach = std::ranges::find(path.link->heard.reaches, datacenter, &Reach::datacenter);
+    CONCLAVE_ASSERT_WHY(reach != path.link->heard.reaches.end(),
+                        "a relayed path uses a hub that reaches its destination");
     return std::ranges::count(reach->servers, server.name) > 0;
   });
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/assert.h"
 #include "daemon/tables/etcd/versions.h"
 
 namespace conclave::daemon::etcd {
@@ -28,6 +29,11 @@ Subscription::~Subscription() {
   if (!is_feed_alive_.expired()) feed_.remove(*this);
 }
 
+void Subscription::advance(Place place) {
+  CONCLAVE_ASSERT_WHY(place >= from_, "a watcher never reads an event twice");
+  from_ = place;
+}
+
 void Subscription::mark(std::int64_t first, std::int64_t last) {
   if (last < from_.revision) return;
   const bool was_due = is_due();
@@ -50,6 +56,7 @@ void Feed::add(Subscription& subscription, std::int64_t start) {
 
 void Feed::remove(Subscription& subscription) {
   const auto length = prefix_lengths_.find(subscription.place_->first.size());
+  CONCLAVE_ASSERT_WHY(length != prefix_lengths_.end(), "every subscription is counted");
   if (--length->second == 0) prefix_lengths_.erase(length);
   by_prefix_.erase(subscription.place_);
   watchers_.set(static_cast<double>(by_prefix_.size()));

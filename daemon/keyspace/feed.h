@@ -38,7 +38,7 @@ class Subscription {
   Place from() const { return from_; }
   std::int64_t through() const { return through_; }
   /// The events before `place` were read.
-  void advance(Place place) { from_ = place; }
+  void advance(Place place);
 
  private:
   friend class Feed;

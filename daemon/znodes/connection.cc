@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/zookeeper/reply.h"
+#include "base/core/assert.h"
 #include "base/core/bytes.h"
 #include "daemon/znodes/connections.h"
 
@@ -142,6 +143,7 @@ std::optional<std::string_view> Connection::next_frame() {
 /// A request that has waited here keeps the session alive like one that has just arrived.
 void Connection::consume(std::string_view frame) {
   consumed_ += length_bytes + frame.size();
+  CONCLAVE_ASSERT_WHY(consumed_ <= input_.size(), "only complete frames are consumed");
   ++received_;
   needs_renewal_ = true;
 }

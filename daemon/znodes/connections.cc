@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/assert.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon::zookeeper {
@@ -71,6 +72,7 @@ void Connections::run() {
   for (std::size_t left = ready_.size(); left > 0; --left) {
     const std::shared_ptr<Connection> connection = std::move(ready_.front());
     ready_.pop_front();
+    CONCLAVE_ASSERT_WHY(connection->is_ready_, "a connection is queued at most once");
     connection->is_ready_ = false;
     connection->advance(until);
     if (host_.now() >= until) break;

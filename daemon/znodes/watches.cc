@@ -4,6 +4,7 @@
 
 #include "api/zookeeper/path.h"
 #include "api/zookeeper/request.h"
+#include "base/core/assert.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
@@ -56,12 +57,14 @@ void Watches::remove_at(ByPath::iterator at, std::uint64_t watcher, std::uint8_t
   watch->second &= static_cast<std::uint8_t>(~kinds);
   if (watch->second != 0) return;
   const auto held = by_watcher_.find(watcher);
+  CONCLAVE_ASSERT_WHY(held != by_watcher_.end(), "both indexes have every watch");
   held->second.paths.erase(at->first);
   held->second.bytes -= watch_overhead_bytes + at->first.size();
   if (held->second.paths.empty()) by_watcher_.erase(held);
   --size_;
   at->second.erase(watch);
   if (at->second.empty()) by_path_.erase(at);
+  CONCLAVE_ASSERT_WHY(recursive_ <= size_ && by_path_.size() <= size_, "size_ counts every watch");
 }
 
 void Watches::remove_all(std::uint64_t watcher) {

@@ -17,6 +17,7 @@ std::optional<std::size_t> Connection::first_denied(const Request& request) {
 }
 
 void Connection::add_write(Request request, std::unique_ptr<Audit> audit, std::size_t bytes) {
+  CONCLAVE_ASSERT_WHY(!is_batch_proposed_, "a proposed batch takes no more writes");
   const bool closes_session = request.opcode == OpCode::close_session;
   if (closes_session) phase_ = Phase::ending;
   batch_.writes.push_back({std::move(request.ops), closes_session});
