@@ -43,6 +43,8 @@ READS = [
 # Since feature level 2, with access control on. Requests without a token use the management token.
 MANAGER = "c0ffee00-1111-4222-8333-444444444444"
 READER = "c0ffee00-5555-4666-8777-888888888888"
+# In the archives that have their own settings.json, this token may read only below app/.
+APP_READER = "00000000-1111-2222-3333-555555555555"
 READ_ONLY = "builtin/global-read-only"  # a built-in policy added in a later release
 CLOSED = {"acl": {"enabled": True, "default_policy": "deny",
                   "tokens": {"initial_management": MANAGER, "default": MANAGER}}}
@@ -352,7 +354,7 @@ def compare(what, expected, server):
     differences = 0
     for path, want in expected.items():
         got = server.answer(path)
-        if path in MIRROR_READS:
+        if path in (*MIRROR_READS, "/v1/zookeeper/identities"):
             want = steady(want)
         if path.startswith("/v1/kv/?"):
             got = [one for one in got
@@ -364,6 +366,16 @@ def compare(what, expected, server):
             print(f"{what}: {path}\n  was {json.dumps(want, ensure_ascii=False)[:600]}\n"
                   f"  is  {json.dumps(got, ensure_ascii=False)[:600]}")
     return differences
+
+
+def compare_permissions(server):
+    """Returns 1 if the permissions of APP_READER have changed, otherwise 0."""
+    statuses = [server.get(f"/v1/kv/{key}", headers={"X-Consul-Token": APP_READER}).status
+                for key in ("app/config", "bin")]
+    if statuses == [200, 403]:
+        return 0
+    print(f"data directory: the reader's token gets {statuses}, not [200, 403]")
+    return 1
 
 
 def names_nodes(server):
@@ -383,6 +395,8 @@ def check(archive):
             config["acl"]["tokens"]["default"] = config["acl"]["tokens"]["initial_management"]
         with Server(expected, config, data_dir=pathlib.Path(top, "data")) as server:
             differences = compare("data directory", expected, server)
+            if settings.exists():
+                differences += compare_permissions(server)
             # Newer features work on the first attempt, because the feature level rises
             # automatically.
             fence = server.change("PUT", f"{LOCKS}later?ttl=1h").json()
@@ -400,6 +414,12 @@ def check(archive):
             with Server(expected, config) as server:
                 server.change("PUT", "/v1/snapshot", snapshot)
                 differences += compare(what, own, server)
+        if (folder := pathlib.Path(top, backups.FOLDER)).exists():
+            with Server(expected, config) as server:
+                restored = server.run("backup", "restore", "-from", folder, timeout=120)
+                if restored.returncode != 0:
+                    sys.exit(f"backup restore: {restored.stdout}{restored.stderr}")
+                differences += compare("backup restore", own, server)
     print(f"{archive.name}: {f'{differences} answers differ' if differences else 'all as it was'}")
     return differences
 

@@ -5,8 +5,8 @@ keys, routes with their parameters and fields, and metric names.
     surface.py make BINARY NAME    writes NAME.surface.json, for a release
     surface.py check BINARY        prints a line for each thing that is gone; exit 1 if there is one
 
-It reads the program's help and metrics, and docs/openapi.json and docs/configuration.md, which
-other tests compare with the program.
+It reads the program's help and metrics, and docs/openapi.json, docs/configuration.md and
+docs/metrics.md, which other tests compare with the program.
 """
 
 import json
@@ -110,24 +110,37 @@ def metrics():
     return sorted(set(re.findall(r"^([a-zA-Z_:][a-zA-Z0-9_:]*)[ {]", text, re.MULTILINE)))
 
 
+def documented_metrics():
+    """Returns the documented names, which include metrics that appear only once they are used."""
+    text = (DOCS / "metrics.md").read_text(encoding="utf-8")
+    return sorted(set(re.findall(r"`((?:consul|conclave)_\w+)`", text)))
+
+
+def schemas(api):
+    """Returns the fields of each named schema. Generated clients use these names for types."""
+    return {name: sorted(schema.get("properties", {}))
+            for name, schema in sorted(api["components"]["schemas"].items())}
+
+
 def surface(binary):
     api = json.loads((DOCS / "openapi.json").read_text(encoding="utf-8"))
     return {"commands": commands(binary), "routes": routes(api), "configuration": configuration(),
-            "metrics": metrics()}
+            "metrics": metrics(), "documented metrics": documented_metrics(),
+            "schemas": schemas(api)}
 
 
 def gone(old, new):
     """What is in `old` but not in `new`."""
-    for kind in ("commands", "routes"):
-        for name, parts in old[kind].items():
+    for kind in ("commands", "routes", "schemas"):
+        for name, parts in old.get(kind, {}).items():
             if name not in new[kind]:
                 yield f"{kind}: {name}"
                 continue
             for part in sorted(set(parts) - set(new[kind][name])):
-                if kind == "commands" or was_read(name, part):
+                if kind != "routes" or was_read(name, part):
                     yield f"{kind}: {name}: {part}"
-    for kind in ("configuration", "metrics"):
-        for name in sorted(set(old[kind]) - set(new[kind])):
+    for kind in ("configuration", "metrics", "documented metrics"):
+        for name in sorted(set(old.get(kind, [])) - set(new[kind])):
             yield f"{kind}: {name}"
 
 
