@@ -12,6 +12,9 @@ from server_process import ServerProcess, free_port
 
 # About ten times the usual duration.
 CHANGE_DEADLINE_S = 60
+# With this configuration, a follower that misses a few megabytes needs a snapshot.
+SHORT_LOG = {"storage": {"log_segment_bytes": 1 << 20, "log_retention_bytes": 1 << 20,
+                         "checkpoint_interval": "1s"}}
 
 
 class Member(ServerProcess):

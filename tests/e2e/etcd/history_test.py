@@ -9,12 +9,13 @@ import copy
 import os
 import pathlib
 import random
+import re
 import signal
 import tempfile
 import time
 import unittest
 
-from cluster import eventually
+from cluster import SHORT_LOG, eventually
 from etcd_client import ALL_KEYS, EtcdCluster, gateway, put_op
 from history_checks import Checker
 from history_clients import MANY, REGISTERS, Clients
@@ -22,27 +23,31 @@ from history_clients import MANY, REGISTERS, Clients
 ROUNDS = int(os.environ.get("CONCLAVE_ETCD_ROUNDS", "0"))
 MANY_KEYS = 4000
 BALLAST = "v" * 500_000
+# A leader queues up to 4 MiB of entries for an absent follower, and delivers them on its return.
+QUEUED_BALLAST_MAX = 11
 
 
 def log_segments(member):
     return sorted(path.name for path in pathlib.Path(member.data_dir, "raft", "wal").glob("*.wal"))
 
 
-def snapshots_received(member):
-    """A restore installs a snapshot too."""
-    log = member.log()
-    return log.count("snapshot installed") - log.count("restoring the snapshot")
-
-
 def snapshots_made(member):
-    return member.log().count("bytes created at index")
+    """Returns the indexes of the snapshots that the server has made for followers."""
+    return set(re.findall(r"bytes created at index (\d+)\n", member.log()))
+
+
+def snapshots_received(member):
+    """Returns the indexes of the snapshots that the server has installed from a leader. A restore
+    logs the same line, but no server has made a snapshot at its index."""
+    installed = re.findall(r"snapshot installed at index (\d+)\n", member.log())
+    return set(installed) & set().union(*map(snapshots_made, member.cluster.members))
 
 
 class Histories(unittest.TestCase):
     def setUp(self):
         # On a busy machine, a follower is away for so long that autopilot would remove it.
         self.cluster = EtcdCluster(3, {"etcd": {"progress_notify_interval": "200ms"},
-                                       "autopilot": {"cleanup_dead_servers": False}})
+                                       "autopilot": {"cleanup_dead_servers": False}, **SHORT_LOG})
         self.addCleanup(self.cluster.close)
         self.cluster.start()
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -107,6 +112,9 @@ class Histories(unittest.TestCase):
             member.signal(signal.SIGCONT)
         self.clients.absent.remove(member)
 
+    def add_ballast(self):
+        self.cluster.write("ballast", BALLAST, self.leader())
+
     @contextlib.contextmanager
     def far_behind(self, away):
         """A follower misses the block, and then catches up by a snapshot."""
@@ -115,19 +123,19 @@ class Histories(unittest.TestCase):
         made = {one: snapshots_made(one) for one in self.cluster.members}
         with away(member):
             yield
-            needed = {one: log_segments(one)[-1] for one in self.cluster.members
-                      if one is not member}
-            leader = self.leader()
-
-            def is_discarded():
-                for _ in range(10):
-                    leader.put("/v1/kv/ballast", BALLAST)
-                # A leader that has made the snapshot keeps its segments for another GiB.
-                return all(segment not in log_segments(one) or snapshots_made(one) > made[one]
-                           for one, segment in needed.items())
-
             with self.clients.lull():
-                self.soon(is_discarded, "the log keeps what the follower has missed", 400)
+                for _ in range(QUEUED_BALLAST_MAX):
+                    self.add_ballast()
+                needed = {one: log_segments(one)[-1] for one in self.cluster.members
+                          if one is not member}
+
+                def is_discarded():
+                    self.add_ballast()
+                    # A leader that has made the snapshot keeps its segments for another GiB.
+                    return all(segment not in log_segments(one) or snapshots_made(one) > made[one]
+                               for one, segment in needed.items())
+
+                self.soon(is_discarded, "the log keeps what the follower has missed")
         self.soon(lambda: snapshots_received(member) > received, "no snapshot")
 
     @contextlib.contextmanager

@@ -5,12 +5,12 @@ import os
 import tempfile
 import unittest
 
-from cluster import Cluster, eventually
+from cluster import SHORT_LOG, Cluster, eventually
 
 
 class Snapshots(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(3).start()
+        self.cluster = Cluster(3, SHORT_LOG).start()
         self.addCleanup(self.cluster.close)
 
     def test_saved_and_restored_through_a_follower(self):
@@ -59,12 +59,18 @@ class Snapshots(unittest.TestCase):
         cluster, absent = self.cluster, self.cluster.followers()[0]
         absent.kill()
         leader = cluster.leader()
-        # More than the log keeps: 100 values of 500 KB.
+        # More than the log keeps: 30 values of 500 KB.
         value = "v" * 500_000
-        for n in range(100):
+        for n in range(30):
             self.assertEqual(leader.put(f"/v1/kv/big/{n % 10}", value + str(n)).text(), "true")
+
+        def has_snapshot():
+            cluster.write("more", value)
+            return any("bytes created at index" in one.log() for one in cluster.running())
+        eventually(has_snapshot, "the log keeps what the follower has missed", cluster)
         absent.start(wait=False)
-        cluster.wait_for_index(absent, "big/9", value + "99")
+        cluster.wait_for_index(absent, "big/9", value + "29")
+        eventually(lambda: "snapshot installed" in absent.log(), "no snapshot", cluster)
         eventually(lambda: cluster.wait_until_complete() is not None, "not complete", cluster)
 
 
