@@ -1,5 +1,5 @@
 """100,000 keys under one prefix and 2,000 instances of one service, all listed by the running
-server in every form, while it answers other requests and its memory does not grow.
+server in every form, while it answers other requests and never holds a list in memory.
 
 CONCLAVE_LIST_KEYS=200000 sets another number of keys.
 """
@@ -9,6 +9,8 @@ import gzip
 import http.client
 import json
 import os
+import pathlib
+import re
 import threading
 import unittest
 
@@ -16,9 +18,11 @@ from server_process import ServerProcess, wait_until
 
 KEYS = int(os.environ.get("CONCLAVE_LIST_KEYS", "100000"))
 OPERATIONS = 64
-# The whole list is about 20 MB, and several times that as objects in memory. This limits what lists
-# add; it is generous because a sanitizer holds on to freed memory for a while.
+# This limits what repeated lists leave behind; it is generous because a sanitizer holds on to freed
+# memory for a while.
 GROWTH_MAX = 24 << 20
+# The whole list is about 20 MB. Serving it may raise the peak of memory by this fraction of it.
+PEAK_FRACTION_MAX = 0.4
 QUARANTINE = "quarantine_size_mb=1:malloc_context_size=2"
 
 
@@ -53,12 +57,22 @@ class LargeLists(unittest.TestCase):
     def tearDownClass(cls):
         cls.server.close()
 
+    def memory(self):
+        """Returns the sizes in the server's /proc/PID/status, in bytes."""
+        status = pathlib.Path(f"/proc/{self.server.process.pid}/status").read_text()
+        return {name: int(size) * 1024 for name, size in re.findall(r"(\w+):\s+(\d+) kB", status)}
+
     def anonymous_bytes(self):
-        with open(f"/proc/{self.server.process.pid}/status", encoding="ascii") as status:
-            for line in status:
-                if line.startswith("RssAnon:"):
-                    return int(line.split()[1]) * 1024
-        raise AssertionError("no RssAnon")
+        return self.memory()["RssAnon"]
+
+    def peak_while_listing(self, target):
+        """Returns the peak of anonymous memory and the size of the response. The kernel's peak
+        includes the mapped pages of the state, so a first request maps all that the list needs."""
+        self.list(target)
+        pathlib.Path(f"/proc/{self.server.process.pid}/clear_refs").write_text("5")  # Resets VmHWM.
+        size = len(self.list(target).body)
+        memory = self.memory()
+        return memory["VmHWM"] - memory["RssFile"] - memory["RssShmem"], size
 
     def list(self, target, **kwargs):
         """Repeats while the answer is 503: on a very busy machine a list can take too long."""
@@ -79,6 +93,17 @@ class LargeLists(unittest.TestCase):
         grown = self.anonymous_bytes() - before
         self.assertLess(grown, GROWTH_MAX, target)
         return answers[-1]
+
+    def test_the_peak_of_memory_is_a_fraction_of_the_list(self):
+        # A new process has no freed memory that could hold the list unnoticed.
+        self.server.stop()
+        self.server.start()
+        self.list("/v1/kv/big/00?recurse")  # These 10,000 keys allocate the buffers of fixed size.
+        before = self.anonymous_bytes()
+        peak, size = self.peak_while_listing("/v1/kv/big/?recurse")
+        print(f"a list of {size} bytes raised the peak by {peak - before} bytes")
+        self.assertGreater(size, KEYS * len(value(0)))
+        self.assertLess(peak - before, size * PEAK_FRACTION_MAX)
 
     def test_every_entry_is_listed_once_in_order(self):
         answer = self.check_growth("/v1/kv/big/?recurse")
