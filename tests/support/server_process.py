@@ -22,7 +22,8 @@ import urllib.request
 START_DEADLINE_S = 60
 STOP_DEADLINE_S = 40
 
-SANITIZER_WORDS = ("ERROR: AddressSanitizer", "runtime error:", "WARNING: ThreadSanitizer")
+SANITIZER_WORDS = ("ERROR: AddressSanitizer", "runtime error:", "WARNING: ThreadSanitizer",
+                   "conclave: assertion failed:")
 
 
 def binary():
