@@ -181,10 +181,10 @@ class Destination(BackupTest):
     def test_snapshots_follow_the_interval(self):
         self.schedule(self.directory, Interval="1s")
         self.soon(lambda: len(snapshots_in(self.directory)) >= 3, "no snapshots follow")
+        self.soon(lambda: self.metrics()["size_bytes"] > 0, "the metrics show no snapshot")
         report, metrics = self.report(), self.metrics()
         self.assertEqual((report["Server"], report["Error"]), (self.server.node, ""))
         self.assertEqual((metrics["interval_seconds"], metrics["failing"]), (1, 0))
-        self.assertGreater(metrics["size_bytes"], 0)
 
     def test_a_snapshot_follows_when_an_object_disappears(self):
         self.schedule(self.directory)

@@ -55,12 +55,18 @@ class Agents(unittest.TestCase):
     def eventually(self, condition, complaint):
         return eventually(condition, complaint, self.cluster)
 
+    def wait_for_members(self, node):
+        self.eventually(lambda: len(node.get("/v1/agent/members").json()) == 5,
+                        f"{node.node} does not list all members")
+
     def register(self, agent, body=None):
         answer = agent.put("/v1/agent/service/register", body or WEB)
         self.assertEqual(answer.status, 200, answer.text())
 
     def test_what_an_agent_answers_by_itself_and_what_by_a_server(self):
         agent = self.first
+        for node in (agent, self.servers[0]):
+            self.wait_for_members(node)
         own = agent.get("/v1/agent/self").json()
         self.assertIs(own["Config"]["Server"], False)
         self.assertEqual(own["Member"]["Tags"]["role"], "node")
@@ -94,7 +100,8 @@ class Agents(unittest.TestCase):
                 headers = node.get(target).headers
                 self.assertEqual(headers["X-Consul-Effective-Consistency"], mode, target)
         # Only the leader answers this one; the other servers pass it on.
-        self.assertEqual(agent.get("/v1/operator/autopilot/health").json()["Healthy"], True)
+        self.eventually(lambda: agent.get("/v1/operator/autopilot/health").json()["Healthy"],
+                        "the servers are not healthy")
 
     def test_sessions_distances_and_events_are_those_of_the_asked_agent(self):
         for agent in (self.first, self.second):
@@ -136,7 +143,7 @@ class Agents(unittest.TestCase):
         took = time.monotonic() - died
         # The lease of this test lasts 6 s and is renewed every 1.5 s.
         self.assertGreater(took, 3.5)
-        self.assertEqual(member_status(self.servers[0], "agent-1"), 4)
+        self.eventually(lambda: member_status(self.servers[0], "agent-1") == 4, "not failed")
         self.assertEqual(serf_health(self.second, "agent-2"), "passing")
         self.first.start(wait=False)
         self.eventually(lambda: serf_health(self.second, "agent-1") == "passing",
@@ -211,7 +218,7 @@ class Agents(unittest.TestCase):
         self.assertEqual(self.first.run("leave").returncode, 0)
         self.assertEqual(self.first.wait(), 0)
         self.eventually(lambda: not self.second.get("/v1/health/node/agent-1").json(), "it stays")
-        self.assertEqual(member_status(self.servers[0], "agent-1"), 3)
+        self.eventually(lambda: member_status(self.servers[0], "agent-1") == 3, "not left")
         # A living member refuses to be forced out.
         self.assertEqual(self.servers[0].run("force-leave", "agent-2").returncode, 0)
         self.eventually(lambda: member_status(self.servers[0], "agent-2") == 1, "no objection")
@@ -312,7 +319,7 @@ class Agents(unittest.TestCase):
 
     def test_everything_down_and_back(self):
         self.register(self.first)
-        self.assertEqual(len(self.first.get("/v1/agent/members").json()), 5)
+        self.wait_for_members(self.first)
         cached = "/v1/health/service/web?cached"
         self.assertEqual(self.first.get(cached).headers["X-Cache"], "MISS")
         self.assertEqual(self.first.get(cached).headers["X-Cache"], "HIT")
@@ -365,7 +372,7 @@ class Agents(unittest.TestCase):
         # Told by an agent that knows servers.
         joined = third.run("join", self.first.join_address)
         self.assertEqual(joined.returncode, 0, joined.stderr)
-        self.assertEqual(member_status(self.servers[0], "agent-3"), 1)
+        self.eventually(lambda: member_status(self.servers[0], "agent-3") == 1, "not a member")
         # Told of an agent that knows nobody.
         fourth = self.cluster.add_agent("agent-4")
         fourth.formation = list

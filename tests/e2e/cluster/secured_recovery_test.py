@@ -141,7 +141,8 @@ class Restores(SecuredRecovery):
         self.soon(lambda: self.server.get("/v1/catalog/node/agent").json()["Node"]["ID"]
                   == self.agent.id(), "the catalog has the former id")
         self.expect_that_dns_follows_the_check()
-        self.assertIn("The catalog shows lost as alive", self.run_command("doctor", code=None))
+        self.soon(lambda: "The catalog shows lost as alive"
+                  in self.run_command("doctor", code=None), "doctor is silent")
 
     def test_a_pipe_is_restored_and_a_dry_run_parameter_is_refused(self):
         self.server.put("/v1/kv/a", "1")
@@ -229,9 +230,11 @@ class Identities(SecuredRecovery):
         self.agent.stop()
         self.run_command("force-leave", "agent")
         self.agent.arguments = ["-join-token", self.join_token()]
+        # The leader registers the node itself, but this check needs the node's new token.
+        self.agent.extra["checks"] = [{"id": "rejoined", "name": "rejoined", "ttl": "1h"}]
         self.agent.start(wait=False)
-        self.soon(lambda: "Synced node info" in self.agent.log().split("Starting Consul")[-1],
-                  "it cannot register its node")
+        self.soon(lambda: "rejoined" in self.server.get("/v1/health/node/agent").text(),
+                  "it cannot write its node")
 
     def test_server_reports_a_lost_seal_key(self):
         self.assertIn("will be trusted: agent and server-0", self.secure())

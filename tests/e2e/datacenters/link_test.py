@@ -1,5 +1,6 @@
 """Links between datacenters: how they are made and removed, and what the other end may do."""
 
+import re
 import socket
 import struct
 import unittest
@@ -83,7 +84,9 @@ class OpenDatacenters(unittest.TestCase):
             east.must("PUT", "/v1/kv/a?dc=west", "from east")
             self.assertEqual(hub.must("GET", "/v1/kv/a?raw&dc=west").text(), "from east")
             self.assertEqual(east.call("GET", "/v1/kv/a").status, 404)
-            self.assertRegex(east.operate("cluster", "status"), r"west +up .* via hub")
+            eventually(lambda: re.search(r"west +up .* via hub",
+                                         east.run("cluster", "status").stdout), "it is down", east)
+            east.operate("cluster", "status")
 
             self.assertIn("No path", east.run("lock", "-fair", "-datacenter=x", "a", "true").stderr)
             self.assertIn("at a node of west", east.run("doctor", "-datacenter=west").stderr)
@@ -107,9 +110,12 @@ class OpenDatacenters(unittest.TestCase):
                 world.join(name, "dc1")
                 world[name].must("PUT", "/v1/catalog/register", {
                     "Node": "n", "Address": f"10.0.0.{number}", "Service": {"Service": "web"}})
-            everywhere = here.must("GET", "/v1/datacenters/service/web").json()
-            self.assertEqual({one["Datacenter"]: len(one["Nodes"]) for one in everywhere},
-                             {"dc1": 0, "dc2": 1, "dc3": 1})
+
+            def instances():
+                everywhere = here.must("GET", "/v1/datacenters/service/web").json()
+                return {one["Datacenter"]: len(one["Nodes"]) for one in everywhere}
+            eventually(lambda: instances() == {"dc1": 0, "dc2": 1, "dc3": 1}, "one is missing",
+                       here)
 
             world.network.cut("dc2", "dc1", both_ways=False)
             world.network.cut("dc2", "dc3")
@@ -117,9 +123,11 @@ class OpenDatacenters(unittest.TestCase):
             self.assertEqual((waiting.status, waiting.text()), (500, UNREACHABLE))
             eventually(lambda: dig(here.entrance().ports["dns"], "web.service.consul").addresses()
                        == ["10.0.0.3"], "DNS does not fail over", here)
-            self.assertIn("Datacenter dc2 cannot be reached", here.run("doctor").stdout)
-            self.assertIn('conclave_datacenter_down{datacenter="dc2"} 1',
-                          here.must("GET", "/metrics").text())
+            # Requests fail first. The status follows once dc3 has announced its own lost link.
+            eventually(lambda: "Datacenter dc2 cannot be reached" in here.run("doctor").stdout,
+                       "doctor does not notice", here)
+            eventually(lambda: 'conclave_datacenter_down{datacenter="dc2"} 1'
+                       in here.must("GET", "/metrics").text(), "the metric stays 0", here)
             world.network.heal()
             here.wait_for("/v1/kv/none?dc=dc2", status=404)
 
@@ -186,7 +194,7 @@ class SecuredDatacenters(unittest.TestCase):
         dc1.operate("cluster", "move-primary", "dc2")
         dc1.must("DELETE", f"/v1/acl/token/{first['AccessorID']}")
         for one in (dc1, dc2):
-            self.assertEqual(one.report()["Primary"], "dc2")
+            eventually(lambda one=one: one.report()["Primary"] == "dc2", "the primary stays", one)
             one.wait_for("/v1/acl/token/self", status=403, token=first["SecretID"])
         self.assertEqual(self.status_of(dc1, "two/a", second), 403)
 

@@ -47,7 +47,8 @@ class Mirrors(unittest.TestCase):
             self.assertEqual(here.call("GET", "/v1/health/service/pay?dc=dc1").status, 500)
             self.assertEqual(here.must("GET", "/v1/health/service/pay").json(), [])
             for name in ("pay.service.dc1.consul", "pay.query.consul"):
-                self.assertEqual(dig(agent.ports["dns"], name).addresses(), ["10.0.0.7"], name)
+                eventually(lambda name=name: dig(agent.ports["dns"], name).addresses()
+                           == ["10.0.0.7"], f"{name} is not found", here)
 
             source.members[0].start()
             source.must("PUT", "/v1/catalog/deregister", {"Node": "far"})

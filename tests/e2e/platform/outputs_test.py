@@ -88,6 +88,7 @@ class Outputs(PlatformTest):
         self.assertEqual(services(), ["two"])
         self.file("config/broken.hcl", 'service { name = "three" }')
         wait_until(lambda: sorted(services()) == ["three", "two"])
+        wait_until(lambda: server.log().count("auto-reload config triggered") >= 3)
         self.assertEqual(server.log().count("auto-reload config triggered"), 3)
 
     def test_checks_use_the_agents_certificate_and_server_name(self):

@@ -41,6 +41,8 @@ class ThreeServers(unittest.TestCase):
                 "Problem"]
         eventually(told, "doctor does not notice", self.cluster)
         self.assertTrue(self.findings(leader)[0]["Urgent"])
+        eventually(lambda: "is unreachable" in leader.run("why", lost.node).stdout,
+                   "why does not notice", self.cluster)
         why = leader.run("why", lost.node)
         self.assertEqual(why.returncode, 0, why.stderr)
         self.assertIn(f"{lost.node} (127.0.0.1) is unreachable", why.stdout)

@@ -105,8 +105,9 @@ class EventsOfACluster(unittest.TestCase):
         first = self.fire(here, "-name=wait")
         self.wait_for(there, "wait", [first])
         answers = []
+        index = self.listed(there, "wait")[1]
         waiting = threading.Thread(target=lambda: answers.append(there.get(
-            f"/v1/event/list?name=wait&index={self.listed(there, 'wait')[1]}&wait=60s")))
+            f"/v1/event/list?name=wait&index={index}&wait=60s")))
         waiting.start()
         second = self.fire(here, "-name=wait")
         waiting.join()

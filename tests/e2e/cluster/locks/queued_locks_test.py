@@ -75,8 +75,9 @@ class QueuedLocks(unittest.TestCase):
 
     def test_a_lock_is_released_with_its_agent_connection_or_the_agent(self):
         agent = self.cluster.add_agent("host").start().wait_until_listed()
-        first, second = self.client(agent, "b"), self.client(agent, "b")
+        first = self.client(agent, "b")
         first.token()
+        (second,) = self.line_up([agent], "b", 1)
         first.close()
         second.token()
         third = self.client(self.cluster.leader(), "b")

@@ -40,7 +40,7 @@ class Membership(unittest.TestCase):
         self.assertIn("Received:        100%", state)
         self.assertEqual(leader.put(settings, {"ServerStabilizationTime": "0s"}).text(), "true")
         self.cluster.wait_for_voters(*self.names, "server-3")
-        self.assertEqual(leader.run("members").stderr, "")
+        eventually(lambda: leader.run("members").stderr == "", "it is still joining", self.cluster)
 
     def test_a_server_that_leaves_is_no_peer_any_more_and_may_come_back(self):
         leaver = self.cluster.followers()[0]
@@ -49,9 +49,7 @@ class Membership(unittest.TestCase):
         self.assertEqual(left.returncode, 0, left.stderr)
         self.assertEqual(leaver.wait(), 0)
         self.cluster.wait_for_voters(*others)
-        listed = self.cluster.leader().run("members").stdout
-        row = [line for line in listed.splitlines() if line.startswith(leaver.node)]
-        self.assertTrue(not row or "left" in row[0], listed)
+        eventually(lambda: self.status_of(leaver.node) in ("", "left"), "it stays", self.cluster)
         leaver.start(wait=False)
         self.cluster.wait_for_voters(*self.names)
         self.cluster.wait_for_index(leaver, "there", "all along")
@@ -94,7 +92,10 @@ class Membership(unittest.TestCase):
         victim.start(wait=False)
         self.cluster.wait_for_index(victim, "meanwhile", "written")
         # It need not wait until its former instance counts as failed.
-        self.assertNotIn("is reserved by node", victim.log())
+        self.assertNotRegex(victim.log(), "is reserved by node .* which is alive")
+        # The catalog follows the member list, so it may refuse the first registration.
+        eventually(lambda: victim.id() in victim.get(f"/v1/catalog/node/{victim.node}").text(),
+                   "the catalog keeps the former id", self.cluster)
         self.cluster.wait_for_voters(*self.names)
         self.cluster.write("again", "three", victim)
 

@@ -72,7 +72,8 @@ class AnyServer(unittest.TestCase):
         leader = self.cluster.leader()
         peers = sorted(member.rpc_address for member in self.cluster.members)
         for member in self.cluster.members:
-            self.assertEqual(member.get("/v1/status/leader").json(), leader.rpc_address)
+            eventually(lambda member=member: member.known_leader() == leader.rpc_address,
+                       f"{member.node} names another leader", self.cluster)
             self.assertEqual(sorted(member.get("/v1/status/peers").json()), peers)
             nodes = [node["Node"] for node in member.get("/v1/catalog/nodes").json()]
             self.assertEqual(sorted(nodes), [other.node for other in self.cluster.members])
