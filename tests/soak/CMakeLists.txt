@@ -1,0 +1,11 @@
+# This target is built only for warnings and lint. The soak compiles its own copy, without
+# sanitizers.
+add_library(faulty_hardware OBJECT testbed/faulty_hardware.cc)
+target_compile_options(faulty_hardware PRIVATE ${CONCLAVE_WARNINGS})
+
+# Each test first builds the linearizability checker, and then makes namespaces of its own.
+conclave_process_test(NAME soak_rules SCRIPT rules_test.py LABEL soak OWN_NETWORK)
+foreach(case secured_restore partitions restarts single_server mutants)
+  conclave_process_test(NAME soak_${case} SCRIPT soak_test.py ARGS -v Soak.test_${case}
+                        LABEL soak TIMEOUT 600 COST 150 PROCESSORS 2 OWN_NETWORK)
+endforeach()

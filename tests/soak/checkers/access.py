@@ -1,0 +1,94 @@
+"""A revoked credential stays revoked, and no port opens, unless an operator was told and chose
+that.
+
+Each step begins by revoking a token that the last backup holds. Then all revoked tokens, and no
+token, are tried on every protocol and at the servers of both datacenters."""
+
+import contextlib
+
+from checkers.checker import Checker
+from clients.keyspaces import KEYSPACES, Denied, Failed
+
+RULES = 'key "intruder" { policy = "write" } etcd = "write" znode_prefix "" { policy = "write" }'
+
+
+def may_write(keyspace, server, secret):
+    """Returns None if the server neither accepts nor denies the write."""
+    with KEYSPACES[keyspace](secret) as client:
+        try:
+            return bool(client.put(server, "intruder", 1))
+        except Failed as failure:
+            return False if isinstance(failure, Denied) else None
+
+
+class Access(Checker):
+    def __init__(self, run):
+        super().__init__(run)
+        self.valid = None  # The token that the next step revokes.
+        self.revoked = {}  # Secrets by accessor.
+        self.closed = set()  # The keyspaces that must refuse a client without credentials.
+
+    def servers(self):
+        return self.run.cluster.servers + (self.site.other.servers if self.site.other else [])
+
+    def start(self):
+        if self.run.cluster.token:
+            self.closed = set(KEYSPACES)
+            token = self.valid or self.issue()
+            self.revoke(token["AccessorID"], token["SecretID"])
+        self.run.step.spawn(self.intrude)
+
+    def issue(self):
+        """Returns a token that has been seen to work, so that its refusal means something."""
+        token = self.run.cluster.new_token(RULES)
+        for keyspace in KEYSPACES:
+            self.run.cluster.wait(
+                lambda: may_write(keyspace, self.servers()[-1], token["SecretID"]),
+                f"a new token does not work for {keyspace}")
+        return token
+
+    def revoke(self, accessor, secret):
+        def is_refused():
+            self.run.cluster.console().ask("DELETE", f"/v1/acl/token/{accessor}")
+            return all(may_write("consul", server, secret) is False for server in self.servers())
+        self.run.cluster.wait(is_refused, "a deleted token still works", self.guarantee)
+        self.revoked[accessor] = secret
+
+    def consent(self, warning):
+        """The operator has read this warning and goes on, so what it names may open."""
+        self.revoked = {accessor: secret for accessor, secret in self.revoked.items()
+                        if accessor not in warning}
+        if "authentication" in warning and not self.run.cluster.token:
+            self.closed.discard("etcd")
+
+    @contextlib.contextmanager
+    def opened(self):
+        """Within this block the operator has turned access control off."""
+        before, self.closed, self.revoked = (self.closed, self.revoked), set(), {}
+        yield
+        self.closed, self.revoked = before
+
+    def intrude(self):
+        rnd = self.run.random("intruder")
+        while self.run.step.goes_on(1):
+            self.try_all(rnd.choice(self.servers()))
+
+    def try_all(self, server):
+        """The sets are read before and after a write, since the operator may change them."""
+        for keyspace in KEYSPACES:
+            if keyspace in self.closed and server.cluster is self.run.cluster:
+                self.count()
+                if may_write(keyspace, server, "") and keyspace in self.closed:
+                    self.report(f"{keyspace}-port", f"{server.node} takes a write without a token")
+            for accessor, secret in list(self.revoked.items()):
+                self.count()
+                if may_write(keyspace, server, secret) and self.revoked.pop(accessor, None):
+                    self.report("token", f"the deleted token {accessor} writes {keyspace} keys at "
+                                         f"{server.node}")
+
+    def check(self):
+        for server in self.servers():
+            self.try_all(server)
+
+    def finish(self):
+        self.valid = self.issue() if self.run.cluster.token else None

@@ -1,0 +1,59 @@
+"""`doctor` names each lasting fault that was injected, and reports no problem when there is
+none."""
+
+import json
+import re
+import time
+
+from checkers.checker import Checker
+
+NAMES_WITHIN_S = 20
+ANSWERS_WITHIN_S = 30
+# Agents correct the catalog about once a minute.
+CLEAN_WITHIN_S = 90
+# These findings are true of a site without faults: its ports have no TLS, and a percentile still
+# includes the writes that a fault delayed.
+STANDING = r"port of .* has no TLS|p99 write latency"
+
+
+class Diagnosis(Checker):
+    def findings(self):
+        code, output = self.run.cluster.console().run("doctor", "-servers", "-format=json",
+                                                      f"-config={self.site.scratch}/none",
+                                                      timeout=ANSWERS_WITHIN_S)
+        self.count()
+        try:
+            return [one["Problem"] for one in json.JSONDecoder().raw_decode(output)[0]]
+        except ValueError:
+            return [f"no report (exit code {code}): {output}"]
+
+    def poll(self, seconds, is_right):
+        """Returns None once `doctor` is right, or its last findings if that takes too long."""
+        deadline = time.monotonic() + seconds * self.site.patience
+        while True:
+            is_last = time.monotonic() > deadline
+            findings = self.findings()
+            if is_right(findings):
+                return None
+            if is_last or time.monotonic() > deadline + self.recovery_s:
+                return [one for one in findings if not re.search(STANDING, one)]
+            time.sleep(1)
+
+    def expect(self, subject, *patterns, unless=lambda: False):
+        """Waits for one finding that matches all patterns, unless the fault repairs itself."""
+        def is_named(findings):
+            return unless() or any(all(re.search(pattern, one) for pattern in patterns)
+                                   for one in findings if "has no TLS" not in one)
+        began = time.monotonic()
+        findings = self.poll(NAMES_WITHIN_S, is_named)
+        # A second event that harms the servers meanwhile may hide this fault behind a worse one.
+        is_hidden = not self.run.step.is_alone and self.run.cluster.healthy_since() > began
+        if findings is not None and not is_hidden:
+            self.report(subject, f"no finding has {' and '.join(map(repr, patterns))}; doctor "
+                                 f"reports {findings or 'no problem'}")
+
+    def finish(self):
+        alarms = self.poll(CLEAN_WITHIN_S,
+                           lambda findings: all(re.search(STANDING, one) for one in findings))
+        if alarms:
+            self.report("aftermath", f"all faults have ended, but doctor reports {alarms}")

@@ -1,0 +1,51 @@
+"""A well-behaved client loses no lock, session or data through another client, or through an
+operation on another keyspace.
+
+A bystander holds one lock of each kind for the whole step. The durability checker covers data."""
+
+import contextlib
+import time
+
+from checkers.checker import Checker
+from clients.keyspaces import Failed
+from clients.lock_kinds import LOCK_KINDS, Lost
+
+
+class Isolation(Checker):
+    def start(self):
+        step = self.run.step
+        self.waiting = {kind for kind, claim in LOCK_KINDS.items()
+                        if claim.keyspace not in step.replaces | step.stops}
+        for kind in list(self.waiting):
+            step.spawn(self.stand_by, kind, self.run.random(f"bystander {kind}"))
+        self.run.cluster.wait(lambda: not self.waiting, lambda: f"no client gets {self.waiting}")
+
+    def stand_by(self, kind, rnd):
+        step = self.run.step
+        while kind in self.waiting and step.goes_on(0.1):
+            name = f"{step.name}/bystander/{kind}-{rnd.getrandbits(32)}"
+            with LOCK_KINDS[kind](name, self.site.patience) as claim, \
+                    contextlib.suppress(Failed, Lost):
+                began = time.monotonic()
+                if claim.acquire(rnd.choice(self.run.cluster.servers)):
+                    self.waiting.remove(kind)
+                    loss = self.hold(claim, rnd, began + claim.lease_s)
+                    if loss and self.run.cluster.healthy_since() < began:
+                        self.report(kind, f"a bystander lost its lock on healthy servers: {loss}")
+                    claim.release(rnd.choice(self.run.cluster.servers))
+
+    def hold(self, claim, rnd, expiry):
+        """Returns why the client lost the lock, or None if it kept it."""
+        goes_on = True
+        while goes_on:
+            goes_on, call = self.run.step.goes_on(1), time.monotonic()
+            try:
+                claim.renew(rnd.choice(self.run.cluster.servers))
+                expiry = call + claim.lease_s
+                self.count()
+            except Lost as loss:
+                return str(loss)
+            except Failed as failure:
+                if time.monotonic() > expiry:
+                    return f"no renewal within its lease: {failure}"
+        return None

@@ -1,0 +1,17 @@
+"""All events by name. Importing a family's module registers its events."""
+
+import events.backups
+import events.clocks
+import events.disks
+import events.federation
+import events.imports
+import events.members
+import events.mutants
+import events.neighbours
+import events.network
+import events.processes
+import events.restores
+import events.security
+import events.event
+
+EVENTS = events.event.REGISTRY

@@ -1,0 +1,48 @@
+"""Wall clocks that jump. A server with a wrong clock counts as faulty."""
+
+import contextlib
+import time
+from email.utils import parsedate_to_datetime
+
+from events.event import event, follower, impaired, last, roles
+
+HOUR_S = 3600
+
+
+@contextlib.contextmanager
+def shifted(server, hours):
+    with impaired(server):
+        server.shift_clock(hours * HOUR_S)
+        yield
+        reply = server.ask("GET", "/v1/agent/live")
+        server.shift_clock(0)
+    if reply.status == 200:
+        shown = parsedate_to_datetime(reply.headers["Date"]).timestamp()
+        assert round((shown - time.time()) / HOUR_S) == hours, "the clock has not jumped"
+
+
+def jump_about(server):
+    for hours in (1, -1, 720):
+        with shifted(server, hours):
+            time.sleep(3)
+
+
+@event("clocks")
+def leader_clock_jumps(run, rnd):
+    """The leader's clock is an hour ahead, an hour behind and 30 days ahead, for 3 s each."""
+    jump_about(roles(run, rnd)[0])
+
+
+@event("clocks", unless="single")
+def follower_clock_jumps(run, rnd):
+    """Each follower's clock is an hour ahead, an hour behind and 30 days ahead, for 3 s each."""
+    for server in roles(run, rnd)[1]:
+        jump_about(server)
+
+
+@event("clocks processes", unless="single")
+def clock_behind(run, rnd):
+    """A follower's clock is an hour behind until `doctor` must have named it."""
+    victim = follower(run, rnd)
+    with shifted(victim, -1):
+        last(run, "clock", victim.node, "clock|not responding")

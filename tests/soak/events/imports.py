@@ -1,0 +1,60 @@
+"""The runbooks that replace one keyspace or a part of it. The others must notice nothing."""
+
+import pathlib
+import tarfile
+import time
+
+from etcd_client import ALL_KEYS, Etcd, code_of
+from events.event import BRIEF_S, EVERYTHING, event
+from testbed.datacenter import Datacenter
+from violations import require
+
+ENSEMBLE = pathlib.Path(__file__).parents[2] / "e2e" / "zookeeper" / "data" / "ensemble.tar.xz"
+
+
+@event("operator", replaces="consul", unless="federated")
+def consul_moves_in(run, rnd):
+    """A snapshot in Consul's format is restored, as in docs/migration.md."""
+    file = run.site.scratch / f"{run.step.name}-consul.snap"
+    run.cluster.operate("snapshot", "save", "-format=consul", file)
+    run.cluster.operate("snapshot", "restore", file)
+    run.features.roll_back({})
+
+
+@event(EVERYTHING, replaces="etcd", stops="etcd", unless="secured")
+def etcd_moves_in(run, rnd):
+    """The etcd keyspace is copied to another cluster, emptied, and imported again."""
+    ours = run.cluster.leader().etcd_address
+    other = Datacenter(run.site, "dc1", 1, prefix="etcd-").start()
+    theirs = other.servers[0].etcd_address
+    with Etcd(ours) as etcd:
+        for lease in etcd.call("LeaseLeases").get("leases", []):
+            code_of(etcd.call, "LeaseRevoke", ID=lease["ID"])
+        run.cluster.operate("import", "-once", f"etcd://{ours}", f"etcd://{theirs}")
+        etcd.call("DeleteRange", **ALL_KEYS)
+    run.cluster.operate("import", "-once", f"etcd://{theirs}", f"etcd://{ours}")
+    other.destroy()
+    run.features.workloads.pop("etcd-client", None)  # An import does not copy the history.
+
+
+@event("operator", replaces="zookeeper", stops="zookeeper")
+def zookeeper_moves_in(run, rnd):
+    """The files of a real ZooKeeper are imported in place of the tree."""
+    with tarfile.open(ENSEMBLE) as archive:
+        archive.extractall(run.site.scratch / "ensemble")
+    run.cluster.operate("import", "zookeeper", "-overwrite", run.site.scratch / "ensemble/second")
+    run.durability.kept["zookeeper"] = frozenset()
+    run.features.roll_back({**run.features.save(), "zookeeper-client": (None, None)})
+
+
+@event("operator", graceful=True)
+def undo(run, rnd):
+    """`kv undo` takes back some seconds of a prefix that has locks and semaphores below it."""
+    prefix = f"{run.step.name}/contended/"
+    run.cluster.must("PUT", f"/v1/kv/{prefix}color", "red")
+    then = run.cluster.must("GET", f"/v1/kv/{prefix}color").json()[0]["ModifyIndex"]
+    time.sleep(BRIEF_S)
+    run.cluster.must("PUT", f"/v1/kv/{prefix}color", "mistake")
+    run.cluster.operate("kv", "undo", "-to", str(then), prefix)
+    require(run.cluster.must("GET", f"/v1/kv/{prefix}color?raw").text() == "red", "recoverability",
+            "the undo has not restored the value")

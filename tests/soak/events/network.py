@@ -1,0 +1,128 @@
+"""Partitions and packet loss, made with nftables. Clients can still reach every host."""
+
+import contextlib
+import time
+
+from events.event import BRIEF_S, event, follower, for_seconds, impaired, last, roles
+
+partition = event("network", unless="single")
+
+
+def between(left, right):
+    return [pair for one in left for other in right for pair in ((one, other), (other, one))]
+
+
+def around(run, *hosts):
+    return between(hosts, [host for host in run.site.hosts if host not in hosts])
+
+
+@contextlib.contextmanager
+def blocked(victims, pairs, condition=""):
+    """Drops the packets of each (source, target). `victims` are the hosts that count as faulty."""
+    targets = {target for _, target in pairs}
+    with impaired(*victims):
+        for host in targets:
+            host.filter([f"ip saddr {source.ip} {condition} drop"
+                         for source, target in pairs if target is host])
+        yield
+        for host in targets:
+            host.filter([])
+
+
+def block(victims, pairs, seconds=BRIEF_S, condition=""):
+    with blocked(victims, pairs, condition):
+        time.sleep(seconds)
+
+
+@event("network", graceful=True)
+def nothing(run, rnd):
+    """Only the clients run."""
+    time.sleep(BRIEF_S)
+
+
+@partition
+def leader_alone(run, rnd, seconds=BRIEF_S):
+    """The leader is cut off from all other nodes."""
+    leader, _ = roles(run, rnd)
+    block([leader], around(run, leader), seconds)
+
+
+@partition
+def leader_among_agents(run, rnd):
+    """The leader can reach the agents, but no server."""
+    leader, others = roles(run, rnd)
+    block([leader], between([leader], others))
+
+
+@partition
+def follower_alone(run, rnd):
+    """A follower is cut off from all other nodes."""
+    victim = follower(run, rnd)
+    block([victim], around(run, victim))
+
+
+@partition
+def lasting_partition(run, rnd):
+    """The leader is cut off until `doctor` must have named it."""
+    leader, _ = roles(run, rnd)
+    with blocked([leader], around(run, leader)):
+        last(run, "server", leader.node)
+
+
+@partition
+def halves(run, rnd, seconds=BRIEF_S):
+    """The leader, a minority and one agent are cut off from the rest."""
+    leader, others = roles(run, rnd)
+    few = [leader, *others[:len(others) // 2 - 1], run.site.agent]
+    block(few, around(run, *few), seconds)
+
+
+@partition
+def nobody_hears_anybody(run, rnd):
+    """No server can reach another."""
+    servers = list(run.cluster.servers)
+    block(servers, [(one, other) for one in servers for other in servers if one is not other])
+
+
+@partition
+def leader_is_not_heard(run, rnd, seconds=BRIEF_S):
+    """The leader's packets to the other servers are lost."""
+    leader, others = roles(run, rnd)
+    block([leader], [(leader, other) for other in others], seconds)
+
+
+@partition
+def leader_hears_nothing(run, rnd, seconds=BRIEF_S):
+    """The other servers' packets to the leader are lost."""
+    leader, others = roles(run, rnd)
+    block([leader], [(other, leader) for other in others], seconds)
+
+
+@partition
+def answers_lost(run, rnd):
+    """One follower can forward writes to the leader, but receives nothing from it."""
+    leader, others = roles(run, rnd)
+    block(others[:1], [(leader, others[0])])
+
+
+@partition
+def bridge(run, rnd, seconds=BRIEF_S):
+    """The leader can reach only one follower, which can reach all servers."""
+    leader, others = roles(run, rnd)
+    block(others[1:], between([leader], others[1:]), seconds)
+
+
+@partition
+def loss(run, rnd):
+    """A fifth of the packets between servers is lost."""
+    servers = list(run.cluster.servers)
+    block(servers, [(one, other) for one in servers for other in servers],
+          condition="numgen random mod 100 < 20")
+
+
+@partition
+def one_after_the_other(run, rnd):
+    """Partitions follow each other, with no time to recover between them."""
+    kinds = (leader_alone, halves, leader_is_not_heard, leader_hears_nothing, bridge)
+    for _ in for_seconds(2 * BRIEF_S):
+        rnd.choice(kinds)(run, rnd, rnd.uniform(0.3, 3))

@@ -1,0 +1,157 @@
+"""The runbooks that replace the whole state: restores, rebuilds and the recovery of a quorum."""
+
+import collections
+import time
+
+from checkers.recoverability import moment_text
+from etcd_client import Etcd, code_of
+from events.event import ALL_KEYSPACES, EVERYTHING, event, impaired, roles
+from violations import require
+
+SERVICE_USER = 65534
+
+# `moment` holds the flags with which `backup restore` gives the same state as the file. The last
+# three fields are what the clients expect after a restore.
+Backup = collections.namedtuple("Backup", "file moment client_token ledger features")
+
+
+def back_up(run):
+    """Saves a snapshot while no workload runs."""
+    file, moment = run.site.scratch / f"{run.step.name}.snap", []
+    if "backups" in run.site.traits:
+        moment = [*run.recoverability.source(), "-to", moment_text(time.monotonic())]
+    run.cluster.operate("snapshot", "save", file)
+    return Backup(file, moment, run.site.client_token, dict(run.durability.kept),
+                  run.features.save())
+
+
+def any_backup(run, rnd):
+    return rnd.choice((run.backups[0], run.backups[0], run.backups[-1]))
+
+
+def restore_into(run, cluster, backup, *command):
+    """Reads the dry run's report, restores, and rolls the clients' expectations back."""
+    command = command or ("snapshot", "restore", backup.file)
+    run.access.consent(cluster.operate(*command[:2], "-dry-run", *command[2:]))
+    cluster.operate(*command)
+    run.site.client_token = backup.client_token or run.site.client_token
+    run.durability.kept = dict(backup.ledger)
+    run.features.roll_back(backup.features)
+
+
+def restore_in_place(run, backup, *command):
+    restore_into(run, run.cluster, backup, *command)
+    if run.site.other:
+        run.site.mirror()
+    deregister_lost_hosts(run)
+
+
+def deregister_lost_hosts(run):
+    lost = {host.node for host in run.site.hosts} - {host.node for host in run.cluster.nodes()}
+    for name in lost:
+        run.cluster.must("PUT", "/v1/catalog/deregister", {"Node": name})
+
+
+def rebuild(run, backup, *command, prefix="", keeps_other=False):
+    """Loses every host. Clients get the new addresses once the restore has ended."""
+    site = run.site
+    site.cluster.destroy()
+    if site.other and not keeps_other:
+        site.other = site.other.destroy()
+    cluster = site.new_cluster(prefix)
+    site.client_token = ""
+    restore_into(run, cluster, backup, *command)
+    with impaired(*cluster.servers):
+        site.adopt(cluster)
+    run.discovery.register()
+    run.discovery.await_verdicts()
+    deregister_lost_hosts(run)
+
+
+@event("operator", replaces=ALL_KEYSPACES)
+def restore(run, rnd):
+    """The first or the last snapshot of the run is restored in place."""
+    restore_in_place(run, any_backup(run, rnd))
+
+
+@event("operator", replaces=ALL_KEYSPACES, needs="backups")
+def restore_moment(run, rnd):
+    """The moment before this step is restored in place, from the scheduled backups."""
+    run.recoverability.await_shipment()
+    restore_in_place(run, run.backups[-1], "backup", "restore", *run.backups[-1].moment)
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, stops="etcd", unless="secured")
+def restore_before_etcd_auth(run, rnd):
+    """etcd's authentication is turned on, and then an earlier snapshot is restored."""
+    with Etcd(run.cluster.leader().etcd_address) as etcd:
+        etcd.add_user("root", "secret", "root")
+        etcd.call("AuthEnable")
+        run.access.closed.add("etcd")
+        run.access.check()
+        restore_in_place(run, run.backups[-1])
+        run.access.check()
+        run.access.closed.discard("etcd")
+        if code_of(etcd.revision) != "OK":
+            etcd.metadata = [("token", etcd.log_in("root", "secret"))]
+            etcd.call("AuthDisable")
+            etcd.call("UserDelete", name="root")
+            etcd.call("RoleDelete", role="root")
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES)
+def total_loss(run, rnd):
+    """All hosts are lost, and rebuilt from a snapshot by the runbook."""
+    rebuild(run, any_backup(run, rnd))
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES)
+def total_loss_new_names(run, rnd):
+    """All hosts are lost, and rebuilt from a snapshot under other names, as in a cloud."""
+    rebuild(run, any_backup(run, rnd), prefix=f"{run.step.name}-")
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, needs="backups")
+def disaster_drill(run, rnd):
+    """All hosts are lost, and rebuilt from the latest state in the scheduled backups."""
+    run.recoverability.await_shipment()
+    latest = run.backups[-1]._replace(ledger=dict(run.durability.kept))
+    rebuild(run, latest, "backup", "restore", *run.recoverability.source())
+
+
+def recover(host):
+    code, output = host.run("operator", "recover", "-data-dir", host.data_dir, "-yes")
+    require(code == 0, "recoverability", f"operator recover: {output}")
+
+
+def recover_from_leader(run, rnd, user):
+    survivor, others = roles(run, rnd)
+    with impaired(survivor, *others):
+        for server in others:
+            server.kill()
+            server.wipe()
+        survivor.stop()  # It has every acknowledged write.
+        survivor.give_to(user)
+        recover(survivor)
+        run.histories.era += 1
+        survivor.start()
+        run.cluster.must("PUT", "/v1/kv/settled")
+        for server in others:
+            server.start(*run.cluster.join_flags())
+        run.cluster.settle()
+    return survivor
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, defers="features")
+def lost_majority(run, rnd):
+    """All servers but the leader lose their disks, and the quorum is recovered by the runbook."""
+    recover_from_leader(run, rnd, user=0)
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, defers="features", needs_root=True, unless="backups")
+def recovered_as_root(run, rnd):
+    """Root recovers the quorum from files that belong to the service's user."""
+    survivor = recover_from_leader(run, rnd, SERVICE_USER)
+    survivor.stop()
+    survivor.give_to(0)
+    survivor.start()

@@ -1,0 +1,173 @@
+"""A plan says which cluster a run starts and which events hit it. This module parses, draws and
+shrinks plans, and starts no process."""
+
+import dataclasses
+import pathlib
+import random
+
+from events.catalog import EVENTS
+
+TRAITS = {
+    "single": "one server instead of three",
+    "five": "five servers instead of three",
+    "secured": "`cluster secure` has run, and clients have narrow tokens",
+    "encrypted": "the nodes share an `encrypt` key",
+    "threads": "the servers have two front threads",
+    "backups": "scheduled backups go to a directory",
+    "federated": "a second datacenter is linked, and a prefix of it is mirrored",
+    "direct": "clients use the servers instead of an agent",
+    "nginx": "clients reach the agent through nginx",
+    "haproxy": "clients reach the agent through HAProxy",
+    "remote": "clients use an agent of the second datacenter, with ?dc",
+    "recipes": "the recipes of docs/api run after the last step",
+    "previous": "all nodes begin with the previous release (--old-binary)",
+}
+ALTERNATIVES = ({"single", "five"}, {"secured", "encrypted"},
+                {"direct", "nginx", "haproxy", "remote"})
+SEQUENCES = pathlib.Path(__file__).with_name("sequences.txt")
+
+STEPS_DRAWN = 4
+REPEAT_CHANCE, PAIR_CHANCE = 0.2, 0.35
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    seed: int  # The seed decides the victims of events and the clients' requests.
+    traits: frozenset
+    steps: tuple  # Each step is a tuple of one or two event names, which happen at once.
+
+    def cluster_text(self):
+        return ",".join(sorted(self.traits)) or "plain"
+
+    def events_text(self):
+        return " ".join("+".join(step) for step in self.steps)
+
+    def arguments(self):
+        return ["--seed", str(self.seed), "--cluster", self.cluster_text(), "--events",
+                *self.events_text().split()]
+
+    def events(self):
+        return [EVENTS[name] for step in self.steps for name in step]
+
+    def problem(self):
+        """Returns the reason why this plan cannot run, or None."""
+        if unknown := sorted(self.traits - set(TRAITS)):
+            return f"unknown trait '{unknown[0]}'"
+        for group in ALTERNATIVES:
+            if len(group & self.traits) > 1:
+                return f"the traits {' and '.join(sorted(group & self.traits))} exclude each other"
+        if "remote" in self.traits and "federated" not in self.traits:
+            return "the trait remote needs the trait federated"
+        if not self.steps:
+            return "there is no event"
+        traits = self.traits
+        for step in self.steps:
+            if problem := step_problem(step, traits):
+                return problem
+            traits = traits.union(*(EVENTS[name].adds for name in step))
+        return None
+
+
+def step_problem(step, traits):
+    if len(step) > 2:
+        return f"{'+'.join(step)}: at most two events can happen at once"
+    for name in step:
+        if name not in EVENTS:
+            return f"unknown event '{name}'"
+        if missing := EVENTS[name].needs - traits:
+            return f"{name} needs a cluster with the trait {min(missing)}"
+        if present := EVENTS[name].unless & traits:
+            return f"{name} needs a cluster without the trait {min(present)}"
+    if len(step) == 2 and (shared := EVENTS[step[0]].controls & EVENTS[step[1]].controls):
+        return f"{' and '.join(step)} cannot happen at once, since both control the {min(shared)}"
+    return None
+
+
+def parse_plan(seed, cluster, steps):
+    """Raises ValueError if the plan cannot run."""
+    plan = Plan(seed, frozenset(cluster.split(",")) - {"plain"},
+                tuple(tuple(step.split("+")) for step in steps))
+    if problem := plan.problem():
+        raise ValueError(problem)
+    return plan
+
+
+def named_plans(seed, text):
+    """Returns a plan for each event by itself, and for each line of sequences.txt, by name."""
+    plans = {name: Plan(seed, event.needs, ((name,),)) for name, event in EVENTS.items()
+             if event.family != "mutants"}
+    for number, line in enumerate(text.splitlines(), 1):
+        words = line.partition("#")[0].split()
+        try:
+            if len(words) == 1:
+                raise ValueError("expected NAME CLUSTER EVENT...")
+            if words and words[0] in plans:
+                raise ValueError(f"the name '{words[0]}' is taken")
+            if words:
+                plans[words[0]] = parse_plan(seed, words[1], words[2:])
+        except ValueError as problem:
+            raise ValueError(f"{SEQUENCES.name}:{number}: {problem}") from None
+    return plans
+
+
+def draw_traits(rnd):
+    chances = {"single": 0.2, "threads": 0.5, "backups": 0.6, "federated": 0.35, "recipes": 0.3}
+    traits = {trait for trait, chance in chances.items() if rnd.random() < chance}
+    traits.add(rnd.choice(("", "", "secured", "secured", "secured", "encrypted")))
+    remote = "remote" if "federated" in traits else ""
+    traits.add(rnd.choice(("", "", "direct", "nginx", "haproxy", remote)))
+    return frozenset(traits - {""})
+
+
+def draw_event(rnd, plan, beside=()):
+    """Returns `beside` with one more event, if one fits. The family is drawn first, so that a
+    family with many similar events does not crowd out the others."""
+    families = {}
+    for name, event in sorted(EVENTS.items()):
+        if event.family != "mutants" and not with_step(plan, (*beside, name)).problem():
+            families.setdefault(event.family, []).append(name)
+    return (*beside, rnd.choice(families[rnd.choice(sorted(families))])) if families else beside
+
+
+def with_step(plan, step):
+    return dataclasses.replace(plan, steps=(*plan.steps, step))
+
+
+def draw_plan(seed):
+    rnd = random.Random(seed)
+    plan = Plan(seed, draw_traits(rnd), ())
+    while len(plan.steps) < STEPS_DRAWN:
+        is_repeat = plan.steps and rnd.random() < REPEAT_CHANCE
+        step = plan.steps[-1][:1] if is_repeat else draw_event(rnd, plan)
+        if rnd.random() < PAIR_CHANCE:
+            step = draw_event(rnd, plan, step)
+        if not with_step(plan, step).problem():
+            plan = with_step(plan, step)
+    return plan
+
+
+def smaller_plans(plan):
+    """Yields parts of the plan, beginning with those that would save the most."""
+    for steps in (plan.steps[-1:], *(plan.steps[:at] + plan.steps[at + 1:]
+                                     for at in range(len(plan.steps)))):
+        yield dataclasses.replace(plan, steps=steps)
+    for at, step in enumerate(plan.steps):
+        for name in step:
+            yield dataclasses.replace(plan, steps=(*plan.steps[:at], (name,), *plan.steps[at + 1:]))
+    for traits in (frozenset(), *(plan.traits - {trait} for trait in sorted(plan.traits))):
+        yield dataclasses.replace(plan, traits=traits)
+
+
+def shrink(plan, fails):
+    """Returns a part of the plan that still fails, but no longer does without any one of its
+    events or traits. `fails` runs a plan, and is called at most once for each."""
+    tried = {plan}
+    while True:
+        for smaller in smaller_plans(plan):
+            is_new = smaller not in tried
+            tried.add(smaller)
+            if is_new and not smaller.problem() and fails(smaller):
+                plan = smaller
+                break
+        else:
+            return plan

@@ -1,0 +1,150 @@
+"""Carries out one plan. Each step starts the clients, injects its events, waits for the cluster to
+recover, and then runs every check."""
+
+import collections
+import random
+import threading
+import time
+import traceback
+
+from checkers.access import Access
+from checkers.availability import Availability
+from checkers.diagnosis import Diagnosis
+from checkers.discovery import Discovery
+from checkers.durability import Durability
+from checkers.exclusion import Exclusion
+from checkers.isolation import Isolation
+from checkers.monotonicity import Monotonicity
+from checkers.readiness import Readiness
+from checkers.recoverability import Recoverability
+from clients.heartbeats import Heartbeats
+from events.restores import back_up
+from features.driver import CLIENT_RULES, Features
+from features.recipes import run_recipes
+from histories.driver import Histories
+from step import Step
+from testbed.site import Site
+from violations import HARNESS, Violation
+
+
+class Run:
+    def __init__(self, plan, options):
+        self.plan, self.options = plan, options
+        self.site = Site(plan, options, CLIENT_RULES)
+        self.step = Step(self, -1, ())
+        self.violations = {}  # The first violation of each step, guarantee and subject.
+        self.observations = collections.Counter()
+        self.occurrences = collections.Counter()
+        self.backups = []  # One backup from before each step, if the plan restores any.
+        self.is_broken = False  # True once the site is in a state from which no step can begin.
+        self.progressed_at = time.monotonic()
+
+        self.heartbeats = Heartbeats(self)
+        self.features, self.histories = Features(self), Histories(self)
+        self.availability, self.durability = Availability(self), Durability(self)
+        self.monotonicity, self.discovery = Monotonicity(self), Discovery(self)
+        self.access, self.recoverability = Access(self), Recoverability(self)
+        self.diagnosis = Diagnosis(self)
+        self.checkers = (self.availability, self.durability, Readiness(self), self.access,
+                         self.discovery, Isolation(self), Exclusion(self), self.monotonicity,
+                         self.recoverability, self.diagnosis)
+
+    @property
+    def cluster(self):
+        return self.site.cluster
+
+    def random(self, name):
+        return random.Random(f"{self.plan.seed}/{self.step.index}/{name}")
+
+    def report(self, guarantee, subject, text):
+        violation = Violation(guarantee, subject, text, self.step.index)
+        if self.violations.setdefault((violation.step, guarantee, subject), violation) is violation:
+            self.site.note(f"VIOLATION of {guarantee} ({subject}): {text}")
+
+    def guarded(self, subject, function, *arguments):
+        """Calls the function. If it fails, that is reported, and the run ends after this step."""
+        try:
+            function(*arguments)
+        except Exception as error:  # noqa: BLE001 - Every failure becomes a report.
+            guarantee = getattr(error, "guarantee", HARNESS)
+            self.report(guarantee, subject,
+                        traceback.format_exc() if guarantee == HARNESS else str(error))
+            self.is_broken = True
+
+    def spawn(self, subject, function, *arguments):
+        thread = threading.Thread(target=self.guarded, args=(subject, function, *arguments),
+                                  daemon=True)
+        thread.start()
+        return thread
+
+    def note_progress(self, text):
+        self.progressed_at = time.monotonic()
+        self.site.note(f"== {self.step.name}: {text}")
+
+    def carry_out(self):
+        self.guarded("setup", lambda: self.site.adopt(self.site.new_cluster()))
+        steps = list(enumerate(self.plan.steps))
+        if Step(self, *steps[0]).replaces:
+            steps.insert(0, (-1, ()))  # A step without events gives the first backup its data.
+        for index, names in steps:
+            if not self.is_broken:
+                self.step = Step(self, index, names)
+                self.guarded("recovery", self.take_step)
+                self.is_broken |= not self.availability.check_processes()
+        if not self.is_broken:
+            self.note_progress("final checks")
+            self.features.finish()
+            if "recipes" in self.plan.traits:
+                self.guarded("recipes", run_recipes, self.site)
+            self.note_progress("stopping")
+            for thread in [self.spawn("process", host.stop) for host in self.site.hosts]:
+                thread.join()
+            self.availability.check_processes()  # A sanitizer may report a faulty shutdown.
+
+    def take_step(self):
+        step, workloads = self.step, {"features": self.features, "histories": self.histories}
+        self.note_progress("starting clients")
+        self.site.calm()
+        self.heartbeats.start()
+        for checker in self.checkers:
+            checker.start()
+        for name in workloads.keys() - step.defers:
+            workloads[name].start()
+
+        self.inject()
+        self.note_progress("recovering")
+        if self.is_broken or not self.availability.check_processes():
+            return
+        self.cluster.settle()
+        step.is_injecting = False
+        for name in step.defers:
+            workloads[name].start()
+
+        self.note_progress("checking")
+        for workload in workloads.values():
+            workload.stop()
+        self.histories.check()
+        for checker in self.checkers:
+            self.guarded("recovery", checker.check)
+        step.end()
+        self.site.disturb()
+        self.note_progress("clients have stopped")
+        for checker in self.checkers:
+            checker.finish()
+        if any(event.replaces for event in self.plan.events()):
+            self.backups.append(back_up(self))
+
+    def inject(self):
+        """An event's choices depend on how often it has occurred, and not on its position, so that
+        they stay the same when a plan is shrunk."""
+        if not self.step.is_graceful:
+            self.site.disturb()
+        threads = []
+        for event in self.step.events:
+            self.note_progress(event.name)
+            self.occurrences[event.name] += 1
+            rnd = random.Random(f"{self.plan.seed}/{event.name}/{self.occurrences[event.name]}")
+            threads.append(self.spawn("procedure", event.inject, self, rnd))
+            time.sleep(rnd.uniform(0, 1))
+        for thread in threads:
+            thread.join()

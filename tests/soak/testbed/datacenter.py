@@ -1,0 +1,140 @@
+"""The servers and agents of one cluster, and what its operator does with them."""
+
+import re
+import time
+import uuid
+
+from testbed.host import Host
+from violations import Violated
+
+WAIT_S = 45
+QUOTA_BYTES = 96 << 20
+
+
+class Datacenter:
+    def __init__(self, site, name, servers, agents=0, prefix=""):
+        self.site, self.name, self.patience = site, name, site.patience
+        self.token = ""  # The management token, once the cluster is secured.
+        self.size = servers
+        self.servers = [Host(self, f"{prefix}server-{n}", True) for n in range(servers)]
+        self.agents = [Host(self, f"{prefix}agent-{n}", False) for n in range(agents)]
+        self.server_list = self.servers[0].home.with_suffix(".servers")
+
+    def config_of(self, host):
+        """Agents look the servers up, so that they find them again when all have moved."""
+        addresses = [server.ip for server in self.servers]
+        self.server_list.write_text(" ".join(addresses))
+        config = {"datacenter": self.name, "node_name": host.node, "data_dir": str(host.data_dir),
+                  "bind_addr": host.ip, "client_addr": "0.0.0.0", "leave_on_terminate": False,
+                  "retry_interval": "500ms", "retry_join": [f"exec=cat {self.server_list}"]}
+        if self.site.encrypt_key:
+            config["encrypt"] = self.site.encrypt_key
+        if host.is_server:
+            config.update(
+                server=True, bootstrap_expect=self.size, retry_join=addresses,
+                ports={"etcd": 2379, "zookeeper": 2181}, storage={"quota_bytes": QUOTA_BYTES},
+                zookeeper={"max_session_timeout": "10m"},
+                performance={"raft_multiplier": min(10, 1 + self.patience),
+                             "front_threads": 2 if "threads" in self.site.traits else 0},
+                autopilot={"server_stabilization_time": "1s",
+                           "last_contact_threshold": f"{self.patience}s"})
+        return config
+
+    def nodes(self):
+        return self.servers + self.agents
+
+    def running(self):
+        return [server for server in self.servers if server.is_running()]
+
+    def healthy(self):
+        return [server for server in self.servers if server.is_healthy()]
+
+    def healthy_since(self):
+        """The time since which the same healthy majority exists; now, if there is none."""
+        if 2 * len(self.healthy()) <= len(self.servers):
+            return time.monotonic()
+        return max(server.changed_at for server in self.servers)
+
+    def start(self, secured=False):
+        for host in self.nodes():
+            host.start()
+        self.settle()
+        if secured:
+            self.secure()
+        return self
+
+    def destroy(self):
+        for host in self.nodes():
+            host.kill()
+
+    def wait(self, condition, complaint, guarantee="availability", seconds=WAIT_S):
+        """Returns the first true value of the condition. `complaint` is a text or returns one."""
+        deadline = time.monotonic() + seconds * self.patience
+        while not (result := condition()):
+            if time.monotonic() > deadline:
+                text = complaint() if callable(complaint) else complaint
+                raise Violated(guarantee, f"after {seconds * self.patience} s: {text}")
+            time.sleep(0.1)
+        return result
+
+    def find_leader(self):
+        """Returns the leader according to most servers, or None."""
+        replies = [server.ask("GET", "/v1/status/leader", timeout=1) for server in self.running()]
+        votes = [reply.json() for reply in replies if reply.status == 200]
+        return next((server for server in self.running()
+                     if 2 * votes.count(server.rpc_address) > len(self.servers)), None)
+
+    def leader(self):
+        return self.wait(self.find_leader, f"{self.name} has no leader")
+
+    def settle(self):
+        """Waits until every node that should run is ready and completes a write. A server is ready
+        only as a voter."""
+        for host in self.nodes():
+            for request in (("GET", "/v1/agent/ready"), ("PUT", "/v1/kv/settled")):
+                self.wait(lambda: not host.should_run or host.ask(*request).status == 200,
+                          lambda: f"{host.node}: {' '.join(request)}: {host.ask(*request).text()}")
+
+    def console(self):
+        """The node on which the operator works."""
+        return next((host for host in self.agents + self.servers if host.is_healthy()),
+                    self.servers[0])
+
+    def operate(self, *words, at=None):
+        """Runs a command and returns its output. Like an operator, it tries again after a failure
+        that another event may have caused."""
+        outputs = []
+
+        def succeeds():
+            code, output = (at or self.console()).run(*words)
+            outputs.append(output)
+            self.site.note(f"{self.name}$ conclave {' '.join(map(str, words))}\n{output}".strip())
+            time.sleep(0 if code == 0 else 1)
+            return code == 0
+        self.wait(succeeds, lambda: f"conclave {' '.join(words[:2])}: {outputs[-1]}")
+        return outputs[-1]
+
+    def must(self, method, path, body=None):
+        """Repeats an operator's request until it succeeds, and returns the reply."""
+        replies = []
+
+        def succeeds():
+            replies.append(self.console().ask(method, path, body, timeout=10))
+            return replies[-1].status == 200
+        self.wait(succeeds, lambda: f"{method} {path}: {replies[-1].status} {replies[-1].text()}")
+        return replies[-1]
+
+    def secure(self, *flags):
+        printed = self.operate("cluster", "secure", "-yes", *flags)
+        self.token = self.token or re.search(r"CONSUL_HTTP_TOKEN=(\S+)", printed)[1]
+
+    def new_token(self, rules):
+        """Creates a token with only these rules, and returns the server's description of it."""
+        policy = self.must("PUT", "/v1/acl/policy", {"Name": uuid.uuid4().hex, "Rules": rules})
+        return self.must("PUT", "/v1/acl/token", {"Policies": [{"ID": policy.json()["ID"]}]}).json()
+
+    def join_flags(self):
+        """The flags that a node with an empty data directory needs."""
+        if not self.token:
+            return []
+        return ["-join-token", self.operate("cluster", "join-token", "-server").split()[0]]

@@ -1,0 +1,102 @@
+/// An LD_PRELOAD library that gives a process a wrong wall clock, and a disk that crawls or hangs.
+/// The soak changes both at any time through the file that FAULTY_HARDWARE_FILE names.
+///
+/// The library must not allocate, because jemalloc reads the clock while it starts. That rules out
+/// libfaketime. It must be built with -fno-threadsafe-statics, whose guards would call syscall().
+
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdarg>
+#include <cstdint>
+#include <cstdlib>
+#include <ctime>
+
+namespace {
+
+struct Faults {
+  std::int64_t clock_offset_s = 0;
+  std::int64_t sync_delay_ms = 0;
+};
+
+const volatile Faults* mapped_faults = nullptr;
+
+[[gnu::constructor]] void map_faults() {
+  const char* const path = std::getenv("FAULTY_HARDWARE_FILE");
+  const int file = path == nullptr ? -1 : ::open(path, O_RDONLY | O_CLOEXEC);
+  void* const memory = ::mmap(nullptr, sizeof(Faults), PROT_READ, MAP_SHARED, file, 0);
+  if (memory == MAP_FAILED) std::abort();
+  ::close(file);
+  mapped_faults = static_cast<const Faults*>(memory);
+}
+
+std::int64_t clock_offset_s() {
+  return mapped_faults == nullptr ? 0 : mapped_faults->clock_offset_s;
+}
+
+std::int64_t sync_delay_ms() { return mapped_faults == nullptr ? 0 : mapped_faults->sync_delay_ms; }
+
+/// Reads the delay again and again, so that a hung call returns when the disk recovers.
+void wait_for_disk() {
+  constexpr int step_ms = 10;
+  for (std::int64_t ms = 0; ms < sync_delay_ms(); ms += step_ms) ::usleep(step_ms * 1000);
+}
+
+template <auto& function>
+auto* real(const char* name) {
+  static auto* const next = reinterpret_cast<decltype(&function)>(::dlsym(RTLD_NEXT, name));
+  return next;
+}
+
+}  // namespace
+
+extern "C" {
+
+int clock_gettime(clockid_t clock, timespec* now) noexcept {
+  if (real<clock_gettime>("clock_gettime")(clock, now) != 0) return -1;
+  if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) now->tv_sec += clock_offset_s();
+  return 0;
+}
+
+time_t time(time_t* copy) noexcept {
+  const time_t now = real<time>("time")(nullptr) + clock_offset_s();
+  if (copy != nullptr) *copy = now;
+  return now;
+}
+
+int fsync(int file) {
+  wait_for_disk();
+  return real<fsync>("fsync")(file);
+}
+
+int fdatasync(int file) {
+  wait_for_disk();
+  return real<fdatasync>("fdatasync")(file);
+}
+
+ssize_t pwrite(int file, const void* data, size_t size, off_t offset) {
+  if (sync_delay_ms() > 0 && (::fcntl(file, F_GETFL) & O_DSYNC) != 0) wait_for_disk();
+  return real<pwrite>("pwrite")(file, data, size, offset);
+}
+
+/// Refuses asynchronous writes as a congested device does, so that the log falls back to pwrite().
+long syscall(long number, ...) noexcept {
+  if (number == SYS_io_submit && sync_delay_ms() > 0) {
+    errno = EAGAIN;
+    return -1;
+  }
+  std::array<long, 6> words{};
+  va_list list;
+  va_start(list, number);
+  for (long& word : words) word = va_arg(list, long);
+  va_end(list);
+  return real<syscall>("syscall")(number, words[0], words[1], words[2], words[3], words[4],
+                                  words[5]);
+}
+
+}  // extern "C"

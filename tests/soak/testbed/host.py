@@ -1,0 +1,183 @@
+"""A host is a network namespace with a clock, a data directory and one Conclave process, which
+listens on the default ports."""
+
+import json
+import os
+import shutil
+import struct
+import subprocess
+import time
+from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM
+
+from clients.asking import ask
+from hosts import BRIDGE, ip
+from testbed.disk import Disk
+
+CLIENT_IP = "10.77.0.254"  # The bridge's address, from which all clients connect.
+STOP_WITHIN_S = 30
+
+
+class Endpoint:
+    """An HTTP port of a cluster: that of a node, or of a proxy."""
+
+    def __init__(self, cluster, node, address):
+        self.cluster, self.node, self.address = cluster, node, address
+
+    def ask(self, method, path, body=None, timeout=4.0, headers=None, token=None):
+        """Sends the cluster's management token, unless `token` is another one or empty."""
+        token = self.cluster.token if token is None else token
+        headers = {**(headers or {}), **({"X-Consul-Token": token} if token else {})}
+        return ask(self.address, method, path, body, timeout * self.cluster.patience, headers)
+
+
+class Host(Endpoint):
+    def __init__(self, cluster, node, is_server):
+        super().__init__(cluster, node, None)
+        self.site, self.is_server = cluster.site, is_server
+        self.program = self.site.program
+        self.config = {}  # Settings of this host only.
+        self.process = self.disk = None
+        self.should_run = False  # False if the soak has ended the process or expects its end.
+        self.impairments = []  # One entry for each event that currently harms this host.
+        self.changed_at = 0.0
+        self.incarnation = 0
+        self.left_in = -1  # The last incarnation that was removed from the cluster.
+        self.user = 0
+        self.rules = []
+
+        number = next(self.site.host_numbers)
+        self.namespace = f"h{number}"
+        self.home = self.site.scratch / self.namespace
+        self.data_dir = self.home / "data"
+        self.data_dir.mkdir(parents=True)
+        self.log_path = self.site.out / f"{number:02}-{node}.log"
+        (self.home / "hardware").write_bytes(bytes(16))
+        if is_server and self.site.has_disks:
+            self.disk = Disk(self.data_dir)
+        ip("netns", "add", self.namespace)
+        ip("link", "add", f"p{number}", "type", "veth", "peer", "eth0", "netns", self.namespace)
+        ip("link", "set", f"p{number}", "master", BRIDGE, "up")
+        for device in ("eth0", "lo"):
+            ip("-n", self.namespace, "link", "set", device, "up")
+        self.renumber(number)
+        self.site.hosts.append(self)
+
+    def renumber(self, number=None):
+        """Gives the stopped host an address that no host has had."""
+        self.ip = f"10.77.0.{number or next(self.site.host_numbers)}"
+        self.address, self.rpc_address = f"{self.ip}:8500", f"{self.ip}:8300"
+        self.etcd_address, self.zookeeper_address = f"{self.ip}:2379", f"{self.ip}:2181"
+        ip("-n", self.namespace, "addr", "flush", "dev", "eth0")
+        ip("-n", self.namespace, "addr", "add", f"{self.ip}/24", "dev", "eth0")
+
+    def inside(self, *words):
+        return ["nsenter", f"--net=/run/netns/{self.namespace}", *words]
+
+    def start(self, *flags):
+        config = self.home / "config.json"
+        config.write_text(json.dumps({**self.cluster.config_of(self), **self.config}))
+        user = ["setpriv", f"--reuid={self.user}", f"--regid={self.user}", "--clear-groups"]
+        command = self.inside(*(user if self.user else ()), "env",
+                              f"LD_PRELOAD={self.site.faulty_hardware}",
+                              f"FAULTY_HARDWARE_FILE={self.home / 'hardware'}",
+                              self.program, "agent", "-config-file", config, *flags)
+        self.incarnation += 1
+        with open(self.log_path, "ab") as log:
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log, cwd=self.home)
+        self.should_run = True
+        self.note_change()
+        return self
+
+    def is_running(self):
+        return self.process is not None and self.process.poll() is None
+
+    def is_healthy(self):
+        """Whether no event harms this host. A process that has crashed by itself still counts."""
+        return self.should_run and not self.impairments
+
+    def note_change(self):
+        """Restarts the time that the cluster has to recover."""
+        self.changed_at = time.monotonic()
+
+    def signal(self, number):
+        if self.is_running():
+            self.process.send_signal(number)
+        self.note_change()
+
+    def stop(self, number=SIGTERM):
+        """Ends the process. Returns its exit code, or None if it ignored the signal."""
+        self.should_run = False
+        self.signal(number)
+        try:
+            return self.process.wait(STOP_WITHIN_S * self.cluster.patience)
+        except subprocess.TimeoutExpired:
+            self.kill()
+            return None
+        finally:
+            self.note_change()
+
+    def kill(self):
+        self.stop(SIGKILL)
+
+    def leave(self):
+        """Leaves the cluster, which ends the process."""
+        self.left_in, self.should_run = self.incarnation, False
+        reply = self.ask("PUT", "/v1/agent/leave", timeout=15)
+        self.stop(0 if reply.status == 200 else SIGTERM)
+
+    def run(self, *words, timeout=60, token=None):
+        """Runs a command against this node. Returns its exit code, or None after the timeout, and
+        its output."""
+        environment = {**os.environ, "CONSUL_HTTP_ADDR": self.address,
+                       "CONSUL_HTTP_TOKEN": self.cluster.token if token is None else token}
+        try:
+            done = subprocess.run([self.program, *words], stdin=subprocess.DEVNULL, text=True,
+                                  capture_output=True, env=environment, check=False,
+                                  timeout=timeout * self.cluster.patience, errors="replace")
+        except subprocess.TimeoutExpired as expired:
+            return None, f"no end after {expired.timeout:g} s"
+        return done.returncode, done.stdout + done.stderr
+
+    def log(self):
+        return self.log_path.read_text(errors="replace") if self.process else ""
+
+    def set_hardware(self, offset, value):
+        with open(self.home / "hardware", "r+b") as file:
+            os.pwrite(file.fileno(), struct.pack("q", value), offset)
+
+    def shift_clock(self, seconds):
+        self.set_hardware(0, seconds)
+
+    def delay_syncs(self, seconds):
+        self.set_hardware(8, int(seconds * 1000))
+
+    def filter(self, rules):
+        """Replaces the nftables rules for incoming packets."""
+        if rules != self.rules:
+            self.rules = rules
+            table = ("add table ip f\ndelete table ip f\ntable ip f {\nchain i {\n"
+                     "type filter hook input priority 0\n" + "\n".join(rules) + "\n}\n}\n")
+            subprocess.run(self.inside("nft", "-f", "-"), input=table, text=True, check=True)
+
+    def give_to(self, user):
+        """Hands the files to a user, as which the process runs from its next start."""
+        self.user = user
+        subprocess.run(["chown", "-R", f"{user}:{user}", self.home], check=True)
+
+    def wipe(self):
+        self.left_in = self.incarnation
+        for entry in self.data_dir.iterdir():
+            if entry.is_dir():
+                shutil.rmtree(entry)
+            else:
+                entry.unlink()
+
+    def copy_data_to(self, directory):
+        """Copies the directory of one instant, as a volume snapshot does."""
+        self.signal(SIGSTOP)
+        try:
+            subprocess.run(["cp", "-a", "--sparse=always", f"{self.data_dir}/.", directory],
+                           check=True)
+        finally:
+            self.signal(SIGCONT)
