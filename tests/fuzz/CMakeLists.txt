@@ -1,19 +1,21 @@
 # conclave_fuzz(name SOURCES name_fuzz.cc ... DEPS base_core ...)
-#   A target as program fuzz_<name>: libFuzzer's in preset fuzz, elsewhere a program that runs the
-#   files of corpus/<name>; as a test it runs those files once in either.
+#   The preset fuzz links a target with libFuzzer, as the program fuzz_<name>. The other presets
+#   link all targets into fuzz_replay. The test fuzz_<name> runs the files of corpus/<name> once.
 function(conclave_fuzz name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   if(CONCLAVE_SANITIZE MATCHES "fuzzer")
-    set(driver entry.cc)
+    set(program fuzz_${name})
+    set(argument -runs=0)
+    conclave_program(NAME ${program} SOURCES entry.cc ${ARG_SOURCES} DEPS ${ARG_DEPS} base_run)
+    target_link_options(${program} PRIVATE -fsanitize=fuzzer)
   else()
-    set(driver replay_main.cc)
+    set(program fuzz_replay)
+    set(argument ${name})
+    set(replay_sources ${replay_sources} ${ARG_SOURCES} PARENT_SCOPE)
+    set(replay_deps ${replay_deps} ${ARG_DEPS} PARENT_SCOPE)
   endif()
-  conclave_program(NAME fuzz_${name} SOURCES ${driver} ${ARG_SOURCES} DEPS ${ARG_DEPS} base_run)
-  if(CONCLAVE_SANITIZE MATCHES "fuzzer")
-    target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  endif()
-  conclave_add_test(NAME fuzz_${name} LABEL fuzz NEEDS fuzz_${name}
-    COMMAND $<TARGET_FILE:fuzz_${name}> -runs=0 "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
+  conclave_add_test(NAME fuzz_${name} LABEL fuzz NEEDS ${program}
+    COMMAND $<TARGET_FILE:${program}> ${argument} "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
 endfunction()
 
 conclave_fuzz(address_template SOURCES address_template_fuzz.cc DEPS cli_sockaddr)
@@ -43,3 +45,8 @@ conclave_fuzz(wal SOURCES wal_fuzz.cc DEPS raft_wal)
 conclave_fuzz(zookeeper_files SOURCES zookeeper_files_fuzz.cc
               DEPS api_zookeeper cli_commands ZLIB::ZLIB)
 conclave_fuzz(zookeeper_request SOURCES zookeeper_request_fuzz.cc DEPS api_zookeeper)
+
+if(replay_sources)
+  conclave_program(NAME fuzz_replay SOURCES replay_main.cc ${replay_sources}
+                   DEPS ${replay_deps} base_run)
+endif()

@@ -7,7 +7,7 @@
 #include "cli/sockaddr/template.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::address_template_target {
 namespace {
 
 cli::sockaddr::Interfaces machine() {
@@ -39,4 +39,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("address_template", check);
+
+}  // namespace conclave::fuzz::address_template_target

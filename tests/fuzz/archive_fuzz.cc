@@ -10,7 +10,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::archive_target {
 namespace {
 
 constexpr std::uint64_t state_bytes_max = 1 << 16;
@@ -49,4 +49,6 @@ void check(std::string_view bytes) {
   if (meta) CONCLAVE_ASSERT(meta->size == state_bytes);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("archive", check);
+
+}  // namespace conclave::fuzz::archive_target

@@ -15,7 +15,7 @@
 #include "daemon/http/parameters.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::bodies_target {
 namespace {
 
 template <class T>
@@ -73,4 +73,6 @@ void check(std::string_view bytes) {
   check_command(bytes, daemon::parse_deregister);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("bodies", check);
+
+}  // namespace conclave::fuzz::bodies_target

@@ -8,7 +8,7 @@
 #include "cli/config/load_config.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::config_target {
 
 void check(std::string_view bytes) {
   const std::array<cli::GivenFlag, 2> flags = {
@@ -25,4 +25,6 @@ void check(std::string_view bytes) {
   for (const std::string& warning : config->warnings) CONCLAVE_ASSERT(!warning.empty());
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("config", check);
+
+}  // namespace conclave::fuzz::config_target

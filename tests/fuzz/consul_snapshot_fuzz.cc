@@ -9,7 +9,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/scratch.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::consul_snapshot_target {
 namespace {
 
 using namespace daemon;  // NOLINT: a target is one file
@@ -41,4 +41,6 @@ void check(std::string_view bytes) {
   CONCLAVE_ASSERT_WHY(checked.has_value(), "what is imported can be restored");
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("consul_snapshot", check);
+
+}  // namespace conclave::fuzz::consul_snapshot_target

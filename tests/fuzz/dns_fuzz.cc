@@ -12,7 +12,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::dns_target {
 namespace {
 
 dns::Finding crowd() {
@@ -84,4 +84,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("dns", check);
+
+}  // namespace conclave::fuzz::dns_target

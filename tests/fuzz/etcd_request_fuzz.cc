@@ -19,7 +19,7 @@
 #include "tests/simulation/sim/keyspace/checks.h"
 #include "tests/simulation/sim/keyspace/requests.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::etcd_request_target {
 namespace {
 
 namespace etcd = daemon::etcd;
@@ -81,4 +81,6 @@ void check(std::string_view bytes) {
   check_decoders<etcd::ImportRequest>(bytes);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("etcd_request", check);
+
+}  // namespace conclave::fuzz::etcd_request_target

@@ -8,7 +8,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::filter_target {
 namespace {
 
 api::ServiceEntry sample_entry() {
@@ -58,4 +58,6 @@ void check(std::string_view bytes) {
   check_one(bytes, api::AgentMember{});
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("filter", check);
+
+}  // namespace conclave::fuzz::filter_target

@@ -10,7 +10,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::hcl_target {
 namespace {
 
 std::size_t depth_of(const api::JsonValue& value) {
@@ -53,4 +53,6 @@ void check(std::string_view bytes) {
   CONCLAVE_ASSERT(commented.has_value() || bytes.starts_with("\xEF\xBB\xBF"));
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("hcl", check);
+
+}  // namespace conclave::fuzz::hcl_target

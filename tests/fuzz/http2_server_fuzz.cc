@@ -17,7 +17,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/unit/api_grpc/frames.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::http2_server_target {
 namespace {
 
 constexpr std::size_t message_bytes_max = 4096;
@@ -76,4 +76,6 @@ void check(std::string_view bytes) {
   CONCLAVE_ASSERT(running == 0);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("http2_server", check);
+
+}  // namespace conclave::fuzz::http2_server_target

@@ -9,7 +9,7 @@
 #include "base/core/rng.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::http_request_target {
 namespace {
 
 using api::RequestParser;
@@ -94,4 +94,6 @@ void check(std::string_view bytes) {
   for (int i = 0; i < 2; ++i) CONCLAVE_ASSERT(read_all(bytes, &cutter) == whole);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("http_request", check);
+
+}  // namespace conclave::fuzz::http_request_target

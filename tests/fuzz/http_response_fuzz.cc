@@ -9,7 +9,7 @@
 #include "base/core/rng.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::http_response_target {
 namespace {
 
 using State = api::ResponseParser::State;
@@ -57,4 +57,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("http_response", check);
+
+}  // namespace conclave::fuzz::http_response_target

@@ -6,12 +6,24 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string_view>
 
 namespace conclave::fuzz {
 
-/// Defined once by each target. Keeps nothing from one call to the next that could change a result.
-void check(std::string_view bytes);
+/// A target keeps nothing from one call to the next that could change a result.
+using Target = void (*)(std::string_view bytes);
+
+/// Returns the targets that are linked into this program, by name.
+inline std::map<std::string_view, Target>& targets() {
+  static std::map<std::string_view, Target> registered;
+  return registered;
+}
+
+/// Each target calls this from the initialiser of a global, with a string literal.
+inline bool register_target(std::string_view name, Target target) {
+  return targets().emplace(name, target).second;
+}
 
 /// Reads decisions from the front of the bytes. After the end every number is 0 and every text
 /// empty, so truncated inputs are valid too.

@@ -9,7 +9,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::json_target {
 namespace {
 
 std::string compact(const api::JsonValue& value) {
@@ -70,4 +70,6 @@ void check(std::string_view bytes) {
   CONCLAVE_ASSERT(api::indent_json(indented) == indented);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("json", check);
+
+}  // namespace conclave::fuzz::json_target

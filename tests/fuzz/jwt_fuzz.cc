@@ -9,7 +9,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::jwt_target {
 
 void check(std::string_view bytes) {
   const std::size_t end = std::min(bytes.find('\n'), bytes.size());
@@ -29,4 +29,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("jwt", check);
+
+}  // namespace conclave::fuzz::jwt_target

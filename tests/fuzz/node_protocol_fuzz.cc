@@ -15,7 +15,7 @@
 #include "raft/net/peer_hello.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::node_protocol_target {
 namespace {
 
 constexpr std::size_t frame_limit = 4096;
@@ -130,4 +130,6 @@ void check(std::string_view bytes) {
   checks[which](input.rest());
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("node_protocol", check);
+
+}  // namespace conclave::fuzz::node_protocol_target

@@ -19,7 +19,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/scratch.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::page_walk_target {
 namespace {
 
 constexpr int patches_max = 8;
@@ -125,4 +125,6 @@ void check(std::string_view bytes) {
   image.check(Input(bytes));
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("page_walk", check);
+
+}  // namespace conclave::fuzz::page_walk_target

@@ -13,7 +13,7 @@
 #include "raft/core/configuration.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::records_target {
 namespace {
 
 template <class T>
@@ -56,4 +56,6 @@ void check(std::string_view bytes) {
   checks[type](input.rest());
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("records", check);
+
+}  // namespace conclave::fuzz::records_target

@@ -1,5 +1,4 @@
-// A target without libFuzzer: runs files, and the files of directories, once each. Flags, which are
-// libFuzzer's, are passed over, so that one command line does for both.
+// Runs a target without libFuzzer on files, and on the files of directories, once each.
 
 #include <cstdio>
 #include <exception>
@@ -23,9 +22,13 @@ std::vector<std::string> files_of(const std::string& path) {
 }
 
 int run(int count, char** arguments) {
+  if (count < 3 || !conclave::fuzz::targets().contains(arguments[1])) {
+    std::fprintf(stderr, "usage: fuzz_replay TARGET PATH...\n");
+    return 2;
+  }
+  const auto check = conclave::fuzz::targets().at(arguments[1]);
   int done = 0;
-  for (int i = 1; i < count; ++i) {
-    if (std::string_view(arguments[i]).starts_with('-')) continue;
+  for (int i = 2; i < count; ++i) {
     for (const std::string& path : files_of(arguments[i])) {
       const auto bytes = conclave::read_file(path);
       if (!bytes) {
@@ -33,7 +36,7 @@ int run(int count, char** arguments) {
         return 1;
       }
       std::fprintf(stderr, "%s\n", path.c_str());  // The last one named is the one that failed.
-      conclave::fuzz::check(*bytes);
+      check(*bytes);
       ++done;
     }
   }

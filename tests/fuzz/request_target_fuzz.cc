@@ -15,7 +15,7 @@
 #include "base/core/percent.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::request_target_target {
 namespace {
 
 void check_target(std::string_view text) {
@@ -79,4 +79,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("request_target", check);
+
+}  // namespace conclave::fuzz::request_target_target

@@ -16,7 +16,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::server_api_target {
 namespace {
 
 constexpr int requests_max = 16;
@@ -90,4 +90,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("server_api", check);
+
+}  // namespace conclave::fuzz::server_api_target

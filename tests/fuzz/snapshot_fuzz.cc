@@ -16,7 +16,7 @@
 #include "daemon/store/row_frame.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::snapshot_target {
 namespace {
 
 using namespace daemon;  // NOLINT: a target is one file
@@ -91,4 +91,6 @@ void check(std::string_view bytes) {
   look_for_a_restore(file);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("snapshot", check);
+
+}  // namespace conclave::fuzz::snapshot_target

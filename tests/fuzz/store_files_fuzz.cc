@@ -16,7 +16,7 @@
 #include "daemon/store/row_frame.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::store_files_target {
 namespace {
 
 /// Damaged, or what another version wrote.
@@ -101,4 +101,6 @@ void check(std::string_view bytes) {
   check_frame(bytes);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("store_files", check);
+
+}  // namespace conclave::fuzz::store_files_target

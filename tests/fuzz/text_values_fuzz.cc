@@ -10,7 +10,7 @@
 #include "base/run/log.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::text_values_target {
 namespace {
 
 void check_duration(std::string_view text) {
@@ -69,4 +69,6 @@ void check(std::string_view bytes) {
   CONCLAVE_ASSERT(trim_spaces(trim_spaces(bytes)) == trim_spaces(bytes));
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("text_values", check);
+
+}  // namespace conclave::fuzz::text_values_target

@@ -22,7 +22,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/scratch.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::wal_target {
 namespace {
 
 using raft::Entry;
@@ -227,4 +227,6 @@ void check(std::string_view bytes) {
   go_on(scratch.path(), checkpoint);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("wal", check);
+
+}  // namespace conclave::fuzz::wal_target

@@ -14,7 +14,7 @@
 #include "cli/commands/zookeeper/file_formats.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::zookeeper_files_target {
 namespace {
 
 void append_checksum(std::string& out, std::string_view bytes) {
@@ -76,4 +76,6 @@ void check(std::string_view bytes) {
   if (const auto content = std::move(tree).finish()) check_content(*content);
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("zookeeper_files", check);
+
+}  // namespace conclave::fuzz::zookeeper_files_target

@@ -10,7 +10,7 @@
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 
-namespace conclave::fuzz {
+namespace conclave::fuzz::zookeeper_request_target {
 namespace {
 
 using namespace api::zookeeper;  // NOLINT: a target is one file
@@ -64,4 +64,6 @@ void check(std::string_view bytes) {
   }
 }
 
-}  // namespace conclave::fuzz
+const bool is_registered = register_target("zookeeper_request", check);
+
+}  // namespace conclave::fuzz::zookeeper_request_target
