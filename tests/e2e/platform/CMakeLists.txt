@@ -1,6 +1,6 @@
 # What surrounds an agent: clouds, DNS, syslog, statsd, a container. The tests replace files such as
 # /etc/resolv.conf in a mount namespace, and can reach nothing but loopback.
-conclave_process_test(NAME platform_archive SCRIPT archive_test.py ISOLATED)
+conclave_process_test(NAME platform_archive SCRIPT archive_test.py ISOLATED NEEDS launcher)
 conclave_process_test(NAME platform_cloud_join SCRIPT cloud_join_test.py ISOLATED)
 conclave_process_test(NAME platform_container SCRIPT container_test.py ISOLATED)
 conclave_process_test(NAME platform_outputs SCRIPT outputs_test.py ISOLATED)
