@@ -77,7 +77,7 @@ def flags_of(sources: list[str], commands: dict[str, Command]) -> list[str]:
     """Those of the first source, and the definitions of all."""
     first, *others = (shlex.split(commands[name]["command"]) for name in sources)
     definitions = (word for words in others for word in words if word.startswith("-D"))
-    return [*first[1:first.index("-o")], *dict.fromkeys(definitions),
+    return [*first[1:first.index("-o")], *dict.fromkeys(definitions), f"-I{ROOT}",
             "-Wno-unknown-warning-option", "-Wno-shadow"]  # Names at the top of another file.
 
 

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <string>
+#include <tuple>
 
 #include "agent/dns/answer.h"
 #include "agent/dns/message.h"
@@ -69,7 +70,7 @@ void check(std::string_view bytes) {
   static const std::array<dns::Finding, 4> all = findings();
   static const dns::DnsOptions options;
   (void)dns::parse_reply(bytes);
-  (void)dns::recursor_address(bytes);
+  std::ignore = dns::recursor_address(bytes);
   const auto query = dns::parse_query(bytes);
   if (!query) {
     if (query.error().rcode) (void)dns::encode_refusal(query.error());
