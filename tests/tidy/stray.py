@@ -48,12 +48,13 @@ def unused_headers(tree):
 
 
 def unrun_programs(tree):
-    """A Python file is run by ctest or a script, or imported by another one."""
+    """A Python file is run by ctest or a script, or imported or started by another one."""
     pythons = [path for path in tree.paths if path.endswith(".py")]
     imported = {"__init__"}
     for path in pythons + [path for path in tree.paths if path.startswith("scripts/")]:
         for statement in IMPORT.findall(tree.text(path)):
             imported.update(re.findall(r"\w+", statement))
+        imported.update(re.findall(r'"(\w+)\.py"', tree.text(path)))
     mentions = "\n".join(tree.text(path) for path in tree.paths
                          if os.path.basename(path) == "CMakeLists.txt" or path.endswith(".cmake")
                          or path.startswith(("scripts/", ".ci/")))
