@@ -318,6 +318,11 @@ class ThreeServers(Case):
         cls.cluster = cls.enterClassContext(ZooKeeperCluster(
             3, {"performance": {"raft_multiplier": 3, "front_threads": 2}}))
         cls.agent = cls.cluster.add_agent("agent").start(wait=False).wait_until_listed()
+        # Each server publishes the address of its port some time after it begins to serve.
+        for node in cls.cluster.members:
+            eventually(lambda: all(one["Address"] for one in
+                                   node.get("/v1/zookeeper/status").json()["Servers"]),
+                       "a server has no ZooKeeper address", cls.cluster)
 
     def view(self, target):
         answer = self.agent.get(f"/v1/zookeeper/{target}")
