@@ -44,10 +44,9 @@ class Availability(Checker):
 
     def check_processes(self):
         """Returns whether all processes that should run do."""
-        dead = [host for host in self.site.hosts if host.should_run and not host.is_running()]
+        dead = [host for host in self.site.hosts if host.has_crashed()]
         for host in dead:
-            self.report("process", f"{host.node} ended by itself with {host.process.returncode}:\n"
-                                   + "\n".join(host.log().splitlines()[-3:]))
+            self.report("process", host.last_words())
         for host in self.site.hosts:
             log = host.log()
             for words in SANITIZER_WORDS:

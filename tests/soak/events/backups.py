@@ -41,7 +41,7 @@ def truncated_snapshots(run, rnd):
     run.cluster.operate("backup", "now")
 
 
-@event(EVERYTHING, graceful=True)
+@event(EVERYTHING, graceful=True, defers="features")
 def rehearsal_on_a_copy(run, rnd):
     """`operator recover` is rehearsed on a copy of a disk, in the network of the original."""
     original, rehearsal = rnd.choice(run.cluster.servers), Datacenter(run.site, "dc1", 1)

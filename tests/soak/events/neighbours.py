@@ -96,7 +96,7 @@ def quota_filled(run, rnd):
     """A ZooKeeper client fills the storage quota, and takes all space that becomes free."""
     def keep_filling():
         while not ended.wait(0.05):
-            for size in (500_000, 20_000):
+            for size in (500_000, 20_000, 1000, 10):
                 with contextlib.suppress(Failed):
                     while len(paths) < 2000:
                         create = wire.create("/filler", bytes(size), wire.SEQUENTIAL)

@@ -25,10 +25,6 @@ def back_up(run):
                   run.features.save())
 
 
-def any_backup(run, rnd):
-    return rnd.choice((run.backups[0], run.backups[0], run.backups[-1]))
-
-
 def restore_into(run, cluster, backup, *command):
     """Reads the dry run's report, restores, and rolls the clients' expectations back."""
     command = command or ("snapshot", "restore", backup.file)
@@ -70,8 +66,8 @@ def rebuild(run, backup, *command, prefix="", keeps_other=False):
 
 @event("operator", replaces=ALL_KEYSPACES)
 def restore(run, rnd):
-    """The first or the last snapshot of the run is restored in place."""
-    restore_in_place(run, any_backup(run, rnd))
+    """The first snapshot of the run is restored in place."""
+    restore_in_place(run, run.backups[0])
 
 
 @event("operator", replaces=ALL_KEYSPACES, needs="backups")
@@ -101,14 +97,14 @@ def restore_before_etcd_auth(run, rnd):
 
 @event(EVERYTHING, replaces=ALL_KEYSPACES)
 def total_loss(run, rnd):
-    """All hosts are lost, and rebuilt from a snapshot by the runbook."""
-    rebuild(run, any_backup(run, rnd))
+    """All hosts are lost, and rebuilt from the first snapshot of the run, by the runbook."""
+    rebuild(run, run.backups[0])
 
 
 @event(EVERYTHING, replaces=ALL_KEYSPACES)
 def total_loss_new_names(run, rnd):
-    """All hosts are lost, and rebuilt from a snapshot under other names, as in a cloud."""
-    rebuild(run, any_backup(run, rnd), prefix=f"{run.step.name}-")
+    """All hosts are lost, and rebuilt from the last snapshot under other names, as in a cloud."""
+    rebuild(run, run.backups[-1], prefix=f"{run.step.name}-")
 
 
 @event(EVERYTHING, replaces=ALL_KEYSPACES, needs="backups")

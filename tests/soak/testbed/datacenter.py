@@ -90,9 +90,13 @@ class Datacenter:
     def settle(self):
         """Waits until every node that should run is ready and completes a write. A server is ready
         only as a voter."""
+        def succeeds(host, request):
+            if host.has_crashed():
+                raise Violated("availability", host.last_words())
+            return not host.should_run or host.ask(*request).status == 200
         for host in self.nodes():
             for request in (("GET", "/v1/agent/ready"), ("PUT", "/v1/kv/settled")):
-                self.wait(lambda: not host.should_run or host.ask(*request).status == 200,
+                self.wait(lambda: succeeds(host, request),
                           lambda: f"{host.node}: {' '.join(request)}: {host.ask(*request).text()}")
 
     def console(self):

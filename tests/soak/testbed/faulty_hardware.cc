@@ -1,8 +1,8 @@
 /// An LD_PRELOAD library that gives a process a wrong wall clock, and a disk that crawls or hangs.
 /// The soak changes both at any time through the file that FAULTY_HARDWARE_FILE names.
 ///
-/// The library must not allocate, because jemalloc reads the clock while it starts. That rules out
-/// libfaketime. It must be built with -fno-threadsafe-statics, whose guards would call syscall().
+/// libfaketime is no option: it allocates, and so deadlocks when jemalloc reads the clock. Build
+/// this library with -fno-threadsafe-statics, since the guards of statics would call syscall().
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -24,6 +24,12 @@ struct Faults {
   std::int64_t sync_delay_ms = 0;
 };
 
+template <auto& function>
+auto* real(const char* name) {
+  static auto* const next = reinterpret_cast<decltype(&function)>(::dlsym(RTLD_NEXT, name));
+  return next;
+}
+
 const volatile Faults* mapped_faults = nullptr;
 
 [[gnu::constructor]] void map_faults() {
@@ -32,6 +38,7 @@ const volatile Faults* mapped_faults = nullptr;
   void* const memory = ::mmap(nullptr, sizeof(Faults), PROT_READ, MAP_SHARED, file, 0);
   if (memory == MAP_FAILED) std::abort();
   ::close(file);
+  real<clock_gettime>("clock_gettime");
   mapped_faults = static_cast<const Faults*>(memory);
 }
 
@@ -47,17 +54,16 @@ void wait_for_disk() {
   for (std::int64_t ms = 0; ms < sync_delay_ms(); ms += step_ms) ::usleep(step_ms * 1000);
 }
 
-template <auto& function>
-auto* real(const char* name) {
-  static auto* const next = reinterpret_cast<decltype(&function)>(::dlsym(RTLD_NEXT, name));
-  return next;
-}
-
 }  // namespace
 
 extern "C" {
 
 int clock_gettime(clockid_t clock, timespec* now) noexcept {
+  // An allocator reads the clock before this library has started, and dlsym() would call it back.
+  if (mapped_faults == nullptr) {
+    *now = {};
+    return 0;
+  }
   if (real<clock_gettime>("clock_gettime")(clock, now) != 0) return -1;
   if (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) now->tv_sec += clock_offset_s();
   return 0;

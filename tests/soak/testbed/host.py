@@ -92,6 +92,15 @@ class Host(Endpoint):
     def is_running(self):
         return self.process is not None and self.process.poll() is None
 
+    def has_crashed(self):
+        process = self.process
+        return (self.is_healthy() and process.poll() is not None
+                and self.is_healthy() and process is self.process)  # No event came in between.
+
+    def last_words(self):
+        return "\n".join([f"{self.node} ended by itself with {self.process.returncode}:",
+                          *self.log().splitlines()[-3:]])
+
     def is_healthy(self):
         """Whether no event harms this host. A process that has crashed by itself still counts."""
         return self.should_run and not self.impairments
