@@ -46,6 +46,8 @@ class Campaign:
                 expected[one.guarantee, where].append(one.subject)
         lines += [f"  - expected: {guarantee} ({' '.join(subjects)}) {where}"
                   for (guarantee, where), subjects in expected.items()]
+        if result.steps_begun < len(plan.steps):
+            lines.append(f"  the damage ended this run before step {result.steps_begun + 1}")
         if unexpected:
             lines += [f"  repeat: {self.command(plan)}", f"  logs: {result.out}"]
         return "\n".join(lines)
@@ -88,16 +90,8 @@ class Campaign:
             seen = sum(result.observations.get(name, 0) for result in self.results)
             lines.append(f"{name:16}{seen:13}{found.count(name) - new.count(name):10}"
                          f"{new.count(name):12}")
-        lines += [f"expected, but not seen: {one.guarantee} {one.event}" for one in self.unmet()]
         lines.append(f"{len(self.results) - self.failures()} passed, {self.failures()} failed")
         return "\n".join(lines)
-
-    def unmet(self):
-        """The expectations whose event has run without the violation, which may be fixed now."""
-        events = {event.name for result in self.results for event in result.plan.events()}
-        return [one for one in self.expectations if one.event in events and not any(
-            one.covers(violation, result.plan.steps)
-            for result in self.results for violation in result.violations)]
 
     def failures(self):
         return sum(bool(self.unexpected(result)) for result in self.results)

@@ -1,5 +1,5 @@
 """Runs a plan in network, mount and PID namespaces of its own. So runs can share a machine, reach
-nothing outside, and leave nothing behind however they end."""
+nothing outside, and leave no process or mount behind however they end."""
 
 import collections
 import os
@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 # `patience` multiplies every time limit. `out` keeps logs and histories; `scratch` is removed.
 Options = collections.namedtuple(
     "Options", "binary old_binary patience out checker faulty_hardware scratch", defaults=[None])
-Result = collections.namedtuple("Result", "plan violations observations seconds out")
+Result = collections.namedtuple("Result", "plan violations observations steps_begun seconds out")
 
 
 def build_tools(directory):
@@ -60,8 +60,8 @@ def launch(name, plan, options):
                        stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
                        env={**environment, "TMPDIR": directory})
         if (scratch / "result").exists():
-            violations, observations = pickle.loads((scratch / "result").read_bytes())
+            outcome = pickle.loads((scratch / "result").read_bytes())
         else:
             text = (out / "run.log").read_text(errors="replace")[-2000:]
-            violations, observations = [Violation(HARNESS, "worker", text, -1)], {}
-    return Result(plan, violations, observations, time.monotonic() - began, out)
+            outcome = [Violation(HARNESS, "worker", text, -1)], {}, 0
+    return Result(plan, *outcome, time.monotonic() - began, out)

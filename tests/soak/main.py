@@ -96,7 +96,7 @@ def chosen_plans(arguments, named):
         raise ValueError("--cluster needs --events")
     if arguments.minutes:
         return ((f"seed-{seed}", draw_plan(seed)) for seed in itertools.count(arguments.seed))
-    if arguments.named == ["all"]:
+    if "all" in (arguments.named or ()):
         return named.items()
     if arguments.named:
         if unknown := set(arguments.named) - set(named):
@@ -162,7 +162,8 @@ def main():
         parser.exit(2, f"scripts/soak: {problem}; see --list and --help\n")
     if not has_namespaces():
         parser.exit(2, "scripts/soak: this machine does not allow namespaces\n")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="conclave-soak-") as tools:
         try:
             arguments.out.mkdir(parents=True, exist_ok=True)

@@ -87,19 +87,27 @@ class Run:
         if Step(self, *steps[0]).replaces:
             steps.insert(0, (-1, ()))  # A step without events gives the first backup its data.
         for index, names in steps:
-            if not self.is_broken:
-                self.step = Step(self, index, names)
-                self.guarded("recovery", self.take_step)
-                self.is_broken |= not self.availability.check_processes()
+            step = Step(self, index, names)
+            if self.is_broken or self.restores_from_bad_backups(step):
+                return
+            self.step = step
+            self.guarded("recovery", self.take_step)
+            self.is_broken |= not self.availability.check_processes()
         if not self.is_broken:
             self.note_progress("final checks")
             self.features.finish()
             if "recipes" in self.plan.traits:
                 self.guarded("recipes", run_recipes, self.site)
             self.note_progress("stopping")
-            for thread in [self.spawn("process", host.stop) for host in self.site.hosts]:
+            for thread in [self.spawn("process", host.stop) for host in self.site.hosts
+                           if host.should_run]:
                 thread.join()
             self.availability.check_processes()  # A sanitizer may report a faulty shutdown.
+
+    def restores_from_bad_backups(self, step):
+        """Such a step would only report a known violation again, in every workload."""
+        return (any(event.replaces and "backups" in event.needs for event in step.events)
+                and any(one.guarantee == "recoverability" for one in self.violations.values()))
 
     def take_step(self):
         step, workloads = self.step, {"features": self.features, "histories": self.histories}
@@ -125,7 +133,7 @@ class Run:
             workload.stop()
         self.histories.check()
         for checker in self.checkers:
-            self.guarded("recovery", checker.check)
+            self.guarded("stalled", checker.check)
         step.end()
         self.site.disturb()
         self.note_progress("clients have stopped")

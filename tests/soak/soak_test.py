@@ -63,6 +63,7 @@ class Soak(unittest.TestCase):
         found = {(one.step, one.guarantee, one.subject) for one in self.campaign.unexpected(result)}
         wanted = {(0, "durability", "registers"), (0, "durability", "accounts"),
                   (0, "durability", "lists"), (0, "isolation", "session-lock"),
+                  (1, "availability", "process"),
                   *((1, guarantee, keyspace) for guarantee in ("durability", "monotonicity")
                     for keyspace in ("consul", "etcd", "zookeeper"))}
         self.assertEqual(wanted - found, set())

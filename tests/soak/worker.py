@@ -46,7 +46,7 @@ def main(scratch):
         thread.join(1)
     if thread.is_alive():
         report_hang(run)
-    result = (list(run.violations.values()), run.observations.copy())
+    result = (list(run.violations.values()), run.observations.copy(), run.step.index + 1)
     (scratch / "result").write_bytes(pickle.dumps(result))
     os._exit(0)  # The PID namespace ends, and with it every process and mount of this run.
 

@@ -7,18 +7,24 @@ token, are tried on every protocol and at the servers of both datacenters."""
 import contextlib
 
 from checkers.checker import Checker
+from clients.heartbeats import KEY
 from clients.keyspaces import KEYSPACES, Denied, Failed
 
-RULES = 'key "intruder" { policy = "write" } etcd = "write" znode_prefix "" { policy = "write" }'
+RULES = 'key_prefix "" { policy = "write" } etcd = "write" znode_prefix "" { policy = "write" }'
 
 
-def may_write(keyspace, server, secret):
-    """Returns None if the server neither accepts nor denies the write."""
+def access_of(keyspace, server, secret):
+    """Returns "writes", "reads", False if the server denies both, or None if it does not say."""
+    denials = 0
     with KEYSPACES[keyspace](secret) as client:
-        try:
-            return bool(client.put(server, "intruder", 1))
-        except Failed as failure:
-            return False if isinstance(failure, Denied) else None
+        for verb, attempt in (("writes", lambda: client.put(server, "intruder", 1)),
+                              ("reads", lambda: client.peek(server, KEY).value)):
+            try:
+                if attempt():
+                    return verb
+            except Failed as failure:
+                denials += isinstance(failure, Denied)
+    return False if denials == 2 else None
 
 
 class Access(Checker):
@@ -43,16 +49,23 @@ class Access(Checker):
         token = self.run.cluster.new_token(RULES)
         for keyspace in KEYSPACES:
             self.run.cluster.wait(
-                lambda: may_write(keyspace, self.servers()[-1], token["SecretID"]),
+                lambda: access_of(keyspace, self.servers()[-1], token["SecretID"]),
                 f"a new token does not work for {keyspace}")
         return token
 
     def revoke(self, accessor, secret):
         def is_refused():
             self.run.cluster.console().ask("DELETE", f"/v1/acl/token/{accessor}")
-            return all(may_write("consul", server, secret) is False for server in self.servers())
+            return all(access_of("consul", server, secret) is False for server in self.servers())
         self.run.cluster.wait(is_refused, "a deleted token still works", self.guarantee)
         self.revoked[accessor] = secret
+
+    def close(self, keyspace):
+        """The operator has turned authentication on for this keyspace."""
+        self.run.cluster.wait(lambda: all(access_of(keyspace, server, "") is False
+                                          for server in self.run.cluster.servers),
+                              f"the {keyspace} port stays open", self.guarantee)
+        self.closed.add(keyspace)
 
     def consent(self, warning):
         """The operator has read this warning and goes on, so what it names may open."""
@@ -74,16 +87,17 @@ class Access(Checker):
             self.try_all(rnd.choice(self.servers()))
 
     def try_all(self, server):
-        """The sets are read before and after a write, since the operator may change them."""
+        """The sets are read before and after an attempt, since the operator may change them."""
         for keyspace in KEYSPACES:
             if keyspace in self.closed and server.cluster is self.run.cluster:
                 self.count()
-                if may_write(keyspace, server, "") and keyspace in self.closed:
-                    self.report(f"{keyspace}-port", f"{server.node} takes a write without a token")
+                if (verb := access_of(keyspace, server, "")) and keyspace in self.closed:
+                    self.report(f"{keyspace}-port", f"an anonymous client {verb} at {server.node}")
             for accessor, secret in list(self.revoked.items()):
                 self.count()
-                if may_write(keyspace, server, secret) and self.revoked.pop(accessor, None):
-                    self.report("token", f"the deleted token {accessor} writes {keyspace} keys at "
+                verb = access_of(keyspace, server, secret)
+                if verb and self.revoked.pop(accessor, None):
+                    self.report("token", f"the deleted token {accessor} {verb} {keyspace} keys at "
                                          f"{server.node}")
 
     def check(self):

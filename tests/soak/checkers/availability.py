@@ -7,6 +7,8 @@ from checkers.checker import Checker
 from clients.keyspaces import KEYSPACES
 from server_process import SANITIZER_WORDS
 
+EVERY_SERVER_S = 15  # Each of the healthy servers must complete a write this often.
+
 
 class Availability(Checker):
     def start(self):
@@ -14,18 +16,27 @@ class Availability(Checker):
         self.run.step.spawn(self.watch)
 
     def watch(self):
-        step, heartbeats = self.run.step, self.run.heartbeats
-        due_since = dict.fromkeys(KEYSPACES, time.monotonic())
-        while step.goes_on(0.1):
+        step = self.run.step
+        promised_since = dict.fromkeys(KEYSPACES, time.monotonic())
+        while step.goes_on(0.2):
             for keyspace in KEYSPACES:
-                now, last = time.monotonic(), heartbeats.last_acknowledged(keyspace)
-                since = now if step.has_stopped(keyspace) else self.run.cluster.healthy_since()
-                due_since[keyspace] = max(due_since[keyspace], since, last.end if last else 0)
-                self.count()
-                if now - due_since[keyspace] > self.recovery_s:
-                    healthy = ", ".join(server.node for server in self.run.cluster.healthy())
-                    self.report(keyspace, f"no write for {self.recovery_s} s at the healthy "
-                                          f"{healthy}: {self.last_error(keyspace)}")
+                cluster, now = self.run.cluster, time.monotonic()
+                since = now if step.has_stopped(keyspace) else cluster.healthy_since()
+                since = promised_since[keyspace] = max(promised_since[keyspace], since)
+                self.examine(keyspace, cluster.healthy(), since, self.recovery_s)
+                for server in cluster.healthy():
+                    self.examine(keyspace, [server], since, EVERY_SERVER_S * self.site.patience)
+
+    def examine(self, keyspace, servers, since, limit_s):
+        cutoff = time.monotonic() - limit_s
+        beats = [beat for beat in self.run.heartbeats.beats[keyspace]
+                 if beat.end > cutoff and beat.server in servers]
+        self.count()
+        if max(since, self.run.cluster.healthy_since()) < cutoff and not any(
+                beat.counter for beat in beats):
+            self.report(keyspace, f"no write for {limit_s} s at the healthy "
+                                  f"{', '.join(server.node for server in servers)}: "
+                                  f"{[beat.error for beat in beats[-1:]]}")
 
     def last_error(self, keyspace):
         return "".join(beat.error for beat in self.run.heartbeats.beats[keyspace][-1:])
@@ -45,8 +56,9 @@ class Availability(Checker):
     def check_processes(self):
         """Returns whether all processes that should run do."""
         dead = [host for host in self.site.hosts if host.has_crashed()]
-        for host in dead:
-            self.report("process", host.last_words())
+        self.site.crashes += [host.last_words() for host in dead]
+        while self.site.crashes:
+            self.report("process", self.site.crashes.pop())
         for host in self.site.hosts:
             log = host.log()
             for words in SANITIZER_WORDS:

@@ -4,6 +4,7 @@ Each instance is a real listener with a TCP check. One keeps dying and returning
 a third is registered, at the start of each step, and so after every backup."""
 
 import contextlib
+import itertools
 import socket
 import struct
 import time
@@ -20,8 +21,8 @@ class Instance:
     def __init__(self, role, agent):
         self.agent, self.name = agent, f"{role}-{agent.node}"
         self.port, self.listener = free_port(), None
-        self.wrong_since = {}  # For each view that is wrong, the time of its first wrong answer.
-        self.confirmed = set()  # The views that were right since the last change.
+        self.wrong_since = {}  # For each host and view, the time of its first wrong answer.
+        self.confirmed = set()  # The hosts and views that were right since the last change.
 
     def register(self):
         self.set_alive(True)
@@ -89,46 +90,59 @@ class Discovery(Checker):
         self.register()
         self.dying.set_alive(False)
         self.is_flapping = True
-        self.run.step.spawn(self.observe)
+        for position in range(len(self.run.cluster.nodes())):
+            self.run.step.spawn(self.observe, position)
+        self.run.step.spawn(self.flap)
         self.await_verdicts()
 
-    def observe(self):
-        rnd = self.run.random("discovery")
-        while self.run.step.goes_on(0.5):
-            hosts = [host for host in self.run.cluster.nodes() if host.is_healthy()]
-            for instance in list(self.instances.values()) if hosts else ():
-                for view in VIEWS:
-                    self.examine(instance, view, rnd.choice(hosts))
-            if self.is_flapping and self.flapping.confirmed == set(VIEWS):
+    def hosts(self):
+        return self.run.cluster.agents + self.run.cluster.servers[:self.run.cluster.size]
+
+    def is_confirmed(self, instance):
+        return instance.confirmed >= {(host, view) for host in self.hosts() for view in VIEWS
+                                      if host.is_healthy()}
+
+    def flap(self):
+        while self.run.step.goes_on(0.5) and self.is_flapping:
+            if self.is_confirmed(self.flapping):
                 self.flapping.set_alive(not self.flapping.listener)
 
+    def observe(self, position):
+        while self.run.step.goes_on(min(self.site.patience, 2)):
+            for host, instance, view in itertools.product(self.hosts()[position:position + 1],
+                                                          list(self.instances.values()), VIEWS):
+                if host.is_healthy():
+                    self.examine(instance, view, host)
+
     def examine(self, instance, view, host):
+        """A failed HTTP request is left to the availability checker, but DNS must answer."""
         began, agent, is_alive = time.monotonic(), instance.agent, instance.is_alive()
         wrong_since, confirmed = instance.wrong_since, instance.confirmed
         is_listed = VIEWS[view](host, instance.name)
-        if is_listed is None or agent.impairments:
+        if agent.impairments or (is_listed is None and view != "DNS"):
             return
         self.count()
         if is_listed == is_alive:
-            wrong_since.pop(view, None)
-            confirmed.add(view)
+            wrong_since.pop((host, view), None)
+            confirmed.add((host, view))
             return
-        since = max(wrong_since.setdefault(view, began), agent.changed_at,
+        since = max(wrong_since.setdefault((host, view), began), agent.changed_at, host.changed_at,
                     self.run.cluster.healthy_since())
         limit = self.recovery_s + (INTERVAL_S if agent.should_run else AGENT_LEASE_S)
         if began - since > limit:
             subject = "live" if is_alive else "dead" if agent.should_run else "dead-host"
-            state = "alive but missing from" if is_alive else "dead but still in"
-            self.report(subject, f"{instance.name} is {state} {view} results after {limit} s")
-            confirmed.add(view)
+            answer = {True: "lists it", False: "does not list it", None: "fails"}[is_listed]
+            self.report(subject, f"{instance.name} is {'alive' if is_alive else 'dead'}, but after "
+                                 f"{limit} s a {view} lookup at {host.node} still {answer}")
+            confirmed.add((host, view))
 
     def await_verdicts(self):
-        """Waits until every instance is shown correctly, or its violation is reported."""
+        """Waits until every host shows every instance correctly, or that is reported."""
         pending = [one for one in self.instances.values()
                    if not (self.is_flapping and one is self.flapping)]
         for instance in pending:
             instance.confirmed = set()
-        self.run.cluster.wait(lambda: all(one.confirmed == set(VIEWS) for one in pending),
+        self.run.cluster.wait(lambda: all(map(self.is_confirmed, pending)),
                               "lookups get no answer", self.guarantee, seconds=90)
 
     def check(self):

@@ -12,6 +12,7 @@ class Durability(Checker):
         super().__init__(run)
         self.written = 0
         self.kept = dict.fromkeys(KEYSPACES, frozenset())  # The entries that must exist.
+        self.kept["histories"] = {}  # The final values of each earlier step's workloads.
 
     def start(self):
         self.written += 1
@@ -32,6 +33,20 @@ class Durability(Checker):
                                 f"the acknowledged entries are {sorted(self.kept[keyspace])}, but "
                                 f"the keyspace has {sorted(found)}")
                 self.kept[keyspace] = found
+        for step, values in self.kept["histories"].items():
+            if self.final_values(step) != values:
+                self.run.report(self.blame("consul"), "consul", f"the keys of {step} have changed")
+                self.kept["histories"] = {}
+
+    def finish(self):
+        step = self.run.step.name
+        self.kept["histories"] = {**self.kept["histories"], step: self.final_values(step)}
+
+    def final_values(self, step):
+        reads = [{"KV": {"Verb": "get-tree", "Key": f"{step}/{prefix}"}}
+                 for prefix in ("k", "list", "bank/")]
+        rows = self.run.cluster.must("PUT", "/v1/txn", reads).json()["Results"] or []
+        return {row["KV"]["Key"]: row["KV"]["Value"] for row in rows}
 
     def blame(self, keyspace):
         """Returns the guarantee that wrong data in this keyspace violates."""

@@ -29,23 +29,24 @@ class Isolation(Checker):
                 began = time.monotonic()
                 if claim.acquire(rnd.choice(self.run.cluster.servers)):
                     self.waiting.remove(kind)
-                    loss = self.hold(claim, rnd, began + claim.lease_s)
-                    if loss and self.run.cluster.healthy_since() < began:
-                        self.report(kind, f"a bystander lost its lock on healthy servers: {loss}")
+                    if loss := self.hold(claim, rnd, began):
+                        self.report(kind, f"a bystander lost its lock: {loss}")
                     claim.release(rnd.choice(self.run.cluster.servers))
 
-    def hold(self, claim, rnd, expiry):
-        """Returns why the client lost the lock, or None if it kept it."""
-        goes_on = True
+    def hold(self, claim, rnd, renewed):
+        """Returns why the client lost the lock, unless a faulty server kept it from renewing."""
+        goes_on, began = True, renewed
         while goes_on:
             goes_on, call = self.run.step.goes_on(1), time.monotonic()
             try:
                 claim.renew(rnd.choice(self.run.cluster.servers))
-                expiry = call + claim.lease_s
+                renewed = call
                 self.count()
-            except Lost as loss:
-                return str(loss)
-            except Failed as failure:
-                if time.monotonic() > expiry:
-                    return f"no renewal within its lease: {failure}"
+            except (Failed, Lost) as failure:
+                if time.monotonic() > renewed + claim.lease_s:
+                    if self.run.cluster.healthy_since() > max(began, renewed - self.recovery_s):
+                        return None
+                    return f"no renewal within its lease, on healthy servers: {failure}"
+                if isinstance(failure, Lost):
+                    return f"{failure}, within its lease"
         return None

@@ -1,5 +1,5 @@
-"""One writer for each keyspace counts upwards in one key, at the healthy servers. Several checkers
-read its record."""
+"""One writer for each keyspace counts upwards in one key, at each healthy server in turn. Several
+checkers read its record."""
 
 import collections
 import itertools
@@ -11,7 +11,7 @@ KEY = "heartbeat"
 PERIOD_S = 0.2
 
 # `counter` is the write's index, revision or zxid. It is None if the write failed with `error`.
-Beat = collections.namedtuple("Beat", "call end value counter error")
+Beat = collections.namedtuple("Beat", "call end value counter error server", defaults=[None])
 
 
 class Heartbeats:
@@ -26,18 +26,19 @@ class Heartbeats:
             self.run.step.spawn(self.write, keyspace)
 
     def write(self, keyspace):
-        step, rnd = self.run.step, self.run.random(f"heartbeat {keyspace}")
+        step, beats = self.run.step, self.beats[keyspace]
         with KEYSPACES[keyspace]() as client:
             while step.goes_on(PERIOD_S):
                 if step.has_stopped(keyspace):
                     continue
                 call, value, counter, error = time.monotonic(), next(self.values), None, ""
-                server = rnd.choice(self.run.cluster.healthy() or self.run.cluster.servers)
+                servers = self.run.cluster.healthy() or list(self.run.cluster.servers)
+                server = servers[len(beats) % len(servers)]
                 try:
                     counter = client.put(server, KEY, value)
                 except Failed as failure:
                     error = f"{server.node}: {failure}"
-                self.beats[keyspace].append(Beat(call, time.monotonic(), value, counter, error))
+                beats.append(Beat(call, time.monotonic(), value, counter, error, server))
 
     def last_acknowledged(self, keyspace, before=float("inf")):
         return next((beat for beat in reversed(self.beats[keyspace])

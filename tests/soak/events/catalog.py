@@ -3,6 +3,7 @@
 import events.backups
 import events.clocks
 import events.disks
+import events.event
 import events.federation
 import events.imports
 import events.members
@@ -12,6 +13,6 @@ import events.network
 import events.processes
 import events.restores
 import events.security
-import events.event
+import events.settings
 
 EVENTS = events.event.REGISTRY

@@ -1,11 +1,14 @@
 """Disks that hang, crawl, fill up, lose power, or hold damaged files."""
 
+import signal
 import struct
 import subprocess
 import sys
 import time
 
 from events.event import BRIEF_S, event, follower, for_seconds, impaired, killed, last, roles
+from events.members import replace_disk
+from events.restores import store_cold_value
 from state_files import flip_byte
 from violations import require
 
@@ -101,6 +104,8 @@ def full_disk_all(run, rnd):
 def cut_power(victims):
     time.sleep(2)
     for victim in victims:
+        victim.signal(signal.SIGSTOP)
+    for victim in victims:
         victim.disk.cut_power()
     with killed(*victims):
         for victim in victims:
@@ -118,6 +123,17 @@ def power_cut_leader(run, rnd):
 def power_cut_all(run, rnd):
     """All servers lose power at once."""
     cut_power(run.cluster.servers)
+
+
+@event("disks processes", needs_root=True, unless="single")
+def io_errors_leader(run, rnd):
+    """The leader's file system fails every call with EIO."""
+    victim = roles(run, rnd)[0]
+    with impaired(victim):
+        victim.disk.cut_power()
+        last(run, "disk", victim.node)
+        with killed(victim):
+            victim.disk.remount()
 
 
 def set_aside(servers):
@@ -168,6 +184,17 @@ def await_repair(run, victim, before):
 
 
 @event("disks processes operator", unless="single")
+def log_deleted(run, rnd):
+    """An operator deletes the log files of a running follower. Its disk is replaced afterwards."""
+    victim = follower(run, rnd)
+    with impaired(victim):
+        for segment in victim.data_dir.glob("raft/wal/*.wal"):
+            segment.unlink()
+        last(run, "disk", victim.node, "log|not responding")
+        replace_disk(run, victim)
+
+
+@event("disks processes operator", unless="single")
 def damaged_log(run, rnd):
     """Entries in the middle of a follower's log are overwritten. It fetches the state again."""
     victim = follower(run, rnd)
@@ -183,10 +210,7 @@ def damaged_log(run, rnd):
 @event("disks processes operator clients", unless="single")
 def damaged_row(run, rnd):
     """A bit flips in a follower's state. A verification finds it, and the server is healed."""
-    victim, value = follower(run, rnd), rnd.randbytes(16).hex().encode()
-    run.cluster.must("PUT", "/v1/kv/cold", value)
-    run.cluster.wait(lambda: victim.ask("GET", "/v1/kv/cold?raw&stale").body == value,
-                     f"{victim.node} does not get a write")
+    victim, value = follower(run, rnd), store_cold_value(run, rnd)
     run.histories.workloads["replicas"].expects_alarm = True
     with impaired(victim):
         victim.stop()

@@ -1,4 +1,4 @@
-"""The runbooks that replace one keyspace or a part of it. The others must notice nothing."""
+"""The runbooks that replace or trim one keyspace or a part of it. The others must notice nothing."""
 
 import pathlib
 import tarfile
@@ -45,6 +45,20 @@ def zookeeper_moves_in(run, rnd):
     run.cluster.operate("import", "zookeeper", "-overwrite", run.site.scratch / "ensemble/second")
     run.durability.kept["zookeeper"] = frozenset()
     run.features.roll_back({**run.features.save(), "zookeeper-client": (None, None)})
+
+
+@event(EVERYTHING, graceful=True, defers="features")
+def etcd_compaction(run, rnd):
+    """etcd's history is compacted at a delete. A watch from that revision still gets the delete."""
+    with Etcd(rnd.choice(run.cluster.servers).etcd_address, run.cluster.token) as etcd:
+        etcd.put("compacted")
+        revision = etcd.call("DeleteRange", key="compacted")["header"]["revision"]
+        etcd.call("Compact", revision=revision, physical=True)
+        etcd.call("Defragment")
+        etcd.put("compacted")
+        response = etcd.watch(key="compacted", start_revision=revision).read()
+    require(response.get("events", [{}])[0].get("type") == "DELETE", "durability", response)
+    run.features.workloads.pop("etcd-client", None)  # Its watch could not resume.
 
 
 @event("operator", graceful=True)

@@ -170,7 +170,7 @@ def copied_data(run, rnd):
     copy = Host(run.cluster, "server-copy", is_server=True)
     others[0].copy_data_to(copy.data_dir)
     with killed(others[1]):
-        copy.start()
+        copy.start(may_exit=True)
         failures = 0
         for _ in for_seconds(BRIEF_S):
             failures += not leader.ask("PUT", "/v1/kv/settled", timeout=2).is_true()
@@ -184,7 +184,7 @@ def copied_data(run, rnd):
 def second_host_of_a_name(run, rnd):
     """An agent is started with the name of a running agent."""
     second = Host(run.cluster, rnd.choice(run.cluster.agents).node, is_server=False)
-    second.start(*run.cluster.join_flags())
+    second.start(*run.cluster.join_flags(), may_exit=True)
     time.sleep(BRIEF_S)
     second.stop()
 

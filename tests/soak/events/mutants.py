@@ -9,7 +9,9 @@ from events.event import EVERYTHING, event, killed
 
 @event(EVERYTHING, defers="features")
 def forgetful_disks(run, rnd):
-    """All servers silently lose the last seconds of acknowledged writes."""
+    """All servers silently lose the last seconds of acknowledged writes, and one crashes."""
+    run.cluster.servers[0].process.kill()
+    run.cluster.servers[0].process.wait()
     with killed(*run.cluster.servers):
         for server in run.cluster.servers:
             server.copy_data_to(server.home / "earlier")

@@ -8,8 +8,9 @@ import time
 
 import zookeeper_wire as wire
 from clients.keyspaces import EtcdClient, Failed, ZooKeeperClient, insist
+from clients.lock_kinds import LOCK_KINDS, TTL_S
 from etcd_client import Etcd, prefix, put_op
-from events.event import BRIEF_S, LASTING_S, event, last
+from events.event import BRIEF_S, EVERYTHING, LASTING_S, event, last
 from zookeeper_client import dial, frame, handshake
 
 careless = event("clients operator", graceful=True)
@@ -78,6 +79,26 @@ def clients_stop_reading(run, rnd):
         insist(run.cluster, client.call, wire.delete("/large"))
 
 
+@event(EVERYTHING, graceful=True)
+def holders_die(run, rnd):
+    """The holders of every kind of lock die without a word. Each lock becomes free again."""
+    def take(kind):
+        server = rnd.choice(run.cluster.servers)
+        with LOCK_KINDS[kind](f"{run.step.name}/abandoned/{kind}", run.site.patience) as claim:
+            with contextlib.suppress(Failed):
+                if claim.acquire(server):
+                    return True
+            with contextlib.suppress(Failed):
+                claim.release(server)
+        return False
+
+    def exhaust(kind):
+        for _ in range(LOCK_KINDS[kind].limit + 1):  # A Consul session lasts for twice its TTL.
+            run.cluster.wait(lambda: take(kind), "a dead holder keeps its lock", seconds=3 * TTL_S)
+    for thread in [run.spawn(kind, exhaust, kind) for kind in LOCK_KINDS]:
+        thread.join()
+
+
 @event("clients operator processes disks clocks", graceful=True)
 def many_blocking_queries(run, rnd):
     """A Prometheus watches 230 services through the agent that the other clients use."""
@@ -98,7 +119,7 @@ def quota_filled(run, rnd):
         while not ended.wait(0.05):
             for size in (500_000, 20_000, 1000, 10):
                 with contextlib.suppress(Failed):
-                    while len(paths) < 2000:
+                    while len(paths) < 10_000:
                         create = wire.create("/filler", bytes(size), wire.SEQUENTIAL)
                         paths.append(client.call(run.cluster.servers[0], create)["path"])
             is_full.set()

@@ -62,7 +62,7 @@ def kill_follower(run, rnd):
 def kill_all(run, rnd):
     """All servers are killed at once."""
     for server in run.cluster.servers:
-        server.signal(signal.SIGKILL)
+        server.signal(signal.SIGSTOP)
     with killed(*run.cluster.servers):
         time.sleep(1)
 

@@ -6,6 +6,7 @@ import time
 from checkers.recoverability import moment_text
 from etcd_client import Etcd, code_of
 from events.event import ALL_KEYSPACES, EVERYTHING, event, impaired, roles
+from state_files import flip_byte, forge_value
 from violations import require
 
 SERVICE_USER = 65534
@@ -83,8 +84,7 @@ def restore_before_etcd_auth(run, rnd):
     with Etcd(run.cluster.leader().etcd_address) as etcd:
         etcd.add_user("root", "secret", "root")
         etcd.call("AuthEnable")
-        run.access.closed.add("etcd")
-        run.access.check()
+        run.access.close("etcd")
         restore_in_place(run, run.backups[-1])
         run.access.check()
         run.access.closed.discard("etcd")
@@ -118,6 +118,40 @@ def disaster_drill(run, rnd):
 def recover(host):
     code, output = host.run("operator", "recover", "-data-dir", host.data_dir, "-yes")
     require(code == 0, "recoverability", f"operator recover: {output}")
+
+
+def store_cold_value(run, rnd):
+    """Writes a key that no client reads, and returns its value once every server has it."""
+    value = rnd.randbytes(16).hex().encode()
+    run.cluster.must("PUT", "/v1/kv/cold", value)
+    for server in run.cluster.servers:
+        run.cluster.wait(lambda: server.ask("GET", "/v1/kv/cold?raw&stale").body == value,
+                         f"{server.node} does not get a write")
+    return value
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, needs="single")
+def salvage(run, rnd):
+    """A bit flips in the state of the only server, and `operator recover` salvages the rest."""
+    value, (server,) = store_cold_value(run, rnd), run.cluster.servers
+    server.stop()
+    flip_byte(server, value)
+    recover(server)
+    server.start()
+
+
+@event(EVERYTHING, replaces=ALL_KEYSPACES, unless="single")
+def replicas_disagree(run, rnd):
+    """Every server has another state. The quorum is recovered from one, by the runbook."""
+    value = store_cold_value(run, rnd)
+    for server in run.cluster.servers[1:]:
+        server.stop()
+        forge_value(server, "cold", value, rnd.randbytes(16).hex().encode())
+        server.start()
+        run.cluster.settle()
+    run.cluster.console().run("operator", "verify")
+    run.diagnosis.expect("replicas", "No majority of the servers has the same state")
+    recover_from_leader(run, rnd, user=0)
 
 
 def recover_from_leader(run, rnd, user):

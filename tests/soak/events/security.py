@@ -74,7 +74,7 @@ def compromised_server(run, rnd):
         run.cluster.settle()
     run.cluster.operate("cluster", "rotate-ca")
     restart(run, run.cluster.servers)
-    victim.start()
+    victim.start(may_exit=True)
     time.sleep(5)
     for datacenter in filter(None, (run.cluster, run.site.other)):
         if victim.ask("PUT", f"/v1/kv/intruder?dc={datacenter.name}").is_true():

@@ -8,12 +8,13 @@ import http.client
 import os
 import subprocess
 import time
+import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from lock_client import LockClient
 from server_process import binary
 from features.workload import DEADLINE_S, Workload
-from violations import Violated, require
+from violations import require
 
 # $0 is the journal. Lines are appended, so they are in real-time order.
 JOURNALED = """trap 'echo "end $CONCLAVE_LOCK_FENCE" >> "$0"; exit 1' TERM
@@ -35,8 +36,8 @@ class Locks(Workload):
     def words(self, _host):
         return ["lock", "-fair", self.name]
 
-    def start(self, host, journal):
-        environment = {**os.environ, "CONSUL_HTTP_ADDR": self.site.entrance().address,
+    def start(self, host, entrance, journal):
+        environment = {**os.environ, "CONSUL_HTTP_ADDR": entrance.address,
                        "CONSUL_HTTP_TOKEN": self.site.client_token}
         script = JOURNALED.format(check=self.check)
         return subprocess.Popen([binary(), *self.words(host), "--", "sh", "-c", script, journal,
@@ -44,13 +45,21 @@ class Locks(Workload):
                                 stderr=subprocess.PIPE, start_new_session=True)
 
     def step(self):
-        epoch, journal = self.site.epoch, self.site.scratch / type(self).__name__
+        epoch, journal = self.site.epoch, self.site.scratch / f"journal-{uuid.uuid4()}"
         journal.write_text("")
-        commands = [self.start(host, journal) for host in ("web-1", "web-2")]
+        entrances = {host: self.site.entrance() for host in ("web-1", "web-2")}
+        commands = [self.start(host, entrance, journal) for host, entrance in entrances.items()]
+
+        def is_orphaned():
+            """A command keeps trying its server, even if that has been removed for good."""
+            return not set(entrances.values()) <= set(self.site.entrances)
         try:
+            self.site.cluster.wait(
+                lambda: is_orphaned() or all(one.poll() is not None for one in commands),
+                "a command does not get its lock", seconds=DEADLINE_S)
+            if is_orphaned():
+                return
             said = [one.communicate(timeout=DEADLINE_S)[1] for one in commands]
-        except subprocess.TimeoutExpired:
-            raise Violated("availability", "a command does not get its lock") from None
         finally:
             for one in commands:
                 one.kill()

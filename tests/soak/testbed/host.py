@@ -7,7 +7,7 @@ import shutil
 import struct
 import subprocess
 import time
-from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM
+from signal import SIGCONT, SIGINT, SIGKILL, SIGSTOP, SIGTERM
 
 from clients.asking import ask
 from hosts import BRIDGE, ip
@@ -73,9 +73,14 @@ class Host(Endpoint):
     def inside(self, *words):
         return ["nsenter", f"--net=/run/netns/{self.namespace}", *words]
 
-    def start(self, *flags):
-        config = self.home / "config.json"
-        config.write_text(json.dumps({**self.cluster.config_of(self), **self.config}))
+    def write_config(self):
+        own = {key: value for key, value in self.config.items() if value is not None}
+        path = self.home / "config.json"
+        path.write_text(json.dumps({**self.cluster.config_of(self), **own}))
+        return path
+
+    def start(self, *flags, may_exit=False):
+        config = self.write_config()
         user = ["setpriv", f"--reuid={self.user}", f"--regid={self.user}", "--clear-groups"]
         command = self.inside(*(user if self.user else ()), "env",
                               f"LD_PRELOAD={self.site.faulty_hardware}",
@@ -85,7 +90,7 @@ class Host(Endpoint):
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log, cwd=self.home)
-        self.should_run = True
+        self.should_run = not may_exit
         self.note_change()
         return self
 
@@ -116,10 +121,13 @@ class Host(Endpoint):
 
     def stop(self, number=SIGTERM):
         """Ends the process. Returns its exit code, or None if it ignored the signal."""
-        self.should_run = False
+        has_crashed, self.should_run = self.has_crashed(), False
         self.signal(number)
         try:
-            return self.process.wait(STOP_WITHIN_S * self.cluster.patience)
+            code = self.process.wait(STOP_WITHIN_S * self.cluster.patience)
+            if has_crashed or (code < 0 and -code not in (SIGINT, SIGKILL, SIGTERM)):
+                self.site.crashes.append(self.last_words())
+            return code
         except subprocess.TimeoutExpired:
             self.kill()
             return None

@@ -27,6 +27,7 @@ class Site:
         self.destination = self.scratch / "backups"
         self.host_numbers = itertools.count(1)
         self.hosts = []  # Every host that this run has had.
+        self.crashes = []  # The last words of processes that had crashed when they were stopped.
         self.cluster = self.other = self.entrances = self._spare = None
         self.client_token = ""
         self.epoch = 1  # The epoch is even while the site is calm.
