@@ -146,13 +146,26 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     }
   }
 
+  /// Pauses after a transient error. A take with an unknown outcome may have taken the only ready
+  /// task, so that no change would prompt another one. It is repeated under its request ID.
+  static Task<Result<Outcome>> commit_take(AccessContext* context,
+                                           std::shared_ptr<TaskWaiter> waiter) {
+    for (bool may_have_taken = false;;) {
+      auto outcome = co_await commit(context, &waiter->requester, waiter->command);
+      if (outcome || !is_transient(outcome.error())) co_return outcome;
+      co_await sleep_for(context->loop, take_retry_after);
+      may_have_taken = may_have_taken || outcome.error().code == ErrorCode::unknown_outcome;
+      const bool waits =
+          waiter->complete && !waiter->has_timed_out && !is_cut_off(context->replica);
+      if (!waits || !may_have_taken || waiter->command.request_id.empty()) co_return outcome;
+    }
+  }
+
   static Task<void> take(std::shared_ptr<WaitQueue> wait_queue,
                          std::shared_ptr<TaskWaiter> waiter) {
     AccessContext& context = wait_queue->context_;
-    const auto outcome = co_await commit(&context, &waiter->requester, waiter->command);
+    const auto outcome = co_await commit_take(&context, waiter);
     const bool has_failed = !outcome.has_value();
-    if (has_failed && is_transient(outcome.error()))
-      co_await sleep_for(context.loop, take_retry_after);
     --wait_queue->trying_;
     waiter->is_trying = false;
     const bool is_taken = !has_failed && outcome->done;

@@ -161,6 +161,21 @@ TEST_F(QueueTest, locks_are_listed) {
   EXPECT_FALSE(list.contains(R"("Lock":"c")")) << list;
 }
 
+TEST_F(QueueTest, waiting_worker_gets_the_task_of_a_take_whose_outcome_was_lost) {
+  replica_.apply_now(SetFeatureLevel{release_0_3_level});
+  const auto parked =
+      respond(api::Method::put, "/v1/queue/q/take?wait=20s", "", {{"X-Conclave-Request-Id", "one"}})
+          .parked;
+  ASSERT_NE(parked, nullptr);
+  put("/v1/queue/q", "precious");
+  replica_.loses_next_outcome = true;
+  std::optional<Answer> answer;
+  parked->start([&](api::Response late) { answer = flatten(std::move(late)); });
+  while (!answer) settle();
+  EXPECT_EQ(refusal(*answer), "200 precious");
+  EXPECT_FALSE(replica_.loses_next_outcome);
+}
+
 TEST_F(QueueTest, mistaken_request_loses_no_task) {
   put("/v1/queue/q", "precious");
   EXPECT_EQ(put("/v1/queue/q/take", "a task for the queue q/take").status, 400);

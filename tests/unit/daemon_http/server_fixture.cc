@@ -134,7 +134,10 @@ Outcome FakeReplica::carry_out(Command command) {
 Task<Result<Outcome>> FakeReplica::propose(Command command) {
   ++proposals;
   if (refuse.has_value()) co_return std::unexpected(*refuse);
-  co_return carry_out(std::move(command));
+  Outcome outcome = carry_out(std::move(command));
+  if (std::exchange(loses_next_outcome, false))
+    co_return fail(ErrorCode::unknown_outcome, "the leader has not answered");
+  co_return outcome;
 }
 
 Task<Result<ReadPermit>> FakeReplica::read_permit(Consistency consistency) {

@@ -53,6 +53,7 @@ class FakeReplica final : public Replica {
   std::uint64_t stale_age_ms = 0;  ///< LastContact of stale reads.
   std::vector<Consistency> asked;  ///< Of each read, in order.
   std::size_t proposals = 0;
+  bool loses_next_outcome = false;  ///< The next proposal is applied, but propose() fails.
 
  private:
   Outcome carry_out(Command command);
