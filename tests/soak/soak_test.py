@@ -59,12 +59,12 @@ class Soak(unittest.TestCase):
         self.check(NAMED["single-server"])
 
     def test_mutants(self):
-        result = self.soak(parse_plan(SEED, "single", ["sabotage", "forgetful-disks"]))
+        result = self.soak(parse_plan(SEED, "single", ["forgetful-disks", "sabotage"]))
         found = {(one.step, one.guarantee, one.subject) for one in self.campaign.unexpected(result)}
-        wanted = {(0, "durability", "registers"), (0, "durability", "accounts"),
-                  (0, "durability", "lists"), (0, "isolation", "session-lock"),
-                  (1, "availability", "process"),
-                  *((1, guarantee, keyspace) for guarantee in ("durability", "monotonicity")
+        wanted = {(1, "durability", "registers"), (1, "durability", "accounts"),
+                  (1, "durability", "lists"), (1, "isolation", "session-lock"),
+                  (0, "availability", "process"),
+                  *((0, guarantee, keyspace) for guarantee in ("durability", "monotonicity")
                     for keyspace in ("consul", "etcd", "zookeeper"))}
         self.assertEqual(wanted - found, set())
 

@@ -1,4 +1,4 @@
-"""The runbooks that replace or trim one keyspace or a part of it. The others must notice nothing."""
+"""The runbooks that replace or trim one keyspace. The others must notice nothing."""
 
 import pathlib
 import tarfile

@@ -17,7 +17,6 @@ def forgetful_disks(run, rnd):
             server.copy_data_to(server.home / "earlier")
     run.cluster.settle()
     run.durability.start()
-    run.features.roll_back({})
     time.sleep(3 * run.site.patience)
     with killed(*run.cluster.servers):
         for server in run.cluster.servers:
