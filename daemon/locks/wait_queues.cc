@@ -51,7 +51,7 @@ struct TaskWaiter {
   const Command command;
   Timer timer;
   std::function<void(Result<TakenTask>)> complete;  ///< Empty once completed or cancelled.
-  bool is_trying = false;                           ///< A TakeTask is in flight.
+  bool is_trying = false;                           ///< A take is in flight, or has succeeded.
   bool has_timed_out = false;                       ///< The wait has timed out.
 
   void answer(Result<TakenTask> result) {
@@ -167,8 +167,8 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     const auto outcome = co_await commit_take(&context, waiter);
     const bool has_failed = !outcome.has_value();
     --wait_queue->trying_;
-    waiter->is_trying = false;
     const bool is_taken = !has_failed && outcome->done;
+    waiter->is_trying = is_taken;  // A timeout must not answer while the taken task is being read.
     const bool keeps_waiting = !waiter->has_timed_out && !is_taken &&
                                (!has_failed || is_transient(outcome.error())) && waiter->complete;
     if (!keeps_waiting) wait_queue->leave(waiter);

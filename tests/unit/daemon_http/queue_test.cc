@@ -1,6 +1,7 @@
 // /v1/queue, and keys with a TTL.
 #include "api/model/queue.h"
 #include "api/codec/reader.h"
+#include "base/run/sleep.h"
 #include "daemon/state/locks/queue.h"
 #include "tests/unit/daemon_http/server_fixture.h"
 
@@ -174,6 +175,38 @@ TEST_F(QueueTest, waiting_worker_gets_the_task_of_a_take_whose_outcome_was_lost)
   while (!answer) settle();
   EXPECT_EQ(refusal(*answer), "200 precious");
   EXPECT_FALSE(replica_.loses_next_outcome);
+}
+
+Task<void> until_cancelled(Timer* timer) {
+  [[maybe_unused]] auto [error] = co_await timer->async_wait(as_result);
+}
+
+TEST_F(QueueTest, worker_gets_its_task_if_the_wait_ends_while_the_server_catches_up) {
+  Timer caught_up(context().loop.executor(), Timer::time_point::max());
+  int barriers = 0;
+  replica_.before_permit = [&] {
+    ++barriers;
+    return until_cancelled(&caught_up);
+  };
+  const auto parked = respond(api::Method::put, "/v1/queue/q/take?wait=1ms", "", {}).parked;
+  ASSERT_NE(parked, nullptr);
+  std::optional<Answer> answer;
+  parked->start([&](api::Response late) { answer = flatten(std::move(late)); });
+  while (barriers < 1) settle();  // The wait has ended.
+
+  // The server applies the put. The take succeeds, but the server has not applied it yet.
+  std::vector<MemoryRows> states;
+  replica_.after_proposal = [&] {
+    states.push_back(rows_);
+    rows_ = states.front();
+  };
+  put("/v1/queue/q", "precious");
+  while (barriers < 2) settle();
+
+  rows_ = states.back();
+  caught_up.cancel();
+  while (!answer) settle();
+  EXPECT_EQ(refusal(*answer), "200 precious");
 }
 
 TEST_F(QueueTest, mistaken_request_loses_no_task) {

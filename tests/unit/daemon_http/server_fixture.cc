@@ -135,12 +135,14 @@ Task<Result<Outcome>> FakeReplica::propose(Command command) {
   ++proposals;
   if (refuse.has_value()) co_return std::unexpected(*refuse);
   Outcome outcome = carry_out(std::move(command));
+  if (after_proposal) after_proposal();
   if (std::exchange(loses_next_outcome, false))
     co_return fail(ErrorCode::unknown_outcome, "the leader has not answered");
   co_return outcome;
 }
 
 Task<Result<ReadPermit>> FakeReplica::read_permit(Consistency consistency) {
+  if (before_permit) co_await before_permit();
   asked.push_back(consistency);
   if (consistency != Consistency::stale && refuse.has_value()) co_return std::unexpected(*refuse);
   co_return ReadPermit{.known_leader = !refuse.has_value(),

@@ -54,6 +54,8 @@ class FakeReplica final : public Replica {
   std::vector<Consistency> asked;  ///< Of each read, in order.
   std::size_t proposals = 0;
   bool loses_next_outcome = false;  ///< The next proposal is applied, but propose() fails.
+  std::function<void()> after_proposal;
+  std::function<Task<void>()> before_permit;  ///< read_permit() waits for this task.
 
  private:
   Outcome carry_out(Command command);
