@@ -176,7 +176,9 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
     wait_queue->schedule_serve();
     if (keeps_waiting) co_return;
     if (!waiter->complete) {
-      if (is_taken) co_await give_back(&context, wait_queue->queue_, *outcome);
+      // With a request ID, the worker may have got this very task through another server.
+      if (is_taken && waiter->command.request_id.empty())
+        co_await give_back(&context, wait_queue->queue_, *outcome);
     } else if (is_taken) {
       waiter->answer(co_await read_taken_task(&context, *outcome));
     } else if (has_failed) {

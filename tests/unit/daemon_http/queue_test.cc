@@ -177,6 +177,22 @@ TEST_F(QueueTest, waiting_worker_gets_the_task_of_a_take_whose_outcome_was_lost)
   EXPECT_FALSE(replica_.loses_next_outcome);
 }
 
+TEST_F(QueueTest, abandoned_take_does_not_requeue_a_task_that_its_retry_may_hold) {
+  replica_.apply_now(SetFeatureLevel{release_0_3_level});
+  auto parked =
+      respond(api::Method::put, "/v1/queue/q/take?wait=1h", "", {{"X-Conclave-Request-Id", "one"}})
+          .parked;
+  ASSERT_NE(parked, nullptr);
+  put("/v1/queue/q", "precious");
+  replica_.after_proposal = [&] { parked.reset(); };  // The worker moves to another server.
+  parked->start([](api::Response) {});
+  while (parked != nullptr) settle();
+  settle();
+  EXPECT_EQ(put("/v1/queue/q/take").status, 404);
+  EXPECT_EQ(call(api::Method::put, "/v1/queue/q/take", "", {{"X-Conclave-Request-Id", "one"}}).body,
+            "precious");
+}
+
 Task<void> until_cancelled(Timer* timer) {
   [[maybe_unused]] auto [error] = co_await timer->async_wait(as_result);
 }
