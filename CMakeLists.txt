@@ -20,10 +20,11 @@ foreach(folder
     api/model api/etcd api/zookeeper api/codec api/msgpack api/query api/hcl api/acl api/http
     api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks
     api/archive api/aws api/storage
-    daemon/command daemon/store daemon/tables daemon/state daemon/znodes daemon/read
-    daemon/snapshot daemon/consul daemon/replica daemon/access daemon/expiry
-    daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/keyspace
-    daemon/federation daemon/etcd daemon/zookeeper daemon/backup daemon/verification daemon/trends
+    daemon/command daemon/store daemon/tables daemon/state daemon/zookeeper/connection daemon/read
+    daemon/snapshot daemon/consul_snapshot daemon/replica daemon/request daemon/expiry
+    daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service
+    daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
+    daemon/backup daemon/verification daemon/trends
     daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns

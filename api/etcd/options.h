@@ -17,7 +17,7 @@ struct Options {
   std::int64_t connections_per_client_max = 4096;
   Nanos progress_interval{std::chrono::minutes(10)};
 
-  // Automatic compaction (daemon/keyspace/compaction_policy.h). Zero turns a rule off.
+  // Automatic compaction (daemon/etcd/service/compaction_policy.h). Zero turns a rule off.
   Nanos retention{};
   std::int64_t retained_revisions = 0;
   std::int64_t history_bytes_max = 1 << 30;

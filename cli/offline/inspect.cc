@@ -17,7 +17,7 @@
 #include "base/run/file.h"
 #include "cli/commands/flags.h"
 #include "cli/offline/commands.h"
-#include "daemon/consul/record_stream.h"
+#include "daemon/consul_snapshot/record_stream.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/tables/registry.h"
 

@@ -7,9 +7,9 @@
 #include "base/run/random.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
-#include "daemon/access/contact.h"
 #include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
+#include "daemon/request/contact.h"
 
 namespace conclave::cli {
 namespace {

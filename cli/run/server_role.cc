@@ -15,12 +15,12 @@
 #include "cli/run/in_process_upstream.h"
 #include "cli/run/role.h"
 #include "cli/run/server_part.h"
-#include "daemon/access/key_quotas.h"
-#include "daemon/access/large_reads.h"
 #include "daemon/dns/store_directory.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
+#include "daemon/request/key_quotas.h"
+#include "daemon/request/large_reads.h"
 
 namespace conclave::cli {
 namespace {

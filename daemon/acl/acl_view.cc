@@ -7,10 +7,10 @@
 #include "api/acl/built_in.h"
 #include "api/audit/entry.h"
 #include "base/run/sleep.h"
-#include "daemon/access/authorization/grants.h"
-#include "daemon/access/authorization/permissions.h"
-#include "daemon/access/read.h"
-#include "daemon/access/write.h"
+#include "daemon/request/authorization/grants.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/read.h"
+#include "daemon/request/write.h"
 #include "daemon/tables/acl.h"
 
 namespace conclave::daemon {

@@ -10,9 +10,9 @@
 
 #include "api/acl/grant.h"
 #include "base/core/result.h"
-#include "daemon/access/context.h"
-#include "daemon/access/requester.h"
 #include "daemon/command/command.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
 #include "daemon/store/rows.h"
 
 namespace conclave::daemon {

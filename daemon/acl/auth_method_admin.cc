@@ -10,7 +10,7 @@
 #include "base/run/random.h"
 #include "daemon/acl/auth_methods.h"
 #include "daemon/acl/validation.h"
-#include "daemon/consul/access_records.h"
+#include "daemon/consul_snapshot/access_records.h"
 #include "daemon/tables/acl.h"
 
 namespace conclave::daemon {

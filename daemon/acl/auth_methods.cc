@@ -11,7 +11,7 @@
 #include "api/query/filter.h"
 #include "daemon/acl/auth_servers.h"
 #include "daemon/acl/oidc.h"
-#include "daemon/consul/access_records.h"
+#include "daemon/consul_snapshot/access_records.h"
 
 namespace conclave::daemon {
 

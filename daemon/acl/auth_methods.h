@@ -12,7 +12,7 @@
 #include "api/model/acl.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
-#include "daemon/access/context.h"
+#include "daemon/request/context.h"
 
 namespace conclave::daemon {
 

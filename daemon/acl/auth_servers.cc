@@ -11,7 +11,7 @@
 #include "base/run/log.h"
 #include "base/run/loop_thread.h"
 #include "base/run/sleep.h"
-#include "daemon/access/context.h"
+#include "daemon/request/context.h"
 
 namespace conclave::daemon {
 

@@ -11,10 +11,10 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/random.h"
-#include "daemon/access/authorization/grants.h"
-#include "daemon/access/read.h"
 #include "daemon/acl/auth_methods.h"
 #include "daemon/acl/validation.h"
+#include "daemon/request/authorization/grants.h"
+#include "daemon/request/read.h"
 #include "daemon/tables/acl.h"
 
 namespace conclave::daemon {

@@ -1,7 +1,7 @@
 #include "daemon/acl/ownership.h"
 
 #include "api/acl/built_in.h"
-#include "daemon/access/authorization/permissions.h"
+#include "daemon/request/authorization/permissions.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 

@@ -4,8 +4,8 @@
 
 #include <string_view>
 
-#include "daemon/access/context.h"
 #include "daemon/command/acl_commands.h"
+#include "daemon/request/context.h"
 
 namespace conclave::daemon {
 

@@ -10,8 +10,8 @@
 #include "base/core/utc.h"
 #include "base/core/uuid.h"
 #include "base/run/random.h"
-#include "daemon/access/authorization/grants.h"
 #include "daemon/acl/validation.h"
+#include "daemon/request/authorization/grants.h"
 #include "daemon/tables/acl.h"
 
 namespace conclave::daemon {

@@ -8,7 +8,7 @@
 #include "agent/dns/directory.h"
 #include "api/model/catalog.h"
 #include "base/core/rng.h"
-#include "daemon/access/authorization/permitted_rows.h"
+#include "daemon/request/authorization/permitted_rows.h"
 
 namespace conclave::daemon {
 

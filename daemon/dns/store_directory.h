@@ -13,9 +13,9 @@
 #include "base/core/rng.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
-#include "daemon/access/authorization/token_cache.h"
 #include "daemon/http/context.h"
 #include "daemon/replica/replica.h"
+#include "daemon/request/authorization/token_cache.h"
 #include "daemon/state/change_set.h"
 #include "daemon/store/store.h"
 

@@ -6,7 +6,7 @@
 #include "api/acl/built_in.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "daemon/access/authorization/grants.h"
+#include "daemon/request/authorization/grants.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/row.h"

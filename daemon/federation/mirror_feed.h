@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "daemon/access/authorization/permitted_rows.h"
-#include "daemon/access/evaluation.h"
 #include "daemon/command/federation_commands.h"
+#include "daemon/request/authorization/permitted_rows.h"
+#include "daemon/request/evaluation.h"
 
 namespace conclave::daemon {
 

@@ -10,8 +10,8 @@
 #include "api/model/kv.h"
 #include "api/model/prepared_query.h"
 #include "base/core/result.h"
-#include "daemon/access/context.h"
 #include "daemon/command/command.h"
+#include "daemon/request/context.h"
 
 namespace conclave::daemon {
 

@@ -5,10 +5,10 @@
 #include "api/codec/writer.h"
 #include "base/net/tls/self_signed.h"
 #include "base/run/random.h"
-#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
+#include "daemon/request/cluster_state.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {

@@ -11,10 +11,10 @@
 #include "api/http/message.h"
 #include "api/model/coordinate.h"
 #include "base/run/metrics.h"
-#include "daemon/access/context.h"
 #include "daemon/http/pick_choice.h"
 #include "daemon/members/operations.h"
 #include "daemon/read/known_services.h"
+#include "daemon/request/context.h"
 #include "daemon/security/keyring_operations.h"
 
 namespace conclave::api {

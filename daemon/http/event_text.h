@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string>
 
-#include "daemon/access/authorization/permitted_rows.h"
-#include "daemon/access/list_output.h"
+#include "daemon/request/authorization/permitted_rows.h"
+#include "daemon/request/list_output.h"
 #include "daemon/stream/event_batch.h"
 #include "daemon/stream/selection.h"
 

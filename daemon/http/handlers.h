@@ -7,8 +7,8 @@
 
 #include "api/http/message.h"
 #include "base/run/loop.h"
-#include "daemon/access/requester.h"
 #include "daemon/http/context.h"
+#include "daemon/request/requester.h"
 
 namespace conclave::daemon {
 

@@ -7,8 +7,8 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
-#include "daemon/access/write.h"
 #include "daemon/read/history_read.h"
+#include "daemon/request/write.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

@@ -12,9 +12,9 @@
 #include "api/model/history_report.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
-#include "daemon/access/point_in_time.h"
-#include "daemon/access/read.h"
 #include "daemon/http/context.h"
+#include "daemon/request/point_in_time.h"
+#include "daemon/request/read.h"
 #include "daemon/tables/history/history.h"
 
 namespace conclave::daemon {

@@ -10,12 +10,12 @@
 #include "api/model/history_report.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
-#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/history_read.h"
+#include "daemon/request/cluster_state.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"
 

@@ -12,8 +12,8 @@
 #include "api/codec/writer.h"
 #include "api/query/filter.h"
 #include "base/core/text.h"
-#include "daemon/access/list_output.h"
 #include "daemon/read/distance.h"
+#include "daemon/request/list_output.h"
 #include "daemon/state/change_set.h"
 
 namespace conclave::daemon {

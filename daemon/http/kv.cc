@@ -9,13 +9,13 @@
 #include "api/http/target.h"
 #include "api/rest/path_rules.h"
 #include "base/core/text.h"
-#include "daemon/access/mirrored.h"
-#include "daemon/access/size_limits.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/kv_read.h"
+#include "daemon/request/mirrored.h"
+#include "daemon/request/size_limits.h"
 
 namespace conclave::daemon {
 

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "api/model/record.h"
-#include "daemon/access/cluster_state.h"
 #include "daemon/http/read.h"
 #include "daemon/http/routes.h"
 #include "daemon/locks/connection_leases.h"
 #include "daemon/locks/holds.h"
+#include "daemon/request/cluster_state.h"
 
 namespace conclave::daemon {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "api/locks/connection_locks.h"
 #include "api/rest/router.h"
-#include "daemon/access/requester.h"
 #include "daemon/command/command.h"
 #include "daemon/http/context.h"
+#include "daemon/request/requester.h"
 
 namespace conclave::daemon {
 

@@ -12,8 +12,8 @@
 #include "api/rpc/forwarded.h"
 #include "base/core/parse_bool.h"
 #include "base/core/text.h"
-#include "daemon/access/admitted.h"
 #include "daemon/locks/legacy_names.h"
+#include "daemon/request/admitted.h"
 
 namespace conclave::daemon {
 

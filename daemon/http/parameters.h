@@ -12,10 +12,10 @@
 #include "api/rest/names.h"
 #include "base/core/duration.h"
 #include "base/core/result.h"
-#include "daemon/access/context.h"
-#include "daemon/access/requester.h"
 #include "daemon/read/distance.h"
 #include "daemon/read/instance_filter.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
 
 namespace conclave::daemon {
 

@@ -9,9 +9,6 @@
 
 #include "api/codec/writer.h"
 #include "base/run/random.h"
-#include "daemon/access/authorization/value_permissions.h"
-#include "daemon/access/mirrored.h"
-#include "daemon/access/prepared_queries.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/federation/failover.h"
 #include "daemon/http/handlers.h"
@@ -19,6 +16,9 @@
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/prepared_query_read.h"
+#include "daemon/request/authorization/value_permissions.h"
+#include "daemon/request/mirrored.h"
+#include "daemon/request/prepared_queries.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/topic_index.h"
 

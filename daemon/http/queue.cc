@@ -13,15 +13,15 @@
 #include "base/core/hash.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "daemon/access/authorization/permissions.h"
-#include "daemon/access/cluster_state.h"
-#include "daemon/access/contact.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/locks/wait_queues.h"
 #include "daemon/read/queue_read.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/cluster_state.h"
+#include "daemon/request/contact.h"
 #include "daemon/state/locks/queue.h"
 
 namespace conclave::daemon {

@@ -1,5 +1,5 @@
 #include "daemon/http/read.h"
-#include "daemon/access/contact.h"
+#include "daemon/request/contact.h"
 
 #include <algorithm>
 #include <array>

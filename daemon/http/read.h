@@ -17,13 +17,13 @@
 /// PermittedRows::check() and returns the error.
 ///
 /// A Query must depend only on its members and the rows. Its scans may be cut short
-/// (daemon/access/metered_rows.h); the result is then discarded, and the Query runs again on the
+/// (daemon/request/metered_rows.h); the result is then discarded, and the Query runs again on the
 /// LargeReads thread.
 ///
 /// Optional members of a Query:
 ///
 ///   static constexpr bool is_cacheable = true;
-///       Caches the response until its data changes (daemon/access/response_cache.h). Only for
+///       Caches the response until its data changes (daemon/request/response_cache.h). Only for
 ///       queries on nodes, services and checks that depend on the visible rows, not on the token.
 ///   static constexpr bool has_views = true;
 ///       Like cacheable queries, it can be evaluated on a mirror or with WAN addresses.
@@ -52,10 +52,10 @@
 #include "api/query/filter.h"
 #include "api/rest/respond.h"
 #include "base/core/result.h"
-#include "daemon/access/read.h"
 #include "daemon/http/context.h"
 #include "daemon/http/historical_query.h"
 #include "daemon/http/parameters.h"
+#include "daemon/request/read.h"
 
 namespace conclave::daemon {
 

@@ -11,7 +11,6 @@
 #include "api/rest/respond.h"
 #include "api/zookeeper/import.h"
 #include "base/core/assert.h"
-#include "daemon/access/authorization/permissions.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/federation/failover.h"
 #include "daemon/http/federation/routing.h"
@@ -19,6 +18,7 @@
 #include "daemon/http/operator/snapshot_upload.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
+#include "daemon/request/authorization/permissions.h"
 
 namespace conclave::daemon {
 

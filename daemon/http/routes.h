@@ -7,8 +7,8 @@
 
 #include "api/http/message.h"
 #include "api/rest/router.h"
-#include "daemon/access/requester.h"
 #include "daemon/http/handlers.h"
+#include "daemon/request/requester.h"
 
 namespace conclave::daemon {
 
@@ -27,7 +27,7 @@ enum class AnsweredBy : std::uint8_t {
 };
 
 /// What a request needs as a whole. Whatever it shows or changes is asked for besides, row by row
-/// and command by command (daemon/access).
+/// and command by command (daemon/request).
 enum class Permission : std::uint8_t {
   none,   ///< Open to everybody, even to a token that nobody has.
   parts,  ///< Only what its rows and commands need.

@@ -7,7 +7,6 @@
 #include "api/codec/writer.h"
 #include "base/core/utc.h"
 #include "base/run/random.h"
-#include "daemon/access/sessions.h"
 #include "daemon/http/bodies.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
@@ -15,6 +14,7 @@
 #include "daemon/http/write.h"
 #include "daemon/read/kv_read.h"
 #include "daemon/read/small_tables.h"
+#include "daemon/request/sessions.h"
 #include "daemon/tables/history/history.h"
 
 namespace conclave::daemon {

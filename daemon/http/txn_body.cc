@@ -11,8 +11,8 @@
 
 #include "api/codec/reader.h"
 #include "api/rest/names.h"
-#include "daemon/access/size_limits.h"
 #include "daemon/http/check_body.h"
+#include "daemon/request/size_limits.h"
 
 namespace conclave::daemon {
 

@@ -11,8 +11,8 @@
 #include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
 #include "base/core/text.h"
-#include "daemon/access/refusals.h"
 #include "daemon/http/parameters.h"
+#include "daemon/request/refusals.h"
 #include "daemon/state/kv.h"
 
 namespace conclave::daemon {

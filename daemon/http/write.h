@@ -10,9 +10,9 @@
 #include "api/http/message.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
-#include "daemon/access/write.h"
 #include "daemon/command/command.h"
 #include "daemon/http/context.h"
+#include "daemon/request/write.h"
 
 namespace conclave::daemon {
 

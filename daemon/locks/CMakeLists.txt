@@ -1,3 +1,3 @@
 conclave_library(
   DEPS base_core base_run api_locks daemon_command daemon_tables daemon_state daemon_read
-       daemon_access fmt::fmt)
+       daemon_request fmt::fmt)

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/run/random.h"
-#include "daemon/access/cluster_state.h"
-#include "daemon/access/write.h"
+#include "daemon/request/cluster_state.h"
+#include "daemon/request/write.h"
 #include "daemon/tables/locks.h"
 
 namespace conclave::daemon {

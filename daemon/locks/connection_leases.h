@@ -8,7 +8,7 @@
 
 #include "api/locks/calls.h"
 #include "base/core/result.h"
-#include "daemon/access/context.h"
+#include "daemon/request/context.h"
 
 namespace conclave::daemon {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "daemon/access/contact.h"
-#include "daemon/access/read.h"
-#include "daemon/access/watch/awaited_evaluation.h"
-#include "daemon/access/write.h"
 #include "daemon/read/lock_read.h"
+#include "daemon/request/contact.h"
+#include "daemon/request/read.h"
+#include "daemon/request/watch/awaited_evaluation.h"
+#include "daemon/request/write.h"
 #include "daemon/state/locks/lock.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/locks.h"

@@ -9,12 +9,12 @@
 
 #include "api/locks/calls.h"
 #include "base/core/result.h"
-#include "daemon/access/authorization/permitted_rows.h"
-#include "daemon/access/context.h"
-#include "daemon/access/evaluation.h"
-#include "daemon/access/requester.h"
-#include "daemon/access/watch/interest.h"
 #include "daemon/command/command.h"
+#include "daemon/request/authorization/permitted_rows.h"
+#include "daemon/request/context.h"
+#include "daemon/request/evaluation.h"
+#include "daemon/request/requester.h"
+#include "daemon/request/watch/interest.h"
 
 namespace conclave::daemon {
 

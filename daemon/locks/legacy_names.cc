@@ -1,7 +1,7 @@
 #include "daemon/locks/legacy_names.h"
 
-#include "daemon/access/authorization/permissions.h"
 #include "daemon/command/feature_level.h"
+#include "daemon/request/authorization/permissions.h"
 #include "daemon/tables/locks.h"
 #include "daemon/tables/meta.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "daemon/access/context.h"
+#include "daemon/request/context.h"
 
 namespace conclave::daemon {
 

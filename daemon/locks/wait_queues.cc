@@ -9,12 +9,12 @@
 
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
-#include "daemon/access/authorization/command_permissions.h"
-#include "daemon/access/cluster_state.h"
-#include "daemon/access/contact.h"
-#include "daemon/access/read.h"
-#include "daemon/access/write.h"
 #include "daemon/read/queue_read.h"
+#include "daemon/request/authorization/command_permissions.h"
+#include "daemon/request/cluster_state.h"
+#include "daemon/request/contact.h"
+#include "daemon/request/read.h"
+#include "daemon/request/write.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

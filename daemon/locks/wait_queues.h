@@ -15,9 +15,9 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
-#include "daemon/access/context.h"
-#include "daemon/access/requester.h"
 #include "daemon/command/command.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
 
 namespace conclave::daemon {
 

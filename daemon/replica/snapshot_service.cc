@@ -5,7 +5,7 @@
 
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "daemon/consul/export.h"
+#include "daemon/consul_snapshot/export.h"
 #include "daemon/snapshot/restamped_rows.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/snapshot/snapshot_writer.h"

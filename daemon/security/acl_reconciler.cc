@@ -6,7 +6,7 @@
 #include "api/acl/built_in.h"
 #include "base/run/log.h"
 #include "base/run/random.h"
-#include "daemon/consul/access_records.h"
+#include "daemon/consul_snapshot/access_records.h"
 #include "daemon/members/seal_exchange.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/consul_records.h"

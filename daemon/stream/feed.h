@@ -17,8 +17,8 @@
 #include "api/query/stream_position.h"
 #include "base/core/duration.h"
 #include "base/run/loop.h"
-#include "daemon/access/context.h"
-#include "daemon/access/watch/topic_index.h"
+#include "daemon/request/context.h"
+#include "daemon/request/watch/topic_index.h"
 #include "daemon/stream/change.h"
 #include "daemon/stream/selection.h"
 

@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "daemon/access/authorization/permitted_rows.h"
-#include "daemon/access/list_output.h"
-#include "daemon/access/watch/all_changes.h"
+#include "daemon/request/authorization/permitted_rows.h"
+#include "daemon/request/list_output.h"
+#include "daemon/request/watch/all_changes.h"
 #include "daemon/store/rows.h"
 #include "daemon/stream/event_batch.h"
 #include "daemon/stream/selection.h"

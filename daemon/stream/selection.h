@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "daemon/access/key_range.h"
-#include "daemon/access/watch/interest.h"
+#include "daemon/request/key_range.h"
+#include "daemon/request/watch/interest.h"
 #include "daemon/stream/change.h"
 #include "daemon/stream/kind.h"
 

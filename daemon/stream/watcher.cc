@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "daemon/access/authorization/permissions.h"
-#include "daemon/access/cluster_state.h"
-#include "daemon/access/contact.h"
-#include "daemon/access/read.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/cluster_state.h"
+#include "daemon/request/contact.h"
+#include "daemon/request/read.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

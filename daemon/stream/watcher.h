@@ -16,9 +16,9 @@
 
 #include "base/core/duration.h"
 #include "base/run/metrics.h"
-#include "daemon/access/context.h"
-#include "daemon/access/evaluation.h"
-#include "daemon/access/requester.h"
+#include "daemon/request/context.h"
+#include "daemon/request/evaluation.h"
+#include "daemon/request/requester.h"
 #include "daemon/stream/event_batch.h"
 #include "daemon/stream/feed.h"
 #include "daemon/stream/reading.h"

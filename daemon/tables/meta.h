@@ -92,7 +92,7 @@ std::string meta_key();
 std::string time_key();
 /// All zero if the state was never initialised.
 Meta read_meta(const ReadRows& rows);
-/// Whether these are rows that end early (daemon/access/metered_rows.h), and they have.
+/// Whether these are rows that end early (daemon/request/metered_rows.h), and they have.
 bool have_ended(const ReadRows& rows);
 /// An index as clients see it: 0 would make their next read return at once.
 inline std::uint64_t not_zero(std::uint64_t index) { return std::max<std::uint64_t>(index, 1); }

@@ -106,7 +106,7 @@ void visit_tasks(const ReadRows& rows, std::string_view queue, TaskState state,
                  FunctionRef<bool(const QueuedTask&)> visit) {
   visit_rows<TaskRef>(rows, state_prefix(queue, state), [&](const TaskRef& ref) {
     const auto task = find_task(rows, ref.number);
-    // The read may have been cut short (daemon/access/metered_rows.h).
+    // The read may have been cut short (daemon/request/metered_rows.h).
     return !task || visit(*task);
   });
 }

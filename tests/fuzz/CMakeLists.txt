@@ -22,7 +22,7 @@ conclave_fuzz(address_template SOURCES address_template_fuzz.cc DEPS cli_sockadd
 conclave_fuzz(archive SOURCES archive_fuzz.cc DEPS api_archive ZLIB::ZLIB)
 conclave_fuzz(bodies SOURCES bodies_fuzz.cc DEPS api_codec daemon_http)
 conclave_fuzz(config SOURCES config_fuzz.cc DEPS cli_config)
-conclave_fuzz(consul_snapshot SOURCES consul_snapshot_fuzz.cc DEPS daemon_consul)
+conclave_fuzz(consul_snapshot SOURCES consul_snapshot_fuzz.cc DEPS daemon_consul_snapshot)
 conclave_fuzz(dns SOURCES dns_fuzz.cc DEPS agent_dns)
 conclave_fuzz(etcd_request SOURCES etcd_request_fuzz.cc DEPS api_grpc tests_simulation_sim_keyspace)
 conclave_fuzz(filter SOURCES filter_fuzz.cc DEPS api_query)

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/core/assert.h"
-#include "daemon/consul/import.h"
+#include "daemon/consul_snapshot/import.h"
 #include "daemon/snapshot/restamped_rows.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/scratch.h"

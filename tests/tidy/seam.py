@@ -1,11 +1,11 @@
-"""Protocols reach the state only through daemon/access and the services on it."""
+"""Protocols reach the state only through daemon/request and the services on it."""
 
 import re
 
 from layers import reach
 from tree import code_of
 
-PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/", "daemon/zookeeper/",
+PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/server/", "daemon/zookeeper/server/",
              "tests/unit/protocol/")
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
 HTTP = ("api/http/", "api/rest/", "daemon/http/")

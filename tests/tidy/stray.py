@@ -3,6 +3,8 @@
 import os
 import re
 
+from tree import folder_of
+
 # Any name in the statement may be a module, as in "from package import (one, other)".
 IMPORT = re.compile(r"^ *(?:from [\w.]+ )?import (?:\([^)]*\)|[\w., ]+)", re.MULTILINE)
 
@@ -66,9 +68,9 @@ def unrun_programs(tree):
 
 def test_folders(tree):
     """A test folder is named after the library it tests, and has a list file."""
+    targets = {folder.replace("/", "_") for folder in map(folder_of, tree.paths) if folder}
     for path in tree.paths:
         parts = path.split("/")
         if parts[:2] == ["tests", "unit"] and len(parts) > 3 and parts[2] != "protocol":
-            library = parts[2].replace("_", "/", 1)
-            if not any(other.startswith(library + "/") for other in tree.paths):
-                yield f"{path}: there is no library {library}"
+            if parts[2] not in targets:
+                yield f"{path}: there is no library {parts[2].replace('_', '/', 1)}"

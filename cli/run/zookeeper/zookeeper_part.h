@@ -8,7 +8,7 @@
 #include "cli/run/options.h"
 #include "daemon/command/zookeeper_commands.h"
 #include "daemon/members/raft_control.h"
-#include "daemon/zookeeper/port.h"
+#include "daemon/zookeeper/server/port.h"
 
 namespace conclave::cli {
 

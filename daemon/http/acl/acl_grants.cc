@@ -14,11 +14,11 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
-#include "daemon/access/authorization/grants.h"
 #include "daemon/acl/bootstrap.h"
 #include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
+#include "daemon/request/authorization/grants.h"
 #include "daemon/tables/acl.h"
 
 namespace conclave::daemon {

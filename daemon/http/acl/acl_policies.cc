@@ -8,11 +8,11 @@
 
 #include "api/codec/writer.h"
 #include "base/core/text.h"
-#include "daemon/access/authorization/grants.h"
 #include "daemon/acl/policies.h"
 #include "daemon/http/acl/acl_requests.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
+#include "daemon/request/authorization/grants.h"
 #include "daemon/tables/acl.h"
 
 namespace conclave::daemon {

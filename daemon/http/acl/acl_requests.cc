@@ -14,10 +14,10 @@
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "base/run/sleep.h"
-#include "daemon/access/read.h"
-#include "daemon/consul/access_records.h"
+#include "daemon/consul_snapshot/access_records.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
+#include "daemon/request/read.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 

@@ -17,11 +17,11 @@
 #include "api/http/message.h"
 #include "api/rest/respond.h"
 #include "base/core/result.h"
-#include "daemon/access/requester.h"
 #include "daemon/acl/acl_view.h"
 #include "daemon/acl/validation.h"
 #include "daemon/command/command.h"
 #include "daemon/http/context.h"
+#include "daemon/request/requester.h"
 #include "daemon/store/rows.h"
 
 namespace conclave::daemon {

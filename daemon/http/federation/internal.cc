@@ -4,12 +4,12 @@
 #include "api/codec/writer.h"
 #include "base/core/hash.h"
 #include "base/core/text.h"
-#include "daemon/access/authorization/permissions.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/json_list.h"
 #include "daemon/http/read.h"
 #include "daemon/read/prepared_query_read.h"
+#include "daemon/request/authorization/permissions.h"
 
 namespace conclave::daemon {
 namespace {

@@ -7,11 +7,11 @@
 #include "api/rest/token.h"
 #include "base/core/printable.h"
 #include "base/run/sleep.h"
-#include "daemon/access/authorization/permissions.h"
 #include "daemon/acl/ownership.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/federation/routing.h"
 #include "daemon/http/read.h"
+#include "daemon/request/authorization/permissions.h"
 
 namespace conclave::daemon {
 namespace {

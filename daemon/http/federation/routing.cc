@@ -11,9 +11,9 @@
 #include "api/rest/respond.h"
 #include "api/rest/token.h"
 #include "api/rpc/repeat.h"
-#include "daemon/access/mirrored.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/parameters.h"
+#include "daemon/request/mirrored.h"
 
 namespace conclave::daemon {
 namespace {

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "api/rest/router.h"
-#include "daemon/access/requester.h"
 #include "daemon/http/context.h"
+#include "daemon/request/requester.h"
 
 namespace conclave::daemon {
 

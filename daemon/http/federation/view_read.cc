@@ -1,7 +1,7 @@
 // Reads of a mirror, and reads with WAN addresses.
 
-#include "daemon/access/mirrored.h"
 #include "daemon/http/read.h"
+#include "daemon/request/mirrored.h"
 #include "daemon/tables/federation.h"
 
 namespace conclave::daemon {

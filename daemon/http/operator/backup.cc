@@ -6,11 +6,11 @@
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
-#include "daemon/access/read.h"
-#include "daemon/access/write.h"
 #include "daemon/backup/backups.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
+#include "daemon/request/read.h"
+#include "daemon/request/write.h"
 
 namespace conclave::daemon {
 namespace {

@@ -9,10 +9,10 @@
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "api/rest/respond.h"
-#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
+#include "daemon/request/cluster_state.h"
 #include "daemon/tables/meta.h"
 #include "daemon/tables/single_rows.h"
 

@@ -7,11 +7,11 @@
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "api/rest/respond.h"
-#include "daemon/access/cluster_state.h"
-#include "daemon/access/guarded.h"
-#include "daemon/access/read.h"
-#include "daemon/access/write.h"
 #include "daemon/http/handlers.h"
+#include "daemon/request/cluster_state.h"
+#include "daemon/request/guarded.h"
+#include "daemon/request/read.h"
+#include "daemon/request/write.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {

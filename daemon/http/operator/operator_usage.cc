@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "api/codec/writer.h"
-#include "daemon/access/cluster_state.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/read/usage_read.h"
+#include "daemon/request/cluster_state.h"
 
 namespace conclave::daemon {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The body of PUT /v1/snapshot on its way in: taken apart on the snapshot thread while it arrives,
-/// the state written to a file. It may be ours or Consul's own (daemon/consul).
+/// the state written to a file. It may be ours or Consul's own (daemon/consul_snapshot).
 
 #include <cstdint>
 #include <functional>
@@ -14,8 +14,8 @@
 #include "api/model/restore_plan.h"
 #include "base/run/condition.h"
 #include "base/run/loop.h"
-#include "daemon/access/authorization/restored_access.h"
 #include "daemon/replica/snapshot_service.h"
+#include "daemon/request/authorization/restored_access.h"
 
 namespace conclave::daemon {
 

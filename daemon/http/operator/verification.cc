@@ -5,11 +5,11 @@
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
-#include "daemon/access/cluster_state.h"
-#include "daemon/access/read.h"
-#include "daemon/access/write.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/parameters.h"
+#include "daemon/request/cluster_state.h"
+#include "daemon/request/read.h"
+#include "daemon/request/write.h"
 #include "daemon/verification/report.h"
 #include "daemon/verification/verifier.h"
 

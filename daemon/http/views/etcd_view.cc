@@ -10,10 +10,10 @@
 
 #include "api/etcd/reports.h"
 #include "api/rest/respond.h"
+#include "daemon/etcd/service/browsing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/views/view.h"
-#include "daemon/keyspace/browsing.h"
 #include "daemon/members/operations.h"
 
 namespace conclave::daemon {

@@ -9,9 +9,9 @@
 
 #include "api/codec/writer.h"
 #include "api/rest/respond.h"
-#include "daemon/access/cluster_state.h"
 #include "daemon/http/context.h"
 #include "daemon/http/read.h"
+#include "daemon/request/cluster_state.h"
 
 namespace conclave::daemon {
 

@@ -8,13 +8,13 @@
 
 #include "api/codec/reader.h"
 #include "base/core/printable.h"
-#include "daemon/access/zookeeper/administration.h"
-#include "daemon/access/zookeeper/browsing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/parameters.h"
 #include "daemon/http/views/view.h"
 #include "daemon/members/operations.h"
-#include "daemon/zookeeper/watch_reports.h"
+#include "daemon/zookeeper/server/watch_reports.h"
+#include "daemon/zookeeper/service/administration.h"
+#include "daemon/zookeeper/service/browsing.h"
 
 namespace conclave::daemon {
 namespace {

@@ -68,7 +68,7 @@ std::optional<std::string> row_written_by(const ReadRows& rows, const ChangeRow&
 /// Shows keys, nodes, services, checks and their indexes as of a revision, and all other tables in
 /// their current state. A scan stays within one table. Views returned by get() live as long as this
 /// object and the underlying rows. If the underlying read is cut short
-/// (daemon/access/metered_rows.h), results are meaningless but still structurally consistent.
+/// (daemon/request/metered_rows.h), results are meaningless but still structurally consistent.
 class RowsAtRevision final : public ReadRows {
  public:
   /// Requires: History::check(). Only the history's keys may be read. `history` must outlive this

@@ -1,4 +1,4 @@
-/// bench_http_probe: api/http and daemon/access without a store, to measure the HTTP layer alone
+/// bench_http_probe: api/http and daemon/request without a store, to measure the HTTP layer alone
 /// and the cost of a parked query. GET returns 300 bytes; GET with ?index stays parked after the
 /// first answer; PUT returns true.
 

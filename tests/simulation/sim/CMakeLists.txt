@@ -18,7 +18,7 @@ conclave_test(
           zookeeper/timers.cc zookeeper/truth.cc zookeeper/wire.cc zookeeper/witness.cc
           zookeeper/workload.cc
   DEPS base_core raft_core raft_host raft_net daemon_expiry daemon_read daemon_replica daemon_state
-       daemon_verification daemon_znodes tests_simulation_raft_cluster
+       daemon_verification daemon_zookeeper_connection tests_simulation_raft_cluster
        tests_simulation_sim_keyspace fmt::fmt
   TIMEOUT 900)
 target_compile_definitions(sim PRIVATE CONCLAVE_CORE_MUTATIONS)

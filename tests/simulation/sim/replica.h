@@ -1,6 +1,6 @@
 #pragma once
 
-/// Does what daemon/replica, daemon/expiry and daemon/access do on a server, in simulated time:
+/// Does what daemon/replica, daemon/expiry and daemon/request do on a server, in simulated time:
 /// proposes commands, permits reads, times sessions and wakes watches. Decisions are made by the
 /// real objects (Proposals, ClusterClock, LeaseClock, SessionTimers, apply); the coroutines and
 /// timers around them are replaced by callbacks.

@@ -8,7 +8,7 @@
 #include "tests/simulation/sim/replica.h"
 #include "tests/simulation/sim/server.h"
 
-/// The leader's work for the etcd keyspace, as daemon/keyspace/upkeep.cc does it. The simulated
+/// The leader's work for the etcd keyspace, as daemon/etcd/service/upkeep.cc does it. The simulated
 /// clients have no long leases.
 
 namespace conclave::sim {

@@ -6,7 +6,7 @@
 
 #include "api/codec/reader.h"
 #include "api/model/history_report.h"
-#include "daemon/access/authorization/permissions.h"
+#include "daemon/request/authorization/permissions.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"

@@ -8,10 +8,10 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
-#include "daemon/access/large_reads.h"
-#include "daemon/access/watch/hub.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/routes.h"
+#include "daemon/request/large_reads.h"
+#include "daemon/request/watch/hub.h"
 
 namespace conclave::daemon {
 

@@ -1,3 +1,3 @@
 conclave_test(NAME protocol_seam LABEL unit
   SOURCES line_protocol_test.cc
-  DEPS daemon_access daemon_stream daemon_state daemon_store)
+  DEPS daemon_request daemon_stream daemon_state daemon_store)

@@ -1,6 +1,6 @@
 #pragma once
 
-/// A minimal protocol over daemon/access, as a model for real ones: it decodes, calls and encodes.
+/// A minimal protocol over daemon/request, as a model for real ones: it decodes, calls and encodes.
 ///
 ///   put KEY VALUE              ok REVISION
 ///   range BEGIN END REVISION   ok KEY=VALUE ...
@@ -13,10 +13,10 @@
 #include <sstream>
 #include <string>
 
-#include "daemon/access/admitted.h"
-#include "daemon/access/range_read.h"
-#include "daemon/access/sessions.h"
-#include "daemon/access/write.h"
+#include "daemon/request/admitted.h"
+#include "daemon/request/range_read.h"
+#include "daemon/request/sessions.h"
+#include "daemon/request/write.h"
 #include "daemon/stream/watcher.h"
 
 namespace conclave::daemon {

@@ -1,4 +1,4 @@
-// Tests the features that a protocol inherits from daemon/access.
+// Tests the features that a protocol inherits from daemon/request.
 
 #include "tests/unit/protocol/line_protocol.h"
 

@@ -1,1 +1,1 @@
-conclave_library(HOT DEPS daemon_keyspace fmt::fmt)
+conclave_library(HOT DEPS daemon_etcd_service fmt::fmt)

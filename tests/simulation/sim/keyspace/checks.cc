@@ -12,7 +12,7 @@
 #include "api/etcd/validation.h"
 #include "api/grpc/protobuf.h"
 #include "base/core/assert.h"
-#include "daemon/access/list_output.h"
+#include "daemon/request/list_output.h"
 #include "daemon/tables/etcd/versions.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/row.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "daemon/command/outcome.h"
-#include "daemon/keyspace/responses.h"
+#include "daemon/etcd/service/responses.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/etcd/range.h"
 #include "tests/simulation/sim/keyspace/model.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 /// A second, simple implementation of etcd's keys, revisions and leases: a map and a list of
-/// events, without rows or places. tests/unit/daemon_keyspace uses it too.
+/// events, without rows or places. tests/unit/daemon_etcd_service uses it too.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,3 +1,0 @@
-conclave_library(
-  DEPS base_core base_run api_model api_etcd api_acl api_archive api_http api_http2 api_grpc
-       api_admission api_rest daemon_tables daemon_access daemon_members daemon_keyspace fmt::fmt)

@@ -1,0 +1,164 @@
+#include "daemon/etcd/server/members.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "api/archive/archive_reader.h"
+#include "api/http/target.h"
+#include "base/core/hash.h"
+#include "base/core/host_port.h"
+#include "base/run/sleep.h"
+#include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/reading.h"
+#include "daemon/etcd/service/status.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+bool is_peer_url(std::string_view url) {
+  const std::size_t scheme = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : 0;
+  return scheme != 0 && !url.substr(scheme).contains('/') && split_host_port(url.substr(scheme));
+}
+
+Task<MembersResponse> members_now(Call* call) {
+  const RaftConfigurationView view = co_await call->services.cluster.raft_configuration();
+  MembersResponse response{.header = call->keyspace()->header(0)};
+  for (const RaftServerView& server : view.servers) {
+    ClusterMember& member = response.members.emplace_back(ClusterMember{
+        .id = member_id_of(server.id), .name = server.name, .is_learner = !server.voter});
+    member.peer_urls.emplace_back("conclave://" + server.address);
+    if (std::string url = client_url_of(*call->keyspace(), server.id); !url.empty())
+      member.client_urls.emplace_back(std::move(url));
+  }
+  co_return response;
+}
+
+/// Finds the server that an operator wants to act on. `missing`: the error if there is none.
+Task<GrpcResult<RaftServerView>> find_server(Call* call, std::uint64_t member_id, Fault missing) {
+  const auto allowed = co_await authorize_cluster_operation(call->keyspace(), &call->client,
+                                                            api::Resource::operator_);
+  if (!allowed) co_return std::unexpected(allowed.error());
+  const RaftConfigurationView view = co_await call->services.cluster.raft_configuration();
+  const auto found = std::ranges::find(
+      view.servers, member_id, [](const RaftServerView& one) { return member_id_of(one.id); });
+  if (found == view.servers.end()) co_return fail_with(missing);
+  co_return *found;
+}
+
+Task<GrpcResult<api::Response>> ask_conclave(Call* call, api::Method method, std::string target) {
+  api::Request request;
+  request.method = method;
+  request.method_text = method == api::Method::get    ? "GET"
+                        : method == api::Method::post ? "POST"
+                                                      : "DELETE";
+  api::parse_target(target, request);
+  request.client_address = call->client.requester.address;
+  request.client_certificate = call->client.requester.certificate;
+  request.headers.push_back({"x-consul-token", call->client.requester.token});
+  api::Response response = co_await call->services.ask_http(std::move(request));
+  if (response.status == 200) co_return response;
+  if (response.status == 403) co_return fail_with(Fault::permission_denied);
+  const auto* text = std::get_if<std::string>(&response.body);
+  co_return api::fail_call(GrpcCode::failed_precondition,
+                           text != nullptr ? *text : "the operation failed");
+}
+
+}  // namespace
+
+Task<GrpcResult<MembersResponse>> list_members(Call* call, MemberListRequest request) {
+  if (request.linearizable) {
+    if (const auto ready = co_await await_leader(call->keyspace()); !ready)
+      co_return std::unexpected(ready.error());
+  }
+  if (const auto caller = co_await authorize(call->keyspace(), &call->client, needs_identity);
+      !caller)
+    co_return std::unexpected(caller.error());
+  co_return co_await members_now(call);
+}
+
+Task<GrpcResult<MembersResponse>> remove_member(Call* call, MemberId request) {
+  const auto server = co_await find_server(call, request.id, Fault::member_not_found);
+  if (!server) co_return std::unexpected(server.error());
+  const auto removed = co_await ask_conclave(
+      call, api::Method::del, "/v1/operator/raft/peer?id=" + api::percent_encode(server->id));
+  if (!removed) co_return std::unexpected(removed.error());
+  MembersResponse rest = co_await members_now(call);
+  std::erase_if(rest.members, [&](const ClusterMember& member) { return member.id == request.id; });
+  co_return rest;
+}
+
+Task<GrpcResult<MembersResponse>> add_member(Call*, MemberAddRequest request) {
+  if (request.peer_urls.empty() || !std::ranges::all_of(request.peer_urls, is_peer_url))
+    co_return fail_with(Fault::member_urls_invalid);
+  co_return api::fail_call(
+      GrpcCode::failed_precondition,
+      "Conclave's servers join by themselves: start the new one with -server -retry-join ADDRESS");
+}
+
+Task<GrpcResult<MembersResponse>> update_member(Call* call, MemberId request) {
+  if (const auto server = co_await find_server(call, request.id, Fault::member_not_found); !server)
+    co_return std::unexpected(server.error());
+  co_return api::fail_call(
+      GrpcCode::failed_precondition,
+      "Conclave's servers announce their own addresses: restart this one with the new -advertise");
+}
+
+Task<GrpcResult<MembersResponse>> promote_member(Call* call, MemberId request) {
+  const auto server = co_await find_server(call, request.id, Fault::member_not_found);
+  if (!server) co_return std::unexpected(server.error());
+  if (server->voter) co_return fail_with(Fault::member_not_learner);
+  co_return api::fail_call(
+      GrpcCode::failed_precondition,
+      "autopilot promotes a server by itself once it has caught up and is stable");
+}
+
+Task<GrpcResult<HeaderResponse>> move_leader(Call* call, MoveLeaderRequest request) {
+  const auto server = co_await find_server(call, request.target_id, Fault::bad_transferee);
+  if (!server) co_return std::unexpected(server.error());
+  if (!call->keyspace()->context.replica.leader().is_leader) co_return fail_with(Fault::not_leader);
+  if (!server->voter) co_return fail_with(Fault::bad_transferee);
+  if (!server->leader) {
+    const auto moved = co_await ask_conclave(
+        call, api::Method::post,
+        "/v1/operator/raft/transfer-leader?id=" + api::percent_encode(server->id));
+    if (!moved) co_return std::unexpected(moved.error());
+  }
+  co_return HeaderResponse{call->keyspace()->header()};
+}
+
+Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {
+  if (auto allowed =
+          co_await authorize_cluster_operation(call->keyspace(), &call->client, api::Resource::acl);
+      !allowed)
+    co_return allowed;
+  const auto backup = co_await ask_conclave(call, api::Method::get, "/v1/snapshot");
+  if (!backup) co_return std::unexpected(backup.error());
+  co_await finish_audit(call, {});
+  api::BodyStream& archive = *std::get<std::unique_ptr<api::BodyStream>>(backup->body);
+  Sha256 digest;
+  // The size is not known in advance. Clients look only at whether anything remains.
+  SnapshotResponse part{.header = call->keyspace()->header(),
+                        .remaining_bytes = api::etcd_digest_bytes,
+                        .version = std::string(api_version)};
+  for (std::uint64_t size = 0; part.remaining_bytes != 0; size += part.blob.size()) {
+    if (auto room = co_await await_room(call); !room) co_return room;
+    Result<std::string> piece = co_await archive.next();
+    if (!piece) co_return std::unexpected(status_of(piece.error()));
+    const bool is_last = piece->empty();
+    part.blob = is_last ? std::string(-size % api::etcd_block_bytes, '\0') : std::move(*piece);
+    digest.add(part.blob);
+    if (is_last) {
+      part.blob += digest.finish();
+      part.remaining_bytes = 0;
+    }
+    call->grpc.send(part);
+    co_await yield_turn(call->keyspace()->context.loop);
+  }
+  co_return GrpcResult<void>();
+}
+
+}  // namespace conclave::daemon::etcd

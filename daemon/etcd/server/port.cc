@@ -1,0 +1,167 @@
+#include "daemon/etcd/server/port.h"
+
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "api/http2/server.h"
+#include "api/rest/origins.h"
+#include "daemon/etcd/server/probes.h"
+#include "daemon/request/admitted.h"
+#include "daemon/request/contact.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+/// As in etcd, a message may exceed the limit of a write by this much before gRPC refuses it.
+constexpr std::size_t message_overhead_bytes = 512 << 10;
+
+std::string token_in(const api::Request& request) {
+  std::string_view token = request.header("token");
+  if (token.empty()) token = request.header("authorization");
+  if (token.starts_with("Bearer ")) token.remove_prefix(std::string_view("Bearer ").size());
+  return std::string(token);
+}
+
+void refuse_at_gateway(api::Exchange& exchange, const GrpcStatus& status) {
+  exchange.respond(api::http_status_of(status.code), "application/json",
+                   api::gateway_error(status));
+}
+
+}  // namespace
+
+Port::Port(Services services, std::vector<std::string> own_names)
+    : services_(std::move(services)),
+      own_names_(std::move(own_names)),
+      serve_(
+          [this](std::shared_ptr<api::Exchange> exchange) { return serve(std::move(exchange)); }),
+      received_bytes_(services_.keyspace.context.metrics.counter(
+          "conclave.etcd.received_bytes", "Bytes of requests on the etcd port")),
+      sent_bytes_(services_.keyspace.context.metrics.counter(
+          "conclave.etcd.sent_bytes", "Bytes of responses on the etcd port")),
+      writes_failed_(services_.keyspace.context.metrics.counter(
+          "conclave.etcd.writes_failed", "Writes on the etcd port that ended as unavailable")) {}
+
+std::size_t Port::message_bytes_max() const {
+  return static_cast<std::size_t>(services_.keyspace.options.request_bytes_max) +
+         message_overhead_bytes;
+}
+
+Task<api::Response> Port::handle(api::Request request) {
+  co_return api::serve_exchange(services_.keyspace.context.loop, serve_, std::move(request));
+}
+
+/// Room for base64.
+std::uint64_t Port::body_limit(const api::Request&) const { return 2 * message_bytes_max(); }
+
+api::Response Port::body_too_large(const api::Request&, std::uint64_t) const {
+  api::Response response;
+  response.status = api::http_status_of(GrpcCode::resource_exhausted);
+  response.content_type = "application/json";
+  response.body =
+      api::gateway_error({GrpcCode::resource_exhausted, "grpc: received message larger than max"});
+  return response;
+}
+
+std::unique_ptr<api::Multiplexer> Port::multiplex(api::Multiplexer::Peer peer) {
+  return api::make_http2_server(services_.keyspace.context.loop, serve_, std::move(peer));
+}
+
+Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
+  const api::Request& request = exchange->request;
+  AccessContext& context = services_.keyspace.context;
+  if (api::is_cross_site_write(request, own_names_) || api::is_rebound(request, own_names_)) {
+    co_return refuse_at_gateway(*exchange, {GrpcCode::permission_denied,
+                                            "requests from pages of other web sites are refused"});
+  }
+  const auto encoding = api::is_grpc(request) ? api::Encoding::protobuf : api::Encoding::json;
+  const Method* const method = find_method(request.path, encoding);
+  if (encoding == api::Encoding::json) {
+    if (!request.path.starts_with("/v3"))
+      co_return co_await serve_probe(&services_.keyspace, exchange.get(), token_in(request));
+    if (method == nullptr)
+      co_return refuse_at_gateway(*exchange, {GrpcCode::not_found, "Not Found"});
+    if (request.method != api::Method::post)
+      co_return refuse_at_gateway(*exchange, {GrpcCode::unimplemented, "Method Not Allowed"});
+  } else if (method == nullptr) {
+    co_return api::GrpcCall(exchange, encoding, false, 0)
+        .finish({GrpcCode::unimplemented, "unknown method " + request.path});
+  }
+  const Nanos began = context.clock.boot_now();
+  Call call{.services = services_,
+            .grpc = {exchange,
+                     encoding,
+                     method->shape != Shape::unary,
+                     message_bytes_max(),
+                     {&received_bytes_, &sent_bytes_}},
+            .client = {.requester = {.node = {},
+                                     .node_id = {},
+                                     .address = request.client_address,
+                                     .token = token_in(request),
+                                     .certificate = request.client_certificate},
+                       .encoding = encoding,
+                       .began = context.clock.wall_now()},
+            .needs_leader = request.header("hasleader") == "true" ||
+                            request.header("grpc-metadata-hasleader") == "true",
+            .is_write = method->is_write};
+  metrics_of(*method).started->add();
+  std::optional<GrpcStatus> status = admit_call(*method, call);
+  if (!status) {
+    auto served = co_await method->serve(&call);
+    status = served ? GrpcStatus{} : std::move(served).error();
+  }
+  if (call.audit.entry() != nullptr) co_await finish_audit(&call, *status);
+  call.grpc.finish(*status);
+  count_end(*method, call, status->code, context.clock.boot_now() - began);
+}
+
+std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
+  AccessContext& context = services_.keyspace.context;
+  context.admission.note_request(context.loop.executor());
+  if (!context.admission.admits_all()) {
+    const std::string_view name = method.path.substr(method.path.rfind('/') + 1);
+    api::Admitted admitted = admit(context, call.client.requester,
+                                   {.urgency = method.urgency,
+                                    .writes = method.is_write,
+                                    .event_type = "EtcdEvent",
+                                    .name = std::string(name),
+                                    .target = std::string(method.path)});
+    call.audit = std::move(admitted.audit);
+    call.client.requester.audit = call.audit.entry();
+    if (admitted.refusal) return status_of(admitted.refusal->error);
+  }
+  if (call.needs_leader && !is_in_contact(context.replica)) return status_of(Fault::no_leader);
+  return std::nullopt;
+}
+
+Port::MethodMetrics& Port::metrics_of(const Method& method) {
+  MethodMetrics& metrics = metrics_[static_cast<std::size_t>(&method - methods().data())];
+  if (metrics.started != nullptr) return metrics;
+  constexpr std::array shapes = {"unary", "server_stream", "bidi_stream"};
+  const std::size_t slash = method.path.rfind('/');
+  metrics.labels = {{"grpc_method", std::string(method.path.substr(slash + 1))},
+                    {"grpc_service", std::string(method.path.substr(1, slash - 1))},
+                    {"grpc_type", shapes.at(std::to_underlying(method.shape))}};
+  Metrics& registry = services_.keyspace.context.metrics;
+  metrics.started = &registry.counter("conclave.etcd.calls_started", "Calls begun on the etcd port",
+                                      metrics.labels);
+  metrics.time = &registry.histogram("conclave.etcd.call_time",
+                                     "Duration of calls on the etcd port", metrics.labels);
+  return metrics;
+}
+
+void Port::count_end(const Method& method, const Call& call, GrpcCode code, Nanos took) {
+  MethodMetrics& metrics = metrics_of(method);
+  Counter*& handled = metrics.handled[code];
+  if (handled == nullptr) {
+    std::vector<Label> labels = metrics.labels;
+    labels.insert(labels.begin(), {"grpc_code", std::string(api::name_of(code))});
+    handled = &services_.keyspace.context.metrics.counter(
+        "conclave.etcd.calls_handled", "Calls ended on the etcd port", std::move(labels));
+  }
+  handled->add();
+  metrics.time->observe(took);
+  if (call.is_write && code == GrpcCode::unavailable) writes_failed_.add();
+}
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,243 @@
+#include "daemon/etcd/server/watch_stream.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <limits>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/etcd/watch.h"
+#include "base/core/assert.h"
+#include "base/run/sleep.h"
+#include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/events.h"
+#include "daemon/etcd/service/reading.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+/// Handled before the stream lets other tasks run.
+constexpr int requests_per_turn = 256;
+
+/// As Go prints a status. Its client looks for this text to decide whether to log in again.
+std::string as_go_error(const GrpcStatus& status) {
+  return fmt::format("rpc error: code = {} desc = {}", api::name_of(status.code), status.message);
+}
+
+struct Watch {
+  EventQuery query;  ///< Without what changes.
+  std::int64_t start_revision = 0;
+  bool wants_notifications = false;
+  bool has_had_events = false;                    ///< Since the last round of notifications.
+  std::optional<Subscription> subscription = {};  ///< None: it was cancelled as compacted.
+};
+
+class WatchStream {
+ public:
+  explicit WatchStream(Call& call) : call_(call), keyspace_(call.services.keyspace) {}
+
+  Task<GrpcResult<void>> run();
+
+ private:
+  Task<GrpcResult<void>> handle_requests();
+  Task<GrpcResult<void>> create(WatchCreateRequest request);
+  void refuse(std::string reason);
+  void begin_watch(const WatchCreateRequest& request);
+  void cancel_as_compacted(Watch& watch, std::int64_t compact_revision);
+  /// Sends one response, or all fragments of one revision.
+  Task<GrpcResult<void>> deliver(Watch* watch, std::int64_t target);
+  void send_progress(std::int64_t revision);
+
+  Call& call_;
+  Keyspace& keyspace_;
+  std::map<std::int64_t, Watch> watches_;
+  std::deque<std::int64_t> due_;  ///< Ids. Some may be of watches that are gone or no longer due.
+  std::int64_t next_id_ = 0;
+  std::size_t progress_requests_ = 0;
+  std::int64_t progress_revision_ =
+      0;  ///< At the latest request or new watch. Progress is never less.
+  Nanos next_notification_ =
+      keyspace_.context.clock.boot_now() + keyspace_.options.progress_interval;
+};
+
+Task<GrpcResult<void>> WatchStream::run() {
+  for (;;) {
+    if (auto room = co_await await_room(&call_); !room) co_return room;
+    if (auto handled = co_await handle_requests(); !handled) co_return handled;
+    const std::int64_t target = keyspace_.feed.revision();
+    bool is_behind = false;
+    for (std::size_t turns = due_.size(); turns > 0; --turns) {
+      const auto found = watches_.find(due_.front());
+      due_.pop_front();
+      if (found == watches_.end() || !found->second.subscription) continue;
+      if (auto sent = co_await deliver(&found->second, target); !sent) co_return sent;
+      const auto& subscription = found->second.subscription;
+      if (!subscription || !subscription->is_due()) continue;
+      due_.push_back(found->first);
+      is_behind = is_behind || subscription->from().revision <= target;
+    }
+    if (!is_behind) send_progress(target);
+    if (call_.grpc.has_request() || !due_.empty() || progress_requests_ > 0) {
+      co_await yield_turn(keyspace_.context.loop);
+    } else if (!call_.interruption()) {
+      co_await call_.wait(next_notification_ - keyspace_.context.clock.boot_now());
+    }
+  }
+}
+
+Task<GrpcResult<void>> WatchStream::handle_requests() {
+  for (int handled = 0; handled < requests_per_turn; ++handled) {
+    auto request = call_.grpc.take<WatchRequest>();
+    if (!request) co_return std::unexpected(request.error());
+    if (!*request) break;
+    auto& [create_request, cancel_request, progress_request] = **request;
+    if (create_request) {
+      if (const auto created = co_await create(std::move(*create_request)); !created)
+        co_return std::unexpected(created.error());
+    } else if (cancel_request && watches_.erase(cancel_request->watch_id) > 0) {
+      call_.grpc.send(WatchResponse{
+          .header = keyspace_.header(), .watch_id = cancel_request->watch_id, .canceled = true});
+    } else if (progress_request) {
+      if (const auto ready = co_await await_readable(&keyspace_, true); !ready)
+        co_return std::unexpected(ready.error());
+      ++progress_requests_;
+      progress_revision_ = keyspace_.summary().revision;
+    }
+  }
+  co_return GrpcResult<void>();
+}
+
+Task<GrpcResult<void>> WatchStream::create(WatchCreateRequest request) {
+  if (request.key.empty()) request.key = zero_byte;
+  if (auto ready = co_await await_readable(&keyspace_, true); !ready) co_return ready;
+  const auto caller =
+      co_await authorize(&keyspace_, &call_.client, [&](const Rights& rights, const ReadRows&) {
+        return rights.covers(PermissionType::read, interval_of(request));
+      });
+  // A cancelled watch is final for its client, but a stream that ends is opened again.
+  if (!caller && caller.error().code == GrpcCode::unavailable)
+    co_return std::unexpected(caller.error());
+  if (!caller) {
+    refuse(as_go_error(caller.error()));
+  } else if (request.start_revision < 0) {
+    refuse(status_of(Fault::compacted).message);
+  } else if (interval_of(request).is_empty()) {
+    refuse("mvcc: watcher range is empty");
+  } else if (request.watch_id != 0 && watches_.contains(request.watch_id)) {
+    refuse("mvcc: duplicate watch ID provided on the WatchStream");
+  } else if (watches_.size() == watches_max) {
+    refuse(status_of(Fault::too_many_requests).message);
+  } else {
+    begin_watch(request);
+  }
+  co_return GrpcResult<void>();
+}
+
+void WatchStream::refuse(std::string reason) {
+  call_.grpc.send(WatchResponse{.header = keyspace_.header(),
+                                .watch_id = no_watch_id,
+                                .created = true,
+                                .canceled = true,
+                                .cancel_reason = std::move(reason)});
+}
+
+void WatchStream::begin_watch(const WatchCreateRequest& request) {
+  while (request.watch_id == 0 && watches_.contains(next_id_)) ++next_id_;
+  const std::int64_t id = request.watch_id != 0 ? request.watch_id : next_id_++;
+  const Summary summary = keyspace_.summary();
+  CONCLAVE_ASSERT_WHY(!watches_.contains(id), "watch ids are unique within a stream");
+  CONCLAVE_ASSERT_WHY(watches_.size() < watches_max, "create() enforces the limit");
+  Watch& watch = watches_[id];
+  watch.query = {
+      .watch_id = id,
+      .has_puts = std::ranges::count(request.filters, WatchFilter::no_put) == 0,
+      .has_deletes = std::ranges::count(request.filters, WatchFilter::no_delete) == 0,
+      .prev_kv_after =
+          request.prev_kv ? summary.compacted : std::numeric_limits<std::int64_t>::max(),
+      .fragment_bytes =
+          request.fragment ? static_cast<std::size_t>(keyspace_.options.request_bytes_max) : 0};
+  watch.start_revision = request.start_revision;
+  progress_revision_ = summary.revision;
+  watch.wants_notifications = request.progress_notify;
+  call_.grpc.send(
+      WatchResponse{.header = keyspace_.header(summary.revision), .watch_id = id, .created = true});
+  const std::int64_t earliest = summary.first_watchable();
+  if (request.start_revision != 0 && request.start_revision < earliest)
+    return cancel_as_compacted(watch, earliest);
+  watch.subscription.emplace(keyspace_.feed, interval_of(request), request.start_revision,
+                             [this, id] {
+                               due_.push_back(id);
+                               call_.grpc.exchange().wake();
+                             });
+}
+
+/// As in etcd, the id stays in use until the client cancels it too.
+void WatchStream::cancel_as_compacted(Watch& watch, std::int64_t compact_revision) {
+  watch.subscription.reset();
+  call_.grpc.send(WatchResponse{.header = keyspace_.header(0),
+                                .watch_id = watch.query.watch_id,
+                                .canceled = true,
+                                .compact_revision = compact_revision});
+}
+
+Task<GrpcResult<void>> WatchStream::deliver(Watch* watch, std::int64_t target) {
+  Subscription& subscription = *watch->subscription;
+  for (bool goes_on = subscription.is_due() && subscription.from().revision <= target; goes_on;) {
+    if (call_.grpc.exchange().is_congested()) {
+      if (auto room = co_await await_room(&call_); !room) co_return room;
+    }
+    auto events =
+        co_await read_events(&keyspace_, &call_.client, &subscription, watch->query, target);
+    if (!events) co_return std::unexpected(events.error());
+    if (events->batch.compact_revision != 0)
+      cancel_as_compacted(*watch, events->batch.compact_revision);
+    if (events->batch.events == 0) break;
+    CONCLAVE_ASSERT_WHY(watch->subscription, "a cancelled watch gets no events");
+    watch->has_had_events = true;
+    goes_on = events->batch.is_fragment;
+    if (auto sent = co_await send_body(&call_, std::move(events->response)); !sent) co_return sent;
+  }
+  co_return GrpcResult<void>();
+}
+
+/// Requires: all watches have their events up to `revision`, and no later ones.
+void WatchStream::send_progress(std::int64_t revision) {
+  if (progress_requests_ > 0) {
+    bool has_watches = false;
+    bool has_future_watch = false;
+    for (const auto& [id, watch] : watches_) {
+      has_watches = has_watches || watch.subscription;
+      has_future_watch =
+          has_future_watch || watch.start_revision > std::max(revision, progress_revision_);
+    }
+    if (!has_watches || has_future_watch) progress_requests_ = 0;
+    for (; progress_requests_ > 0 && revision >= progress_revision_; --progress_requests_) {
+      call_.grpc.send(WatchResponse{.header = keyspace_.header(revision), .watch_id = no_watch_id});
+    }
+  }
+  const Nanos now = keyspace_.context.clock.boot_now();
+  if (now < next_notification_) return;
+  next_notification_ = now + keyspace_.options.progress_interval;
+  for (auto& [id, watch] : watches_) {
+    const bool is_quiet = !std::exchange(watch.has_had_events, false);
+    if (!is_quiet || !watch.wants_notifications || !watch.subscription) continue;
+    // A client resumes after this revision, so it must not be one from before the watch began.
+    if (std::max(watch.start_revision, watch.subscription->from().revision - 1) > revision)
+      continue;
+    call_.grpc.send(WatchResponse{.header = keyspace_.header(revision), .watch_id = id});
+  }
+}
+
+}  // namespace
+
+Task<GrpcResult<void>> watch(Call* call) {
+  WatchStream stream(*call);
+  co_return co_await stream.run();
+}
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,90 @@
+#include "daemon/etcd/service/authorization.h"
+
+#include <string>
+#include <utility>
+#include "api/audit/entry.h"
+#include "daemon/etcd/service/credentials.h"
+#include "daemon/etcd/service/reading.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/state/etcd/changes.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+Checked<EtcdPrivilege> privilege_of(AccessContext& context, const Requester& requester) {
+  if (!context.settings->acl.enabled || is_user_token(requester.token)) return EtcdPrivilege::none;
+  const auto cached = grant_now(context, requester);
+  if (!cached) return std::unexpected(Fault::invalid_token);
+  if (cached->grant->allows(api::Resource::etcd, api::Level::write)) return EtcdPrivilege::all;
+  return cached->grant->allows(api::Resource::etcd, api::Level::read) ? EtcdPrivilege::read
+                                                                      : EtcdPrivilege::none;
+}
+
+Checked<EtcdCaller> identify(Keyspace& keyspace, const Client& client, const ReadRows& rows) {
+  const Requester& requester = client.requester;
+  const GrantSettings& acl = keyspace.context.settings->acl;
+  const AuthState auth = read_auth(rows);
+  const bool is_certified = keyspace.options.trusts_certificates && !requester.certificate.empty();
+  if (requester.token.empty() && (auth.is_enabled || is_certified)) {
+    return EtcdCaller{.user = is_certified ? common_name(requester.certificate) : ""};
+  }
+  const Checked<EtcdPrivilege> privilege = privilege_of(keyspace.context, requester);
+  if (!privilege) return std::unexpected(privilege.error());
+  const bool is_open = !auth.is_enabled && (!acl.enabled || acl.otherwise == api::Level::write);
+  if (is_open && *privilege != EtcdPrivilege::all) return EtcdCaller{};
+  if (*privilege != EtcdPrivilege::none) return EtcdCaller{.privilege = *privilege};
+  if (acl.enabled && !is_user_token(requester.token))
+    return std::unexpected(Fault::permission_denied);
+  const auto claims = auth.is_enabled ? read_token(requester.token, auth.token_key) : std::nullopt;
+  if (!claims || claims->expires_at < client.began) return std::unexpected(Fault::invalid_token);
+  return EtcdCaller{.user = claims->user, .password_epoch = claims->password_epoch};
+}
+
+}  // namespace
+
+Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need) {
+  const ReadSnapshot snapshot = whole_state(keyspace.context);
+  Checked<EtcdCaller> caller = identify(keyspace, client, snapshot.rows());
+  if (!caller) return caller;
+  if (client.requester.audit != nullptr && !caller->user.empty())
+    client.requester.audit->accessor_id = "etcd:" + caller->user;
+  const Checked<Rights> rights = rights_of(snapshot.rows(), *caller);
+  if (!rights) return std::unexpected(rights.error());
+  if (!need(*rights, snapshot.rows())) return std::unexpected(Fault::permission_denied);
+  return caller;
+}
+
+Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need) {
+  Checked<EtcdCaller> caller = authorize_now(*keyspace, *client, need);
+  if (!caller) {
+    if (const auto current = co_await await_leader(keyspace); !current)
+      co_return std::unexpected(current.error());
+    caller = authorize_now(*keyspace, *client, need);
+  }
+  if (caller) co_return std::move(*caller);
+  if (client->requester.audit != nullptr) client->requester.audit->is_refused = true;
+  co_return fail_with(caller.error());
+}
+
+Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Client* client,
+                                                   api::Resource resource) {
+  AccessContext& context = keyspace->context;
+  if (!context.settings->acl.enabled) {
+    if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
+      co_return std::unexpected(root.error());
+  } else if (!check_permission(context, client->requester, resource, api::Level::write)) {
+    if (auto current = co_await await_leader(keyspace); !current) co_return current;
+    if (!check_permission(context, client->requester, resource, api::Level::write)) {
+      co_return api::fail_call(GrpcCode::permission_denied,
+                               status_of(Fault::permission_denied).message +
+                                   ": this needs a Conclave token with " +
+                                   std::string(api::resource_name(resource)) + R"( = "write")");
+    }
+  }
+  if (!keyspace->options.is_http_restricted) co_return GrpcResult<void>();
+  co_return api::fail_call(
+      GrpcCode::permission_denied,
+      "this acts on the whole cluster, whose HTTP API is restricted: use that API, or `conclave`");
+}
+
+}  // namespace conclave::daemon::etcd

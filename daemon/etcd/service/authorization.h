@@ -1,0 +1,38 @@
+#pragma once
+
+/// Who a client of the etcd keyspace is, and what it may do. In this order:
+///
+///   1. With access control, a Conclave token with the rule `etcd` may do what that rule says.
+///   2. With etcd's authentication, the client is a user, known by its token or certificate.
+///   3. With access control that denies by default, it needs a trusted certificate, or the
+///   anonymous
+///      token needs the rule.
+///   4. Otherwise it may do everything.
+
+#include "api/acl/rules.h"
+#include "daemon/command/etcd_commands.h"
+#include "daemon/etcd/service/keyspace.h"
+#include "daemon/tables/etcd/auth.h"
+
+namespace conclave::daemon::etcd {
+
+using Need = FunctionRef<bool(const Rights& rights, const ReadRows& rows)>;
+
+inline constexpr auto needs_identity = [](const Rights&, const ReadRows&) { return true; };
+inline constexpr auto needs_root = [](const Rights& rights, const ReadRows&) {
+  return rights.is_root();
+};
+
+/// Judges by this server's state.
+Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need);
+/// Like authorize_now(), but before it refuses, it catches up with the leader: the token or the
+/// permission may be new. Without a leader it fails as UNAVAILABLE, because clients take a refusal
+/// as final. Await it at once, because `need` is borrowed.
+Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need);
+
+/// For what acts on the whole of Conclave. With access control, it needs the same permission as
+/// over HTTP, which no user of etcd has. Without it, it needs root.
+Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Client* client,
+                                                   api::Resource resource);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,224 @@
+#include "daemon/etcd/service/browsing.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+#include <utility>
+
+#include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/keyspace.h"
+#include "daemon/etcd/service/reading.h"
+#include "daemon/etcd/service/status.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/tables/etcd/leases.h"
+#include "daemon/tables/etcd/versions.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+std::string hexadecimal_id(auto id) {
+  return fmt::format("{:016x}", static_cast<std::uint64_t>(id));
+}
+
+KeyReport report_of(const Version& version) {
+  return {.key = {std::string(version.key)},
+          .create_revision = version.create_revision,
+          .mod_revision = version.place.revision,
+          .version = version.version,
+          .lease = version.lease == 0 ? "" : hexadecimal_id(version.lease)};
+}
+
+/// A server knows only its own TLS settings, so any port with TLS counts. The answer is then the
+/// same whichever server an agent asks.
+bool may_require_certificates(const Keyspace& keyspace) {
+  const auto has_tls = [](std::string_view url) { return url.starts_with("https://"); };
+  bool found = keyspace.options.trusts_certificates || has_tls(keyspace.options.client_url);
+  visit_rows<ServerUrl>(whole_state(keyspace.context).rows(), table_key(Table::etcd_urls),
+                        [&](const ServerUrl& server) {
+                          found = found || has_tls(server.url);
+                          return !found;
+                        });
+  return found;
+}
+
+Task<Result<void>> authorize_browsing(Keyspace* keyspace, Requester requester, Need need) {
+  AccessContext& context = keyspace->context;
+  // It was verified with the CA of the HTTP port, which does not vouch for etcd's users.
+  requester.certificate.clear();
+  const Client client{.requester = std::move(requester), .began = context.clock.wall_now()};
+  const auto caller = co_await authorize(keyspace, &client, need);
+  if (!caller && caller.error().code == GrpcCode::unavailable)
+    co_return fail(ErrorCode::no_leader, "No cluster leader");
+  const bool has_rule =
+      context.settings->acl.enabled &&
+      check_permission(context, client.requester, api::Resource::etcd, api::Level::read);
+  if (caller && (has_rule || !caller->user.empty() || !may_require_certificates(*keyspace)))
+    co_return Result<void>();
+  const char* otherwise = "";
+  if (read_auth(whole_state(context).rows()).is_enabled) {
+    otherwise = ", or the token of an etcd user who may read this: etcd's authentication is on";
+  } else if (caller) {
+    otherwise = ": the etcd port has TLS, and may admit only clients with a certificate";
+  }
+  co_return fail(ErrorCode::denied,
+                 fmt::format("Permission denied: etcd keys and leases need access control and a "
+                             "token with the rule etcd = \"read\"{}",
+                             otherwise));
+}
+
+/// `read` is called a second time, on another thread, if it reads too much for the loop.
+Task<Result<void>> browse_rows(Keyspace* keyspace, FunctionRef<void(const ReadRows&)> read) {
+  const auto done = co_await render(keyspace, api::Encoding::protobuf,
+                                    [&](const ReadRows& rows, ResponseWriter&) {
+                                      read(rows);
+                                      return Fault::none;
+                                    });
+  if (!done) co_return fail(ErrorCode::unavailable, done.error().message);
+  co_return Result<void>();
+}
+
+}  // namespace
+
+Result<StatusReport> report_status(const Keyspace& keyspace, const Requester& requester,
+                                   std::vector<ServerReport> servers) {
+  CONCLAVE_TRY(
+      check_permission(keyspace.context, requester, api::Resource::operator_, api::Level::read));
+  const Summary summary = keyspace.summary();
+  StatusReport report{
+      .servers = std::move(servers),
+      .revision = summary.revision,
+      .compact_revision = summary.compacted,
+      .keys = summary.keys,
+      .leases = summary.leases,
+      .history_bytes = summary.history_bytes,
+      .has_authentication = read_auth(whole_state(keyspace.context).rows()).is_enabled,
+      .is_importing = summary.is_importing()};
+  std::ranges::sort(report.servers, {}, &ServerReport::name);
+  for (ServerReport& server : report.servers) {
+    server.client_url = client_url_of(keyspace, server.id);
+    report.is_enabled = report.is_enabled || !server.client_url.empty();
+  }
+  report.is_in_use =
+      report.is_enabled || report.keys > 0 || report.leases > 0 || report.is_importing;
+  for (const AlarmMember& active : active_alarms(keyspace)) {
+    const auto server = std::ranges::find(report.servers, active.member_id,
+                                          [](const auto& one) { return member_id_of(one.id); });
+    report.alarms.push_back({.type = names_of(active.alarm).at(std::to_underlying(active.alarm)),
+                             .member_id = hexadecimal_id(active.member_id),
+                             .server = server == report.servers.end() ? "" : server->name});
+  }
+  return report;
+}
+
+std::uint64_t count_all_keys(const Keyspace& keyspace) { return keyspace.summary().keys; }
+
+Task<Result<KeysReport>> browse_keys(Keyspace* keyspace, Requester requester, std::string prefix,
+                                     KeyPaging paging) {
+  const std::string end = prefix_end(prefix);
+  const std::string first = std::max(prefix, key_after(paging.after));
+  const auto allowed = co_await authorize_browsing(
+      keyspace, std::move(requester), [&](const Rights& rights, const ReadRows&) {
+        return rights.covers(PermissionType::read,
+                             prefix.empty() ? all_keys : Interval{prefix, end});
+      });
+  if (!allowed) co_return std::unexpected(allowed.error());
+  KeysReport page;
+  const auto read = co_await browse_rows(keyspace, [&](const ReadRows& rows) {
+    page = {};
+    std::size_t bytes = 0;
+    const Summary summary = read_summary(rows);
+    visit_versions(rows, summary, {first, end}, summary.present(), [&](const Version& version) {
+      page.more = page.keys.size() == paging.limit || bytes >= browsed_bytes_max;
+      if (page.more) return false;
+      bytes += version.key.size();
+      page.keys.push_back(report_of(version));
+      return true;
+    });
+  });
+  if (!read) co_return std::unexpected(read.error());
+  co_return page;
+}
+
+Task<Result<std::optional<KeyReport>>> browse_key(Keyspace* keyspace, Requester requester,
+                                                  std::string key) {
+  const auto allowed = co_await authorize_browsing(
+      keyspace, std::move(requester), [&](const Rights& rights, const ReadRows&) {
+        return rights.covers(PermissionType::read, Interval{key});
+      });
+  if (!allowed) co_return std::unexpected(allowed.error());
+  std::optional<KeyReport> found;
+  const auto read = co_await browse_rows(keyspace, [&](const ReadRows& rows) {
+    found.reset();
+    const Summary summary = read_summary(rows);
+    visit_versions(rows, summary, Interval{key}, summary.present(), [&](const Version& version) {
+      found = report_of(version);
+      with_entry(rows, version.place,
+                 [&](const LogEntry& entry) { found->value.data = entry.value; });
+      return false;
+    });
+  });
+  if (!read) co_return std::unexpected(read.error());
+  co_return found;
+}
+
+Task<Result<LeasesReport>> browse_leases(Keyspace* keyspace, Requester requester,
+                                         std::int64_t after, std::size_t limit) {
+  const auto allowed = co_await authorize_browsing(
+      keyspace, std::move(requester), [](const Rights& rights, const ReadRows&) {
+        return rights.covers(PermissionType::read, all_keys);
+      });
+  if (!allowed) co_return std::unexpected(allowed.error());
+  LeasesReport page;
+  const auto read = co_await browse_rows(keyspace, [&](const ReadRows& rows) {
+    page = {};
+    rows.scan_prefix_from(table_key(Table::etcd_leases), key_after(lease_key(after)),
+                          [&](std::string_view, std::string_view row) {
+                            page.more = page.leases.size() == limit;
+                            if (page.more) return false;
+                            const auto lease = decode_row<LeaseRow>(row);
+                            page.leases.push_back({hexadecimal_id(lease.id), lease.ttl});
+                            return true;
+                          });
+  });
+  if (!read) co_return std::unexpected(read.error());
+  co_return page;
+}
+
+Task<Result<std::optional<LeaseReport>>> browse_lease(Keyspace* keyspace, Requester requester,
+                                                      std::int64_t id, KeyPaging paging) {
+  // First, so that no key is attached between the check and the read while the leader answers.
+  const auto remaining = co_await keyspace->lease_timers.remaining(std::to_string(id));
+  if (!remaining) co_return std::unexpected(remaining.error());
+  const auto allowed = co_await authorize_browsing(
+      keyspace, std::move(requester), [&](const Rights& rights, const ReadRows& rows) {
+        return rights.covers_lease(PermissionType::read, rows, id);
+      });
+  if (!allowed) co_return std::unexpected(allowed.error());
+  std::optional<LeaseReport> found;
+  const auto read = co_await browse_rows(keyspace, [&](const ReadRows& rows) {
+    found.reset();
+    const auto lease = find_lease(rows, id);
+    // During an import, no lease runs.
+    if (!lease || (!*remaining && !read_summary(rows).is_importing())) return;
+    found = LeaseReport{.id = hexadecimal_id(id), .granted_ttl = lease->ttl, .ttl = lease->ttl};
+    if (*remaining) found->ttl = std::chrono::floor<std::chrono::seconds>(**remaining).count();
+    std::size_t bytes = 0;
+    rows.scan_prefix_from(
+        number_key(Table::etcd_leased_keys, static_cast<std::uint64_t>(id)),
+        key_after(leased_key(id, paging.after)), [&](std::string_view, std::string_view row) {
+          found->more = found->keys.size() == paging.limit || bytes >= browsed_bytes_max;
+          if (found->more) return false;
+          found->keys.push_back({std::string(decode_row<LeasedKey>(row).key)});
+          bytes += found->keys.back().data.size();
+          return true;
+        });
+  });
+  if (!read) co_return std::unexpected(read.error());
+  co_return found;
+}
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,51 @@
+#pragma once
+
+/// Reads of the etcd keyspace for requesters that did not come through the etcd port. They see no
+/// more than that port would show for their token (authorization.h), and else fail as denied.
+///
+/// All read this server's state, so the caller first awaits a read barrier. Use the Keyspace's
+/// loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/etcd/reports.h"
+#include "base/core/result.h"
+#include "base/run/loop.h"
+#include "daemon/request/requester.h"
+
+namespace conclave::daemon::etcd {
+
+struct Keyspace;
+
+/// A page also ends once its keys have this many bytes.
+inline constexpr std::size_t browsed_bytes_max = 1 << 20;
+
+struct KeyPaging {
+  std::string after;  ///< "" = from the first key on.
+  std::size_t limit;  ///< At least 1.
+};
+
+/// Needs `operator:read`. `servers`: the ids and names of all servers.
+Result<api::etcd::StatusReport> report_status(const Keyspace& keyspace, const Requester& requester,
+                                              std::vector<api::etcd::ServerReport> servers);
+/// For a requester that may take a backup. It says nothing about single keys.
+std::uint64_t count_all_keys(const Keyspace& keyspace);
+
+Task<Result<api::etcd::KeysReport>> browse_keys(Keyspace* keyspace, Requester requester,
+                                                std::string prefix, KeyPaging paging);
+/// nullopt = there is no such key.
+Task<Result<std::optional<api::etcd::KeyReport>>> browse_key(Keyspace* keyspace,
+                                                             Requester requester, std::string key);
+/// In the order of their ids, as unsigned numbers. Needs the permission to read all keys.
+Task<Result<api::etcd::LeasesReport>> browse_leases(Keyspace* keyspace, Requester requester,
+                                                    std::int64_t after, std::size_t limit);
+/// Asks the leader for the remaining time. nullopt = there is no such lease.
+Task<Result<std::optional<api::etcd::LeaseReport>>> browse_lease(Keyspace* keyspace,
+                                                                 Requester requester,
+                                                                 std::int64_t id, KeyPaging paging);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,42 @@
+#include "daemon/etcd/service/keyspace.h"
+
+#include "daemon/request/authorization/permissions.h"
+
+namespace conclave::daemon::etcd {
+
+Keyspace::Keyspace(AccessContext& access, LargeReads& large, const Shared& shared)
+    : Shared(shared),
+      context(access),
+      large_reads(large),
+      feed(access.loop, Guard::open(access.reader),
+           access.metrics.gauge("conclave.etcd.watchers", "Watchers of the etcd keyspace")),
+      changed(access.loop),
+      password_checked(access.loop) {}
+
+void Keyspace::publish(const ChangeSet& changes) {
+  if (!changes.changed_etcd && !changes.is_restore()) return;
+  feed.read_soon();
+  changed.notify_all();
+}
+
+Summary Keyspace::summary() const { return read_summary(whole_state(context).rows()); }
+
+GrpcStatus status_of(const Error& error) {
+  if (error.reason == Reason::no_space) return status_of(Fault::no_space);
+  if (error.reason == Reason::token_not_found) return status_of(Fault::invalid_token);
+  switch (error.code) {
+    case ErrorCode::denied:
+      return status_of(Fault::permission_denied);
+    case ErrorCode::too_large:
+      return status_of(Fault::request_too_large);
+    case ErrorCode::too_many:
+      return status_of(Fault::too_many_requests);
+    case ErrorCode::no_leader:
+    case ErrorCode::unknown_outcome:
+      return status_of(Fault::timed_out);
+    default:
+      return {GrpcCode::unavailable, "etcdserver: " + error.message};
+  }
+}
+
+}  // namespace conclave::daemon::etcd

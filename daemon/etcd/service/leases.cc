@@ -1,0 +1,112 @@
+#include "daemon/etcd/service/leases.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "base/run/random.h"
+#include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/reading.h"
+#include "daemon/etcd/service/writing.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/tables/etcd/leases.h"
+
+namespace conclave::daemon::etcd {
+
+Task<GrpcResult<LeaseResponse>> grant_lease(Keyspace* keyspace, const Client* client,
+                                            LeaseGrantRequest request) {
+  if (request.ttl > lease_ttl_max) co_return fail_with(Fault::lease_ttl_too_large);
+  const auto id = request.id != 0 ? request.id : static_cast<std::int64_t>(random_u64() >> 1 | 1);
+  const std::int64_t ttl = std::max(request.ttl, lease_ttl_min);
+  const EtcdChange change = EtcdGrant{id, ttl};
+  const auto outcome = co_await commit_change(keyspace, client, &change);
+  if (!outcome) co_return std::unexpected(outcome.error());
+  co_return LeaseResponse{keyspace->header(outcome->etcd.revision), id, ttl};
+}
+
+Task<GrpcResult<HeaderResponse>> revoke_lease(Keyspace* keyspace, const Client* client,
+                                              LeaseId request) {
+  return commit_for_header(keyspace, client, EtcdRevoke{.lease = request.id});
+}
+
+Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* client,
+                                            LeaseId request) {
+  if (const auto ready = co_await await_leader(keyspace); !ready)
+    co_return std::unexpected(ready.error());
+  const auto caller =
+      co_await authorize(keyspace, client, [&](const Rights& rights, const ReadRows& rows) {
+        return rights.covers_lease(PermissionType::write, rows, request.id);
+      });
+  if (!caller) co_return std::unexpected(caller.error());
+  const auto lease = find_lease(whole_state(keyspace->context).rows(), request.id);
+  bool is_renewed = false;
+  // During an import, no lease runs.
+  if (lease && keyspace->summary().is_importing())
+    co_return api::fail_call(GrpcCode::unavailable, status_of(Fault::importing).message);
+  if (lease && lease->is_long()) {
+    const EtcdChange change = EtcdRenew{request.id};
+    const auto outcome = co_await commit_change(keyspace, client, &change);
+    if (!outcome && outcome.error() != status_of(Fault::lease_not_found))
+      co_return std::unexpected(outcome.error());
+    is_renewed = outcome.has_value();
+  } else if (lease) {
+    const auto renewed = co_await keyspace->lease_timers.renew(std::to_string(request.id));
+    if (!renewed) co_return std::unexpected(status_of(renewed.error()));
+    is_renewed = *renewed;
+  }
+  co_return LeaseResponse{keyspace->header(), request.id, is_renewed ? lease->ttl : 0};
+}
+
+Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client,
+                                        LeaseTimeToLiveRequest request) {
+  if (const auto ready = co_await await_leader(keyspace); !ready)
+    co_return std::unexpected(ready.error());
+  const auto remaining = co_await keyspace->lease_timers.remaining(std::to_string(request.id));
+  if (!remaining) co_return std::unexpected(status_of(remaining.error()));
+  const auto caller =
+      co_await authorize(keyspace, client, [&](const Rights& rights, const ReadRows& rows) {
+        return !request.keys || rights.covers_lease(PermissionType::read, rows, request.id);
+      });
+  if (!caller) co_return std::unexpected(caller.error());
+  co_return co_await render(
+      keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
+        const auto lease = *remaining ? find_lease(rows, request.id) : std::nullopt;
+        writer.merge(LeaseTimeToLiveResponse{
+            .header = writer.header(read_summary(rows).revision),
+            .id = request.id,
+            .ttl = lease ? std::chrono::floor<std::chrono::seconds>(**remaining).count() : -1,
+            .granted_ttl = lease ? lease->ttl : 0});
+        if (!lease || !request.keys) return Fault::none;
+        visit_leased_keys(rows, request.id, [&](std::string_view key) {
+          writer.add(slot_of(&LeaseTimeToLiveResponse::keys), key);
+          return true;
+        });
+        return Fault::none;
+      });
+}
+
+Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client, EmptyMessage) {
+  if (const auto ready = co_await await_leader(keyspace); !ready)
+    co_return std::unexpected(ready.error());
+  const auto caller =
+      co_await authorize(keyspace, client, [](const Rights& rights, const ReadRows& rows) {
+        bool is_covered = true;
+        if (rights.covers(PermissionType::read, all_keys)) return true;
+        visit_leases(rows, [&](const LeaseRow& lease) {
+          return is_covered = rights.covers_lease(PermissionType::read, rows, lease.id);
+        });
+        return is_covered;
+      });
+  if (!caller) co_return std::unexpected(caller.error());
+  co_return co_await render(
+      keyspace, client->encoding, [](const ReadRows& rows, ResponseWriter& writer) {
+        writer.merge(HeaderResponse{writer.header(read_summary(rows).revision)});
+        visit_leases(rows, [&](const LeaseRow& lease) {
+          writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{lease.id});
+          return true;
+        });
+        return Fault::none;
+      });
+}
+
+}  // namespace conclave::daemon::etcd

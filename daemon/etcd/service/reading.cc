@@ -1,0 +1,103 @@
+#include "daemon/etcd/service/reading.h"
+
+#include <atomic>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/metered_rows.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+constexpr Nanos revision_wait_max = std::chrono::seconds(7);
+/// No client of protobuf accepts a larger message.
+constexpr std::uint64_t response_bytes_max = (std::uint64_t{1} << 31) - 1;
+
+Fault render_into(ListOutput& output, const ReadRows& rows, api::Encoding encoding,
+                  const ResponseHeader& ids, Render write) {
+  ResponseWriter writer(output, encoding, ids);
+  const Fault fault = write(rows, writer);
+  writer.close();
+  return fault;
+}
+
+Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, api::Encoding encoding, Render write) {
+  const ResponseHeader ids = keyspace->header(0);
+  Fault fault = Fault::none;
+  std::optional<Evaluation> result;
+  Condition ended(keyspace->context.loop);
+  keyspace->large_reads.submit(
+      {.home = keyspace->context.loop,
+       .open = [keyspace] { return Guard::open(keyspace->context.reader).open_lasting(); },
+       .evaluate =
+           [&](const ReadRows& rows, ListOutput& output) {
+             fault = render_into(output, rows, encoding, ids, write);
+             return Evaluation{};
+           },
+       .done =
+           [&](Evaluation evaluation) {
+             result = std::move(evaluation);
+             ended.notify_all();
+           },
+       .abandoned = std::make_shared<std::atomic<bool>>(false)});
+  // Even if the client is gone: the other thread uses this frame.
+  while (!result) co_await ended.wait_for(std::chrono::minutes(1));
+  if (result->error) co_return std::unexpected(status_of(*result->error));
+  if (fault != Fault::none) co_return fail_with(fault);
+  if (result->body.spooled && result->body.spooled->size() > response_bytes_max) {
+    co_return api::fail_call(GrpcCode::resource_exhausted,
+                             "the response exceeds 2 GiB: use a limit, or RangeStream");
+  }
+  co_return std::move(result->body);
+}
+
+}  // namespace
+
+Task<GrpcResult<void>> await_leader(Keyspace* keyspace) {
+  ReadPermit permit;
+  if (keyspace->context.replica.read_permit_now(Consistency::standard, permit))
+    co_return GrpcResult<void>();
+  const auto waited = co_await keyspace->context.replica.read_permit(Consistency::standard);
+  if (!waited) co_return std::unexpected(status_of(waited.error()));
+  co_return GrpcResult<void>();
+}
+
+Task<GrpcResult<void>> await_revision(Keyspace* keyspace, std::int64_t revision) {
+  const Nanos deadline = keyspace->context.clock.boot_now() + revision_wait_max;
+  while (keyspace->summary().revision < revision) {
+    const Nanos left = deadline - keyspace->context.clock.boot_now();
+    if (left <= Nanos::zero()) co_return fail_with(Fault::timed_out);
+    co_await keyspace->changed.wait_for(left);
+  }
+  co_return GrpcResult<void>();
+}
+
+Task<GrpcResult<void>> await_readable(Keyspace* keyspace, bool is_serializable) {
+  return is_serializable ? await_revision(keyspace, keyspace->facts.told_revision)
+                         : await_leader(keyspace);
+}
+
+bool is_readable(Keyspace& keyspace, bool is_serializable) {
+  if (is_serializable) return keyspace.summary().revision >= keyspace.facts.told_revision;
+  ReadPermit permit;
+  return keyspace.context.replica.read_permit_now(Consistency::standard, permit);
+}
+
+Task<GrpcResult<ListBody>> render(Keyspace* keyspace, api::Encoding encoding, Render write) {
+  {
+    const ReadSnapshot snapshot = whole_state(keyspace->context);
+    ListOutput output;
+    const MeteredRows rows(snapshot.rows(), output);
+    const Fault fault = render_into(output, rows, encoding, keyspace->header(0), write);
+    if (!rows.are_spent()) {
+      if (fault != Fault::none) co_return fail_with(fault);
+      co_return *output.finish();
+    }
+  }
+  co_return co_await render_large(keyspace, encoding, write);
+}
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,29 @@
+#pragma once
+
+/// The steps of a read: wait until this server is current enough, then render a response of any
+/// size.
+
+#include <cstdint>
+
+#include "daemon/etcd/service/keyspace.h"
+#include "daemon/etcd/service/response_writer.h"
+#include "daemon/request/list_output.h"
+
+namespace conclave::daemon::etcd {
+
+/// Returns when this server has applied everything that was committed before the call.
+Task<GrpcResult<void>> await_leader(Keyspace* keyspace);
+/// Returns when this server has applied that revision, for which it waits at most 7 s.
+Task<GrpcResult<void>> await_revision(Keyspace* keyspace, std::int64_t revision);
+/// A serializable read waits only for the revisions that this server has told its clients.
+Task<GrpcResult<void>> await_readable(Keyspace* keyspace, bool is_serializable);
+/// True if await_readable() need not be called, which is nearly always so on a leader.
+bool is_readable(Keyspace& keyspace, bool is_serializable);
+
+/// Writes the fields of a response. It is called on the loop, and if it reads too much there, again
+/// on the thread for large reads. It must not use the Keyspace.
+using Render = FunctionRef<Fault(const ReadRows& rows, ResponseWriter& writer)>;
+/// Checks no permission. Await it at once, because `write` is borrowed.
+Task<GrpcResult<ListBody>> render(Keyspace* keyspace, api::Encoding encoding, Render write);
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,87 @@
+#include "daemon/etcd/service/status.h"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <utility>
+
+#include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/reading.h"
+#include "daemon/etcd/service/writing.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/tables/row.h"
+
+namespace conclave::daemon::etcd {
+
+std::vector<AlarmMember> active_alarms(const Keyspace& keyspace) {
+  std::vector<AlarmMember> alarms = keyspace.summary().alarms;
+  const AlarmMember own{keyspace.facts.member_id, AlarmType::no_space};
+  if (keyspace.facts.is_out_of_space && std::ranges::count(alarms, own) == 0) alarms.push_back(own);
+  return alarms;
+}
+
+std::string client_url_of(const Keyspace& keyspace, std::string_view node_id) {
+  if (member_id_of(node_id) == keyspace.facts.member_id) return keyspace.options.client_url;
+  return read_row<ServerUrl>(whole_state(keyspace.context).rows(), server_url_key(node_id))
+      .value_or(ServerUrl{})
+      .url;
+}
+
+Task<GrpcResult<StatusResponse>> server_status(Keyspace* keyspace, const Client* client,
+                                               EmptyMessage) {
+  if (const auto caller = co_await authorize(keyspace, client, needs_identity); !caller)
+    co_return std::unexpected(caller.error());
+  const LeaderInfo leader = keyspace->context.replica.leader();
+  const ServerFacts& facts = keyspace->facts;
+  const std::uint64_t applied = whole_state(keyspace->context).applied().index;
+  StatusResponse status{.header = keyspace->header(),
+                        .version = std::string(api_version),
+                        .db_size = static_cast<std::int64_t>(facts.file_bytes),
+                        .leader = leader.leader_id.empty() ? 0 : member_id_of(leader.leader_id),
+                        .raft_index = std::max(facts.commit_index.load(), applied),
+                        .raft_term = std::max(leader.term, facts.term.load()),
+                        .raft_applied_index = applied,
+                        .db_size_in_use = static_cast<std::int64_t>(facts.used_bytes),
+                        .storage_version = std::string(api_version),
+                        .db_size_quota = static_cast<std::int64_t>(facts.capacity_bytes)};
+  if (status.leader == 0) status.errors.emplace_back(status_of(Fault::no_leader).message);
+  for (const AlarmMember& active : active_alarms(*keyspace)) {
+    status.errors.emplace_back(
+        fmt::format("memberID:{} alarm:{}", active.member_id,
+                    names_of(active.alarm).at(std::to_underlying(active.alarm))));
+  }
+  co_return status;
+}
+
+Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
+                                      AlarmRequest request) {
+  if (request.action > AlarmAction::deactivate || request.alarm > AlarmType::corrupt)
+    co_return api::fail_call(GrpcCode::invalid_argument, "unknown alarm or action");
+  std::vector<AlarmMember> alarms;
+  if (request.action == AlarmAction::get) {
+    if (const auto ready = co_await await_leader(keyspace); !ready)
+      co_return std::unexpected(ready.error());
+    if (const auto caller = co_await authorize(keyspace, client, needs_identity); !caller)
+      co_return std::unexpected(caller.error());
+    alarms = active_alarms(*keyspace);
+    std::erase_if(alarms, [&](const AlarmMember& one) {
+      return request.alarm != AlarmType::none && one.alarm != request.alarm;
+    });
+  } else {
+    const EtcdAlarm change{
+        {request.member_id, request.alarm},
+        request.action == AlarmAction::activate && request.alarm != AlarmType::none};
+    const auto outcome = co_await commit_and_apply(keyspace, client, change);
+    if (!outcome) co_return std::unexpected(outcome.error());
+    if (outcome->done) alarms.push_back(change.alarm);
+  }
+  co_return AlarmResponse{keyspace->header(), std::move(alarms)};
+}
+
+Task<GrpcResult<HeaderResponse>> defragment(Keyspace* keyspace, const Client* client,
+                                            EmptyMessage) {
+  if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
+    co_return std::unexpected(root.error());
+  co_return HeaderResponse{keyspace->header()};
+}
+
+}  // namespace conclave::daemon::etcd

@@ -1,0 +1,82 @@
+#include "daemon/etcd/service/writing.h"
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/audit/entry.h"
+#include "base/run/sleep.h"
+#include "daemon/etcd/service/authorization.h"
+#include "daemon/etcd/service/reading.h"
+#include "daemon/request/write.h"
+#include "daemon/state/etcd/changes.h"
+
+namespace conclave::daemon::etcd {
+namespace {
+
+constexpr Nanos busy_wait_max = std::chrono::minutes(1);
+constexpr Nanos busy_poll_interval = std::chrono::milliseconds(10);
+
+void note_told(ServerFacts& facts, std::int64_t revision) {
+  std::int64_t told = facts.told_revision;
+  while (told < revision && !facts.told_revision.compare_exchange_weak(told, revision)) {
+  }
+}
+
+/// False if the deadline has passed.
+Task<bool> await_pending_delete(Keyspace* keyspace, Nanos deadline) {
+  do {
+    if (keyspace->context.clock.boot_now() >= deadline) co_return false;
+    co_await sleep_for(keyspace->context.loop, busy_poll_interval);
+  } while (keyspace->summary().pending_revision != 0);
+  co_return true;
+}
+
+}  // namespace
+
+Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client,
+                                        const EtcdChange* change) {
+  const auto is_permitted = [change](const Rights& rights, const ReadRows& rows) {
+    return permits(rights, rows, *change);
+  };
+  // Also for the methods that only sometimes write.
+  api::AuditEntry* const audit = client->requester.audit;
+  if (audit != nullptr && !std::holds_alternative<EtcdRenew>(*change)) audit->is_decision = true;
+  const auto caller = co_await authorize(keyspace, client, is_permitted);
+  if (!caller) co_return std::unexpected(caller.error());
+  if (keyspace->facts.awaits_upgrade)
+    co_return api::fail_call(GrpcCode::failed_precondition, std::string(upgrade_needed));
+  for (Nanos deadline{};;) {
+    auto outcome =
+        co_await commit_decided(&keyspace->context, &client->requester,
+                                {.body = EtcdCommand{*change, *caller}, .request_id = {}});
+    if (!outcome) co_return std::unexpected(status_of(outcome.error()));
+    if (outcome->etcd.fault == Fault::none) {
+      if (audit != nullptr && audit->revision != 0)
+        audit->revision = static_cast<std::uint64_t>(outcome->etcd.revision);
+      note_told(keyspace->facts, outcome->etcd.revision);
+      co_return std::move(*outcome);
+    }
+    if (deadline == Nanos{}) deadline = keyspace->context.clock.boot_now() + busy_wait_max;
+    if (outcome->etcd.fault != Fault::busy || !co_await await_pending_delete(keyspace, deadline))
+      co_return fail_with(outcome->etcd.fault);
+  }
+}
+
+Task<GrpcResult<Outcome>> commit_and_apply(Keyspace* keyspace, const Client* client,
+                                           EtcdChange change) {
+  auto outcome = co_await commit_change(keyspace, client, &change);
+  // If the leader is lost now, the change is made all the same.
+  if (outcome) static_cast<void>(co_await await_leader(keyspace));
+  co_return outcome;
+}
+
+Task<GrpcResult<HeaderResponse>> commit_for_header(Keyspace* keyspace, const Client* client,
+                                                   EtcdChange change) {
+  const auto outcome = co_await commit_and_apply(keyspace, client, std::move(change));
+  if (!outcome) co_return std::unexpected(outcome.error());
+  co_return HeaderResponse{keyspace->header(outcome->etcd.revision)};
+}
+
+}  // namespace conclave::daemon::etcd

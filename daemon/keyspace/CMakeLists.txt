@@ -1,4 +1,0 @@
-conclave_library(
-  DEPS base_core base_run api_model api_etcd api_acl api_audit api_grpc api_rpc daemon_command
-       daemon_store daemon_tables daemon_state daemon_replica daemon_expiry daemon_access fmt::fmt
-       OpenSSL::Crypto PkgConfig::CRYPT)

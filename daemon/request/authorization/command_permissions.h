@@ -1,0 +1,37 @@
+#pragma once
+
+/// Authorizes commands before write.h proposes them, and records them in the audit log
+/// (audited_changes.cc).
+
+#include <optional>
+#include <vector>
+
+#include "api/acl/grant.h"
+#include "base/core/result.h"
+#include "daemon/command/command.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
+
+namespace conclave::daemon {
+
+/// Returns nullopt if the command is allowed. Otherwise returns an Error, or for a transaction an
+/// Outcome with one error per denied operation.
+std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
+                                              const Command& command);
+
+/// Returns one error per denied operation of the transaction.
+std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,
+                                        const Txn& txn);
+
+/// Removes the transaction results that the token may not read. Returns true if it removed any.
+bool hide_results(const api::Grant& grant, Outcome& outcome);
+
+// These update the request's audit entry, and do nothing if auditing is off.
+/// Records the command's changes. Called before authorization.
+void note_changes(const Requester& requester, const CommandBody& body);
+/// Records that the request was denied.
+void note_refusal(const Requester& requester);
+/// Records the command's revision, if it changed anything.
+void note_outcome(const Requester& requester, const Result<Outcome>& outcome);
+
+}  // namespace conclave::daemon

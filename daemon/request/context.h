@@ -1,0 +1,98 @@
+#pragma once
+
+/// The protocol-independent context of a server's reads and writes. cli/run builds one per loop,
+/// and protocol handlers extend it (daemon/http/context.h). The state is accessible only through
+/// read.h and write.h.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <typeindex>
+
+#include "api/admission/admission.h"
+#include "api/query/options.h"
+#include "base/core/duration.h"
+#include "base/core/rng.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "base/run/seal.h"
+#include "daemon/expiry/renewals.h"
+#include "daemon/replica/replica.h"
+#include "daemon/request/authorization/grants.h"
+#include "daemon/request/authorization/token_cache.h"
+#include "daemon/request/cached_read.h"
+#include "daemon/request/guarded.h"
+#include "daemon/request/watch/hub.h"
+#include "daemon/store/store.h"
+
+namespace conclave::daemon {
+
+class KeyQuotas;
+
+/// Settings shared by all requests. A reload replaces the whole object.
+struct ServerSettings {
+  std::string datacenter = "dc1";
+  std::string node_name;  ///< The name of this server's own agent.
+  std::uint64_t kv_value_bytes_max = 512 * 1024;
+  std::uint64_t txn_bytes_max = 512 * 1024;
+  std::uint64_t txn_ops_max = 128;
+  Nanos session_ttl_min{std::chrono::seconds(10)};
+  Nanos coordinate_update_period{std::chrono::seconds(5)};
+  api::WaitLimits waits;
+  /// Maximum staleness of catalog and health reads that specify no consistency mode; zero = they
+  /// use the default mode.
+  Nanos discovery_max_stale{};
+  bool translates_addresses = false;  ///< translate_wan_addrs
+  bool coordinates = true;            ///< False: coordinate reads and updates are disabled.
+  GrantSettings acl;                  ///< Its datacenter is unset; use grant_settings().
+  /// The settings that should match on all servers, by configuration key. Contains no secrets.
+  std::map<std::string, std::string> shared;
+  std::string data_dir;                   ///< Where an operator puts acl-bootstrap-reset.
+  std::shared_ptr<KeyQuotas> key_quotas;  ///< nullptr = no quotas.
+  std::function<bool(std::string_view secret)> is_recovery_token;
+
+  GrantSettings grant_settings() const {
+    GrantSettings complete = acl;
+    complete.datacenter = datacenter;
+    if (is_recovery_token) complete.is_recovery = &is_recovery_token;
+    return complete;
+  }
+};
+
+struct AccessContext {
+  Loop& loop;
+  Guarded<Replica> replica;
+  Guarded<Reader> reader;
+  Guarded<WatchHub> hub;
+  const Clock& clock;
+  Metrics& metrics;
+  std::shared_ptr<const ServerSettings> settings;
+  /// For IDs and jitter. Not cryptographically secure: never use it for secrets.
+  Rng rng;
+  Guarded<SessionRenewals> renewals;
+  std::shared_ptr<Seal> seal = nullptr;  ///< Not null if ACLs are enabled.
+  api::Admission admission = {};         ///< For protocols without a router: admitted.h.
+  CachedReads cached_reads = {};
+  TokenCache grants = {};
+  Counter& reads = metrics.counter("consul.rpc.query", "Read queries started.");
+  Counter& watches_begun = metrics.counter("conclave.stream.begun", "Change streams started.");
+  Gauge& watches_open = metrics.gauge("conclave.stream.open", "Change streams that are open.");
+  Counter& watch_gaps =
+      metrics.counter("conclave.stream.gaps",
+                      "Gaps in change streams: changes compacted before a watcher received them.");
+  /// Storage for service(). Declared last, so that the services are destroyed first.
+  std::map<std::type_index, std::shared_ptr<void>> services = {};
+
+  /// Returns this loop's singleton of type T, such as the change feed or the wait queues. All
+  /// protocol handlers share it. The first call constructs it from the arguments.
+  template <class T, class... Arguments>
+  std::shared_ptr<T> service(Arguments&&... arguments) {
+    std::shared_ptr<void>& slot = services[typeid(T)];
+    if (slot == nullptr) slot = std::make_shared<T>(std::forward<Arguments>(arguments)...);
+    return std::static_pointer_cast<T>(slot);
+  }
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,80 @@
+#pragma once
+
+/// Key quotas per prefix and per token. A token's usage counts all keys that the token may write,
+/// no matter which client wrote them. Usage can thus be computed without storing each key's author,
+/// and is the same on every server and after a restart. A token's quota rejects only that token's
+/// writes.
+///
+/// Each server recounts periodically and adds the writes it has accepted since, so concurrent
+/// writes at several servers may exceed a quota slightly. Deletions are always allowed.
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/acl/grant.h"
+#include "api/model/key_quota.h"
+#include "base/core/result.h"
+#include "base/run/loop.h"
+#include "daemon/command/command.h"
+#include "daemon/request/authorization/grants.h"
+#include "daemon/store/rows.h"
+#include "daemon/store/store.h"
+
+namespace conclave::daemon {
+
+struct KeyUsage {
+  std::uint64_t keys = 0;
+  std::uint64_t bytes = 0;
+
+  friend bool operator==(const KeyUsage&, const KeyUsage&) = default;
+};
+
+/// The keys that count against a quota.
+struct QuotaArea {
+  std::vector<std::string> prefixes;  ///< The prefixes do not overlap.
+  api::SharedGrant writer;            ///< Count only keys it may write; nullptr = all.
+};
+
+class KeyQuotas {
+ public:
+  explicit KeyQuotas(std::vector<api::KeyQuota> quotas, const GrantSettings& acl = {});
+
+  const std::vector<api::KeyQuota>& quotas() const { return quotas_; }
+
+  // The following methods are thread-safe.
+  /// Fails with ErrorCode::failed, naming the quota, if the command would exceed one. `rows`: the
+  /// current state, for the sizes of replaced values. `token`: the requester's AccessorID; "" if
+  /// ACLs are disabled.
+  Result<void> admit(const ReadRows& rows, const CommandBody& body, std::string_view token = {});
+  /// The keys that count against quotas()[n] under the current ACL rules. `now` is Unix time.
+  QuotaArea area_of(std::size_t n, const ReadRows& rows, Nanos now) const;
+  /// Starts a recount of quotas()[n]. Writes admitted from now on are added to its result.
+  void begin_count(std::size_t n);
+  void end_count(std::size_t n, KeyUsage found);
+
+ private:
+  /// One key can count against several quotas.
+  struct Growth {
+    std::vector<KeyUsage> by_quota;
+  };
+  void add_growth(const ReadRows& rows, const KvOp& op, std::string_view token,
+                  Growth& growth) const;
+
+  const std::vector<api::KeyQuota> quotas_;
+  const std::string datacenter_;
+  GrantSettings acl_;  ///< Refers to datacenter_.
+  std::mutex mutex_;
+  // Guarded by mutex_, indexed like quotas_:
+  std::vector<KeyUsage> used_;   ///< The last count, plus writes admitted since it began.
+  std::vector<KeyUsage> grown_;  ///< Writes admitted since the current count began.
+};
+
+/// Recounts every second until the quotas are destroyed. Runs on `main` in small chunks to avoid
+/// blocking the loop. `reader` belongs to `main`, and both must outlive the task.
+Task<void> keep_counting(Loop* main, Reader* reader, std::weak_ptr<KeyQuotas> quotas);
+
+}  // namespace conclave::daemon

@@ -1,0 +1,38 @@
+#include "daemon/request/sessions.h"
+
+#include <utility>
+
+#include "daemon/read/small_tables.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/read.h"
+
+namespace conclave::daemon {
+
+Result<void> check_session_permission(AccessContext& context, const Requester& requester,
+                                      const std::string& id) {
+  if (id.empty() || !context.settings->acl.enabled) return {};
+  CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
+  const SessionListing known = read_session(whole_state(context).rows(), id);
+  if (known.sessions.empty()) return {};
+  return cached.grant->check(api::Resource::session, api::Level::write,
+                             known.sessions.front().node);
+}
+
+Task<Result<api::Session>> renew_session(AccessContext* context, const Requester* requester,
+                                         std::string id) {
+  const auto allowed = check_session_permission(*context, *requester, id);
+  if (!allowed) co_return std::unexpected(allowed.error());
+  const auto renewed = co_await Guard::open(context->renewals).renew(id);
+  if (!renewed) co_return std::unexpected(renewed.error());
+  if (*renewed) {
+    // The leader renewed the session, but this server may have to catch up before reading it.
+    const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
+    if (!barrier) co_return std::unexpected(barrier.error());
+    SessionListing listing = read_session(whole_state(*context).rows(), id);
+    if (!listing.sessions.empty()) co_return std::move(listing.sessions.front());
+  }
+  co_return fail(ErrorCode::not_found, Reason::session_not_found,
+                 "Session id '" + id + "' not found");
+}
+
+}  // namespace conclave::daemon

@@ -1,0 +1,428 @@
+#include "daemon/request/watch/hub.h"
+
+#include <atomic>
+#include <chrono>
+#include <optional>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+#include "base/core/assert.h"
+#include "base/run/clock.h"
+#include "base/run/sleep.h"
+#include "daemon/request/metered_rows.h"
+#include "daemon/request/watch/time_slice.h"
+#include "daemon/request/watch/topic_index.h"
+#include "daemon/tables/meta.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+/// Deadlines within this interval fire together.
+constexpr std::chrono::milliseconds deadline_slack{1};
+
+std::uint64_t revision_now(Reader& reader) { return read_meta(reader.open().rows()).revision; }
+
+}  // namespace
+
+using DirtyHook =
+    boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
+
+/// The hub's record of an evaluation that runs in LargeReads.
+struct LargeJob {
+  SharedQuery* query = nullptr;  ///< nullptr once the query has no subscribers.
+  std::uint64_t number = 0;      ///< The evaluation's number; 0 until its snapshot is opened.
+  std::uint64_t revision = 0;    ///< The snapshot's revision.
+  std::shared_ptr<std::atomic<bool>> abandoned = std::make_shared<std::atomic<bool>>(false);
+};
+
+/// A query shared by all subscribers with the same identity, and evaluated once for all of them.
+/// The hook is linked while the query is in the hub's dirty list.
+struct SharedQuery : DirtyHook {
+  SharedQuery(WatchedQuery watched, std::uint64_t of_epoch, std::uint64_t of_acl_changes)
+      : query(std::move(watched)), epoch(of_epoch), acl_changes(of_acl_changes) {}
+
+  const WatchedQuery query;
+  const std::uint64_t epoch;        ///< Watches::epoch at creation.
+  const std::uint64_t acl_changes;  ///< Watches::acl_changes at creation.
+  Subscriber::List waiting;         ///< Subscribers that called await_next().
+  std::uint32_t subscribers = 0;    ///< All subscribers, waiting or not.
+  bool large = false;               ///< Exceeded the loop's budget once, so LargeReads runs it.
+  bool again = false;               ///< Changed since the large job's snapshot was opened.
+  bool missed = false;              ///< Changed while no subscriber was waiting.
+  std::uint64_t evaluations = 0;    ///< Counted when their snapshots are opened.
+  /// Number of the first evaluation after a snapshot restore. All subscribers receive it.
+  std::uint64_t replaced_at = 0;
+  std::shared_ptr<LargeJob> job;  ///< Set while LargeReads evaluates the query.
+};
+
+class Watches : public std::enable_shared_from_this<Watches> {
+ public:
+  Watches(Loop& on_loop, Reader& from_reader, LargeReads& large, Metrics& metrics)
+      : cache(revision_now(from_reader), metrics),
+        loop(on_loop),
+        reader(from_reader),
+        large_reads(large),
+        clock(system_clock()),
+        timer(on_loop.executor()),
+        waiters(metrics.gauge("consul.watch.waiters", "Blocking queries currently waiting.")),
+        evaluations(metrics.counter("consul.watch.evaluations",
+                                    "Evaluations of blocking queries after a change.")),
+        answers(metrics.counter("consul.watch.answers", "Blocking queries answered.")) {}
+
+  void publish(const ChangeSet& changes);
+  void end_waits();
+  void enlist(Subscriber& subscriber, WatchedQuery query, const WakeCondition& known);
+  void enlist_large(Subscriber& subscriber, WatchedQuery query, const WakeCondition& known);
+  void await_next(Subscriber& subscriber);
+  /// Called by the subscriber's destructor.
+  void dismiss(Subscriber& subscriber);
+
+  ResponseCache cache;
+  std::uint64_t count = 0;
+  std::uint64_t acl_changes = 0;
+  std::uint64_t epoch = 0;  ///< Incremented by end_waits().
+  std::function<void()> publish_callback = [] {};
+
+ private:
+  /// Schedules the query for evaluation at the end of the loop iteration.
+  void mark(SharedQuery& query);
+  void schedule();
+  void run_slice();
+  /// Returns false if the query exceeds this loop's budget.
+  bool evaluate(SharedQuery& query, const ReadRows& rows);
+  /// Whether the query may use the response cache.
+  bool uses_cache(const SharedQuery& query) const;
+  bool deliver_cached(SharedQuery& query, const ReadRows& rows);
+  /// `revision`: the revision that was evaluated.
+  void cache_result(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
+                    std::uint64_t revision);
+  void evaluate_elsewhere(SharedQuery& query);
+  std::optional<ReadSnapshot> open_for(LargeJob& job);
+  void finish_job(LargeJob& job, Evaluation result);
+  /// Queues the result of evaluation `number` for the subscribers that need it.
+  void deliver(SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
+               std::uint64_t number);
+  static bool is_due(const Subscriber& subscriber, const Evaluation& found);
+  void arm_timer();
+  void on_timer();
+
+  Loop& loop;
+  Reader& reader;
+  LargeReads& large_reads;
+  const Clock& clock;
+  Timer timer;
+  /// The keys point into the queries' identity strings.
+  std::unordered_map<std::string_view, std::unique_ptr<SharedQuery>> queries;
+  TopicIndex<SharedQuery> topics;
+  Subscriber::Deadlines deadlines;
+  boost::intrusive::list<SharedQuery, boost::intrusive::base_hook<DirtyHook>,
+                         boost::intrusive::constant_time_size<false>>
+      dirty;
+  Subscriber::List receivers;  ///< Subscribers with an undelivered update.
+  bool scheduled = false;
+  Nanos armed_for{};  ///< Zero: not armed.
+  Gauge& waiters;
+  Counter& evaluations;
+  Counter& answers;
+};
+
+void Watches::publish(const ChangeSet& changes) {
+  publish_callback();
+  cache.changed(changes);
+  for (const Topic& topic : changes.topics) {
+    if (topic.kind == TopicKind::restore || topic.kind == TopicKind::acl) ++acl_changes;
+    if (topic.kind == TopicKind::restore) {
+      for (auto& [identity, query] : queries) {
+        query->replaced_at = query->evaluations + 1;
+        mark(*query);
+      }
+      return;
+    }
+    topics.visit(topic, [this](SharedQuery* query) { mark(*query); });
+  }
+}
+
+void Watches::end_waits() {
+  ++epoch;
+  publish_callback();
+  for (auto& [identity, query] : queries) {
+    for (Subscriber& subscriber : query->waiting) subscriber.is_due_ = true;
+    mark(*query);
+  }
+}
+
+void Watches::mark(SharedQuery& query) {
+  if (query.is_linked()) return;
+  dirty.push_back(query);
+  schedule();
+}
+
+void Watches::schedule() {
+  if (std::exchange(scheduled, true)) return;
+  // Wait until this iteration's changes are all published, so that one evaluation covers them.
+  loop.at_end_of_iteration([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->run_slice();
+  });
+}
+
+void Watches::run_slice() {
+  TimeSlice slice;
+  std::optional<ReadSnapshot> snapshot;
+  bool more = true;
+  do {
+    if (!receivers.empty()) {
+      slice.count_notification();
+      Subscriber& next = receivers.front();
+      receivers.pop_front();
+      answers.add();
+      snapshot.reset();                        // receive() may do something that needs a commit.
+      next.receive(std::move(next.pending_));  // May destroy the subscriber.
+    } else if (!dirty.empty()) {
+      SharedQuery& query = dirty.front();
+      dirty.pop_front();
+      if (query.waiting.empty()) {
+        query.missed = true;
+        continue;
+      }
+      if (!snapshot) snapshot.emplace(reader.open());
+      if (deliver_cached(query, snapshot->rows())) continue;
+      if (query.large || !evaluate(query, snapshot->rows())) evaluate_elsewhere(query);
+    } else {
+      more = false;
+    }
+  } while (more && !slice.is_used_up());
+  scheduled = false;
+  if (receivers.empty() && dirty.empty()) return;
+  scheduled = true;
+  // Post the rest, so that other ready work on the loop runs first.
+  loop.post([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->run_slice();
+  });
+}
+
+bool Watches::uses_cache(const SharedQuery& query) const {
+  const WatchedQuery& watched = query.query;
+  if (watched.cache_key.text.empty()) return false;
+  return !watched.token_end ||
+         (query.acl_changes == acl_changes && clock.boot_now() < *watched.token_end);
+}
+
+bool Watches::deliver_cached(SharedQuery& query, const ReadRows& rows) {
+  if (!uses_cache(query)) return false;
+  const auto cached = cache.find(query.query.cache_key, read_meta(rows).revision);
+  if (cached == nullptr) return false;
+  query.missed = false;
+  deliver(query, cached, ++query.evaluations);
+  return true;
+}
+
+void Watches::cache_result(const SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
+                           std::uint64_t revision) {
+  cache.insert(query.query.cache_key, query.query.interest, found, revision);
+}
+
+bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {
+  evaluations.add();
+  ListOutput output;
+  const MeteredRows metered(rows, output);
+  Evaluation result = query.query.evaluate(metered, output);
+  if (metered.are_spent()) return false;
+  result.body.text = std::make_shared<const std::string>(std::move(output.text()));
+  query.missed = false;
+  const auto found = std::make_shared<const Evaluation>(std::move(result));
+  if (uses_cache(query)) cache_result(query, found, read_meta(rows).revision);
+  deliver(query, found, ++query.evaluations);
+  return true;
+}
+
+void Watches::evaluate_elsewhere(SharedQuery& query) {
+  query.large = true;
+  query.again = true;
+  if (query.job) return;
+  query.job = std::make_shared<LargeJob>();
+  query.job->query = &query;
+  large_reads.submit(
+      {.home = loop,
+       .open = [weak = weak_from_this(), job = query.job]() -> std::optional<ReadSnapshot> {
+         const auto self = weak.lock();
+         return self ? self->open_for(*job) : std::nullopt;
+       },
+       .evaluate = query.query.evaluate,
+       .done =
+           [weak = weak_from_this(), job = query.job](Evaluation result) {
+             const auto self = weak.lock();
+             if (self) self->finish_job(*job, std::move(result));
+           },
+       .abandoned = query.job->abandoned});
+}
+
+std::optional<ReadSnapshot> Watches::open_for(LargeJob& job) {
+  if (job.query == nullptr) return std::nullopt;
+  SharedQuery& query = *job.query;
+  evaluations.add();
+  job.number = ++query.evaluations;
+  query.again = false;
+  query.missed = false;
+  ReadSnapshot snapshot = reader.open_lasting();
+  job.revision = read_meta(snapshot.rows()).revision;
+  return snapshot;
+}
+
+void Watches::finish_job(LargeJob& job, Evaluation result) {
+  if (job.query == nullptr) return;
+  SharedQuery& query = *job.query;
+  query.job.reset();
+  // A job that was rejected before it started has no number; its error goes to all subscribers.
+  const std::uint64_t number = job.number == 0 ? ++query.evaluations : job.number;
+  const auto found = std::make_shared<const Evaluation>(std::move(result));
+  const bool has_changed = query.again || query.missed || query.is_linked();
+  if (!has_changed && uses_cache(query)) cache_result(query, found, job.revision);
+  if (query.again) mark(query);
+  deliver(query, found, number);
+}
+
+bool Watches::is_due(const Subscriber& subscriber, const Evaluation& found) {
+  if (subscriber.is_due_ || found.error) return true;
+  // While the object stays missing, keep waiting regardless of the index.
+  if (!subscriber.found_ && !found.found) return false;
+  return found.is_newer_than(subscriber.index_);
+}
+
+void Watches::deliver(SharedQuery& query, const std::shared_ptr<const Evaluation>& found,
+                      std::uint64_t number) {
+  for (auto at = query.waiting.begin(); at != query.waiting.end();) {
+    Subscriber& subscriber = *at++;
+    if (subscriber.after_ >= number) continue;
+    const bool replaced = subscriber.after_ < query.replaced_at && query.replaced_at <= number;
+    const bool due = replaced || is_due(subscriber, *found);
+    subscriber.found_ = found->found;
+    if (!due) continue;
+    subscriber.pending_ = found;
+    subscriber.after_ = number;
+    subscriber.index_ = found->error ? 0 : found->shown_index();
+    subscriber.is_due_ = false;
+    subscriber.place_.unlink();
+    subscriber.deadline_place_.unlink();
+    receivers.push_back(subscriber);
+    schedule();
+  }
+}
+
+void Watches::enlist(Subscriber& subscriber, WatchedQuery watched, const WakeCondition& known) {
+  CONCLAVE_ASSERT(subscriber.query_ == nullptr);
+  subscriber.hub_ = weak_from_this();
+  subscriber.index_ = known.index;
+  subscriber.found_ = known.found;
+  subscriber.deadline_ = known.deadline;
+  if (epoch > 0) watched.identity.append(1, '\0').append(std::to_string(epoch));
+  const auto entry = queries.find(watched.identity);
+  if (entry != queries.end()) {
+    subscriber.query_ = entry->second.get();
+  } else {
+    auto fresh = std::make_unique<SharedQuery>(std::move(watched), epoch, acl_changes);
+    subscriber.query_ = fresh.get();
+    topics.add(fresh.get(), fresh->query.interest);
+    const std::string_view identity = fresh->query.identity;
+    queries.emplace(identity, std::move(fresh));
+  }
+  subscriber.after_ = subscriber.query_->evaluations;
+  ++subscriber.query_->subscribers;
+  waiters.set(static_cast<double>(++count));
+  if (known.deadline == WakeCondition::never) return;
+  deadlines.insert(subscriber);
+  arm_timer();
+}
+
+void Watches::enlist_large(Subscriber& subscriber, WatchedQuery watched,
+                           const WakeCondition& known) {
+  enlist(subscriber, std::move(watched), known);
+  subscriber.query_->large = true;
+  mark(*subscriber.query_);
+}
+
+void Watches::await_next(Subscriber& subscriber) {
+  if (subscriber.place_.is_linked()) return;
+  SharedQuery& query = *subscriber.query_;
+  query.waiting.push_back(subscriber);
+  if (query.epoch != epoch) subscriber.is_due_ = true;
+  if (subscriber.is_due_ || query.missed || query.evaluations > subscriber.after_) mark(query);
+}
+
+void Watches::dismiss(Subscriber& subscriber) {
+  waiters.set(static_cast<double>(--count));
+  subscriber.place_.unlink();
+  subscriber.deadline_place_.unlink();
+  SharedQuery& query = *subscriber.query_;
+  if (--query.subscribers > 0) return;
+  if (query.job) {
+    query.job->query = nullptr;
+    *query.job->abandoned = true;
+  }
+  topics.remove(&query, query.query.interest);
+  const auto entry = queries.find(query.query.identity);
+  CONCLAVE_ASSERT(entry != queries.end());
+  queries.erase(entry);
+}
+
+void Watches::arm_timer() {
+  if (deadlines.empty()) return;
+  const Nanos first = deadlines.begin()->deadline_;
+  if (armed_for != Nanos{} && armed_for <= first) return;
+  armed_for = first;
+  timer.expires_after(first - clock.boot_now());
+  timer.async_wait([weak = weak_from_this()](boost::system::error_code error) {
+    const auto self = weak.lock();
+    if (self && !error) self->on_timer();
+  });
+}
+
+void Watches::on_timer() {
+  armed_for = Nanos{};
+  const Nanos now = clock.boot_now() + deadline_slack;
+  while (!deadlines.empty() && deadlines.begin()->deadline_ <= now) {
+    Subscriber& subscriber = *deadlines.begin();
+    subscriber.deadline_place_.unlink();
+    subscriber.is_due_ = true;
+    mark(*subscriber.query_);
+  }
+  arm_timer();
+}
+
+Subscriber::~Subscriber() {
+  if (const auto alive = hub_.lock()) alive->dismiss(*this);
+}
+
+void Subscriber::await_next() {
+  if (const auto alive = hub_.lock()) alive->await_next(*this);
+}
+
+WatchHub::WatchHub(Loop& loop, Reader& reader, LargeReads& large, Metrics& metrics)
+    : watches_(std::make_shared<Watches>(loop, reader, large, metrics)) {}
+
+WatchHub::~WatchHub() = default;
+
+void WatchHub::publish(const ChangeSet& changes) { watches_->publish(changes); }
+
+void WatchHub::end_waits() { watches_->end_waits(); }
+
+void WatchHub::on_publish(std::function<void()> callback) {
+  watches_->publish_callback = std::move(callback);
+}
+
+void WatchHub::subscribe(Subscriber& subscriber, WatchedQuery query, WakeCondition known) {
+  watches_->enlist(subscriber, std::move(query), known);
+}
+
+void WatchHub::subscribe_large(Subscriber& subscriber, WatchedQuery query, WakeCondition known) {
+  watches_->enlist_large(subscriber, std::move(query), known);
+}
+
+std::uint64_t WatchHub::subscribers() const { return watches_->count; }
+
+std::uint64_t WatchHub::acl_changes() const { return watches_->acl_changes; }
+
+ResponseCache& WatchHub::response_cache() { return watches_->cache; }
+
+}  // namespace conclave::daemon

@@ -1,0 +1,197 @@
+#include "daemon/request/write.h"
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "base/core/text.h"
+#include "base/run/random.h"
+#include "base/run/sleep.h"
+#include "daemon/request/authorization/command_permissions.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/key_quotas.h"
+#include "daemon/request/read.h"
+#include "daemon/request/refusals.h"
+#include "daemon/request/size_limits.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/tables/nodes.h"
+
+namespace conclave::daemon {
+
+namespace {
+
+/// A client's request ID cannot contain this character.
+constexpr char request_id_separator = '\n';
+constexpr Nanos feature_wait_max = std::chrono::seconds(5);
+constexpr Nanos feature_poll_interval = std::chrono::milliseconds(50);
+
+/// Whether the command needs an on-demand feature level that the cluster has not reached.
+bool is_too_new(AccessContext& context, const Command& command) {
+  const std::uint64_t needed = command.feature_level();
+  return needed >= locks_level && feature_level(whole_state(context).rows()) < needed;
+}
+
+/// Proposes a command that needs a higher feature level. The leader rejects it until it has checked
+/// that all servers support that level, so this function retries.
+Task<Result<Outcome>> propose_new(AccessContext* context, Command command) {
+  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
+  for (;;) {
+    const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
+    auto outcome = co_await Guard::open(context->replica).propose(command);
+    if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
+    co_await sleep_for(context->loop, feature_poll_interval);
+  }
+}
+
+Task<Result<Outcome>> propose(AccessContext* context, Command&& command) {
+  if (is_too_new(*context, command)) return propose_new(context, std::move(command));
+  return Guard::open(context->replica).propose(std::move(command));
+}
+
+Result<Outcome> refusal_or(Result<Outcome> outcome) {
+  if (outcome.has_value() && !outcome->error.empty()) {
+    const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
+    outcome = fail(code, std::move(outcome->error));
+  }
+  if (!outcome.has_value()) outcome.error().reason = reason_of_refusal(outcome.error().message);
+  return outcome;
+}
+
+/// Checks permissions and quotas. Returns the rejection, or nullopt if the command may proceed.
+std::optional<Result<Outcome>> judge(AccessContext& context, const Requester& requester,
+                                     const Command& command) {
+  const CommandBody& body = command.body;
+  note_changes(requester, body);
+  auto refusal = refuse_command(context, requester, command);
+  if (refusal) {
+    note_refusal(requester);
+    return refusal;
+  }
+  KeyQuotas* const quotas = context.settings->key_quotas.get();
+  if (quotas == nullptr) return std::nullopt;
+  const auto cached = context.settings->acl.enabled ? grant_now(context, requester) : CachedGrant{};
+  const std::string token = cached && cached->grant ? cached->grant->accessor_id : "";
+  auto admitted = quotas->admit(whole_state(context).rows(), body, token);
+  if (!admitted) return std::unexpected(std::move(admitted).error());
+  return std::nullopt;
+}
+
+/// The author that the history records for a command.
+std::string author(AccessContext& context, const Requester& requester) {
+  if (!context.settings->acl.enabled) return requester.address;
+  const auto cached = grant_now(context, requester);
+  return cached && cached->grant ? cached->grant->accessor_id : requester.address;
+}
+
+/// Prefixes the request ID with its author, so that two tokens using the same ID do not get each
+/// other's outcomes. Requires feature level release_0_3_level: older servers do not add the prefix,
+/// so a retry through one of them would be applied twice.
+void scope_request_id(AccessContext& context, Command& command) {
+  if (command.request_id.empty() || command.request_id.contains(request_id_separator)) return;
+  if (!context.settings->acl.enabled) return;
+  if (feature_level(whole_state(context).rows()) < release_0_3_level) return;
+  command.request_id = command.by + request_id_separator + command.request_id;
+}
+
+/// Audits the outcome, and removes the transaction results that the requester may not read.
+Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
+                         Result<Outcome> outcome) {
+  note_outcome(requester, outcome);
+  outcome = refusal_or(std::move(outcome));
+  if (!outcome.has_value() || !context.settings->acl.enabled) return outcome;
+  if (outcome->results.empty() && outcome->catalog_results.empty()) return outcome;
+  if (const auto cached = grant_now(context, requester)) {
+    hide_results(*cached->grant, *outcome);
+  } else {
+    outcome->results.clear();
+    outcome->catalog_results.clear();
+  }
+  return outcome;
+}
+
+Task<Result<Outcome>> failed_commit(Error error) { co_return std::unexpected(std::move(error)); }
+
+}  // namespace
+
+Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command) {
+  if (auto fits = check_sizes(*context->settings, command.body); !fits) {
+    return failed_commit(std::move(fits).error());
+  }
+  return commit_any_size(context, requester, std::move(command));
+}
+
+Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
+                                      Command command) {
+  if (auto refusal = judge(*context, *requester, command)) {
+    co_return std::move(*refusal);
+  }
+  command.by = author(*context, *requester);
+  scope_request_id(*context, command);
+  co_return shown_to(*context, *requester, co_await propose(context, std::move(command)));
+}
+
+Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
+                                      Command command, AgentWrite place) {
+  if (auto fits = check_sizes(*context->settings, command.body); !fits) {
+    co_return std::unexpected(std::move(fits).error());
+  }
+  if (auto refusal = judge(*context, *requester, command)) {
+    co_return std::move(*refusal);
+  }
+  command.by = author(*context, *requester);
+  scope_request_id(*context, command);
+  auto outcome =
+      co_await Guard::open(context->replica).propose_in_order(std::move(command), std::move(place));
+  note_outcome(*requester, outcome);
+  co_return refusal_or(std::move(outcome));
+}
+
+Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* requester,
+                                     Command command) {
+  note_changes(*requester, command.body);
+  command.by = author(*context, *requester);
+  scope_request_id(*context, command);
+  auto outcome = co_await propose(context, std::move(command));
+  note_outcome(*requester, outcome);
+  co_return refusal_or(std::move(outcome));
+}
+
+std::string server_request_id() { return request_id_separator + random_uuid(); }
+
+Task<Result<void>> raise_feature_level(AccessContext* context) {
+  const auto outcome = co_await propose(context, {.body = SetHistory::demand(), .request_id = {}});
+  if (!outcome && outcome.error().code != ErrorCode::failed) {
+    co_return std::unexpected(outcome.error());
+  }
+  // A leader running an older release may commit this without reaching our feature level.
+  const Nanos give_up = context->clock.boot_now() + feature_wait_max;
+  while (outcome && context->clock.boot_now() < give_up) {
+    if (feature_level(whole_state(*context).rows()) >= supported_feature_level) {
+      co_return Result<void>();
+    }
+    co_await sleep_for(context->loop, feature_poll_interval);
+  }
+  co_return fail(ErrorCode::failed,
+                 "cannot raise the feature level: a server runs an older version or is "
+                 "unreachable. Run `conclave doctor` to find it");
+}
+
+Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) {
+  co_return refusal_or(co_await Guard::open(context->replica).propose(std::move(command)));
+}
+
+Task<std::string> name_conflict(AccessContext* context, const Requester* requester,
+                                std::string name, std::string id) {
+  std::string conflict;
+  // Check again after a read barrier: the name may just have been reassigned to this node.
+  for (const bool is_last : {false, true}) {
+    if (is_last && !co_await await_barrier(context, requester, api::ReadOptions{})) break;
+    const auto holder = find_node(whole_state(*context).rows(), name);
+    if (!holder || holder->id.empty() || equal_ignoring_case(holder->id, id)) co_return "";
+    conflict = "Node name " + name + " is reserved by node " + holder->id + " with name " +
+               holder->node + " (" + holder->address + "): node " + id + " needs another one";
+  }
+  co_return conflict;
+}
+
+}  // namespace conclave::daemon

@@ -1,3 +1,0 @@
-conclave_library(
-  DEPS base_core base_run base_net api_model api_zookeeper api_http api_rpc daemon_znodes
-       daemon_access fmt::fmt)

@@ -1,0 +1,96 @@
+#pragma once
+
+/// ZooKeeper's protocol on one server, without I/O: bytes in, bytes out (connection.h), and a Host
+/// for the rest. It runs on the thread that applies commands, and is given each batch's effects
+/// before anything can read the changed state. So an event is in a connection's output before any
+/// reply that shows its change. docs/internals/zookeeper.md has the design.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "api/zookeeper/options.h"
+#include "daemon/state/change_set.h"
+#include "daemon/zookeeper/connection/connection.h"
+#include "daemon/zookeeper/connection/host.h"
+#include "daemon/zookeeper/connection/watches.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// How often Connections::tick() must be called.
+inline constexpr Nanos connection_tick = std::chrono::milliseconds(50);
+
+/// Since the start of the process.
+struct Traffic {
+  std::uint64_t reads = 0;  ///< All requests that are no writes, also pings.
+  std::uint64_t writes = 0;
+  std::uint64_t replies = 0;
+  std::uint64_t events = 0;
+};
+
+class Connections {
+ public:
+  /// `host` outlives this object. `server`: the node name.
+  Connections(Host& host, const Options& options, std::string server);
+  ~Connections();
+  Connections(const Connections&) = delete;
+  Connections& operator=(const Connections&) = delete;
+
+  /// run() calls `on_progress` when the connection may have output, want input, or be closed. The
+  /// last call is the first after it was closed.
+  std::shared_ptr<Connection> accept(Client client, std::function<void()> on_progress);
+
+  /// Call it after each applied batch, and after a snapshot was installed.
+  void publish(const ChangeSet& changes);
+  /// Serves the connections that have work, in turn, for a few milliseconds at most.
+  void run();
+  void tick();
+  /// Access control has changed in a way that no ChangeSet shows.
+  void forget_rights();
+  /// Each connection is closed as soon as its writes under way are answered.
+  void drain();
+  void close_all();
+
+  const Options& options() const { return options_; }
+  std::uint64_t zxid() const { return zxid_; }
+  const Traffic& traffic() const { return traffic_; }
+  const Watches& watches() const { return watches_; }
+  /// By Connection::id().
+  const std::map<std::uint64_t, std::shared_ptr<Connection>>& all() const { return all_; }
+  /// nullptr if the session has no connection here.
+  Connection* of_session(std::uint64_t session) const;
+
+ private:
+  friend class Connection;
+
+  void dispatch(const Effect& effect);
+  void schedule(Connection& connection);
+  void for_each(FunctionRef<void(Connection&)> work);
+  /// False: the address has too many. Counts until the session ends.
+  bool may_open_session(const std::string& address) const;
+  void count_session(std::uint64_t session, const std::string& address);
+  void uncount_session(std::uint64_t session);
+
+  Host& host_;
+  const Options options_;
+  const std::string server_;
+  std::uint64_t zxid_ = 0;  ///< Events up to this revision are in the outputs.
+  std::uint64_t last_id_ = 0;
+  std::map<std::uint64_t, std::shared_ptr<Connection>> all_;
+  std::map<std::uint64_t, Connection*> by_session_;
+  /// The connections whose ZkConnect this server has yet to apply, by its revision.
+  std::map<std::uint64_t, std::weak_ptr<Connection>> joining_;
+  std::deque<std::shared_ptr<Connection>> ready_;
+  bool is_run_requested_ = false;
+  Watches watches_;
+  std::map<std::uint64_t, std::string> opened_from_;  ///< By session, for those opened here.
+  std::map<std::string, std::int64_t> opened_by_address_;
+  Traffic traffic_;
+};
+
+}  // namespace conclave::daemon::zookeeper

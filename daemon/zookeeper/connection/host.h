@@ -1,0 +1,100 @@
+#pragma once
+
+/// What ZooKeeper's connections need from the server around them. daemon/request implements it, and
+/// so does the simulator. Callbacks run on the same thread, also from inside the call, or never.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/zookeeper/acl.h"
+#include "api/zookeeper/request.h"
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "daemon/command/command.h"
+#include "daemon/store/rows.h"
+#include "daemon/tables/zookeeper/nodes.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// The client of a connection.
+struct Client {
+  /// With the identities that need no request: `ip`, and `x509` if there is a certificate.
+  static Client at(const std::string& address, const std::string& certificate = {}) {
+    Client client{address, certificate, {{{"ip", address}}}};
+    if (!certificate.empty()) client.credentials.ids.push_back({"x509", certificate});
+    return client;
+  }
+
+  std::string address;           ///< An IP address.
+  std::string certificate = {};  ///< The subject; "" = none.
+  Credentials credentials = {};
+  std::string token = {};  ///< The secret of a Conclave token, if it has sent one.
+};
+
+/// What Conclave's own access control allows a client.
+class Rights {
+ public:
+  enum class Need : std::uint8_t { read, read_subtree, write };
+
+  virtual ~Rights() = default;
+  virtual bool allow(Need need, std::string_view path) const = 0;
+  virtual bool allow_any_node() const = 0;
+  virtual bool allow_monitoring() const = 0;
+  virtual bool is_superuser() const = 0;
+};
+
+/// A request's entry in the audit log. One that is destroyed unfinished has an unknown result.
+class Audit {
+ public:
+  virtual ~Audit() = default;
+  /// `zxid`: 0 = nothing has changed. The reply waits for `logged`.
+  virtual void finish(Code code, std::uint64_t zxid, std::function<void()> logged) = 0;
+};
+
+struct Admission {
+  bool is_admitted = true;                 ///< False: ask again later.
+  std::unique_ptr<Audit> audit = nullptr;  ///< nullptr = no audit log.
+};
+
+/// Why the server has closed a connection, where an operator should know.
+enum class Drop : std::uint8_t { unconfirmed, output, ahead, limit, permission };
+
+class Host {
+ public:
+  template <class T>
+  using Done = std::function<void(Result<T>)>;
+
+  virtual ~Host() = default;
+
+  /// The boot clock.
+  virtual Nanos now() const = 0;
+  virtual std::string random_bytes(std::size_t size) = 0;
+  /// Asks for a call of Connections::run(), from outside this call.
+  virtual void run_soon() = 0;
+
+  /// This server's state. It shows exactly the changes that were published.
+  virtual void read(FunctionRef<void(const ReadRows&)> look) = 0;
+  /// Reason::no_space means that the command was refused for its size, and not applied.
+  virtual void propose(ZkChange change, Done<Outcome> done) = 0;
+  /// Waits until this server has applied all that was committed before the call.
+  virtual void catch_up(Done<void> done) = 0;
+  /// True: a leader with a valid lease has restarted the session's timer after the call.
+  virtual void renew(std::uint64_t session, Done<bool> done) = 0;
+  virtual bool is_cut_off() const = 0;
+
+  /// nullptr: access control is off. Valid until Connections::forget_rights().
+  virtual std::unique_ptr<const Rights> rights_of(const Client& client) = 0;
+  virtual std::optional<std::string> sasl_secret_of(std::string_view user) = 0;
+  /// Applies overload shedding and rate limits. `rights` is what rights_of() has returned.
+  virtual Admission admit(const Client& client, const Rights* rights, const Request& request) = 0;
+
+  virtual void note_write(Nanos latency) = 0;
+  virtual void note_drop(const Client& client, Drop why, std::string_view sentence) = 0;
+};
+
+}  // namespace conclave::daemon::zookeeper

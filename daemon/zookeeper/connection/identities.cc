@@ -1,0 +1,90 @@
+// What a connection proves about its client, and what the client may do for it.
+
+#include <algorithm>
+
+#include "api/zookeeper/jute.h"
+#include "api/zookeeper/passwords.h"
+#include "base/core/text.h"
+#include "daemon/zookeeper/connection/connections.h"
+
+namespace conclave::daemon::zookeeper {
+namespace {
+
+constexpr std::size_t identities_max = 32;
+constexpr std::size_t identity_bytes_max = 4096;
+constexpr std::size_t nonce_bytes = 24;
+
+}  // namespace
+
+const Rights* Connection::rights() {
+  if (std::exchange(are_rights_known_, true)) return rights_.get();
+  rights_ = host_.rights_of(client_);
+  client_.credentials.is_superuser = rights_ != nullptr && rights_->is_superuser();
+  was_granted_ = was_granted_ || rights_ == nullptr || rights_->allow_any_node();
+  return rights_.get();
+}
+
+bool Connection::may(Rights::Need need, std::string_view path) {
+  const Rights* const known = rights();
+  return known == nullptr || known->allow(need, path.empty() ? "/" : path);
+}
+
+void Connection::forget_rights() {
+  are_rights_known_ = false;
+  for (const auto& [user, secret] : sasl_secrets_) {
+    if (host_.sasl_secret_of(user) != secret)
+      return drop(Drop::permission, "its SASL user was deleted or has another password");
+  }
+}
+
+Code Connection::add_identity(AuthId id) {
+  std::vector<AuthId>& ids = client_.credentials.ids;
+  if (std::ranges::count(ids, id) > 0) return Code::ok;
+  std::size_t bytes = id.id.size();
+  for (const AuthId& known : ids) bytes += known.id.size();
+  if (ids.size() >= identities_max || bytes > identity_bytes_max) return Code::auth_failed;
+  ids.push_back(std::move(id));
+  are_rights_known_ = false;
+  return Code::ok;
+}
+
+/// Any password is accepted: a wrong one is just another identity.
+Code Connection::authenticate(const Request& request) {
+  if (request.scheme == "digest") return add_identity({"digest", digest_id(request.credential)});
+  if (request.scheme == "token" && request.credential.size() <= identity_bytes_max) {
+    client_.token = request.credential;
+    are_rights_known_ = false;
+    return Code::ok;
+  }
+  const bool is_known_already =
+      request.scheme == "ip" || (request.scheme == "x509" && !client_.certificate.empty());
+  return is_known_already ? Code::ok : Code::auth_failed;
+}
+
+Code Connection::continue_sasl(std::string_view response) {
+  if (sasl_nonce_.empty()) {
+    sasl_nonce_ = encode_base64(host_.random_bytes(nonce_bytes));
+    append_buffer(output_, sasl_challenge(sasl_nonce_));
+    return Code::ok;
+  }
+  const std::string nonce = std::exchange(sasl_nonce_, {});
+  if (response.size() > identity_bytes_max) return Code::auth_failed;
+  std::string user = sasl_user(response);
+  const auto secret = host_.sasl_secret_of(user);
+  const auto proof = secret ? verify_sasl(response, nonce, *secret) : std::nullopt;
+  if (!proof) return Code::auth_failed;
+  append_buffer(output_, *proof);
+  sasl_secrets_[user] = *secret;
+  return add_identity({"sasl", std::move(user)});
+}
+
+void Connection::list_identities() {
+  const std::vector<AuthId>& ids = client_.credentials.ids;
+  append_u32_be(output_, static_cast<std::uint32_t>(ids.size()));
+  for (const auto& [scheme, id] : ids) {
+    append_buffer(output_, scheme);
+    append_buffer(output_, scheme == "digest" ? id.substr(0, id.find(':')) : id);
+  }
+}
+
+}  // namespace conclave::daemon::zookeeper

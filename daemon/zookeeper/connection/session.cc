@@ -1,0 +1,144 @@
+// A connection's handshake, and the renewals of its session.
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "api/zookeeper/reply.h"
+#include "base/core/hash.h"
+#include "daemon/tables/zookeeper/clients.h"
+#include "daemon/zookeeper/connection/connections.h"
+
+namespace conclave::daemon::zookeeper {
+namespace {
+
+/// For the handshake, and for a client to prove an identity that has a permission.
+constexpr Nanos introduction_time_max = std::chrono::seconds(10);
+/// A busy session is renewed this often within its timeout.
+constexpr int renewals_per_timeout = 20;
+
+}  // namespace
+
+void Connection::shake_hands(std::string_view frame) {
+  const auto given = decode_handshake(frame);
+  if (!given || host_.is_cut_off()) return close();
+  const bool is_new = given->session == 0;
+  if (is_new && !owner_.may_open_session(client_.address))
+    return drop(Drop::limit, "its address has reached zookeeper.max_sessions_per_client");
+  Admission admission;
+  if (is_new) admission = host_.admit(client_, rights(), {.opcode = OpCode::create_session});
+  is_throttled_ = !admission.is_admitted;
+  if (is_throttled_) return;
+  const Options& options = owner_.options_;
+  timeout_ = std::clamp<Nanos>(std::chrono::milliseconds(given->timeout_ms),
+                               options.session_timeout_min, options.session_timeout_max);
+  const std::string password =
+      is_new ? host_.random_bytes(password_bytes) : std::string(given->password);
+  const auto timeout_ms = static_cast<std::uint64_t>(timeout_ / std::chrono::milliseconds(1));
+  joining_ = std::make_unique<Joining>(Joining{
+      .command = {given->session, sha256(password), timeout_ms, owner_.server_, client_.address},
+      .password = password,
+      .last_zxid = given->last_zxid,
+      .has_read_only_flag = given->has_read_only_flag,
+      .audit = std::move(admission.audit)});
+  consume(frame);
+  phase_ = Phase::joining;
+  if (given->last_zxid <= static_cast<std::int64_t>(owner_.zxid_)) return connect();
+  host_.catch_up(then([this](const Result<void>& caught_up) {
+    if (!caught_up) return close();
+    if (joining_->last_zxid <= static_cast<std::int64_t>(owner_.zxid_)) return connect();
+    drop(Drop::ahead, "it has seen zxid " + std::to_string(joining_->last_zxid) +
+                          ", which this cluster has not reached: it comes from another cluster, "
+                          "so restart it, or import that cluster's data");
+  }));
+}
+
+/// After an error the client tries again. A session that it never learns of expires.
+void Connection::connect() {
+  joining_->proposed_at = host_.now();
+  host_.propose(joining_->command, then([this](Result<Outcome> outcome) {
+                  if (!outcome || !outcome->error.empty()) return close();
+                  joining_->outcome = std::move(*outcome);
+                }));
+}
+
+void Connection::join() {
+  if (!joining_->outcome) return;
+  const Outcome outcome = *joining_->outcome;
+  if (!outcome.done) {
+    append_handshake_reply(output_, 0, 0, std::string(password_bytes, '\0'),
+                           joining_->has_read_only_flag);
+    has_session_ended_ = true;
+    phase_ = Phase::ending;
+    return;
+  }
+  if (owner_.zxid_ < outcome.revision) {
+    owner_.joining_[outcome.revision] = weak_from_this();
+    return;
+  }
+  std::optional<SessionRow> row;
+  host_.read([&](const ReadRows& rows) { row = find_session(rows, outcome.fence); });
+  if (!row || row->connection != outcome.revision) return close();
+  const std::unique_ptr<Joining> joined = std::move(joining_);
+  if (joined->command.session == 0) owner_.count_session(row->id, client_.address);
+  session_ = batch_.session = row->id;
+  batch_.connection = row->connection;
+  owner_.by_session_[session_] = this;
+  confirmed_from_ = joined->proposed_at;
+  append_handshake_reply(output_, row->timeout_ms, session_, joined->password,
+                         joined->has_read_only_flag);
+  finish_audit(std::move(joined->audit), Code::ok, outcome.revision);
+  needs_renewal_ = true;
+  phase_ = Phase::serving;
+}
+
+bool Connection::is_confirmed(Nanos now) const {
+  return has_session_ended_ || now < confirmed_from_ + timeout_ / 3;
+}
+
+/// Only what the client sends keeps its session alive.
+void Connection::renew(Nanos now) {
+  if (!needs_renewal_ || is_renewing_ || session_ == 0 || has_session_ended_) return;
+  needs_renewal_ = false;
+  is_renewing_ = true;
+  if (!unconfirmed_since_) unconfirmed_since_ = now;
+  host_.renew(session_, then([this, now](const Result<bool>& is_renewed) {
+                if (is_renewed && *is_renewed) {
+                  confirmed_from_ = now;
+                  unconfirmed_since_.reset();
+                  is_renewing_ = false;
+                } else {
+                  has_renewal_failed_ = true;
+                }
+              }));
+}
+
+void Connection::tick(Nanos now) {
+  if (std::exchange(is_throttled_, false)) {
+    needs_renewal_ = true;
+    wake();
+  }
+  const bool is_late = now - accepted_at_ > introduction_time_max;
+  if (session_ == 0) {
+    if (is_late) close();
+    return;
+  }
+  if (std::exchange(has_renewal_failed_, false)) {
+    is_renewing_ = false;
+    needs_renewal_ = true;
+  }
+  if (needs_renewal_ && !has_session_ended_) heard_at_ = now;
+  if (now - heard_at_ > 2 * timeout_) return close();  // Its expiry has not reached this server.
+  if (unconfirmed_since_ && now - *unconfirmed_since_ > timeout_ / 3)
+    return drop(Drop::unconfirmed, "no leader has confirmed its session");
+  if (is_late && !was_granted_ && rights() != nullptr && !was_granted_) {
+    host_.propose(ZkExpire{session_, batch_.connection}, [](const Result<Outcome>&) {});
+    return drop(Drop::permission, "none of its identities has a `znode` permission");
+  }
+  if (now - confirmed_from_ >= timeout_ / renewals_per_timeout) renew(now);
+  if (is_closed() || !std::exchange(needs_retry_, false)) return;
+  if (sync_) return synchronize();
+  if (!pending_.empty()) propose_batch();
+}
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,68 @@
+// A connection's writes, from the request to the reply.
+
+#include "api/zookeeper/reply.h"
+#include "base/core/assert.h"
+#include "daemon/zookeeper/connection/connections.h"
+
+namespace conclave::daemon::zookeeper {
+
+std::optional<std::size_t> Connection::first_denied(const Request& request) {
+  if (rights() == nullptr) return std::nullopt;
+  for (std::size_t i = 0; i < request.ops.size(); ++i) {
+    const NodeOp& op = request.ops[i];
+    const auto need = op.verb == NodeVerb::check ? Rights::Need::read : Rights::Need::write;
+    if (!may(need, op.is_sequential() ? op.path + "0000000000" : op.path)) return i;
+  }
+  return std::nullopt;
+}
+
+void Connection::add_write(Request request, std::unique_ptr<Audit> audit, std::size_t bytes) {
+  CONCLAVE_ASSERT_WHY(!is_batch_proposed_, "a proposed batch takes no more writes");
+  const bool closes_session = request.opcode == OpCode::close_session;
+  if (closes_session) phase_ = Phase::ending;
+  batch_.writes.push_back({std::move(request.ops), closes_session});
+  batch_bytes_ += bytes;
+  pending_.push_back(
+      {request.xid, request.opcode, std::move(request.parts), host_.now(), std::move(audit)});
+}
+
+/// Whichever attempt is applied first counts, and its effects say what it has done.
+void Connection::propose_batch() {
+  if (!std::exchange(is_batch_proposed_, true)) batch_.client = client_.credentials;
+  host_.propose(batch_, then([this, number = batch_.number](const Result<Outcome>& outcome) {
+                  if (outcome || number != batch_.number) return;
+                  needs_retry_ = true;
+                  if (outcome.error().reason != Reason::no_space) return;
+                  for (ZkWrite& write : batch_.writes) {
+                    if (!write.adds_to_state()) continue;
+                    write = {.is_refused = true};
+                    needs_retry_ = false;
+                  }
+                  if (!needs_retry_) propose_batch();
+                }));
+}
+
+void Connection::answer_write(const Effect& effect) {
+  CONCLAVE_ASSERT_WHY(!pending_.empty(), "only this connection proposes its writes");
+  PendingWrite write = std::move(pending_.front());
+  pending_.pop_front();
+  Reply reply(output_, write.xid, effect.zxid);
+  if (write.opcode != OpCode::multi) {
+    if (!effect.results.empty()) append_result(output_, write.opcode, effect.results.front());
+  } else if (effect.code == Code::ok) {
+    append_multi(output_, write.parts, effect.results);
+  } else {
+    append_failed_multi(output_, write.parts.size(), effect.failed_op, effect.code);
+  }
+  reply.end(write.opcode == OpCode::multi ? Code::ok : effect.code);
+  count_reply();
+  host_.note_write(host_.now() - write.began);
+  finish_audit(std::move(write.audit), effect.code, effect.code == Code::ok ? effect.zxid : 0);
+  if (!pending_.empty()) return;
+  ++batch_.number;
+  batch_.writes.clear();
+  batch_bytes_ = 0;
+  is_batch_proposed_ = needs_retry_ = false;
+}
+
+}  // namespace conclave::daemon::zookeeper

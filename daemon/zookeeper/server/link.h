@@ -1,0 +1,60 @@
+#pragma once
+
+/// One socket of the ZooKeeper port. It does the TLS handshake, tells a four-letter word from a
+/// client's first frame, and moves bytes to and from its Connection. Main thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "api/http/client_table.h"
+#include "api/http/transport.h"
+#include "daemon/zookeeper/connection/connection.h"
+
+namespace conclave::daemon::zookeeper {
+
+class Port;
+
+class Link : public std::enable_shared_from_this<Link> {
+ public:
+  /// Takes ownership of an accepted socket. `tls`: nullptr = plaintext.
+  Link(Port& port, int descriptor, const std::string& address, std::uint16_t client_port,
+       const ListenerTls* tls);
+
+  /// False: its address has too many connections.
+  bool is_welcome() const { return place_.is_free(); }
+  void start();
+  void close();
+
+  const std::string& address() const { return place_.address(); }
+  std::uint16_t client_port() const { return client_port_; }
+  Nanos accepted_at() const { return accepted_at_; }
+  /// nullptr before the first frame, and for a word.
+  const Connection* connection() const { return connection_.get(); }
+
+ private:
+  auto resuming(void (Link::*step)());
+  void shake_hands();
+  void await_input();
+  void read();
+  void introduce(std::string_view bytes);
+  void write();
+  void make_progress();
+
+  Port& port_;
+  api::Transport transport_;
+  api::ClientPlace place_;
+  const std::uint16_t client_port_;
+  const Nanos accepted_at_;
+  std::string first_bytes_;
+  std::shared_ptr<Connection> connection_;
+  std::string sending_;
+  std::size_t sent_ = 0;
+  bool awaits_input_ = false;
+  bool awaits_room_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,92 @@
+#include "daemon/zookeeper/server/watch_reports.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+#include "api/model/record.h"
+#include "base/run/run_on.h"
+#include "base/run/run_together.h"
+#include "daemon/zookeeper/service/browsing.h"
+
+namespace conclave::daemon::zookeeper {
+namespace {
+
+constexpr Nanos report_timeout = std::chrono::seconds(3);
+constexpr std::size_t reported_bytes_max = 1 << 20;
+constexpr std::pair<WatchKind, const char*> watch_names[] = {{data_watch, "data"},
+                                                             {child_watch, "children"},
+                                                             {persistent_watch, "persistent"},
+                                                             {recursive_watch, "recursive"}};
+
+}  // namespace
+
+WatchReports::WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers,
+                           const Connections* own, std::string own_name)
+    : main_(main), rpc_(rpc), own_(own), own_name_(std::move(own_name)) {
+  handlers.add(api::RpcMethod::zookeeper_watches,
+               [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
+}
+
+WatchesReport WatchReports::own_watches(const WatchQuery& query) const {
+  WatchesReport report;
+  if (own_ == nullptr) return report;
+  const Connection* const only = own_->of_session(query.session);
+  if (query.session != 0 && only == nullptr) return report;
+  std::size_t bytes = 0;
+  own_->watches().visit(
+      only == nullptr ? 0 : only->id(), query.prefix,
+      [&](std::string_view path, std::uint64_t watcher, std::uint8_t kinds) {
+        report.more = report.watches.size() >= query.limit || bytes >= reported_bytes_max;
+        if (report.more) return false;
+        bytes += path.size();
+        WatchReport& watch = report.watches.emplace_back(WatchReport{
+            std::string(path), session_text(own_->all().at(watcher)->session()), own_name_});
+        for (const auto& [kind, name] : watch_names) {
+          if ((kinds & kind) != 0) watch.kinds.emplace_back(name);
+        }
+        return true;
+      });
+  return report;
+}
+
+Task<Result<std::string>> WatchReports::answer(std::string body) const {
+  const auto query = api::decode_record<WatchQuery>(body);
+  if (!query) co_return std::unexpected(query.error());
+  co_return api::encode_record(own_watches(*query));
+}
+
+Task<WatchesReport> WatchReports::ask(Server server, WatchQuery query) {
+  if (server.name == own_name_) co_return own_watches(query);
+  const auto reply = co_await rpc_.call(server.address, api::RpcMethod::zookeeper_watches,
+                                        api::encode_record(query), report_timeout);
+  const WatchesReport missing{.unreachable = {server.name}};
+  co_return reply ? api::decode_record<WatchesReport>(*reply).value_or(missing) : missing;
+}
+
+Task<WatchesReport> WatchReports::collect(std::vector<Server> servers, WatchQuery query) {
+  return run_on(main_, collect_on_main(std::move(servers), std::move(query)));
+}
+
+Task<WatchesReport> WatchReports::collect_on_main(std::vector<Server> servers, WatchQuery query) {
+  std::vector<Task<WatchesReport>> questions;
+  for (Server& server : servers) questions.push_back(ask(std::move(server), query));
+  std::vector<WatchesReport> parts = co_await run_together(&main_, "watches", std::move(questions));
+  WatchesReport all;
+  for (WatchesReport& part : parts) {
+    std::ranges::move(part.watches, std::back_inserter(all.watches));
+    std::ranges::move(part.unreachable, std::back_inserter(all.unreachable));
+    all.more = all.more || part.more;
+  }
+  std::ranges::sort(all.watches, {},
+                    [](const WatchReport& one) { return std::tie(one.path, one.session); });
+  if (all.watches.size() > query.limit) {
+    all.watches.resize(query.limit);
+    all.more = true;
+  }
+  co_return all;
+}
+
+}  // namespace conclave::daemon::zookeeper

@@ -1,0 +1,55 @@
+#pragma once
+
+/// Collects the watches of all servers, each of which has only its own, in memory.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/model/field.h"
+#include "api/rpc/rpc.h"
+#include "api/zookeeper/reports.h"
+#include "daemon/zookeeper/connection/connections.h"
+
+namespace conclave::daemon::zookeeper {
+
+/// The body of RpcMethod::zookeeper_watches. The answer is a WatchesReport.
+struct WatchQuery {
+  std::uint64_t session = 0;  ///< 0 = all.
+  std::string prefix = {};
+  std::uint64_t limit = 0;
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Session", &WatchQuery::session),
+                           api::field(2, "Prefix", &WatchQuery::prefix),
+                           api::field(3, "Limit", &WatchQuery::limit)};
+  }
+};
+
+class WatchReports {
+ public:
+  struct Server {
+    std::string name;
+    std::string address;  ///< Of its RPC port.
+  };
+
+  /// `own`: nullptr = this server has no ZooKeeper port. All references outlive this object.
+  WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers, const Connections* own,
+               std::string own_name);
+
+  /// Any loop. The caller has checked the requester's permission.
+  Task<WatchesReport> collect(std::vector<Server> servers, WatchQuery query);
+
+ private:
+  WatchesReport own_watches(const WatchQuery& query) const;
+  Task<Result<std::string>> answer(std::string body) const;
+  Task<WatchesReport> ask(Server server, WatchQuery query);
+  Task<WatchesReport> collect_on_main(std::vector<Server> servers, WatchQuery query);
+
+  Loop& main_;
+  api::Rpc& rpc_;
+  const Connections* const own_;
+  const std::string own_name_;
+};
+
+}  // namespace conclave::daemon::zookeeper

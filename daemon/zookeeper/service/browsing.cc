@@ -1,0 +1,186 @@
+#include "daemon/zookeeper/service/browsing.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "api/zookeeper/acl.h"
+#include "base/core/printable.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/tables/acl.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/zookeeper/clients.h"
+
+namespace conclave::daemon::zookeeper {
+namespace {
+
+/// A page also ends once its names have this many bytes.
+constexpr std::size_t page_bytes_max = 1 << 20;
+
+/// Collects one page of names.
+struct NamePage {
+  std::size_t limit;
+  std::vector<std::string> names = {};
+  std::size_t bytes = 0;
+  bool more = false;
+
+  bool add(std::string_view name) {
+    more = names.size() == limit || bytes >= page_bytes_max;
+    if (!more) bytes += names.emplace_back(name).size();
+    return !more;
+  }
+};
+
+std::string kind_of_node(const NodeState& state) {
+  if (state.owner != 0) return "ephemeral";
+  if (state.is_container) return "container";
+  return state.ttl_ms != 0 ? "ttl" : "persistent";
+}
+
+SessionReport report_session(const SessionRow& row) {
+  return {session_text(row.id), row.timeout_ms, row.server, row.client, row.ephemerals};
+}
+
+std::vector<IdentityReport> report_identities(const AccessContext& context, const ReadRows& rows) {
+  std::vector<IdentityReport> reports;
+  visit_identities(rows, "", [&](const IdentityRow& row) {
+    IdentityReport& report = reports.emplace_back(IdentityReport{row.name, row.accessor_id});
+    if (context.seal != nullptr && !context.seal->reveal_text(row.secret)) {
+      report.problem = "its password was sealed with another seal.key: set it again";
+    } else if (context.settings->acl.enabled && !row.accessor_id.empty()) {
+      const auto token = find_acl_token(rows, row.accessor_id);
+      if (!token || !is_live(rows, *token, context.clock.wall_now()))
+        report.problem = "its token has expired or was deleted";
+    }
+    return true;
+  });
+  return reports;
+}
+
+Result<void> check_operator(AccessContext& context, const Requester& requester) {
+  return check_permission(context, requester, api::Resource::operator_, api::Level::read);
+}
+
+}  // namespace
+
+std::string session_text(std::uint64_t id) { return fmt::format("{:#x}", id); }
+
+Result<TreeReport> report_tree(AccessContext& context, const Requester& requester,
+                               std::vector<PortReport> servers) {
+  CONCLAVE_TRY(check_operator(context, requester));
+  const ReadSnapshot snapshot = whole_state(context);
+  const TreeSummary summary = read_summary(snapshot.rows());
+  TreeReport report{.servers = std::move(servers),
+                    .zxid = stored_revision(snapshot.rows()),
+                    .nodes = summary.nodes,
+                    .ephemerals = summary.ephemerals,
+                    .sessions = summary.sessions,
+                    .data_bytes = summary.data_bytes,
+                    .is_importing = summary.is_importing};
+  for (PortReport& server : report.servers) {
+    const auto port = read_row<PortRow>(snapshot.rows(), port_key(server.id));
+    if (!port) continue;
+    server.address = port->address;
+    server.tls_address = port->tls_address;
+    report.is_enabled = true;
+  }
+  for (const IdentityReport& identity : report_identities(context, snapshot.rows()))
+    report.broken_identities += identity.problem.empty() ? 0 : 1;
+  report.is_in_use = report.is_enabled || summary.nodes > std::size(system_paths) ||
+                     summary.sessions > 0 || summary.is_importing;
+  return report;
+}
+
+std::uint64_t count_own_nodes(const AccessContext& context) {
+  const std::uint64_t nodes = read_summary(whole_state(context).rows()).nodes;
+  return nodes - std::min<std::uint64_t>(nodes, std::size(system_paths));
+}
+
+Result<std::optional<ZnodeReport>> browse_node(AccessContext& context, const Requester& requester,
+                                               const std::string& path, std::string_view after,
+                                               std::size_t limit) {
+  CONCLAVE_TRY(check_permission(context, requester, api::Resource::znode, api::Level::read, path));
+  Credentials client;
+  if (context.settings->acl.enabled) {
+    CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
+    client.is_superuser = cached.grant->allows(api::Resource::acl, api::Level::write);
+  }
+  const ReadSnapshot snapshot = whole_state(context);
+  const std::string locator = locator_of(path);
+  const auto node = find_node_at(snapshot.rows(), locator);
+  if (!node) return std::nullopt;
+  if (!permits(node->acl, perm::read, client)) {
+    return fail(ErrorCode::denied,
+                fmt::format("Permission denied: the ZooKeeper ACL of {} does not let `world` read "
+                            "it, so it needs a token with acl = \"write\"",
+                            in_quotes(path)));
+  }
+  NamePage page{limit};
+  visit_children(
+      snapshot.rows(), path, [&](std::string_view name) { return page.add(name); }, after);
+  const NodeState& state = node->state;
+  return ZnodeReport{.path = path,
+                     .kind = kind_of_node(state),
+                     .owner = state.owner == 0 ? "" : session_text(state.owner),
+                     .ttl_ms = state.ttl_ms,
+                     .czxid = state.czxid,
+                     .mzxid = state.mzxid,
+                     .pzxid = state.pzxid,
+                     .ctime = state.ctime,
+                     .mtime = state.mtime,
+                     .version = state.version,
+                     .cversion = state.cversion(),
+                     .aversion = state.aversion,
+                     .child_count = state.children,
+                     .acl = shown_acl(node->acl, client),
+                     .data = {std::string(data_at(snapshot.rows(), locator))},
+                     .children = std::move(page.names),
+                     .more = page.more};
+}
+
+Result<SessionsReport> browse_sessions(AccessContext& context, const Requester& requester,
+                                       std::uint64_t after, std::size_t limit) {
+  CONCLAVE_TRY(check_operator(context, requester));
+  SessionsReport report;
+  visit_sessions(whole_state(context).rows(), after, [&](const SessionRow& row) {
+    report.more = report.sessions.size() == limit;
+    if (!report.more && row.id != after) report.sessions.push_back(report_session(row));
+    return !report.more;
+  });
+  return report;
+}
+
+Result<void> check_reading_paths(AccessContext& context, const Requester& requester) {
+  CONCLAVE_TRY(check_operator(context, requester));
+  if (!context.settings->acl.enabled) return {};
+  CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
+  if (cached.grant->permissions.allow_below(api::Resource::znode, api::Level::read, "/")) return {};
+  return fail(ErrorCode::denied, "Permission denied: this needs 'znode:read' on all paths");
+}
+
+Result<std::optional<SessionReport>> browse_session(AccessContext& context,
+                                                    const Requester& requester, std::uint64_t id,
+                                                    std::size_t limit) {
+  CONCLAVE_TRY(check_reading_paths(context, requester));
+  const ReadSnapshot snapshot = whole_state(context);
+  const auto row = find_session(snapshot.rows(), id);
+  if (!row) return std::nullopt;
+  NamePage page{limit};
+  visit_ephemerals(snapshot.rows(), id,
+                   [&](const EphemeralRow& one) { return page.add(one.path); });
+  SessionReport report = report_session(*row);
+  report.paths = std::move(page.names);
+  std::ranges::sort(report.paths);
+  return report;
+}
+
+Result<std::vector<IdentityReport>> list_identities(AccessContext& context,
+                                                    const Requester& requester) {
+  CONCLAVE_TRY(check_permission(context, requester, api::Resource::acl, api::Level::read));
+  return report_identities(context, whole_state(context).rows());
+}
+
+}  // namespace conclave::daemon::zookeeper

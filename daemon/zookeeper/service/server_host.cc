@@ -1,0 +1,164 @@
+#include "daemon/zookeeper/service/server_host.h"
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+
+#include "api/audit/entry.h"
+#include "base/run/random.h"
+#include "daemon/request/contact.h"
+#include "daemon/request/refusals.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/zookeeper/clients.h"
+
+namespace conclave::daemon::zookeeper {
+namespace {
+
+constexpr std::array<const char*, 5> drop_reasons = {"unconfirmed", "output", "ahead", "limit",
+                                                     "permission"};
+/// Audit actions, indexed by NodeVerb. "" = not a change.
+constexpr std::array<std::string_view, 5> node_actions = {"znode.create", "znode.delete",
+                                                          "znode.set", "znode.set-acl", ""};
+static_assert(node_actions.size() == api::enum_end<NodeVerb>);
+
+class RequestAudit final : public Audit {
+ public:
+  RequestAudit(Loop& main, api::AuditScope scope) : main_(main), scope_(std::move(scope)) {}
+  ~RequestAudit() override { scope_.finish_now({.status = "unknown"}); }
+
+  void finish(Code code, std::uint64_t zxid, std::function<void()> logged) override {
+    api::AuditScope scope = std::exchange(scope_, {});
+    scope.entry()->revision = zxid;
+    api::AuditResult result{.status = std::string(code_name(code)),
+                            .is_denied = code == Code::no_auth || code == Code::auth_failed};
+    if (!api::needs_audit_line(*scope.entry(), result)) return logged();
+    main_.spawn("ZooKeeper audit", write(std::move(scope), std::move(result), std::move(logged)));
+  }
+
+ private:
+  static Task<void> write(api::AuditScope scope, api::AuditResult result,
+                          std::function<void()> logged) {
+    co_await scope.finish(std::move(result));
+    logged();
+  }
+
+  Loop& main_;
+  api::AuditScope scope_;
+};
+
+Task<void> await_outcome(Task<Result<Outcome>> proposal, Host::Done<Outcome> done) {
+  auto outcome = co_await std::move(proposal);
+  if (!outcome) outcome.error().reason = reason_of_refusal(outcome.error().message);
+  done(std::move(outcome));
+}
+
+Task<void> await_leader_state(Replica* replica, Host::Done<void> done) {
+  const auto permit = co_await replica->read_permit(Consistency::standard);
+  done(permit ? Result<void>() : std::unexpected(permit.error()));
+}
+
+Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done<bool> done) {
+  done(co_await timers->renew(std::to_string(session)));
+}
+
+}  // namespace
+
+ServerHost::ServerHost(const HostParts& parts, std::shared_ptr<const ServerSettings> settings,
+                       std::function<void()> run, Warn warn)
+    : parts_(parts),
+      settings_(std::move(settings)),
+      run_(std::move(run)),
+      warn_(std::move(warn)),
+      write_time_(parts.metrics.histogram("conclave.zookeeper.write_time",
+                                          "Time from a ZooKeeper write to its reply")) {
+  for (std::size_t i = 0; i < drops_.size(); ++i) {
+    drops_[i] = &parts.metrics.counter("conclave.zookeeper.dropped",
+                                       "ZooKeeper connections that this server has closed",
+                                       {{"reason", drop_reasons[i]}});
+  }
+}
+
+void ServerHost::reconfigure(std::shared_ptr<const ServerSettings> settings) {
+  settings_ = std::move(settings);
+  grants_.forget();
+}
+
+TreeSummary ServerHost::summary() { return read_summary(parts_.reader.open().rows()); }
+
+bool ServerHost::is_serving() { return is_in_contact(parts_.replica) && !summary().is_importing; }
+
+std::string ServerHost::random_bytes(std::size_t size) { return conclave::random_bytes(size); }
+
+void ServerHost::run_soon() {
+  boost::asio::post(parts_.main.executor(), [this] { run_(); });
+}
+
+void ServerHost::propose(ZkChange change, Done<Outcome> done) {
+  auto proposal = parts_.replica.propose({.body = ZkCommand{std::move(change)}, .request_id = {}});
+  parts_.main.spawn("ZooKeeper write", await_outcome(std::move(proposal), std::move(done)));
+}
+
+void ServerHost::catch_up(Done<void> done) {
+  parts_.main.spawn("ZooKeeper sync", await_leader_state(&parts_.replica, std::move(done)));
+}
+
+void ServerHost::renew(std::uint64_t session, Done<bool> done) {
+  parts_.main.spawn("ZooKeeper renewal", await_renewal(&parts_.timers, session, std::move(done)));
+}
+
+bool ServerHost::is_cut_off() const { return daemon::is_cut_off(parts_.replica); }
+
+std::unique_ptr<const Rights> ServerHost::rights_of(const Client& client) {
+  if (!settings_->acl.enabled) return nullptr;
+  return std::make_unique<GrantedRights>(
+      grants_.grants_of(parts_.reader.open().rows(), client, settings_->grant_settings(),
+                        parts_.seal, parts_.clock.wall_now()),
+      parts_.clock);
+}
+
+std::optional<std::string> ServerHost::sasl_secret_of(std::string_view user) {
+  const auto row =
+      read_row<IdentityRow>(parts_.reader.open().rows(), identity_key("sasl:" + std::string(user)));
+  return row ? parts_.seal.reveal_text(row->secret) : std::nullopt;
+}
+
+Admission ServerHost::admit(const Client& client, const Rights* rights, const Request& request) {
+  admission_.note_request(parts_.main.executor());
+  if (admission_.admits_all() || request.opcode == OpCode::ping) return {};
+  const std::string_view accessor_id =
+      rights == nullptr ? "" : static_cast<const GrantedRights*>(rights)->accessor_id();
+  const bool writes = is_write(request.opcode);
+  api::Admitted admitted =
+      admission_.admit({.urgency = request.opcode == OpCode::close_session ? api::Urgency::vital
+                                   : writes                                ? api::Urgency::write
+                                                                           : api::Urgency::read,
+                        .writes = writes,
+                        .is_always_audited = writes,
+                        .event_type = "ZooKeeperEvent",
+                        .operation = opcode_name(request.opcode),
+                        .endpoint = request.ops.empty() ? request.path : request.ops.front().path,
+                        .address = client.address,
+                        .token = accessor_id,
+                        .certificate = client.certificate});
+  api::AuditEntry* const entry = admitted.audit.entry();
+  if (admitted.refusal || entry == nullptr) return {.is_admitted = !admitted.refusal};
+  entry->accessor_id = accessor_id;
+  for (const NodeOp& op : request.ops) {
+    const std::string_view action = node_actions[static_cast<std::size_t>(op.verb)];
+    if (!action.empty()) entry->changes.push_back({std::string(action), op.path});
+  }
+  return {.audit = std::make_unique<RequestAudit>(parts_.main, std::move(admitted.audit))};
+}
+
+void ServerHost::note_write(Nanos latency) {
+  write_time_.observe(latency);
+  latencies_.min = latencies_.count++ == 0 ? latency : std::min(latencies_.min, latency);
+  latencies_.max = std::max(latencies_.max, latency);
+  latencies_.sum += latency;
+}
+
+void ServerHost::note_drop(const Client& client, Drop why, std::string_view sentence) {
+  drops_[static_cast<std::size_t>(why)]->add();
+  warn_(client, sentence);
+}
+
+}  // namespace conclave::daemon::zookeeper
