@@ -1,6 +1,6 @@
 #pragma once
 
-/// What the agent's endpoints need from the rest of the process. Implemented by cli/run.
+/// What the agent's endpoints need from the rest of the process. Implemented by cli/agent/process.
 
 #include <string>
 #include <vector>

@@ -29,7 +29,7 @@
 
 namespace conclave::agent {
 
-/// What the link tells a server about this node. cli/run connects it to daemon/members.
+/// What the link tells a server about this node. cli/agent/process connects it to daemon/members.
 class ServerCalls {
  public:
   struct HoldState {

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The port through which an agent asks a server. On an agent it is a connection; on a server,
-/// which is always an agent too, a call within the process (cli/run).
+/// which is always an agent too, a call within the process (cli/agent/process).
 
 #include "api/http/message.h"
 #include "base/run/loop.h"

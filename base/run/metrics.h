@@ -125,7 +125,7 @@ class Metrics {
   /// The last complete interval in statsd's protocol, one metric per line. Any thread.
   std::string statsd_text(const StatsdFormat& format) const;
 
-  /// Ends an interval of the JSON. cli/run calls it every `interval`.
+  /// Ends an interval of the JSON. cli/agent/process calls it every `interval`.
   void end_interval();
   static constexpr Nanos interval = std::chrono::seconds{10};
 

@@ -1,7 +1,7 @@
 #pragma once
 
-/// What every handler of the servers' endpoints works with. One per loop, built by cli/run;
-/// handlers hold a pointer.
+/// What every handler of the servers' endpoints works with. One per loop, built by
+/// cli/agent/process; handlers hold a pointer.
 
 #include <functional>
 #include <map>

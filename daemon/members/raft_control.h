@@ -1,8 +1,8 @@
 #pragma once
 
-/// What membership asks of Raft: a port over raft::Host, which cli/run implements and tests fake.
-/// Main thread. Before this server has a log it answers as a server of no cluster: no servers, no
-/// leader.
+/// What membership asks of Raft: a port over raft::Host, which cli/agent/process implements and
+/// tests fake. Main thread. Before this server has a log it answers as a server of no cluster: no
+/// servers, no leader.
 
 #include <optional>
 #include <span>

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The protocol-independent context of a server's reads and writes. cli/run builds one per loop,
-/// and protocol handlers extend it (daemon/http/context.h). The state is accessible only through
-/// read.h and write.h.
+/// The protocol-independent context of a server's reads and writes. cli/agent/process builds one
+/// per loop, and protocol handlers extend it (daemon/http/context.h). The state is accessible only
+/// through read.h and write.h.
 
 #include <cstdint>
 #include <map>

@@ -42,7 +42,8 @@ class Verifier {
     std::string node_id;
     Nanos interval{};  ///< Zero = only on request.
     std::function<raft::Incarnation()> incarnation;
-    /// Stops this server and replaces its state (cli/run/rejoin.h). Called at most once.
+    /// Stops this server and replaces its state (cli/agent/process/server/rejoin.h). Called at most
+    /// once.
     std::function<void(const std::string& reason)> quarantine;
   };
   explicit Verifier(Parts parts);

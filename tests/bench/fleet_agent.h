@@ -1,8 +1,8 @@
 #pragma once
 
-/// One agent of a simulated fleet, made of the product's own parts as in cli/run: link, leases,
-/// membership, local services and their synchronisation with the catalog. Only HTTP, DNS and checks
-/// are missing. Connection and periods are real. One loop for all agents.
+/// One agent of a simulated fleet, made of the product's own parts as in cli/agent/process: link,
+/// leases, membership, local services and their synchronisation with the catalog. Only HTTP, DNS
+/// and checks are missing. Connection and periods are real. One loop for all agents.
 
 #include <cstddef>
 #include <cstdint>
@@ -71,7 +71,7 @@ class FleetAgent final : private agent::ServerCalls {
     void add(api::RpcMethod, api::RpcHandler) override {}
   };
 
-  // agent::ServerCalls, as in cli/run.
+  // agent::ServerCalls, as in cli/agent/process.
   Task<Result<void>> greet(std::string address) override;
   Task<Result<HoldState>> renew(std::string address) override;
   Task<Result<void>> present(std::string address) override;

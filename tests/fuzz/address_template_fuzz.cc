@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/core/assert.h"
-#include "cli/sockaddr/template.h"
+#include "cli/agent/sockaddr/template.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::address_template_target {

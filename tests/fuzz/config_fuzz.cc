@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/core/assert.h"
-#include "cli/config/load_config.h"
+#include "cli/agent/config/load_config.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::config_target {

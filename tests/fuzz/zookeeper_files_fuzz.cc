@@ -11,7 +11,7 @@
 #include "api/zookeeper/path.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
-#include "cli/commands/zookeeper/file_formats.h"
+#include "cli/commands/import/zookeeper/file_formats.h"
 #include "tests/fuzz/input.h"
 
 namespace conclave::fuzz::zookeeper_files_target {

@@ -156,7 +156,7 @@ def cmake_agrees(tree, layers):
             continue
         deps = cmake_deps(tree.text(list_file))
         if deps is None:
-            continue  # A folder that makes a program is free; cli/run is the one.
+            continue  # A folder that makes a program is free; cli/agent/process is the one.
         linked = {targets[dep] for dep in deps if dep in targets}
         for other in sorted(linked - layers.allowed_folders(folder)):
             yield f"{list_file}: links {other}, which {folder} may not include"

@@ -8,11 +8,11 @@
 #include "api/model/agent_service.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "cli/agent/config/definitions.h"
+#include "cli/agent/config/read_files.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/data_argument.h"
-#include "cli/config/definitions.h"
-#include "cli/config/read_files.h"
 
 namespace conclave::cli {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "base/core/printable.h"
 #include "cli/commands/commands.h"
-#include "cli/commands/import/etcd_store.h"
-#include "cli/commands/import/import_catalog.h"
-#include "cli/commands/import/import_keys.h"
-#include "cli/commands/import/import_run.h"
+#include "cli/commands/import/consul/import_catalog.h"
+#include "cli/commands/import/consul/import_keys.h"
+#include "cli/commands/import/consul/import_run.h"
+#include "cli/commands/import/etcd/etcd_store.h"
 
 namespace conclave::cli {
 namespace {

@@ -1,7 +1,7 @@
 """Renders the last part of docs/compatibility.md: compares what Consul has (consul.txt) with what
 the program reports. OPTIONS requests to a running server tell the endpoints, -h the commands and
 flags. Configuration keys are in docs/configuration.md, which has its own test in
-tests/unit/cli_config.
+tests/unit/cli_agent_config.
 """
 
 import collections

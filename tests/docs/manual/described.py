@@ -6,7 +6,7 @@ import re
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PAGES = sorted((ROOT / "docs" / "api").glob("*.md"))
 # The source files that define the program's parameter and header names.
-SOURCES = [path for folder in ("api", "agent", "daemon", "cli/run")
+SOURCES = [path for folder in ("api", "agent", "daemon", "cli/agent/process")
            for path in sorted((ROOT / folder).rglob("*")) if path.suffix in (".h", ".cc")]
 # Described once, in docs/api/blocking.md, history.md and locks.md.
 COMMON = {"at", "dc", "index", "wait", "consistent", "stale", "leader", "cached", "max_stale",

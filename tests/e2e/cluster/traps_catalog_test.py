@@ -190,7 +190,7 @@ class TrapsCatalog(unittest.TestCase):
             f"/v1/event/list?name=t29&index={other}&wait=60s").json()), 12)
 
     def test_trap_30_every_known_key_is_accepted(self):
-        """cli/config's tests compare the table of keys with the reference."""
+        """cli/agent/config's tests compare the table of keys with the reference."""
         ports = ports_of_harness()
         config = {**HARNESS_CONFIG, "ports": ports}
         with tempfile.TemporaryDirectory() as scratch:

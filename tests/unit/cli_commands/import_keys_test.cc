@@ -1,4 +1,4 @@
-#include "cli/commands/import/import_keys.h"
+#include "cli/commands/import/consul/import_keys.h"
 
 #include <gtest/gtest.h>
 

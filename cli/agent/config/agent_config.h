@@ -1,0 +1,197 @@
+#pragma once
+
+/// The whole configuration of `conclave agent`, checked and with its defaults. These are plain
+/// values: cli/agent/process/options.h turns them into the options of each folder.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agent/acl/options.h"
+#include "agent/dns/options.h"
+#include "api/admission/options.h"
+#include "api/audit/options.h"
+#include "api/etcd/options.h"
+#include "api/model/agent_check.h"
+#include "api/model/agent_service.h"
+#include "api/model/autopilot.h"
+#include "api/model/backup.h"
+#include "api/model/key_quota.h"
+#include "api/zookeeper/options.h"
+#include "base/core/duration.h"
+#include "base/net/options.h"
+#include "base/run/options.h"
+#include "cli/agent/config/settings.h"
+#include "cli/agent/config/watches.h"
+#include "cli/agent/discover/source.h"
+
+namespace conclave::cli {
+
+struct Ports {
+  std::int64_t http = 8500;     ///< <= 0 turns it off.
+  std::int64_t https = -1;      ///< <= 0 turns it off.
+  std::int64_t dns = 8600;      ///< <= 0 turns it off.
+  std::int64_t etcd = -1;       ///< <= 0 turns it off.
+  std::int64_t zookeeper = -1;  ///< Likewise, as is the next.
+  std::int64_t zookeeper_tls = -1;
+  std::int64_t server = 8300;
+  std::int64_t serf_lan = 8301;
+  std::int64_t serf_wan = 8302;
+};
+
+struct UnixSocketPermissions {
+  std::string user;  ///< Name or number, "" = unchanged.
+  std::string group;
+  std::string mode;  ///< Octal; "" = according to the umask.
+};
+
+/// Agents get certificates for the port between nodes from the servers.
+struct AutoEncrypt {
+  bool allow_tls = false;  ///< Of servers: give them.
+  bool tls = false;        ///< Of agents: get one.
+  TextList names;          ///< dns_san: what is to be in it besides.
+  TextList addresses;      ///< ip_san
+};
+
+/// How a server reaches other datacenters, and they reach it.
+struct WanConfig {
+  std::string advertise_addr;  ///< "" = the LAN's.
+  std::string bind_addr;       ///< For the serf_wan port; "" = bind_addr.
+  TextList join;               ///< "host:port"
+  std::vector<discover::Source> join_sources;
+  Nanos retry_interval{std::chrono::seconds(30)};
+  std::int64_t retry_max = 0;  ///< 0 = unlimited.
+};
+
+struct AgentConfig {
+  bool dev = false;
+  bool server = false;
+  bool read_replica = false;
+  bool bootstrap = false;
+  std::int64_t bootstrap_expect = 0;  ///< 0 or at least 2: 1 becomes `bootstrap`.
+
+  TextList start_join;                         ///< host, host:port or [v6]:port.
+  TextList retry_join;                         ///< Its addresses.
+  std::vector<discover::Source> join_sources;  ///< The rest of retry_join.
+  std::string join_token;                      ///< "" = none.
+  Nanos retry_interval{std::chrono::seconds(30)};
+  std::int64_t retry_max = 0;  ///< 0 = unlimited.
+  bool rejoin_after_leave = false;
+  Nanos reconnect_timeout{std::chrono::hours(72)};
+  bool disable_keyring_file = false;
+  Nanos node_lease_ttl{std::chrono::seconds(13)};
+  Nanos rebalance_interval{std::chrono::minutes(2)};
+  std::string encrypt;             ///< The decoded key: 16, 24 or 32 bytes; "" = none.
+  api::AutopilotConfig autopilot;  ///< For a new cluster.
+
+  std::string datacenter = "dc1";
+  std::string primary_datacenter;  ///< "" = this one.
+  WanConfig wan;
+  std::string node_name;
+  std::string node_id;   ///< "" = from the data directory.
+  std::string data_dir;  ///< "" only with dev.
+  std::string pid_file;
+
+  std::string bind_addr = "0.0.0.0";
+  std::string serf_lan_addr;                     ///< For the serf_lan port; "" = bind_addr.
+  std::string advertise_addr;                    ///< "" = derived from bind_addr.
+  std::vector<std::string> http_addresses;       ///< IPs and unix:// paths.
+  std::vector<std::string> https_addresses;      ///< IPs and unix:// paths.
+  std::vector<std::string> dns_addresses;        ///< IPs.
+  std::vector<std::string> etcd_addresses;       ///< IPs and unix:// paths.
+  std::vector<std::string> zookeeper_addresses;  ///< IPs.
+  Ports ports;
+  UnixSocketPermissions unix_sockets;
+  TlsOptions https_tls;
+  TlsOptions etcd_tls;  ///< Without a certificate, the port is in the clear.
+  TlsOptions zookeeper_tls;
+  NodeTlsOptions rpc_tls;
+  AutoEncrypt auto_encrypt;
+  Nanos https_handshake_timeout{std::chrono::seconds(5)};
+
+  dns::DnsOptions dns;
+  api::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
+  api::zookeeper::Options zookeeper;
+  api::BackupSchedule backup;
+  Nanos verification_interval{std::chrono::hours(24)};  ///< Zero = only on request.
+  agent::AccessOptions acl;
+
+  api::AuditOptions audit;
+
+  std::string log_level = "info";
+  bool log_json = false;
+  LogFileOptions log_file;
+  std::optional<int> syslog_facility;  ///< LOG_LOCAL0, ...; nullopt = no syslog.
+  std::vector<StatsdOptions> statsd;
+  bool auto_reload_config = false;
+  TextList config_paths;     ///< The files and directories that the flags name.
+  std::string config_stamp;  ///< stamp_of(config_paths), from before they were read.
+  Nanos leave_drain_time{std::chrono::seconds(3)};
+
+  bool leave_on_terminate = false;
+  bool skip_leave_on_interrupt = true;
+
+  bool enable_script_checks = false;
+  bool enable_local_script_checks = false;
+  bool discard_check_output = false;
+  bool check_redirects_same_host = false;
+  bool enable_agent_tls_for_checks = false;
+  std::string server_name;  ///< "" = node_name.
+  std::int64_t check_output_max_size = 4096;
+  Nanos check_update_interval{std::chrono::minutes(5)};
+
+  TextMap node_meta;
+  TextMap tagged_addresses;
+
+  std::int64_t raft_multiplier = 2;
+  Nanos rpc_hold_timeout{std::chrono::seconds(7)};
+  std::int64_t front_threads = 0;
+
+  Nanos session_ttl_min{std::chrono::seconds(10)};
+  Nanos default_query_time{std::chrono::minutes(5)};
+  Nanos max_query_time{std::chrono::minutes(10)};
+  std::int64_t kv_max_value_size = 512 * 1024;
+  std::int64_t txn_max_req_len = 512 * 1024;
+  std::int64_t http_max_conns_per_client = 200;
+  std::int64_t rpc_max_conns_per_client = 256;
+  std::int64_t http_max_header_bytes = 0;  ///< 0 = the server's default.
+
+  bool ui = false;
+  std::string ui_path = "/ui/";  ///< Begins and ends with a slash.
+
+  TextMap response_headers;
+  TextList block_endpoints;
+  TextList allow_write_http_from;
+  TextList http_host_names;
+  api::RequestLimitOptions request_limits;
+  bool filter_unprintable = true;
+  Nanos prometheus_retention_time{};
+  bool metrics_without_host = false;
+  bool enable_debug = false;
+  bool translate_wan_addrs = false;
+  bool disable_coordinates = false;
+  Nanos discovery_max_stale{};
+
+  bool storage_sync_full = false;
+  std::int64_t quota_bytes = 0;  ///< 0 = none.
+  std::vector<api::KeyQuota> key_quotas;
+  std::int64_t free_space_min_bytes = 64ll << 20;
+  std::int64_t log_segment_bytes = 64ll << 20;
+  std::int64_t log_retention_bytes = 16ll << 20;
+  Nanos checkpoint_interval = std::chrono::minutes(1);
+
+  std::vector<api::ServiceDefinition> services;
+  std::vector<api::CheckDefinition> checks;
+  std::vector<WatchDefinition> watches;
+
+  TextMap shared_settings;  ///< What servers should have alike (load_steps.h).
+
+  /// What keeps this node from what its cluster has told it (secured.h), one sentence each; they
+  /// are among the warnings, too.
+  TextList against_cluster;
+
+  std::vector<std::string> warnings;  ///< For the log, one sentence each.
+};
+
+}  // namespace conclave::cli

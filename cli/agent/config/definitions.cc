@@ -1,0 +1,210 @@
+#include "cli/agent/config/definitions.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "agent/rules/definitions.h"
+#include "api/codec/reader.h"
+#include "api/hcl/shape.h"
+#include "base/core/similar.h"
+#include "base/core/text.h"
+#include "cli/agent/config/bare_duration.h"
+
+namespace conclave::cli {
+namespace {
+
+using api::JsonValue;
+
+/// Keys of the service mesh and of Consul Enterprise, which are ignored.
+constexpr std::array<std::string_view, 5> moot_keys = {"connect", "proxy", "namespace", "partition",
+                                                       "ports"};
+
+bool is_moot(std::string_view key) {
+  return std::ranges::any_of(moot_keys,
+                             [&](std::string_view moot) { return equal_ignoring_case(moot, key); });
+}
+
+/// The most similar known key, in snake_case.
+template <api::Described T>
+std::string nearest_name(std::string_view key) {
+  std::string best;
+  std::size_t best_distance = ~std::size_t{0};
+  api::for_each_field<T>([&](const auto& field) {
+    const std::string name =
+        field.alias.empty() ? to_lower_ascii(field.name) : std::string(field.alias);
+    const std::size_t distance = edit_distance(name, to_lower_ascii(key));
+    if (distance < best_distance) {
+      best_distance = distance;
+      best = name;
+    }
+  });
+  return best;
+}
+
+template <api::Described T>
+bool is_known(std::string_view key) {
+  bool known = is_moot(key);
+  api::for_each_field<T>([&](const auto& field) {
+    known = known || equal_ignoring_case(field.name, key) ||
+            (!field.alias.empty() && equal_ignoring_case(field.alias, key));
+  });
+  return known;
+}
+
+template <api::Described T>
+Result<void> check_keys(const JsonValue& json, const std::string& source, const std::string& path) {
+  const auto* object = json.if_object();
+  if (object == nullptr) return {};
+  for (const auto& [key, value] : *object) {
+    if (!is_known<T>(key)) {
+      return fail(ErrorCode::bad_request,
+                  fmt::format("{}: invalid config key {}.{} (the closest known key is {}.{})",
+                              source, path, key, path, nearest_name<T>(key)));
+    }
+  }
+  return check_durations<T>(json, source + ": " + path);
+}
+
+/// Replaces lists of one element, which HCL makes, by the element.
+template <api::Described T>
+Definition fitted(const Definition& definition) {
+  return {definition.kind, definition.source, api::hcl::fitted<T>(definition.object)};
+}
+
+template <api::Described T>
+Result<T> decode(const Definition& definition) {
+  T out{};
+  if (auto read = api::read_json(definition.object, out); !read) {
+    return fail(definition.source + ": " + definition.kind, read.error());
+  }
+  return out;
+}
+
+/// White space around a name is never intended, and makes it hard to find.
+void trim(std::initializer_list<std::string*> texts) {
+  for (std::string* text : texts) *text = std::string(trim_spaces(*text));
+}
+
+/// Calls `check` for an object, or for each object of a list.
+template <class Check>
+Result<void> for_each_object(const JsonValue* json, const Check& check) {
+  if (json == nullptr) return {};
+  const auto* const list = json->if_array();
+  if (list == nullptr) return check(*json);
+  for (const JsonValue& one : *list) CONCLAVE_TRY(check(one));
+  return {};
+}
+
+/// Refuses unknown keys, and checks such as `check { ttl = "0s" }` that would be ignored.
+Result<void> look_at_check(const JsonValue& json, const std::string& source,
+                           const std::string& path) {
+  CONCLAVE_TRY(check_keys<api::CheckDefinition>(json, source, path));
+  const auto* const object = json.if_object();
+  const bool says_something =
+      object != nullptr && std::ranges::any_of(*object, [](const JsonValue::Member& member) {
+        return !member.second.is_null();
+      });
+  api::CheckDefinition check;
+  if (!says_something || !api::read_json(json, check)) return {};
+  if (!agent::is_empty(check)) return {};
+  return fail(
+      ErrorCode::bad_request,
+      fmt::format("{}: {} has no check type: set http, tcp, args or a ttl above 0", source, path));
+}
+
+/// "web.json: service "web": ".
+std::string place_of(const Definition& definition, std::string_view name) {
+  return fmt::format("{}: {} \"{}\"", definition.source, definition.kind, name);
+}
+
+Result<void> judge_service(const Definition& definition, api::ServiceDefinition service,
+                           agent::ScriptPolicy scripts) {
+  if (service.name.empty()) {
+    return fail(ErrorCode::bad_request,
+                definition.source + ": service.name is missing: every service needs a name");
+  }
+  agent::normalise(service);
+  Result<void> valid = agent::validate_service(service);
+  for (const api::CheckDefinition& check : service.checks) {
+    if (valid) valid = agent::scripts_allowed(check, scripts, agent::Origin::file);
+  }
+  if (!valid) return fail(place_of(definition, service.name), valid.error());
+  return {};
+}
+
+Result<void> judge_check(const Definition& definition, api::CheckDefinition check,
+                         const std::vector<api::ServiceDefinition>& services,
+                         agent::ScriptPolicy scripts) {
+  agent::normalise(check);
+  const std::string place = place_of(definition, check.name.empty() ? check.id : check.name);
+  Result<void> valid = agent::validate_check(check);
+  if (valid) valid = agent::scripts_allowed(check, scripts, agent::Origin::file);
+  if (!valid) return fail(place, valid.error());
+  const bool found = std::ranges::any_of(services, [&](const api::ServiceDefinition& service) {
+    return (service.id.empty() ? service.name : service.id) == check.service_id;
+  });
+  if (found || check.service_id.empty()) return {};
+  return fail(ErrorCode::bad_request,
+              fmt::format("{}: there is no service \"{}\" in this configuration: define it or "
+                          "correct service_id",
+                          place, check.service_id));
+}
+
+}  // namespace
+
+bool is_service_key(std::string_view key) { return is_known<api::ServiceDefinition>(key); }
+
+Result<api::ServiceDefinition> read_service(const Definition& given) {
+  const Definition definition = fitted<api::ServiceDefinition>(given);
+  CONCLAVE_TRY(check_keys<api::ServiceDefinition>(definition.object, definition.source, "service"));
+  for (const std::string name : {"check", "checks"}) {
+    CONCLAVE_TRY(for_each_object(definition.object.find(name), [&](const JsonValue& check) {
+      return look_at_check(check, definition.source, "service." + name);
+    }));
+  }
+  if (const JsonValue* weights = definition.object.find("weights")) {
+    CONCLAVE_TRY(
+        check_keys<api::WeightsDefinition>(*weights, definition.source, "service.weights"));
+  }
+  CONCLAVE_TRY_ASSIGN(api::ServiceDefinition service, decode<api::ServiceDefinition>(definition));
+  trim({&service.name, &service.id, &service.address});
+  for (std::string& tag : service.tags) trim({&tag});
+  return service;
+}
+
+Result<api::CheckDefinition> read_check(const Definition& given) {
+  const Definition definition = fitted<api::CheckDefinition>(given);
+  CONCLAVE_TRY(check_keys<api::CheckDefinition>(definition.object, definition.source, "check"));
+  CONCLAVE_TRY_ASSIGN(api::CheckDefinition check, decode<api::CheckDefinition>(definition));
+  trim({&check.name, &check.id, &check.check_id, &check.service_id});
+  if (check.name.empty() && check.id.empty() && check.check_id.empty()) {
+    return fail(ErrorCode::bad_request,
+                definition.source + ": check.name is missing: every check needs a name");
+  }
+  return check;
+}
+
+Result<Definitions> read_definitions(const Settings& settings, agent::ScriptPolicy scripts) {
+  Definitions read;
+  for (const Definition& definition : settings.definitions()) {
+    if (definition.kind != "service") continue;
+    CONCLAVE_TRY_ASSIGN(auto service, read_service(definition));
+    CONCLAVE_TRY(judge_service(definition, service, scripts));
+    read.services.push_back(std::move(service));
+  }
+  for (const Definition& definition : settings.definitions()) {
+    if (definition.kind != "check") continue;
+    CONCLAVE_TRY_ASSIGN(auto check, read_check(definition));
+    CONCLAVE_TRY(judge_check(definition, check, read.services, scripts));
+    read.checks.push_back(std::move(check));
+  }
+  return read;
+}
+
+}  // namespace conclave::cli

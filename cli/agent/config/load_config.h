@@ -1,0 +1,37 @@
+#pragma once
+
+/// Loads the configuration from files and flags.
+
+#include <span>
+#include <string>
+
+#include "base/core/result.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/config/agent_flags.h"
+#include "cli/agent/config/secured.h"
+#include "cli/agent/sockaddr/interfaces.h"
+
+namespace conclave::cli {
+
+/// What the configuration depends on besides files and flags.
+struct HostFacts {
+  std::string name;                 ///< The default for node_name.
+  sockaddr::Interfaces interfaces;  ///< For address templates.
+  /// The variables of Consul's container image; "" if they are not set.
+  std::string local_config = {};      ///< CONSUL_LOCAL_CONFIG
+  std::string bind_interface = {};    ///< CONSUL_BIND_INTERFACE
+  std::string client_interface = {};  ///< CONSUL_CLIENT_INTERFACE
+};
+
+/// Reads files and flags in the given order, expands address templates, sets defaults, and checks
+/// the result. Flags take precedence over files, and both over what `told` says. An error is one
+/// sentence that says what is wrong and where.
+Result<AgentConfig> load_agent_config(std::span<const GivenFlag> flags, const HostFacts& host,
+                                      const ReadClusterPart& told = {});
+
+/// The same for `conclave validate`, where data_dir may be missing. `format_name` is the value of
+/// -config-format, or "". Returns the warnings that an agent would log.
+Result<TextList> validate_config_paths(std::span<const std::string> paths,
+                                       const std::string& format_name, const HostFacts& host);
+
+}  // namespace conclave::cli

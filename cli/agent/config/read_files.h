@@ -1,0 +1,51 @@
+#pragma once
+
+/// Reads configuration files and directories into Settings.
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "api/hcl/document.h"
+#include "base/core/result.h"
+#include "cli/agent/config/agent_flags.h"
+#include "cli/agent/config/settings.h"
+
+namespace conclave::cli {
+
+/// The format of all files, or nullopt to choose it by their extension.
+using ForcedFormat = std::optional<api::hcl::Format>;
+
+/// A larger file is an error: it is probably not a configuration.
+constexpr std::size_t config_file_bytes_max = 16 << 20;
+
+/// Parses "hcl" or "json", the values of -config-format.
+Result<api::hcl::Format> parse_config_format(std::string_view name);
+
+/// Reads a file. `.json` is JSON; everything else is HCL, or JSON if it begins with `{`.
+Result<void> read_config_file(const std::string& path, ForcedFormat format, Settings& settings);
+
+/// Reads a file or a directory, as `validate` and -config-file do. Of a directory, it reads the
+/// .json and .hcl files in alphabetical order, without subdirectories. Other files are skipped with
+/// a warning, hidden ones without, unless the format is forced. Anything that is not a regular
+/// file, such as a pipe, is an error, because reading it might never end.
+Result<void> read_config_path(const std::string& path, ForcedFormat format, Settings& settings);
+
+/// Reads what -config-file, -config-dir and -hcl name, in their order. A non-empty `local_config`
+/// takes the place of local.json in the first -config-dir, where Consul's image writes it. Without
+/// such a directory, it is read last.
+Result<void> read_given_files(std::span<const GivenFlag> flags, std::string_view local_config,
+                              Settings& settings);
+
+TextList config_paths_of(std::span<const GivenFlag> flags);
+
+/// A text that changes when one of these files, or a configuration file in one of these
+/// directories, is written, replaced, added or removed. It follows symbolic links.
+std::string stamp_of(const TextList& paths);
+
+/// Reads a document. Syntax errors contain the position in `source`: "main.hcl:3:14: ...".
+Result<void> read_config_text(std::string_view text, api::hcl::Format format,
+                              const std::string& source, Settings& settings);
+
+}  // namespace conclave::cli

@@ -1,0 +1,111 @@
+#include "cli/agent/config/secured.h"
+
+#include <fmt/format.h>
+
+#include <initializer_list>
+#include <string_view>
+
+#include "base/core/assert.h"
+
+namespace conclave::cli {
+namespace {
+
+using enum api::SecurityStep;
+
+struct SecuredKey {
+  api::SecurityStep since;
+  std::string_view path;
+  std::string_view value;
+  std::string_view older = "";  ///< Legacy name of the key.
+  /// If true, a conflicting operator setting keeps the node from applying the step.
+  bool is_needed = true;
+};
+
+constexpr SecuredKey secured_keys[] = {
+    {encrypted, "ports.https", "8501", "", false},
+    {known, "acl.enabled", "true"},
+    {known, "acl.enable_token_persistence", "true", "", false},
+    {closed, "acl.default_policy", "deny", "acl_default_policy"},
+};
+
+/// Keys for the internal RPC port. They apply only if that port uses cluster-issued certificates.
+constexpr SecuredKey node_keys[] = {
+    {encrypted, "tls.internal_rpc.verify_outgoing", "true"},
+    {encrypted, "tls.internal_rpc.verify_server_hostname", "true"},
+    {enclosed, "tls.internal_rpc.verify_incoming", "true"},
+};
+
+/// Returns a key's value as text, whatever its type.
+std::string shown(const Settings& settings, std::string_view path) {
+  const KeyRule* rule = find_key_rule(path);
+  if (rule->type == KeyType::boolean) {
+    return settings.boolean(path).value_or(false) ? "true" : "false";
+  }
+  if (rule->type == KeyType::integer) return std::to_string(settings.integer(path).value_or(0));
+  return settings.text(path).value_or("");
+}
+
+/// Returns the name under which the operator set the key, or "". An empty string, which templates
+/// often leave, counts as unset.
+std::string_view set_at(const Settings& settings, const SecuredKey& key) {
+  for (const std::string_view path : {key.path, key.older}) {
+    if (!path.empty() && settings.has(path) && !shown(settings, path).empty()) return path;
+  }
+  return "";
+}
+
+void set(Settings& settings, std::string_view path, std::string_view value) {
+  const auto done = settings.set_text(path, value, "the cluster");
+  CONCLAVE_ASSERT_WHY(done.has_value(), "the built-in keys and values are valid");
+}
+
+void add(const SecuredKey& key, api::SecurityStep step, Settings& settings, TextList& conflicts) {
+  if (step < key.since) return;
+  const std::string_view path = set_at(settings, key);
+  if (path.empty()) return set(settings, key.path, key.value);
+  if (!key.is_needed || shown(settings, path) == key.value) return;
+  conflicts.push_back(
+      fmt::format("{} = {}, but the secured cluster requires {}: remove the setting",
+                  settings.place_of(path), shown(settings, path), key.value));
+}
+
+/// Returns where the operator set any of these TLS keys for a listener; "" if none is set.
+std::string place_of_any(const Settings& settings, std::string_view listener,
+                         std::initializer_list<std::string_view> names) {
+  for (const std::string& section :
+       {fmt::format("tls.{}.", listener), std::string("tls.defaults."), std::string()}) {
+    for (const std::string_view name : names) {
+      const std::string path = section + std::string(name);
+      if (!settings.text(path).value_or("").empty()) return settings.place_of(path);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+TextList secure(const ClusterPart& cluster, Settings& settings) {
+  TextList conflicts;
+  if (cluster.step == open) return conflicts;
+  if (place_of_any(settings, "https", {"cert_file", "key_file"}).empty()) {
+    set(settings, "tls.https.cert_file", cluster.cert_file);
+    set(settings, "tls.https.key_file", cluster.key_file);
+  }
+  const std::string place =
+      place_of_any(settings, "internal_rpc", {"cert_file", "key_file", "ca_file", "ca_path"});
+  if (!place.empty()) {
+    conflicts.push_back(
+        fmt::format("{} is set, but this node must use the certificate issued by its cluster: "
+                    "remove the certificates from `tls`",
+                    place));
+  } else {
+    set(settings, "tls.internal_rpc.ca_file", cluster.ca_file);
+    set(settings, "tls.internal_rpc.cert_file", cluster.cert_file);
+    set(settings, "tls.internal_rpc.key_file", cluster.key_file);
+    for (const SecuredKey& key : node_keys) add(key, cluster.step, settings, conflicts);
+  }
+  for (const SecuredKey& key : secured_keys) add(key, cluster.step, settings, conflicts);
+  return conflicts;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,31 @@
+#pragma once
+
+/// Settings that a node derives from its cluster's security step (api/model/security.h). They are
+/// ordinary configuration keys, and the operator's own settings take precedence.
+
+#include <functional>
+#include <string>
+
+#include "api/model/security.h"
+#include "base/core/result.h"
+#include "cli/agent/config/settings.h"
+
+namespace conclave::cli {
+
+/// The security state that this node received from the cluster.
+struct ClusterPart {
+  api::SecurityStep step = api::SecurityStep::open;
+  std::string ca_file;
+  std::string cert_file;
+  std::string key_file;
+  std::string token;  ///< Secret of the agent's own token; "" = none.
+};
+
+/// Loads the ClusterPart from a data directory. `data_dir` is "" if none is configured.
+using ReadClusterPart = std::function<Result<ClusterPart>(const std::string& data_dir)>;
+
+/// Adds the keys for the cluster's step. Returns one message per conflicting operator setting, with
+/// its location and the fix.
+TextList secure(const ClusterPart& cluster, Settings& settings);
+
+}  // namespace conclave::cli

@@ -1,0 +1,92 @@
+#pragma once
+
+/// The merged settings of all files and flags, each with the place where it was set. For scalars
+/// the last value counts; lists are appended, maps merged, definitions collected. Pure.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "api/codec/json_value.h"
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "cli/agent/config/keys.h"
+
+namespace conclave::cli {
+
+using TextList = std::vector<std::string>;
+using TextMap = std::map<std::string, std::string>;
+
+/// A service, check or watch object in a file, to be decoded later.
+struct Definition {
+  std::string kind;    ///< "service", "check" or "watch".
+  std::string source;  ///< The file.
+  api::JsonValue object;
+};
+
+using SettingValue =
+    std::variant<bool, std::int64_t, std::string, TextList, TextMap, api::JsonValue>;
+
+struct Setting {
+  SettingValue value;
+  std::string source;  ///< A file name, or "the flag -http-port".
+};
+
+class Settings {
+ public:
+  /// Merges a parsed document. Errors contain the source, the key and what to do. For an unknown
+  /// key: `invalid config key <path>`, and the most similar known one.
+  Result<void> merge(const api::JsonValue& document, const std::string& source);
+  /// Sets a key from text, as a flag does. The text is parsed according to the key's type.
+  Result<void> set_text(std::string_view path, std::string_view text, const std::string& source);
+  /// Adds a warning for the author of the configuration: one sentence.
+  void warn(std::string sentence) { warnings_.push_back(std::move(sentence)); }
+  /// Like set_text(), for one pair of a map ("-node-meta key:value").
+  void set_pair(std::string_view path, std::string name, std::string value,
+                const std::string& source);
+
+  bool has(std::string_view path) const { return find(path) != nullptr; }
+  std::optional<bool> boolean(std::string_view path) const;
+  std::optional<std::int64_t> integer(std::string_view path) const;
+  std::optional<std::string> text(std::string_view path) const;
+  /// Fails if the value is not a duration.
+  Result<std::optional<Nanos>> duration(std::string_view path) const;
+  TextList text_list(std::string_view path) const;
+  TextMap text_map(std::string_view path) const;
+  /// Of a key of type `any`; nullptr if it was not set.
+  const api::JsonValue* any(std::string_view path) const;
+  /// Of any type; nullptr if it was not set.
+  const SettingValue* value(std::string_view path) const;
+  /// Where a key was set: "config.json: ports.http"; only the path if it was not set.
+  std::string place_of(std::string_view path) const;
+
+  const std::vector<Definition>& definitions() const { return definitions_; }
+
+  /// Fails if a setting is of class `refused`.
+  Result<void> check_refused() const;
+  /// The warnings from warn(), and one for each setting that has no effect.
+  std::vector<std::string> warnings() const;
+
+ private:
+  Result<void> merge_object(const api::JsonValue::Object& object, const std::string& prefix,
+                            const std::string& source);
+  Result<void> merge_leaf(const KeyRule& rule, const api::JsonValue& value,
+                          const std::string& source);
+  Result<void> add_definitions(const KeyRule& rule, const api::JsonValue& value,
+                               const std::string& source);
+  void store(const KeyRule& rule, SettingValue value, const std::string& source);
+  const Setting* find(std::string_view path) const;
+
+  std::map<std::string, Setting, std::less<>> settings_;
+  std::vector<Definition> definitions_;
+  std::vector<std::string> warnings_;
+};
+
+/// False for empty values: false, "", [], {}, null, 0 and negative numbers.
+bool is_set(const SettingValue& value);
+
+}  // namespace conclave::cli

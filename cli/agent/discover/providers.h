@@ -1,0 +1,28 @@
+#pragma once
+
+/// One lookup of each provider. Each returns "host" or "host:port" entries, and runs on `loop`.
+
+#include <string>
+#include <vector>
+
+#include "cli/agent/discover/source.h"
+
+namespace conclave::cli::discover {
+
+using Hosts = std::vector<std::string>;
+using Lookup = Task<Result<Hosts>>(Loop* loop, Source source);
+
+/// The running EC2 instances that have a tag.
+Lookup find_in_aws;
+/// The running pods that match the selectors, ready or not: servers become ready only by joining.
+Lookup find_in_kubernetes;
+/// The targets of SRV records.
+Lookup find_in_dns;
+/// The words that a program prints.
+Lookup find_by_program;
+
+/// Runs a program for at most 30 s and returns its standard output; its standard error is ours.
+Task<Result<std::string>> output_of(Loop* loop, std::vector<std::string> command,
+                                    std::vector<std::string> environment);
+
+}  // namespace conclave::cli::discover

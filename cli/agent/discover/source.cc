@@ -1,0 +1,204 @@
+#include "cli/agent/discover/source.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <ranges>
+
+#include "base/core/host_port.h"
+#include "base/core/parse_bool.h"
+#include "base/core/text.h"
+#include "base/run/log.h"
+#include "cli/agent/discover/providers.h"
+
+namespace conclave::cli::discover {
+namespace {
+
+struct Provider {
+  std::string_view name;
+  Lookup* find;
+  std::string_view required;  ///< Names of arguments, separated by spaces.
+  std::string_view optional;
+};
+
+constexpr Provider providers[] = {
+    {"aws", find_in_aws, "tag_key tag_value",
+     "region addr_type access_key_id secret_access_key session_token service endpoint"},
+    {"k8s", find_in_kubernetes, "",
+     "namespace label_selector field_selector host_network kubeconfig"},
+    {"srv", find_in_dns, "service domain", "proto"},
+    {"exec", find_by_program, "", ""},
+};
+
+constexpr std::string_view exec_prefix = "exec=";
+
+std::vector<std::string_view> names_in(std::string_view list) {
+  std::vector<std::string_view> names;
+  for (const auto name : std::views::split(list, ' ')) names.emplace_back(name);
+  return names;
+}
+
+/// Splits at white space. Quotes keep it, and a backslash between them escapes a character.
+Result<std::vector<std::string>> split_words(std::string_view text) {
+  std::vector<std::string> words;
+  bool is_in_word = false;
+  char quote = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    const bool is_gap = quote == 0 && static_cast<unsigned char>(c) <= ' ';
+    if (!std::exchange(is_in_word, !is_gap) && !is_gap) words.emplace_back();
+    if (is_gap) continue;
+    if (quote == 0 && (c == '"' || c == '\'')) {
+      quote = c;
+    } else if (quote != 0 && c == quote) {
+      quote = 0;
+    } else {
+      const bool is_escape = quote == '"' && c == '\\' && at + 1 < text.size();
+      words.back() += is_escape ? text[++at] : c;
+    }
+  }
+  if (quote != 0) return refuse("a quote is not closed");
+  return words;
+}
+
+/// Only such words are quoted in errors: anything else may be part of a secret.
+bool is_plain_name(std::string_view word) {
+  return !word.empty() && std::ranges::all_of(word, [](char c) {
+    return (c >= 'a' && c <= 'z') || is_digit(c) || c == '_';
+  });
+}
+
+std::unexpected<Error> not_built_in(std::string_view what) {
+  return fail(ErrorCode::unavailable,
+              fmt::format("{} is not supported: use provider=aws, k8s or srv, or exec=PROGRAM with "
+                          "a program that prints the servers' addresses",
+                          what));
+}
+
+Result<void> check_arguments(const Provider& provider, const Source& source) {
+  std::vector<std::string_view> known = names_in(provider.required);
+  for (const std::string_view name : known) {
+    if (!source.argument(name).empty()) continue;
+    return refuse(fmt::format("provider={} needs {}", provider.name, name));
+  }
+  std::ranges::copy(names_in(provider.optional), std::back_inserter(known));
+  for (const auto& [name, value] : source.arguments) {
+    if (std::ranges::find(known, name) != known.end()) continue;
+    return refuse(fmt::format("provider={} has no argument {}: it has {}", provider.name,
+                              is_plain_name(name) ? name : "of that name", fmt::join(known, ", ")));
+  }
+  const std::string type = source.argument("addr_type");
+  if (!type.empty() && type != "private_v4" && type != "public_v4" && type != "public_v6") {
+    return refuse("addr_type must be private_v4, public_v4 or public_v6");
+  }
+  const std::string host_network = source.argument("host_network");
+  if (!host_network.empty() && !parse_bool(host_network)) {
+    return refuse("host_network must be true or false");
+  }
+  if (source.argument("access_key_id").empty() != source.argument("secret_access_key").empty()) {
+    return refuse("access_key_id and secret_access_key must be given together");
+  }
+  return {};
+}
+
+Task<Result<Hosts>> addresses_of(Loop* loop, Source source, std::int64_t default_port) {
+  const Provider* provider = std::ranges::find(providers, source.provider, &Provider::name);
+  const auto hosts = co_await provider->find(loop, std::move(source));
+  if (!hosts) co_return hosts;
+  Result<std::string> address = fail(ErrorCode::not_found, "no servers found");
+  Hosts addresses;
+  for (const std::string& host : *hosts) {
+    address = join_address(host.substr(0, 300), default_port);
+    if (!address) break;
+    addresses.push_back(*address);
+  }
+  if (!address) co_return std::unexpected(address.error());
+  co_return addresses;
+}
+
+Task<void> find_into(Loop* loop, std::vector<Source> sources, std::int64_t port, Found* found) {
+  *found = co_await find_servers(loop, std::move(sources), port);
+  loop->stop();
+}
+
+}  // namespace
+
+std::string Source::argument(std::string_view name) const {
+  const auto found = arguments.find(name);
+  return found == arguments.end() ? "" : found->second;
+}
+
+bool is_source(std::string_view entry) {
+  // Also a misspelt one, which must not be quoted in an error as an address would be.
+  return entry.contains('=') && !trim_spaces(entry).starts_with("{{");
+}
+
+Result<Source> parse_source(std::string_view entry) {
+  entry = trim_spaces(entry);
+  Source source;
+  if (entry.starts_with(exec_prefix)) {
+    source.provider = "exec";
+    CONCLAVE_TRY_ASSIGN(source.command, split_words(entry.substr(exec_prefix.size())));
+    if (source.command.empty()) return refuse("exec= needs a program");
+    return source;
+  }
+  CONCLAVE_TRY_ASSIGN(const std::vector<std::string> words, split_words(entry));
+  for (const std::string& word : words) {
+    const std::size_t equals = word.find('=');
+    if (equals == 0 || equals == word.npos) {
+      return refuse("expected name=value; put a value with spaces in double quotes");
+    }
+    if (!source.arguments.emplace(word.substr(0, equals), word.substr(equals + 1)).second) {
+      return refuse("an argument is given twice");
+    }
+  }
+  source.provider = source.argument("provider");
+  source.arguments.erase("provider");
+  if (!is_plain_name(source.provider)) {
+    return refuse(
+        "expected provider=NAME and name=value, separated by spaces and without quotes around the "
+        "whole entry");
+  }
+  const Provider* provider = std::ranges::find(providers, source.provider, &Provider::name);
+  if (provider == std::end(providers) || source.provider == "exec") {
+    return not_built_in("provider=" + source.provider);
+  }
+  const std::string service = source.argument("service");
+  if (source.provider == "aws" && !service.empty() && service != "ec2") {
+    return not_built_in("provider=aws with a service other than ec2");
+  }
+  CONCLAVE_TRY(check_arguments(*provider, source));
+  return source;
+}
+
+Task<Found> find_servers(Loop* loop, std::vector<Source> sources, std::int64_t default_port) {
+  Found found;
+  for (const Source& source : sources) {
+    const std::string name =
+        source.command.empty() ? "provider=" + source.provider : "exec=" + source.command.front();
+    const auto addresses = co_await addresses_of(loop, source, default_port);
+    if (addresses) {
+      std::ranges::copy(*addresses, std::back_inserter(found.addresses));
+    } else {
+      found.failures.push_back(name + ": " + addresses.error().message);
+    }
+  }
+  std::ranges::sort(found.addresses);
+  found.addresses.erase(std::ranges::unique(found.addresses).begin(), found.addresses.end());
+  if (found.addresses.size() > addresses_max) {
+    log_warn("agent", "retry_join matches {} addresses, and only {} are tried: select servers only",
+             found.addresses.size(), addresses_max);
+    found.addresses.resize(addresses_max);
+  }
+  co_return found;
+}
+
+Found find_servers_blocking(const std::vector<Source>& sources, std::int64_t default_port) {
+  Found found;
+  Loop loop("discovery");
+  loop.spawn("discovery", find_into(&loop, sources, default_port, &found));
+  loop.run();
+  return found;
+}
+
+}  // namespace conclave::cli::discover

@@ -1,0 +1,167 @@
+#include "cli/agent/process/agent_command.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <array>
+#include <filesystem>
+#include <ostream>
+
+#include "base/run/clock.h"
+#include "base/run/environment.h"
+#include "base/run/log.h"
+#include "cli/agent/config/load_config.h"
+#include "cli/agent/process/host_interfaces.h"
+#include "cli/agent/process/security/enrol.h"
+#include "cli/agent/process/security/node_security.h"
+#include "cli/commands/flags.h"
+
+namespace conclave::cli {
+namespace {
+
+std::vector<FlagSpec> agent_flag_specs() {
+  std::vector<FlagSpec> specs;
+  for (const AgentFlag& flag : agent_flags()) {
+    const bool boolean = flag.kind == AgentFlagKind::toggle || flag.kind == AgentFlagKind::dev;
+    specs.push_back({std::string(flag.name), boolean, std::string(flag.help)});
+  }
+  return specs;
+}
+
+HostFacts host_facts() {
+  std::array<char, 256> name{};
+  if (::gethostname(name.data(), name.size() - 1) != 0) name[0] = '\0';
+  return {name.data(), host_interfaces(), variable("CONSUL_LOCAL_CONFIG"),
+          variable("CONSUL_BIND_INTERFACE"), variable("CONSUL_CLIENT_INTERFACE")};
+}
+
+void say(Terminal& terminal, const std::string& sentence, bool json) {
+  if (json) {
+    terminal.err << format_log_line(system_clock().wall_now(), LogLevel::error, "agent", sentence,
+                                    true)
+                 << std::flush;
+  } else {
+    terminal.err << "==> " << sentence << std::endl;
+  }
+}
+
+int refuse_to_start(Terminal& terminal, const std::string& sentence, bool json = false) {
+  say(terminal, sentence, json);
+  return exit_failed;
+}
+
+/// Refuses to start a new server from conclave-agent.service, which sets CONCLAVE_UNIT and is for
+/// hosts that are not servers: a configuration copied from a server would add another voter to the
+/// quorum. An existing server keeps running, because stopping it might cost the cluster its
+/// majority.
+Result<void> check_unit(const Terminal& terminal, AgentConfig& config) {
+  if (!config.server || terminal.environment("CONCLAVE_UNIT") != "agent") return {};
+  std::error_code ignored;
+  if (!std::filesystem::exists(config.data_dir + "/state", ignored)) {
+    return fail(
+        ErrorCode::bad_request,
+        "the configuration contains server = true, but conclave-agent is for hosts that are "
+        "not servers: remove that line, or start conclave-server");
+  }
+  config.warnings.emplace_back(
+      "this server was started by conclave-agent: enable conclave-server instead");
+  return {};
+}
+
+/// What an earlier exchange with the cluster has left in the data directory.
+Result<ClusterPart> read_cluster_part(const std::string& data_dir) {
+  if (data_dir.empty()) return ClusterPart{};
+  CONCLAVE_TRY_ASSIGN(const NodeSecurity security, load_node_security(data_dir));
+  const SecurityFiles files(data_dir);
+  return ClusterPart{.step = security.step,
+                     .ca_file = files.ca_bundle,
+                     .cert_file = files.certificate,
+                     .key_file = files.key,
+                     .token = security.token};
+}
+
+}  // namespace
+
+int run_agent(Terminal& terminal, const Arguments& arguments) {
+  const std::vector<FlagSpec> specs = agent_flag_specs();
+  auto flags = parse_flags(specs, arguments);
+  if (!flags) return refuse_to_start(terminal, flags.error().message);
+  if (flags->help()) {
+    terminal.out << "Usage: conclave agent [flags]\n\n" << describe_flags(specs);
+    return exit_ok;
+  }
+  if (!flags->positionals().empty()) {
+    return refuse_to_start(terminal, "Unexpected extra argument: " + flags->positionals().front());
+  }
+  std::vector<GivenFlag> given;
+  for (const FlagValue& value : flags->values()) given.push_back({value.name, value.value});
+  const LoadConfig load = [given](const std::string& data_dir) {
+    auto loaded = load_agent_config(given, host_facts(), [&](const std::string& configured) {
+      return read_cluster_part(data_dir.empty() ? configured : data_dir);
+    });
+    if (loaded) use_own_certificate(*loaded, data_dir.empty() ? loaded->data_dir : data_dir);
+    return loaded;
+  };
+  auto config = load("");
+  if (!config) return refuse_to_start(terminal, config.error().message, flags->is_on("log-json"));
+  const bool json = config->log_json;
+  if (auto unit = check_unit(terminal, *config); !unit) {
+    return refuse_to_start(terminal, unit.error().message, json);
+  }
+  const auto servers = join_by_token(*config);
+  if (!servers) return refuse_to_start(terminal, servers.error().message, json);
+  if (!servers->empty()) {
+    // From now on its cluster configures it, too.
+    config = load("");
+    if (!config) return refuse_to_start(terminal, config.error().message, json);
+    if (config->retry_join.empty()) config->retry_join = *servers;
+  }
+  const auto certified = get_first_certificate(
+      *config, [&](const std::string& sentence) { say(terminal, sentence, json); });
+  if (!certified) return refuse_to_start(terminal, certified.error().message, json);
+  if (*certified) use_own_certificate(*config, config->data_dir);
+  auto code = run_agent_process(std::move(*config), load, terminal.out);
+  if (!code) return refuse_to_start(terminal, code.error().message, json);
+  return *code;
+}
+
+Result<void> check_configuration(const std::string& path) {
+  const std::array paths = {path};
+  CONCLAVE_TRY(validate_config_paths(paths, "", host_facts()));
+  return {};
+}
+
+int run_validate(Terminal& terminal, const Arguments& arguments) {
+  const std::vector<FlagSpec> specs = {
+      {"quiet", true, "print nothing if the configuration is valid"},
+      {"config-format", false, "format of all files regardless of their extension: hcl or json"}};
+  auto flags = parse_flags(specs, arguments);
+  if (!flags) {
+    terminal.err << flags.error().message << "\n";
+    return exit_failed;
+  }
+  if (flags->help()) {
+    terminal.out
+        << "Usage: conclave validate [flags] FILE_OR_DIRECTORY...\n\n"
+           "  Reads configuration files as an agent does and reports the first error. Nothing is\n"
+           "  started.\n\n"
+        << describe_flags(specs);
+    return exit_ok;
+  }
+  if (flags->positionals().empty()) {
+    terminal.err << "Must specify at least one config file or directory\n";
+    return exit_failed;
+  }
+  const auto warnings = validate_config_paths(
+      flags->positionals(), flags->value("config-format").value_or(""), host_facts());
+  if (!warnings) {
+    terminal.err << "Config validation failed: " << warnings.error().message << "\n";
+    return exit_failed;
+  }
+  if (flags->is_on("quiet")) return exit_ok;
+  for (const std::string& warning : *warnings) terminal.err << warning << "\n";
+  terminal.out << "Configuration is valid!\n";
+  return exit_ok;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,30 @@
+#pragma once
+
+/// `agent` and `validate`: the commands that use this machine's configuration instead of an agent's
+/// HTTP API.
+
+#include <functional>
+#include <iosfwd>
+#include <string>
+
+#include "base/core/result.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/commands/command.h"
+
+namespace conclave::cli {
+
+CommandFunction run_agent;
+CommandFunction run_validate;
+
+/// Why an agent would refuse this file or directory of this host, as `validate` says it.
+Result<void> check_configuration(const std::string& path);
+
+/// Reads the configuration. `data_dir`: of the running agent; "" = the configured one.
+using LoadConfig = std::function<Result<AgentConfig>(const std::string& data_dir)>;
+
+/// Runs an agent: builds its parts in order, serves until a signal or a leave, and destroys them in
+/// reverse order. Returns the exit code: 0 after a graceful leave, otherwise 1. An error is the
+/// reason why it could not start. `load` reads the configuration again for a reload. Main thread.
+Result<int> run_agent_process(AgentConfig config, LoadConfig load, std::ostream& out);
+
+}  // namespace conclave::cli

@@ -1,0 +1,230 @@
+#include "cli/agent/process/agent_part.h"
+
+#include <utility>
+
+#include "agent/http/machine.h"
+#include "api/ui/routes.h"
+#include "base/run/log.h"
+#include "base/run/loop_thread.h"
+#include "base/run/random.h"
+#include "base/run/run_apart.h"
+#include "base/run/run_on.h"
+#include "base/run/sleep.h"
+#include "cli/agent/config/read_files.h"
+#include "cli/agent/process/options.h"
+
+namespace conclave::cli {
+
+namespace {
+
+constexpr Nanos reload_patience = std::chrono::minutes(1);
+constexpr Nanos config_poll_period = std::chrono::seconds(1);
+
+}  // namespace
+
+AgentPart::AgentPart(const AgentConfig& config, const Identity& identity, Loop& main,
+                     agent::Cluster& cluster, api::Upstream& upstream, agent::OwnTokens& tokens,
+                     const Clock& clock, Metrics& metrics, Callbacks callbacks)
+    : config_(config),
+      identity_(identity),
+      main_(main),
+      cluster_(cluster),
+      tokens_(tokens),
+      callbacks_(std::move(callbacks)),
+      local_(loop_, clock, local_options(config, identity), Rng(random_u64()), &metrics),
+      catalog_(upstream),
+      grants_(loop_, clock, upstream, tokens, grant_options(config)),
+      checks_(
+          loop_, clock, local_,
+          [this](std::string node, std::string token) {
+            return look_up_node(std::move(node), std::move(token));
+          },
+          Rng(random_u64())),
+      syncer_(loop_, clock, local_, catalog_, sync_options(), Rng(random_u64())),
+      context_{loop_, clock,   local_,         checks_,           syncer_,
+               *this, metrics, http_options(), Rng(random_u64()), &grants_},
+      watches_(loop_, own_api(config)) {}
+
+AgentPart::~AgentPart() { join(); }
+
+Result<void> AgentPart::load() {
+  configure_check_tls();
+  return local_.load({config_.services, config_.checks});
+}
+
+void AgentPart::configure_check_tls() {
+  if (!config_.enable_agent_tls_for_checks) return checks_.use_tls(std::nullopt);
+  const std::string& name = config_.server_name.empty() ? config_.node_name : config_.server_name;
+  checks_.use_tls(agent::AgentTls{config_.rpc_tls.tls, name});
+}
+
+void AgentPart::add_routes(api::Router& router) {
+  agent::add_agent_routes(router, context_);
+  if (config_.ui) api::add_ui_routes(router, config_.ui_path);
+}
+
+void AgentPart::start() {
+  loop_.post([this] {
+    checks_.start_reaper();
+    syncer_.start();
+    watches_.follow(config_.watches);
+    loop_.spawn("auto reload", reload_on_change());
+  });
+  thread_ = run_on_own_thread(loop_);
+}
+
+void AgentPart::sync_soon() {
+  loop_.post([this] { syncer_.sync_soon(); });
+}
+
+Task<void> AgentPart::stop() { co_await run_on(loop_, stop_on_loop()); }
+
+Task<void> AgentPart::stop_on_loop() {
+  stopped_ = true;
+  syncer_.stop();
+  checks_.stop();
+  co_await watches_.stop();
+}
+
+void AgentPart::join() {
+  if (!thread_.joinable()) return;
+  loop_.stop();
+  thread_.join();
+}
+
+agent::SyncOptions AgentPart::sync_options() {
+  agent::SyncOptions options;
+  options.cluster_size = [this] { return count_members(); };
+  options.tokens = &tokens_;
+  options.on_problem = [this](const std::string& problem) {
+    main_.post([this, problem] {
+      if (on_sync_problem_) on_sync_problem_(problem);
+    });
+  };
+  return options;
+}
+
+/// Of another node, for alias checks: with their token, or else that of requests without one.
+Task<Result<api::CatalogImage>> AgentPart::look_up_node(std::string node, std::string token) {
+  if (token.empty()) token = tokens_.secret_for(agent::TokenUse::standard);
+  return catalog_.node_image(std::move(node), std::move(token));
+}
+
+Task<std::vector<api::Member>> AgentPart::members() {
+  co_return co_await run_on(main_, cluster_.members());
+}
+
+Task<std::size_t> AgentPart::count_members() {
+  co_return co_await run_on(main_, cluster_.count_members());
+}
+
+Task<agent::ServerStats> AgentPart::stats() { co_return co_await run_on(main_, cluster_.stats()); }
+
+api::JsonValue AgentPart::debug_config() { return cli::debug_config(config_, identity_); }
+
+Task<Result<void>> AgentPart::reload() {
+  while (reloading_) co_await reloaded_.wait_for(reload_patience);
+  reloading_ = true;
+  Result<void> done = co_await reload_now();
+  reloading_ = false;
+  reloaded_.notify_one();
+  co_return done;
+}
+
+Task<Result<void>> AgentPart::follow_cluster() {
+  if (auto done = co_await reload(); !done) co_return done;
+  if (!config_.against_cluster.empty())
+    co_return fail(ErrorCode::failed, config_.against_cluster.front());
+  co_return Result<void>();
+}
+
+Task<Result<void>> AgentPart::reload_now() {
+  log_info("agent", "Reloading configuration...");
+  Result<AgentConfig> loaded = co_await run_apart(loop_, callbacks_.load);
+  if (!loaded) co_return std::unexpected(loaded.error());
+  const agent::LocalOptions before = local_.options();
+  local_.set_options(local_options(*loaded, identity_));
+  if (auto done = co_await local_.reload({loaded->services, loaded->checks}); !done) {
+    local_.set_options(before);
+    co_return std::unexpected(done.error());
+  }
+  config_ = std::move(*loaded);
+  const std::string former_token = tokens_.secret_for(agent::TokenUse::agent);
+  if (const auto kept = tokens_.reconfigure(config_.acl); !kept) {
+    log_error("agent", "Cannot persist this agent's tokens: {}", kept.error().message);
+  }
+  if (tokens_.secret_for(agent::TokenUse::agent) != former_token) syncer_.sync_soon();
+  configure_check_tls();
+  grants_.reconfigure(grant_options(config_));
+  watches_.follow(config_.watches);
+  callbacks_.reloaded(config_);
+  co_return Result<void>();
+}
+
+/// Polls, because inotify misses the swapped links of a Kubernetes volume. Reloads once the files
+/// have stayed the same for one period, so that it does not read half of a change.
+Task<void> AgentPart::reload_on_change() {
+  std::string previous;
+  std::string refused = config_.config_stamp;
+  while (!stopped_) {
+    co_await sleep_for(loop_, config_poll_period);
+    if (!config_.auto_reload_config || stopped_) continue;
+    const std::string stamp = stamp_of(config_.config_paths);
+    const bool is_settled = std::exchange(previous, stamp) == stamp;
+    if (!is_settled || stamp == config_.config_stamp || stamp == refused) continue;
+    log_info("agent", "auto-reload config triggered");
+    const auto done = co_await reload();
+    if (!done) log_error("agent", "Failed to reload: {}", done.error().message);
+    refused = done ? config_.config_stamp : stamp;
+  }
+}
+
+Task<Result<void>> AgentPart::check_ready() {
+  co_return co_await run_on(main_, cluster_.check_ready());
+}
+
+Task<Result<void>> AgentPart::leave() {
+  log_info("agent", "Leaving the cluster");
+  // Otherwise it would register this node again.
+  syncer_.stop();
+  auto done = co_await run_on(main_, cluster_.leave());
+  if (done) callbacks_.left();
+  co_return done;
+}
+
+Task<Result<void>> AgentPart::join(std::string address) {
+  co_return co_await run_on(main_, cluster_.join(std::move(address)));
+}
+
+Task<Result<void>> AgentPart::join_wan(std::string address) {
+  co_return co_await run_on(main_, cluster_.join_wan(std::move(address)));
+}
+
+Task<std::vector<api::Member>> AgentPart::wan_servers() {
+  co_return co_await run_on(main_, cluster_.wan_servers());
+}
+
+Task<Result<void>> AgentPart::force_leave(std::string node, bool prune, std::string token) {
+  co_return co_await run_on(main_, cluster_.force_leave(std::move(node), prune, std::move(token)));
+}
+
+agent::AgentHttpOptions AgentPart::http_options() const {
+  agent::AgentHttpOptions options;
+  options.primary_datacenter = config_.primary_datacenter;
+  options.server = config_.server;
+  options.lan_port = config_.ports.serf_lan;
+  options.wan_port = config_.ports.serf_wan;
+  options.bootstrap = config_.bootstrap;
+  options.data_dir = identity_.data_dir;
+  options.prometheus_enabled = config_.prometheus_retention_time > Nanos{0};
+  // Consul adds the host name only if metrics are exported; Conclave always did, so both names
+  // exist.
+  if (!config_.metrics_without_host) {
+    options.gauge_names = {.host = agent::host_name(), .also_plain = !options.prometheus_enabled};
+  }
+  options.debug_enabled = config_.enable_debug;
+  options.waits = {config_.default_query_time, config_.max_query_time};
+  return options;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,410 @@
+#include "cli/agent/process/agent_command.h"
+
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <ostream>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "agent/http/machine.h"
+#include "api/admission/request_limits.h"
+#include "api/audit/audit_log.h"
+#include "base/core/text.h"
+#include "base/core/version.h"
+#include "base/run/log.h"
+#include "base/run/metrics.h"
+#include "base/run/sleep.h"
+#include "cli/agent/process/agent_part.h"
+#include "cli/agent/process/data_dir.h"
+#include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/host_interfaces.h"
+#include "cli/agent/process/listeners.h"
+#include "cli/agent/process/role.h"
+#include "cli/agent/process/security/tls_part.h"
+#include "cli/agent/process/server/rejoin.h"
+#include "cli/agent/process/surroundings.h"
+#include "cli/agent/process/telemetry/log_copies.h"
+#include "cli/agent/process/telemetry/statsd.h"
+
+namespace conclave::cli {
+namespace {
+
+/// After this and leave_drain_time, the process exits in any case.
+constexpr Nanos shutdown_max = std::chrono::seconds(12);
+
+void tell_places(const Listeners& listeners) {
+  for (const ListeningPlace& place : listeners.places()) {
+    log_info("agent", "Starting server: address={} network={} protocol={}", place.address,
+             place.address.starts_with("unix://") ? "unix" : "tcp",
+             place.protocol == Protocol::etcd        ? "etcd"
+             : place.protocol == Protocol::zookeeper ? "zookeeper"
+             : place.tls                             ? "https"
+                                                     : "http");
+  }
+}
+
+/// The parts of the process, in the order of their dependencies. They are destroyed in reverse.
+class AgentProcess {
+ public:
+  AgentProcess(AgentConfig config, LoadConfig load, std::ostream& out)
+      : config_(std::move(config)),
+        load_(std::move(load)),
+        out_(out),
+        signals_(main_.context(), SIGINT, SIGTERM, SIGHUP) {}
+
+  Result<int> run();
+  /// The process has stopped for quarantine (rejoin.h).
+  bool must_restart() const { return must_restart_; }
+
+ private:
+  Result<void> build();
+  Result<void> begin();
+  void announce();
+
+  void wait_for_signal();
+  void on_signal(int number);
+  Task<void> reload_on_signal();
+  Task<void> leave_on_signal();
+  void end(bool graceful);
+  void give_up(const std::string& sentence);
+  Task<void> shut_down(bool graceful);
+  Task<void> force_end();
+  Task<void> end_metric_intervals();
+  std::vector<Loop*> all_loops();
+  Result<AgentConfig> load_checked();
+  Result<void> open_late_https(const AgentConfig& config);
+  void apply_reloaded(const AgentConfig& config);
+  void serve_late_https();
+
+  AgentConfig config_;
+  const LoadConfig load_;
+  std::ostream& out_;
+  Metrics metrics_;
+  const Clock& clock_ = system_clock();
+  std::unique_ptr<api::AuditLog> audit_;
+  api::RequestLimits limits_{metrics_};
+  std::optional<DataDir> data_dir_;
+  Identity identity_;
+  std::optional<agent::OwnTokens> tokens_;
+  std::optional<Listeners> listeners_;
+  std::optional<Listeners> late_https_;  ///< Opened by a reload, which there is one of at a time.
+  bool is_late_https_served_ = false;    ///< Main.
+  std::optional<PidFile> pid_file_;
+  Loop main_{"main"};
+  boost::asio::signal_set signals_;
+  std::unique_ptr<TlsPart> tls_;
+  std::unique_ptr<Role> role_;
+  std::unique_ptr<AgentPart> agent_;
+  bool ending_ = false;
+  bool must_restart_ = false;
+  int exit_code_ = 0;
+  std::string failure_;  ///< Why the process exits, for standard error; "" if it was told to.
+};
+
+Result<int> AgentProcess::run() {
+  raise_open_file_limit();
+  if (!config_.log_json) out_ << "==> Starting Consul agent..." << std::endl;
+  CONCLAVE_TRY(build());
+  CONCLAVE_TRY(begin());
+  main_.run();
+  // The other loops have ended. Their last requests refer to them and must be finished first.
+  main_.run_ready();
+  role_->close();
+  log_info("agent", "Exit code: code={}", exit_code_);
+  if (!failure_.empty()) return fail(ErrorCode::failed, failure_);
+  return exit_code_;
+}
+
+/// Conclave does not read Consul's files: a server would begin a new, empty cluster there.
+Result<void> check_not_consuls(const AgentConfig& config) {
+  if (config.server && holds_only_consul_state(config.data_dir)) {
+    return refuse("the data directory " + config.data_dir +
+                  " holds the state of a Consul server, which Conclave cannot open: use another "
+                  "data_dir, and migrate the state with a snapshot (docs/migration.md)");
+  }
+  if (!config.server && was_used_by_consul(config.data_dir)) {
+    log_warn("agent",
+             "Found Consul data in {}: services that were registered with Consul over HTTP are not "
+             "imported (docs/migration.md)",
+             config.data_dir);
+  }
+  return {};
+}
+
+Result<void> AgentProcess::build() {
+  CONCLAVE_TRY_ASSIGN(api::RouterOptions routes, router_options(config_));
+  CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config_));
+  CONCLAVE_TRY_ASSIGN(tls_, TlsPart::open(config_, main_, clock_, metrics_));
+  // Ports first: if another process has them, nothing on disk may be touched.
+  CONCLAVE_TRY_ASSIGN(Listeners listeners,
+                      Listeners::open(config_, tls_->https(), tls_->etcd(), tls_->zookeeper()));
+  listeners_.emplace(std::move(listeners));
+  CONCLAVE_TRY_ASSIGN(DnsSockets dns_sockets, DnsSockets::open(config_));
+  CONCLAVE_TRY_ASSIGN(ClusterPorts ports, ClusterPorts::open(config_));
+  if (!config_.data_dir.empty()) CONCLAVE_TRY(check_not_consuls(config_));
+  CONCLAVE_TRY_ASSIGN(DataDir data_dir, config_.data_dir.empty()
+                                            ? DataDir::temporary(config_.node_id)
+                                            : DataDir::open(config_.data_dir, config_.node_id));
+  data_dir_.emplace(std::move(data_dir));
+  identity_ = {data_dir_->node_id(), address, data_dir_->path()};
+  if (config_.server && !config_.data_dir.empty()) quarantine_on_damage(identity_.data_dir);
+  tokens_.emplace(config_.acl, config_.dev ? "" : own_tokens_path(identity_.data_dir));
+  CONCLAVE_TRY(tokens_->load());
+  CONCLAVE_TRY_ASSIGN(audit_, api::AuditLog::open(config_.audit, metrics_));
+  limits_.configure(config_.request_limits);
+  RoleParts parts{.config = config_,
+                  .identity = identity_,
+                  .ports = std::move(ports),
+                  .dns_sockets = std::move(dns_sockets),
+                  .tls = *tls_,
+                  .main = main_,
+                  .clock = clock_,
+                  .metrics = metrics_,
+                  .routes = std::move(routes),
+                  .tokens = *tokens_,
+                  .give_up = [this](const std::string& sentence) { give_up(sentence); }};
+  CONCLAVE_TRY_ASSIGN(role_, config_.server ? make_server_role(std::move(parts))
+                                            : make_client_role(std::move(parts)));
+  agent_ = std::make_unique<AgentPart>(
+      config_, identity_, main_, role_->cluster(), role_->upstream(), *tokens_, clock_, metrics_,
+      AgentPart::Callbacks{.load = [this] { return load_checked(); },
+                           .reloaded = [this](const AgentConfig& next) { apply_reloaded(next); },
+                           .left = [this] { main_.post([this] { end(true); }); }});
+  CONCLAVE_TRY(agent_->load());
+  CONCLAVE_TRY_ASSIGN(PidFile pid_file, PidFile::write(config_.pid_file));
+  pid_file_.emplace(std::move(pid_file));
+  role_->connect(*agent_);
+  return {};
+}
+
+Result<void> AgentProcess::begin() {
+  CONCLAVE_TRY_ASSIGN(auto sockets, listeners_->leave_to_loops(role_->fronts()));
+  CONCLAVE_TRY(role_->start());
+  announce();
+  tell_places(*listeners_);
+  for (const std::string& warning : config_.warnings) log_warn("agent", "{}", warning);
+  if (config_.syslog_facility && !path_exists("/dev/log")) {
+    log_warn("agent", "enable_syslog is set, but no syslog daemon listens at /dev/log yet");
+  }
+  wait_for_signal();
+  main_.post([this, sockets = std::move(sockets)] {
+    role_->serve(sockets);
+    agent_->start();
+    tls_->start();
+    main_.spawn("metrics", end_metric_intervals());
+    main_.spawn("watchdog", feed_watchdog(main_, all_loops(), watchdog_limit(), &ending_));
+    notify_systemd("READY=1");
+  });
+  return {};
+}
+
+/// With log_json all output must be JSON.
+void AgentProcess::announce() {
+  const std::string facts = banner(config_, identity_, listeners_->places());
+  if (!config_.log_json) {
+    out_ << facts
+         << "\n==> Consul agent running!\n"
+            "==> Log data will now stream in as it occurs:\n"
+         << std::endl;
+    return;
+  }
+  std::istringstream lines(facts);
+  for (std::string line; std::getline(lines, line);) log_info("agent", "{}", trim_spaces(line));
+  log_info("agent", "Consul agent running!");
+}
+
+std::vector<Loop*> AgentProcess::all_loops() {
+  std::vector<Loop*> loops = {&main_, &agent_->loop()};
+  for (Loop* loop : role_->loops()) loops.push_back(loop);
+  return loops;
+}
+
+Task<void> AgentProcess::end_metric_intervals() {
+  metrics_
+      .gauge("consul.version", "Always 1; the labels contain the compatible version of Consul",
+             {{"version", std::string(compatible_version)}, {"pre_release", ""}})
+      .set(1);
+  metrics_
+      .gauge("conclave.version", "Always 1; the label contains the version",
+             {{"version", std::string(conclave_version)}})
+      .set(1);
+  Gauge& free = metrics_.gauge("conclave.disk.free_bytes",
+                               "Free space on the file system of the data directory");
+  Gauge& size =
+      metrics_.gauge("conclave.disk.size_bytes", "Size of the file system of the data directory");
+  std::vector<StatsdSink> sinks;
+  for (const StatsdOptions& options : config_.statsd) {
+    sinks.emplace_back(options, config_.metrics_without_host ? "" : agent::host_name());
+  }
+  for (Nanos end = clock_.boot_now(); !ending_;) {
+    std::error_code unknown;
+    const auto disk = std::filesystem::space(identity_.data_dir, unknown);
+    if (!unknown) {
+      free.set(static_cast<double>(disk.available));
+      size.set(static_cast<double>(disk.capacity));
+    }
+    const Nanos now = clock_.boot_now();
+    end = std::max(end + Metrics::interval, now + Metrics::interval / 2);
+    co_await sleep_for(main_, end - now);
+    metrics_.end_interval();
+    for (StatsdSink& sink : sinks) co_await sink.send(&main_, &metrics_);
+  }
+}
+
+void AgentProcess::wait_for_signal() {
+  signals_.async_wait([this](boost::system::error_code error, int number) {
+    if (error) return;
+    wait_for_signal();
+    on_signal(number);
+  });
+}
+
+void AgentProcess::on_signal(int number) {
+  if (number == SIGHUP) {
+    log_info("agent", "Caught: signal=hangup");
+    agent_->loop().post([this] { agent_->loop().spawn("reload", reload_on_signal()); });
+    return;
+  }
+  const bool interrupt = number == SIGINT;
+  log_info("agent", "Caught: signal={}", interrupt ? "interrupt" : "terminated");
+  if (ending_) {
+    stop_log();
+    std::_Exit(1);
+  }
+  const bool leave = interrupt ? !config_.skip_leave_on_interrupt : config_.leave_on_terminate;
+  if (!leave) {
+    end(false);
+    return;
+  }
+  ending_ = true;
+  main_.spawn("force end", force_end());
+  agent_->loop().post([this] { agent_->loop().spawn("leave", leave_on_signal()); });
+}
+
+Task<void> AgentProcess::reload_on_signal() {
+  auto done = co_await agent_->reload();
+  if (!done) log_error("agent", "Failed to reload: {}", done.error().message);
+}
+
+/// If leaving fails, the process still exits, but not gracefully.
+Task<void> AgentProcess::leave_on_signal() {
+  log_info("agent", "Gracefully shutting down agent...");
+  auto done = co_await agent_->leave();
+  if (done) co_return;
+  log_error("agent", "Failed to leave: {}", done.error().message);
+  main_.post([this] { end(false); });
+}
+
+void AgentProcess::end(bool graceful) {
+  if (!std::exchange(ending_, true)) main_.spawn("force end", force_end());
+  main_.spawn("shutdown", shut_down(graceful));
+}
+
+/// Exits because this process cannot do what it was started for.
+void AgentProcess::give_up(const std::string& sentence) {
+  log_error("agent", "{}", sentence);
+  failure_ = sentence;
+  if (ending_) return;
+  must_restart_ = is_quarantined(identity_.data_dir);
+  end(false);
+}
+
+Task<void> AgentProcess::force_end() {
+  co_await sleep_for(main_, shutdown_max + config_.leave_drain_time);
+  log_error("agent", "Shutdown took too long: exiting now");
+  if (must_restart_) restart_process();
+  stop_log();
+  std::_Exit(1);
+}
+
+/// The reverse of the start: accept no more requests, answer the remaining ones, then stop the
+/// parts.
+Task<void> AgentProcess::shut_down(bool graceful) {
+  // For systemd, a process that restarts itself keeps running.
+  if (!must_restart_) notify_systemd("STOPPING=1");
+  log_info("agent", "Requesting shutdown");
+  exit_code_ = graceful ? 0 : 1;
+  tls_->stop();
+  co_await agent_->stop();
+  co_await role_->stop_fronts(config_.leave_drain_time);
+  role_->stop();
+  signals_.cancel();
+  // Main must still run, because the other threads may be waiting for it.
+  agent_->join();
+  role_->join();
+  log_info("agent", "shutdown complete");
+  main_.stop();
+}
+
+/// Loads a new configuration, and does everything that could fail when it is applied. Apart, while
+/// the agent loop waits for it.
+Result<AgentConfig> AgentProcess::load_checked() {
+  auto config = load_(identity_.data_dir);
+  if (!config) return config;
+  if (auto options = router_options(*config); !options) return std::unexpected(options.error());
+  CONCLAVE_TRY(check_tls(*config));
+  CONCLAVE_TRY(open_late_https(*config));
+  return config;
+}
+
+/// HTTPS can be switched on while the process runs. Off it goes at the next start.
+Result<void> AgentProcess::open_late_https(const AgentConfig& config) {
+  if (config.ports.https <= 0 || config_.ports.https > 0 || late_https_) return {};
+  CONCLAVE_TRY_ASSIGN(Listeners opened, Listeners::open_https(config, tls_->https()));
+  late_https_.emplace(std::move(opened));
+  return {};
+}
+
+/// Agent loop.
+void AgentProcess::apply_reloaded(const AgentConfig& config) {
+  if (auto level = parse_log_level(config.log_level)) set_log_level(*level);
+  if (config.audit.sinks.size() != config_.audit.sinks.size()) {
+    log_warn("agent", "The `audit` settings have changed; restart the agent to apply them");
+  }
+  if (config.log_file != config_.log_file || config.syslog_facility != config_.syslog_facility ||
+      config.statsd != config_.statsd) {
+    log_warn(
+        "agent",
+        "The settings of log_file, syslog or statsd have changed; restart the agent to apply them");
+  }
+  limits_.configure(config.request_limits);
+  role_->reconfigure(config);
+  main_.post([this, config] {
+    tls_->reconfigure(config);
+    serve_late_https();
+  });
+}
+
+/// After the certificate is there.
+void AgentProcess::serve_late_https() {
+  if (!late_https_ || ending_ || std::exchange(is_late_https_served_, true)) return;
+  auto sockets = late_https_->leave_to_loops(role_->fronts());
+  if (!sockets) return log_error("agent", "HTTPS is unavailable: {}", sockets.error().message);
+  role_->add(std::move(*sockets));
+  tell_places(*late_https_);
+}
+
+}  // namespace
+
+Result<int> run_agent_process(AgentConfig config, LoadConfig load, std::ostream& out) {
+  CONCLAVE_TRY_ASSIGN(const LogLevel level, parse_log_level(config.log_level));
+  copy_log_to(log_copies(config));
+  start_log(level, config.log_json);
+  bool must_restart = false;
+  auto ended = [&] {
+    AgentProcess process(std::move(config), std::move(load), out);
+    Result<int> code = process.run();
+    must_restart = process.must_restart();
+    return code;
+  }();
+  if (must_restart) restart_process();
+  stop_log();
+  return ended;
+}
+
+}  // namespace conclave::cli

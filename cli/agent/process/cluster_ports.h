@@ -1,0 +1,26 @@
+#pragma once
+
+/// The ports for connections between nodes: the RPC port, and the serf_lan port, which people use
+/// in join lists and which works in the same way.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/run/file.h"
+#include "cli/agent/config/agent_config.h"
+
+namespace conclave::cli {
+
+struct ClusterPorts {
+  std::vector<Descriptor> sockets;  ///< Bound and listening.
+  /// The serf_wan port of a server, which takes only links. If it is in use they go to the RPC
+  /// port.
+  Result<Descriptor> wan = fail(ErrorCode::not_found, "");
+
+  /// Errors contain the address, the setting and what to do. A port below 1 is not opened.
+  static Result<ClusterPorts> open(const AgentConfig& config);
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,177 @@
+#include "cli/agent/process/listeners.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+
+#include "api/http/server.h"
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "cli/agent/process/options.h"
+
+namespace conclave::cli {
+namespace {
+
+/// Parses a number, or looks up a user or group name.
+template <class Entry, class Id>
+Result<Id> find_id(const std::string& name, Entry* (*by_name)(const char*), Id Entry::* id,
+                   std::string_view kind) {
+  if (name.empty()) return static_cast<Id>(-1);
+  if (auto number = parse_u64(name)) return static_cast<Id>(*number);
+  const Entry* entry = by_name(name.c_str());
+  if (entry == nullptr) {
+    return fail(ErrorCode::bad_request,
+                fmt::format("unix_sockets.{}: there is no {} \"{}\"", kind, kind, name));
+  }
+  return entry->*id;
+}
+
+/// Applies unix_sockets of the configuration, which determines who may connect.
+Result<void> restrict_socket(const std::string& path, const UnixSocketPermissions& permissions) {
+  CONCLAVE_TRY_ASSIGN(const uid_t user,
+                      find_id(permissions.user, &::getpwnam, &passwd::pw_uid, "user"));
+  CONCLAVE_TRY_ASSIGN(const gid_t group,
+                      find_id(permissions.group, &::getgrnam, &group::gr_gid, "group"));
+  if (!permissions.user.empty() || !permissions.group.empty()) {
+    if (::chown(path.c_str(), user, group) != 0) return fail_errno("change owner of", path, errno);
+  }
+  if (permissions.mode.empty()) return {};
+  const auto mode = static_cast<mode_t>(std::strtoul(permissions.mode.c_str(), nullptr, 8));
+  if (::chmod(path.c_str(), mode) != 0) return fail_errno("change mode of", path, errno);
+  return {};
+}
+
+/// Until the configured permissions are set, only this user may connect.
+Result<int> listen_restricted(const std::string& path, const UnixSocketPermissions& permissions) {
+  const bool restricted =
+      !permissions.user.empty() || !permissions.group.empty() || !permissions.mode.empty();
+  if (!restricted) return api::listen_unix(path);
+  const mode_t before = ::umask(0177);
+  auto socket = api::listen_unix(path);
+  ::umask(before);
+  if (!socket) return socket;
+  Descriptor owner(*socket);
+  if (auto done = restrict_socket(path, permissions); !done) {
+    ::unlink(path.c_str());
+    return std::unexpected(done.error());
+  }
+  return owner.release();
+}
+
+/// Errors name the setting of this port, where those of api::listen_tcp() name the HTTP port's.
+Result<int> listen_for(Protocol protocol, bool has_tls, const std::string& address,
+                       std::uint16_t port) {
+  constexpr std::string_view settings[][2] = {{"-http-port", "-https-port"},
+                                              {"-etcd-port", "-etcd-port"},
+                                              {"-zookeeper-port", "ports.zookeeper_tls"}};
+  auto socket = api::listen_tcp(address, port);
+  if (constexpr std::string_view usual = settings[0][0];
+      !socket && socket.error().message.ends_with(usual)) {
+    std::string& message = socket.error().message;
+    message.replace(message.size() - usual.size(), usual.size(),
+                    settings[static_cast<std::size_t>(protocol)][has_tls ? 1 : 0]);
+  }
+  return socket;
+}
+
+Result<void> check_addresses(const AgentConfig& config) {
+  const bool same_port = config.ports.http > 0 && config.ports.http == config.ports.https;
+  for (const std::string& address : config.https_addresses) {
+    if (same_port &&
+        std::ranges::find(config.http_addresses, address) != config.http_addresses.end()) {
+      return refuse(fmt::format("HTTPS address {} already configured for HTTP",
+                                join_host_port(address, config.ports.https)));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Listeners> Listeners::open(const AgentConfig& config,
+                                  std::shared_ptr<const ListenerTls> https,
+                                  std::shared_ptr<const ListenerTls> etcd,
+                                  std::shared_ptr<const ListenerTls> zookeeper) {
+  Listeners listeners;
+  CONCLAVE_TRY(check_addresses(config));
+  CONCLAVE_TRY(
+      listeners.open(config.http_addresses, config.ports.http, config.unix_sockets, nullptr));
+  if (config.ports.https > 0) {
+    CONCLAVE_TRY(
+        listeners.open(config.https_addresses, config.ports.https, config.unix_sockets, https));
+  }
+  if (config.ports.etcd > 0) {
+    CONCLAVE_TRY(listeners.open(config.etcd_addresses, config.ports.etcd, config.unix_sockets, etcd,
+                                Protocol::etcd));
+  }
+  CONCLAVE_TRY(listeners.open(config.zookeeper_addresses, config.ports.zookeeper, {}, nullptr,
+                              Protocol::zookeeper));
+  CONCLAVE_TRY(listeners.open(config.zookeeper_addresses, config.ports.zookeeper_tls, {}, zookeeper,
+                              Protocol::zookeeper));
+  return listeners;
+}
+
+Result<Listeners> Listeners::open_https(const AgentConfig& config,
+                                        std::shared_ptr<const ListenerTls> https) {
+  Listeners listeners;
+  CONCLAVE_TRY(check_addresses(config));
+  CONCLAVE_TRY(
+      listeners.open(config.https_addresses, config.ports.https, config.unix_sockets, https));
+  return listeners;
+}
+
+Result<void> Listeners::open(const std::vector<std::string>& addresses, std::int64_t port,
+                             const UnixSocketPermissions& permissions,
+                             const std::shared_ptr<const ListenerTls>& tls, Protocol protocol) {
+  for (const std::string& address : addresses) {
+    if (address.starts_with("unix://")) {
+      const std::string path = address.substr(7);
+      CONCLAVE_TRY_ASSIGN(const int socket, listen_restricted(path, permissions));
+      sockets_.push_back({Descriptor(socket), tls, protocol});
+      files_.push_back(path);
+      places_.push_back({address, tls != nullptr, protocol});
+    } else if (port > 0) {
+      const auto number = static_cast<std::uint16_t>(port);
+      CONCLAVE_TRY_ASSIGN(const int socket, listen_for(protocol, tls != nullptr, address, number));
+      sockets_.push_back({Descriptor(socket), tls, protocol});
+      places_.push_back({join_host_port(address, number), tls != nullptr, protocol});
+    }
+  }
+  return {};
+}
+
+Listeners::~Listeners() {
+  for (const std::string& file : files_) ::unlink(file.c_str());
+}
+
+Result<std::vector<HttpSocket>> Listeners::duplicate() const {
+  std::vector<HttpSocket> copies;
+  for (const Socket& socket : sockets_) {
+    const int copy = ::fcntl(socket.descriptor.get(), F_DUPFD_CLOEXEC, 0);
+    if (copy < 0) {
+      for (const HttpSocket& open : copies) ::close(open.descriptor);
+      return fail_errno("duplicate", "a listening socket", errno);
+    }
+    copies.push_back({copy, socket.tls, socket.protocol});
+  }
+  return copies;
+}
+
+Result<std::vector<std::vector<HttpSocket>>> Listeners::leave_to_loops(std::size_t loops) {
+  std::vector<std::vector<HttpSocket>> all;
+  while (all.size() < loops) {
+    CONCLAVE_TRY_ASSIGN(auto copies, duplicate());
+    all.push_back(std::move(copies));
+  }
+  sockets_.clear();
+  return all;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/net/tls/listener_tls.h"
+#include "base/run/file.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/surroundings.h"
+
+namespace conclave::cli {
+
+/// One loop's descriptor of a listening socket, which its server owns later.
+struct HttpSocket {
+  int descriptor = -1;
+  std::shared_ptr<const ListenerTls> tls;  ///< nullptr: HTTP in the clear.
+  Protocol protocol = Protocol::http;
+};
+
+/// The open HTTP, HTTPS, etcd and ZooKeeper sockets of this process. The files of UNIX sockets are
+/// removed with this object.
+class Listeners {
+ public:
+  /// Opens all configured addresses. Errors contain the address and what to do.
+  static Result<Listeners> open(const AgentConfig& config, std::shared_ptr<const ListenerTls> https,
+                                std::shared_ptr<const ListenerTls> etcd = nullptr,
+                                std::shared_ptr<const ListenerTls> zookeeper = nullptr);
+  /// Only those of HTTPS.
+  static Result<Listeners> open_https(const AgentConfig& config,
+                                      std::shared_ptr<const ListenerTls> https);
+  ~Listeners();
+  Listeners(Listeners&&) noexcept = default;
+  Listeners& operator=(Listeners&&) = delete;
+
+  /// The descriptors for each of so many loops, which all accept from the same sockets. They close
+  /// when the loops close theirs.
+  Result<std::vector<std::vector<HttpSocket>>> leave_to_loops(std::size_t loops);
+  const std::vector<ListeningPlace>& places() const { return places_; }
+
+ private:
+  struct Socket {
+    Descriptor descriptor;
+    std::shared_ptr<const ListenerTls> tls;
+    Protocol protocol;
+  };
+
+  Listeners() = default;
+  Result<std::vector<HttpSocket>> duplicate() const;
+  Result<void> open(const std::vector<std::string>& addresses, std::int64_t port,
+                    const UnixSocketPermissions& permissions,
+                    const std::shared_ptr<const ListenerTls>& tls,
+                    Protocol protocol = Protocol::http);
+
+  std::vector<Socket> sockets_;
+  std::vector<ListeningPlace> places_;
+  std::vector<std::string> files_;
+};
+
+}  // namespace conclave::cli

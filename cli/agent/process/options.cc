@@ -1,0 +1,283 @@
+#include "cli/agent/process/options.h"
+
+#include <algorithm>
+
+#include "api/model/member.h"
+#include "api/rest/origins.h"
+#include "base/core/hash.h"
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "base/core/version.h"
+#include "daemon/tables/registry.h"
+
+namespace conclave::cli {
+namespace {
+
+/// 0 means unlimited.
+std::uint32_t limit_of(std::int64_t configured) {
+  constexpr std::int64_t unlimited = 1 << 30;
+  return static_cast<std::uint32_t>(configured == 0 ? unlimited : configured);
+}
+
+/// As browsers send it.
+std::string own_host_name(std::string_view name) {
+  if (name.ends_with('.')) name.remove_suffix(1);
+  return to_lower_ascii(name);
+}
+
+}  // namespace
+
+std::string own_tokens_path(const std::string& data_dir) { return data_dir + "/agent/tokens"; }
+std::string known_servers_path(const std::string& data_dir) { return data_dir + "/agent/servers"; }
+
+std::string domain_of(const AgentConfig& config) {
+  std::string domain = config.dns.domain;
+  while (domain.ends_with('.')) domain.pop_back();
+  return domain;
+}
+
+daemon::CertificateNames requested_names(const AgentConfig& config) {
+  if (!config.auto_encrypt.tls) return {};
+  return {.names = config.auto_encrypt.names, .addresses = config.auto_encrypt.addresses};
+}
+
+Result<api::RouterOptions> router_options(const AgentConfig& config) {
+  for (const std::string& range : config.allow_write_http_from) {
+    if (auto parsed = api::parse_address_range(range); !parsed) {
+      return fail("http_config.allow_write_http_from", parsed.error());
+    }
+  }
+  api::RouterOptions options;
+  options.pretty_always = config.dev;
+  for (const auto& [name, value] : config.response_headers) {
+    options.response_headers.push_back({name, value});
+  }
+  options.translate_addresses = config.translate_wan_addrs;
+  options.block_endpoints = config.block_endpoints;
+  options.allow_write_http_from = config.allow_write_http_from;
+  for (const TextList& names :
+       {config.http_host_names,
+        TextList{config.dns.domain, config.dns.alt_domain, config.node_name}}) {
+    for (const std::string& name : names) options.host_names.push_back(own_host_name(name));
+  }
+  for (const std::string& name : config.http_host_names)
+    options.own_sites.push_back(own_host_name(name));
+  if (config.ui) options.ui_path = config.ui_path;
+  options.filter_unprintable = config.filter_unprintable;
+  if (config.acl.enabled && !config.acl.allow_by_default) options.default_acl_policy = "deny";
+  return options;
+}
+
+api::HttpLimits http_limits(const AgentConfig& config) {
+  api::HttpLimits limits;
+  limits.connections_per_client_max = limit_of(config.http_max_conns_per_client);
+  limits.handshake_timeout_ms = static_cast<std::uint32_t>(
+      std::chrono::ceil<std::chrono::milliseconds>(config.https_handshake_timeout).count());
+  if (config.http_max_header_bytes > 0) {
+    limits.header_bytes_max = static_cast<std::uint32_t>(config.http_max_header_bytes);
+  }
+  return limits;
+}
+
+ListenerLimits listener_limits(const AgentConfig& config) {
+  ListenerLimits limits;
+  limits.connections_per_address_max = limit_of(config.rpc_max_conns_per_client);
+  return limits;
+}
+
+daemon::GrantSettings grant_settings(const agent::AccessOptions& acl) {
+  return {.enabled = acl.enabled,
+          .otherwise = acl.allow_by_default ? api::Level::write : api::Level::deny,
+          .key_list_policy = acl.key_list_policy,
+          .datacenter = {}};
+}
+
+daemon::ServerSettings server_settings(const AgentConfig& config) {
+  daemon::ServerSettings settings;
+  settings.datacenter = config.datacenter;
+  settings.node_name = config.node_name;
+  settings.kv_value_bytes_max = static_cast<std::uint64_t>(config.kv_max_value_size);
+  settings.txn_bytes_max = static_cast<std::uint64_t>(config.txn_max_req_len);
+  settings.session_ttl_min = config.session_ttl_min;
+  settings.discovery_max_stale = config.discovery_max_stale;
+  settings.translates_addresses = config.translate_wan_addrs;
+  settings.coordinates = !config.disable_coordinates;
+  settings.waits = {config.default_query_time, config.max_query_time};
+  settings.data_dir = config.data_dir;
+  settings.shared = config.shared_settings;
+  settings.acl = grant_settings(config.acl);
+  return settings;
+}
+
+daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity) {
+  daemon::StoreOptions options;
+  options.directory = identity.data_dir + "/state";
+  options.sync_full = config.storage_sync_full;
+  // Without front threads all readers are on main, so a page that several batches change needs to
+  // be written only once. Servers differ in how many bytes they wait for, so that they do not all
+  // pause at the same moments.
+  if (config.front_threads == 0 && !config.storage_sync_full) {
+    options.shared_commit_bytes = (3 << 20) + hash64(identity.node_id) % (2 << 20);
+    options.buffer_rewrites_of(
+        {static_cast<char>(daemon::Table::kv), static_cast<char>(daemon::Table::etcd_keys),
+         static_cast<char>(daemon::Table::zookeeper_sessions),
+         static_cast<char>(daemon::Table::znodes), static_cast<char>(daemon::Table::znode_data)});
+    options.write_buffer_bytes -= hash64(identity.node_id) % (4 << 20);
+  }
+  options.checkpoint_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(
+      options.checkpoint_ms, config.checkpoint_interval / std::chrono::milliseconds(1)));
+  return options;
+}
+
+std::string advertised_among(const std::vector<std::string>& addresses, const Identity& identity) {
+  const auto is_local = [](const std::string& one) {
+    return one.starts_with("127.") || one == "::1" || one.starts_with("unix://");
+  };
+  const auto other = std::ranges::find_if_not(addresses, is_local);
+  std::string host = other != addresses.end() ? *other : addresses.front();
+  if (host == "0.0.0.0" || host == "::") host = identity.address;
+  return host;
+}
+
+api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity) {
+  api::etcd::Options options = config.etcd;
+  if (config.ports.etcd <= 0) {
+    options.client_url.clear();
+  } else if (options.client_url.empty()) {
+    // Clients on other hosts cannot use a loopback address, so any other is preferred.
+    const std::string host = advertised_among(config.etcd_addresses, identity);
+    const std::string scheme = config.etcd_tls.certificate_file.empty() ? "http://" : "https://";
+    options.client_url =
+        host.starts_with("unix://") ? host : scheme + join_host_port(host, config.ports.etcd);
+  }
+  return options;
+}
+
+raft::Options raft_options(const AgentConfig& config) {
+  raft::Options options =
+      raft::options_for_multiplier(static_cast<std::uint32_t>(config.raft_multiplier));
+  options.automatic_promotion = false;
+  options.trailing_entries = 8192;
+  options.retained_bytes_max = static_cast<std::uint64_t>(config.log_retention_bytes);
+  options.applied_bytes_max = 8 << 20;
+  return options;
+}
+
+daemon::ReplicaOptions replica_options(const AgentConfig& config) {
+  daemon::ReplicaOptions options;
+  options.rpc_hold_timeout = config.rpc_hold_timeout;
+  options.quota_bytes = static_cast<std::uint64_t>(config.quota_bytes);
+  options.free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes);
+  return options;
+}
+
+daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity) {
+  daemon::LargeReadOptions options;
+  options.spool.directory = identity.data_dir;
+  // The space reserved for the log must not be used for large lists.
+  options.spool.free_bytes_min = std::max(
+      options.spool.free_bytes_min, 2 * static_cast<std::uint64_t>(config.free_space_min_bytes));
+  return options;
+}
+
+agent::LocalOptions local_options(const AgentConfig& config, const Identity& identity) {
+  agent::LocalOptions options;
+  options.data_dir = config.dev ? "" : identity.data_dir;
+  options.node.id = identity.node_id;
+  options.node.node = config.node_name;
+  options.node.address = identity.address;
+  options.node.datacenter = config.datacenter;
+  for (const auto& [tag, address] :
+       {std::pair("lan", identity.address), std::pair("wan", wan_address(config, identity))}) {
+    options.node.tagged_addresses[tag] = address;
+    options.node.tagged_addresses[std::string(tag) + (address.contains(':') ? "_ipv6" : "_ipv4")] =
+        address;
+  }
+  for (const auto& [name, address] : config.tagged_addresses) {
+    options.node.tagged_addresses[name] = address;
+  }
+  for (const auto& [key, value] : config.node_meta) options.node.meta[key] = value;
+  if (config.read_replica) options.node.meta[api::read_replica_meta] = "true";
+  options.node.meta["consul-network-segment"] = "";
+  options.node.meta["consul-version"] = std::string(compatible_version);
+  options.scripts = {.everybody = config.enable_script_checks,
+                     .files_only = config.enable_local_script_checks};
+  options.check_update_interval = config.check_update_interval;
+  options.output_bytes_max = static_cast<std::uint64_t>(config.check_output_max_size);
+  options.discard_check_output = config.discard_check_output;
+  options.check_redirects_same_host = config.check_redirects_same_host;
+  return options;
+}
+
+agent::GrantOptions grant_options(const AgentConfig& config) {
+  agent::GrantOptions options;
+  options.node = config.node_name;
+  options.down = config.acl.down;
+  options.keep = config.acl.token_ttl;
+  if (config.server) {
+    // It has the tokens itself, so there is nothing to keep, and nobody to wait for.
+    options.keep = Nanos{};
+    if (options.down == agent::DownPolicy::async_cache) {
+      options.down = agent::DownPolicy::extend_cache;
+    }
+  }
+  return options;
+}
+
+namespace {
+
+Task<daemon::FoundServers> look_up_servers(Loop* main, std::vector<discover::Source> sources,
+                                           std::int64_t port) {
+  auto [addresses, failures] = co_await discover::find_servers(main, std::move(sources), port);
+  co_return daemon::FoundServers{std::move(addresses), std::move(failures)};
+}
+
+}  // namespace
+
+daemon::ServerLookup server_lookup(const AgentConfig& config, Loop& main) {
+  if (config.join_sources.empty()) return nullptr;
+  return [&main, sources = config.join_sources, port = config.ports.serf_lan] {
+    return look_up_servers(&main, sources, port);
+  };
+}
+
+std::string wan_address(const AgentConfig& config, const Identity& identity) {
+  return config.wan.advertise_addr.empty() ? identity.address : config.wan.advertise_addr;
+}
+
+daemon::FederationOptions federation_options(const AgentConfig& config, const Identity& identity,
+                                             Loop& main, bool has_wan_port) {
+  daemon::FederationOptions options;
+  options.datacenter = config.datacenter;
+  options.primary = config.primary_datacenter;
+  options.domain = domain_of(config);
+  options.server = {.id = identity.node_id,
+                    .name = config.node_name,
+                    .address = wan_address(config, identity),
+                    .port = config.ports.server,
+                    .wan_port = has_wan_port ? config.ports.serf_wan : 0,
+                    .build = std::string(compatible_version) + ":"};
+  options.join = config.wan.join;
+  if (!config.wan.join_sources.empty()) {
+    options.look_up = [&main, sources = config.wan.join_sources] {
+      return look_up_servers(&main, sources, Ports{}.serf_wan);
+    };
+  }
+  options.retry_interval = config.wan.retry_interval;
+  options.retry_max = config.wan.retry_max;
+  return options;
+}
+
+discover::Found join_addresses_now(const AgentConfig& config) {
+  discover::Found found =
+      discover::find_servers_blocking(config.join_sources, config.ports.serf_lan);
+  for (const TextList* list : {&config.start_join, &config.retry_join}) {
+    for (const std::string& written : *list) {
+      const auto address = join_address(written, config.ports.serf_lan);
+      if (address) found.addresses.push_back(*address);
+    }
+  }
+  return found;
+}
+
+}  // namespace conclave::cli

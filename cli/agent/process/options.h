@@ -1,0 +1,77 @@
+#pragma once
+
+/// Turns the configuration into the options of each folder.
+
+#include <string>
+
+#include "agent/acl/grants.h"
+#include "agent/local/options.h"
+#include "api/codec/json_value.h"
+#include "api/http/server.h"
+#include "api/rest/router.h"
+#include "base/core/result.h"
+#include "base/net/listener.h"
+#include "cli/agent/config/agent_config.h"
+#include "daemon/federation/parts.h"
+#include "daemon/http/context.h"
+#include "daemon/members/server_lookup.h"
+#include "daemon/replica/options.h"
+#include "daemon/request/large_reads.h"
+#include "daemon/security/security_records.h"
+#include "daemon/store/store.h"
+#include "raft/core/options.h"
+
+namespace conclave::cli {
+
+/// What was determined at the start, in addition to the configuration.
+struct Identity {
+  std::string node_id;
+  std::string address;  ///< Advertised IP.
+  std::string data_dir;
+};
+
+// Files in the data directory.
+std::string own_tokens_path(const std::string& data_dir);
+std::string known_servers_path(const std::string& data_dir);
+
+/// Of DNS, without the dot at the end that it may have.
+std::string domain_of(const AgentConfig& config);
+/// What an agent with `auto_encrypt` wants in its certificate.
+daemon::CertificateNames requested_names(const AgentConfig& config);
+
+/// Fails for invalid address ranges.
+Result<api::RouterOptions> router_options(const AgentConfig& config);
+api::HttpLimits http_limits(const AgentConfig& config);
+/// For the port between nodes.
+ListenerLimits listener_limits(const AgentConfig& config);
+/// Without the datacenter.
+daemon::GrantSettings grant_settings(const agent::AccessOptions& acl);
+daemon::ServerSettings server_settings(const AgentConfig& config);
+/// The address of a listener that other hosts can most likely reach. Requires: there is one.
+std::string advertised_among(const std::vector<std::string>& addresses, const Identity& identity);
+api::etcd::Options etcd_options(const AgentConfig& config, const Identity& identity);
+daemon::StoreOptions store_options(const AgentConfig& config, const Identity& identity);
+daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity);
+/// Autopilot promotes learners, because it knows how long they have been healthy.
+raft::Options raft_options(const AgentConfig& config);
+daemon::ReplicaOptions replica_options(const AgentConfig& config);
+agent::GrantOptions grant_options(const AgentConfig& config);
+agent::LocalOptions local_options(const AgentConfig& config, const Identity& identity);
+
+/// `DebugConfig` of /v1/agent/self: the current configuration under Consul's internal names,
+/// including those that clients are known to read. Without secrets.
+api::JsonValue debug_config(const AgentConfig& config, const Identity& identity);
+
+/// Looks up the providers and programs in retry_join, on `main`.
+daemon::ServerLookup server_lookup(const AgentConfig& config, Loop& main);
+
+/// The addresses of start_join and retry_join as "host:port", for the steps before the process has
+/// joined. Blocks while it looks them up.
+discover::Found join_addresses_now(const AgentConfig& config);
+
+/// The IP address at which other datacenters reach this node.
+std::string wan_address(const AgentConfig& config, const Identity& identity);
+daemon::FederationOptions federation_options(const AgentConfig& config, const Identity& identity,
+                                             Loop& main, bool has_wan_port);
+
+}  // namespace conclave::cli

@@ -1,0 +1,80 @@
+#pragma once
+
+/// What differs between servers and other agents: the part behind the agent, and the fronts that
+/// answer HTTP. Main thread; constructed before main runs, destroyed after it has ended.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "agent/acl/own_tokens.h"
+#include "agent/http/host.h"
+#include "api/rest/router.h"
+#include "api/rpc/upstream.h"
+#include "base/core/result.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/cluster_ports.h"
+#include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/listeners.h"
+#include "cli/agent/process/options.h"
+#include "cli/agent/process/security/tls_part.h"
+
+namespace conclave::cli {
+
+class AgentPart;
+
+class Role {
+ public:
+  virtual ~Role() = default;
+  virtual agent::Cluster& cluster() = 0;
+  /// Answers the agent's requests. Can be called on any loop.
+  virtual api::Upstream& upstream() = 0;
+  /// Adds the agent's routes, and notifies it when servers can be reached. Call it before start().
+  virtual void connect(AgentPart& agent) = 0;
+  /// Opens the port for other nodes and starts. Errors are shown to the user.
+  virtual Result<void> start() = 0;
+  /// How many loops accept HTTP connections.
+  virtual std::size_t fronts() const = 0;
+  /// The loops besides main, for the watchdog.
+  virtual std::vector<Loop*> loops() { return {}; }
+  /// Starts serving HTTP on the sockets of each front.
+  virtual void serve(std::vector<std::vector<HttpSocket>> sockets) = 0;
+  /// Serves these, too, after serve(). Main thread.
+  virtual void add(std::vector<std::vector<HttpSocket>> sockets) = 0;
+  /// Applies a new configuration. Any loop.
+  virtual void reconfigure(const AgentConfig& config) = 0;
+  /// Transfers leadership if this server leads, then stops HTTP and DNS. Returns when all requests
+  /// have been answered, or after `grace`.
+  virtual Task<void> stop_fronts(Nanos grace) = 0;
+  /// Answers all waiting callers, and sends no more requests to others.
+  virtual void stop() = 0;
+  /// Ends the threads. Main, when no task waits for them.
+  virtual void join() = 0;
+  /// Call it after main has ended.
+  virtual void close() = 0;
+};
+
+/// What both roles are constructed from.
+struct RoleParts {
+  const AgentConfig& config;
+  const Identity& identity;
+  ClusterPorts ports;
+  DnsSockets dns_sockets;
+  TlsPart& tls;
+  Loop& main;
+  const Clock& clock;
+  Metrics& metrics;
+  api::RouterOptions routes;
+  const agent::OwnTokens& tokens;
+  /// Ends the process with this error.
+  std::function<void(const std::string&)> give_up;
+};
+
+Result<std::unique_ptr<Role>> make_server_role(RoleParts parts);
+Result<std::unique_ptr<Role>> make_client_role(RoleParts parts);
+
+}  // namespace conclave::cli

@@ -1,0 +1,210 @@
+#include "cli/agent/process/security/certificate_renewer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/model/security_step.h"
+#include "base/core/version.h"
+#include "base/net/tls/certificates.h"
+#include "base/run/log.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr Nanos report_period_min = std::chrono::milliseconds(100);
+constexpr Nanos report_period_max = std::chrono::hours(1);
+/// Retry delay after a failure.
+constexpr Nanos report_retry_period = std::chrono::seconds(2);
+constexpr Nanos remind_period = std::chrono::seconds(15);
+constexpr Nanos apply_retry_period = std::chrono::seconds(15);
+constexpr Nanos expired_retry_period = std::chrono::seconds(10);
+
+}  // namespace
+
+CertificateRenewer::CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls,
+                                       const Identity& identity, std::string name,
+                                       SendReport send_report)
+    : main_(main),
+      clock_(clock),
+      tls_(tls),
+      data_dir_(identity.data_dir),
+      id_(identity.node_id),
+      name_(std::move(name)),
+      send_report_(std::move(send_report)),
+      wake_(main) {}
+
+Result<void> CertificateRenewer::read() {
+  CONCLAVE_TRY_ASSIGN(stored_, load_node_security(data_dir_));
+  CONCLAVE_TRY_ASSIGN(credentials_, load_node_credentials(data_dir_));
+  const auto facts = read_certificate(credentials_.certificate);
+  expires_at_ = facts ? facts->until : Nanos{};
+  return {};
+}
+
+Result<void> CertificateRenewer::start(const TextList& conflicts) {
+  CONCLAVE_TRY(read());
+  step_ = stored_.step;
+  if (!conflicts.empty() && step_ != api::SecurityStep::open) {
+    step_ = static_cast<api::SecurityStep>(static_cast<std::uint8_t>(step_) - 1);
+    problem_ = conflicts.front();
+    next_apply_ = clock_.boot_now() + apply_retry_period;
+  }
+  next_report_ = clock_.boot_now() + report_period_max;
+  main_.spawn("security", run());
+  return {};
+}
+
+void CertificateRenewer::stop() {
+  stopped_ = true;
+  wake_.notify_all();
+}
+
+void CertificateRenewer::heard(const std::string& server, std::uint64_t number) {
+  server_ = server;
+  number_ = number;
+  // A decision number of 0 can mean that the server has lost this node's report, after a restart or
+  // an address change. The number is also 0 until the cluster's first security decision, so resend
+  // the report periodically.
+  const bool has_report = stored_.number != 0 || !sync_problem_.empty() ||
+                          clock_.boot_now() >= rest_until_ + remind_period;
+  if (number == 0 && has_report) reported_to_.reset();
+  if (needs_sync() && clock_.boot_now() >= rest_until_) wake_.notify_all();
+}
+
+void CertificateRenewer::set_sync_problem(const std::string& problem) {
+  sync_problem_ = problem.empty() ? "" : std::string(daemon::sync_problem_prefix) + problem;
+  reported_to_.reset();
+  wake_.notify_all();
+}
+
+Nanos CertificateRenewer::time_left() const {
+  const bool is_used =
+      tls_.nodes()->options().tls.certificate_file == SecurityFiles(data_dir_).certificate;
+  return renew_expired_ && expires_at_ != Nanos{} && is_used ? expires_at_ - clock_.wall_now()
+                                                             : report_period_max;
+}
+
+Task<void> CertificateRenewer::run() {
+  while (!stopped_) {
+    const Nanos due = std::max(needs_sync() ? Nanos{} : next_report_, rest_until_);
+    const Nanos now = clock_.boot_now();
+    if (time_left() <= Nanos{}) {
+      co_await renew_expired();
+    } else if (now >= due && server_) {
+      co_await sync_with_server();
+    } else {
+      const Nanos wait = std::min(server_ ? due - now : report_period_max, time_left());
+      co_await wake_.wait_for(std::clamp(wait, report_period_min, report_period_max));
+    }
+  }
+}
+
+Task<void> CertificateRenewer::renew_expired() {
+  const auto done = co_await renew_expired_();
+  if (stopped_) co_return;
+  if (const auto result = done ? read() : done; !result) {
+    if (logged_.is_new(result.error().message, clock_.boot_now())) {
+      log_error("agent", "This node's certificate has expired and could not be renewed yet: {}",
+                result.error().message);
+    }
+    co_await wake_.wait_for(expired_retry_period);
+    co_return;
+  }
+  log_info("agent", "Renewed this node's expired certificate");
+  tls_.reload_if_changed();
+}
+
+Task<void> CertificateRenewer::sync_with_server() {
+  const std::string server = *server_;
+  const std::string sync_problem = sync_problem_;
+  auto call = make_call();
+  auto reply = call ? co_await send_report_(server, std::move(*call))
+                    : Result<daemon::SecurityReply>(std::unexpected(call.error()));
+  const Nanos now = clock_.boot_now();
+  // Servers of older versions do not implement this RPC.
+  const bool is_old = !reply && reply.error().code == ErrorCode::not_found;
+  if ((reply || is_old) && sync_problem == sync_problem_) reported_to_ = server;
+  next_report_ = now + (reply ? reply->ask_again : report_period_max);
+  const bool is_behind = !reply || reply->security.number < std::max(number_, stored_.number);
+  rest_until_ = now + (is_behind ? report_retry_period : report_period_min);
+  if (is_old || stopped_) co_return;
+  if (reply && is_behind) next_report_ = std::min(next_report_, rest_until_);
+  const auto done =
+      reply ? co_await take(std::move(*reply)) : Result<void>(std::unexpected(reply.error()));
+  if (step_ != stored_.step) next_report_ = std::min(next_report_, next_apply_);
+  if (done) co_return;
+  next_report_ = rest_until_ = clock_.boot_now() + report_retry_period;
+  if (logged_.is_new(done.error().message, clock_.boot_now())) {
+    log_warn("agent", "cannot sync the cluster's security settings yet: {}", done.error().message);
+  }
+}
+
+Result<daemon::SecurityCall> CertificateRenewer::make_call() {
+  // The key is written to disk together with its first certificate.
+  if (credentials_.key.empty()) {
+    CONCLAVE_TRY_ASSIGN(credentials_.key, make_key());
+  }
+  CONCLAVE_TRY_ASSIGN(std::string public_key, public_key_of(credentials_.key));
+  return daemon::SecurityCall{.id = id_,
+                              .name = name_,
+                              .step = step_,
+                              .has_token = !stored_.token.empty(),
+                              .public_key = std::move(public_key),
+                              .certificate = credentials_.certificate,
+                              .version = std::string(conclave_version),
+                              .problem = problem_.empty() ? sync_problem_ : problem_};
+}
+
+Result<void> CertificateRenewer::take_credentials(daemon::SecurityReply& reply) {
+  NodeCredentials credentials = credentials_;
+  const bool is_renewed = !reply.certificate.empty();
+  if (is_renewed) credentials.certificate = std::move(reply.certificate);
+  if (!reply.ca_bundle.empty()) credentials.ca_bundle = std::move(reply.ca_bundle);
+  if (credentials == credentials_) return {};
+  CONCLAVE_TRY(store_node_credentials(data_dir_, credentials));
+  credentials_ = std::move(credentials);
+  const auto facts = read_certificate(credentials_.certificate);
+  expires_at_ = facts ? facts->until : Nanos{};
+  tls_.reload_if_changed();
+  if (is_renewed) log_info("agent", "Received a new node certificate from the cluster");
+  return {};
+}
+
+Task<Result<void>> CertificateRenewer::take(daemon::SecurityReply reply) {
+  NodeSecurity& received = reply.security;
+  // A server that is still replaying its log may return a CA that has since been replaced.
+  const bool can_wait = expires_at_ - clock_.wall_now() > report_period_max;
+  if (received.number < stored_.number && can_wait) co_return Result<void>();
+  if (auto taken = take_credentials(reply); !taken) co_return taken;
+  if (received.number < std::max<std::uint64_t>(stored_.number, 1)) co_return Result<void>();
+  if (received.token.empty()) received.token = stored_.token;
+  if (received != stored_) {
+    if (auto result = store_node_security(data_dir_, received); !result) co_return result;
+    if (received.token != stored_.token || received.step != stored_.step) next_apply_ = Nanos{};
+    const bool has_other_token = received.token != stored_.token;
+    stored_ = std::move(received);
+    tls_.revoke(stored_);
+    if (has_other_token && step_ == stored_.step) co_await apply_step();
+  }
+  if (step_ != stored_.step && clock_.boot_now() >= next_apply_) co_await apply_step();
+  co_return Result<void>();
+}
+
+/// Applies the target step. The outcome is reported at once, because the cluster waits for this
+/// node.
+Task<void> CertificateRenewer::apply_step() {
+  const api::SecurityStep step = stored_.step;
+  const auto done = apply_ ? co_await apply_() : Result<void>();
+  reported_to_.reset();
+  if (done) {
+    step_ = step;
+    problem_.clear();
+    log_info("agent", "Applied security step: {}", api::step_text(step));
+    co_return;
+  }
+  problem_ = done.error().message;
+  next_apply_ = clock_.boot_now() + apply_retry_period;
+  log_warn("agent", "Cannot apply security step {}: {}", api::step_text(step), problem_);
+}
+
+}  // namespace conclave::cli

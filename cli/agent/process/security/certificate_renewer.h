@@ -1,0 +1,96 @@
+#pragma once
+
+/// The node's side of `cluster secure`. Reports the node's step to a server, stores the security
+/// state from the reply (node_security.h), reconfigures the node to match, and renews its
+/// certificate halfway through its lifetime. Main thread.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/core/result.h"
+#include "base/net/repeats.h"
+#include "base/run/clock.h"
+#include "base/run/condition.h"
+#include "base/run/loop.h"
+#include "cli/agent/process/options.h"
+#include "cli/agent/process/security/node_security.h"
+#include "cli/agent/process/security/tls_part.h"
+#include "daemon/security/security_records.h"
+
+namespace conclave::cli {
+
+class CertificateRenewer {
+ public:
+  /// Sends this node's security report to `server`.
+  using SendReport = std::function<Task<Result<daemon::SecurityReply>>(std::string server,
+                                                                       daemon::SecurityCall call)>;
+  /// Reconfigures the node from the stored security state. On failure, the error gives the reason.
+  using Action = std::function<Task<Result<void>>()>;
+
+  CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls, const Identity& identity,
+                     std::string name, SendReport send_report);
+
+  /// Sets the callback that reconfigures the node. Call it before start().
+  void connect(Action apply) { apply_ = std::move(apply); }
+  /// Sets the callback that obtains and stores a new certificate once the current one has expired
+  /// and peers reject this node. Servers need none, because they issue their own. Call it before
+  /// start().
+  void set_expiry_handler(Action renew) { renew_expired_ = std::move(renew); }
+  /// `conflicts` lists the operator settings that contradict the cluster's step
+  /// (AgentConfig::against_cluster). Errors are shown to the operator.
+  Result<void> start(const TextList& conflicts);
+  void stop();
+  /// Records the number of the current security decision as reported by `server`; 0 if it reported
+  /// none. Call it regularly. On servers, `server` is "" for the node itself.
+  void heard(const std::string& server, std::uint64_t number);
+  /// Call when the current server stops responding. The report is then sent again, because a
+  /// restarted server no longer has it.
+  void lost_server() { reported_to_.reset(); }
+  /// Sets why the agent cannot update the catalog ("" if it can). Reported to the server for
+  /// `doctor`.
+  void set_sync_problem(const std::string& problem);
+
+ private:
+  Task<void> run();
+  Task<void> sync_with_server();
+  Result<daemon::SecurityCall> make_call();
+  Result<void> take_credentials(daemon::SecurityReply& reply);
+  Task<Result<void>> take(daemon::SecurityReply reply);
+  Task<void> apply_step();
+  Task<void> renew_expired();
+  Result<void> read();
+  /// Returns the certificate's remaining lifetime, or the maximum poll interval if expiry needs no
+  /// handling.
+  Nanos time_left() const;
+  /// Whether the current server lacks this node's report, or has a newer decision.
+  bool needs_sync() const { return reported_to_ != server_ || number_ > stored_.number; }
+
+  Loop& main_;
+  const Clock& clock_;
+  TlsPart& tls_;
+  const std::string data_dir_;
+  const std::string id_;
+  const std::string name_;
+  const SendReport send_report_;
+  Action apply_;
+  Action renew_expired_;
+  NodeSecurity stored_;                               ///< As stored on disk.
+  NodeCredentials credentials_;                       ///< As stored on disk.
+  api::SecurityStep step_ = api::SecurityStep::open;  ///< The step that this node has applied.
+  std::string problem_;                               ///< Why the next step failed; "" = no error.
+  std::string sync_problem_;
+  std::optional<std::string> server_;  ///< The server last heard from.
+  std::uint64_t number_ = 0;           ///< Decision number reported by server_.
+  std::optional<std::string> reported_to_;
+  Nanos next_report_{};  ///< Deadline for the next report.
+  Nanos rest_until_{};   ///< No report is sent before this time.
+  Nanos next_apply_{};   ///< When to retry a step that failed to apply.
+  Nanos expires_at_{};   ///< Certificate expiry as Unix time; 0 if there is none.
+  bool stopped_ = false;
+  Condition wake_;
+  Repeats logged_;
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,306 @@
+#include "cli/agent/process/security/enrol.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+#include "agent/acl/own_tokens.h"
+#include "agent/link/server_list.h"
+#include "api/model/record.h"
+#include "api/rpc/cluster_keyring.h"
+#include "base/core/host_port.h"
+#include "base/core/text.h"
+#include "base/net/dial.h"
+#include "base/net/repeats.h"
+#include "base/net/tls/certificates.h"
+#include "base/run/clock.h"
+#include "base/run/file.h"
+#include "base/run/sleep.h"
+#include "cli/agent/process/client_part.h"
+#include "cli/agent/process/data_dir.h"
+#include "cli/agent/process/host_interfaces.h"
+#include "cli/agent/process/options.h"
+#include "cli/agent/process/security/node_security.h"
+#include "daemon/security/certification.h"
+#include "daemon/security/enrolment.h"
+#include "daemon/security/join_token.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr Nanos dial_timeout = std::chrono::seconds(10);
+constexpr std::string_view end_of_certificate = "-----END CERTIFICATE-----\n";
+constexpr std::size_t join_token_bytes_max = 256;
+/// Maximum wait for this node's previous instance to be marked as failed; exceeds detection time.
+constexpr Nanos previous_instance_wait_max = std::chrono::seconds(30);
+constexpr Nanos retry_period = std::chrono::seconds(2);
+
+/// Path of the file that records the ID of the join token that this node used.
+std::string join_token_path(const std::string& data_dir) {
+  return SecurityFiles(data_dir).directory + "/joined-with";
+}
+
+/// The node that requests a certificate, and how it authenticates servers.
+struct Enrollee {
+  Identity identity;
+  std::string name;
+  bool server = false;
+  std::string server_name;              ///< Name in server certificates: "server.dc1.consul".
+  std::shared_ptr<TlsKeyring> keyring;  ///< nullptr without `encrypt`.
+  /// With `auto_encrypt`, the CAs that TLS verifies servers against. If null, TLS accepts any peer
+  /// and EnrolRequest::ca is checked instead.
+  std::shared_ptr<NodeCertificates> certificates;
+  daemon::CertificateNames more;
+  std::string token;
+};
+
+/// Loads the token that the agent will use once it is running.
+Result<std::string> token_of(const AgentConfig& config, const std::string& data_dir) {
+  agent::OwnTokens tokens(config.acl, own_tokens_path(data_dir));
+  CONCLAVE_TRY(tokens.load());
+  return tokens.secret_for(agent::TokenUse::agent);
+}
+
+Result<Enrollee> enrollee_of(const AgentConfig& config, const Identity& identity) {
+  const auto keyring = api::ClusterKeyring::open(config.encrypt, keyring_path(config));
+  Enrollee self{.identity = identity,
+                .name = config.node_name,
+                .server = config.server,
+                .server_name = daemon::server_name(config.datacenter, domain_of(config)),
+                .keyring = keyring && *keyring != nullptr ? (*keyring)->tls() : nullptr,
+                .certificates = nullptr,
+                .more = requested_names(config),
+                .token = {}};
+  if (!config.auto_encrypt.tls) return self;
+  NodeTlsOptions options = config.rpc_tls;
+  options.verify_incoming = false;
+  options.tls.certificate_file.clear();
+  options.tls.key_file.clear();
+  CONCLAVE_TRY_ASSIGN(self.certificates, NodeCertificates::open(options));
+  CONCLAVE_TRY_ASSIGN(self.token, token_of(config, identity.data_dir));
+  return self;
+}
+
+struct EnrolRequest {
+  daemon::EnrolCall call;  ///< Complete except for `proof`.
+  std::string key;         ///< The node's private key.
+  std::string ca;          ///< SHA-256 of the CA that must have signed the server's certificate.
+};
+
+/// Requests a certificate from one server. The request is sent only after the server is verified.
+Task<Result<daemon::EnrolReply>> request_certificate(Loop* loop, Enrollee self,
+                                                     EnrolRequest request, std::string address) {
+  const bool is_verified = self.certificates != nullptr;
+  const auto examine = [request, name = self.server_name, address,
+                        is_verified](const TlsStream& tls) -> Result<std::string> {
+    if (!is_verified && !tls.is_certified_by(request.ca, name)) {
+      return fail(ErrorCode::denied,
+                  fmt::format("the peer at {} is not {} of the cluster that issued the join token",
+                              address, name));
+    }
+    daemon::EnrolCall call = request.call;
+    call.proof = {sign(request.key, daemon::enrolment_binding(tls))};
+    return api::encode_record(call);
+  };
+  const Result<Dialled> dialled = co_await dial(
+      *loop, {.address = address,
+              .hello = {.purpose = Purpose::enrol, .details = {}},
+              .timeout = dial_timeout,
+              .tls = {self.keyring,
+                      is_verified ? self.certificates : NodeCertificates::of_unauthenticated()},
+              .examine = examine});
+  if (!dialled) co_return std::unexpected(dialled.error());
+  dialled->stream->close();
+  if (dialled->answer.refusal) {
+    co_return fail(ErrorCode::denied, address + ": " + dialled->answer.refusal->sentence);
+  }
+  co_return api::decode_record<daemon::EnrolReply>(dialled->answer.details);
+}
+
+/// Tries each server in order, and stores the first certificate received.
+Task<Result<void>> enrol(Loop* loop, Enrollee self, EnrolRequest request,
+                         std::vector<std::string> servers) {
+  Result<daemon::EnrolReply> reply = fail(ErrorCode::io, "no servers are known");
+  for (std::string& address : servers) {
+    auto answer = co_await request_certificate(loop, self, request, std::move(address));
+    // Prefer a rejection to a later connection error, because it is more informative.
+    const bool was_refused = !reply && reply.error().code == ErrorCode::denied;
+    if (answer || !was_refused || answer.error().code == ErrorCode::denied)
+      reply = std::move(answer);
+    if (reply) break;
+  }
+  if (!reply) co_return std::unexpected(reply.error());
+  const std::size_t end = reply->certificate.find(end_of_certificate);
+  if (end == std::string::npos) co_return refuse("the response has no certificate");
+  const std::string& data_dir = self.identity.data_dir;
+  const NodeCredentials credentials{
+      .certificate = reply->certificate,
+      .key = request.key,
+      .ca_bundle = reply->certificate.substr(end + end_of_certificate.size())};
+  if (auto stored = store_node_credentials(data_dir, credentials); !stored) co_return stored;
+  auto security = load_node_security(data_dir);
+  if (!security) co_return std::unexpected(security.error());
+  if (security->number >= reply->number) co_return Result<void>();
+  co_return store_node_security(data_dir, {.number = reply->number,
+                                           .step = reply->step,
+                                           .revoked = std::move(security->revoked),
+                                           .token = std::move(security->token)});
+}
+
+Result<EnrolRequest> enrol_request_of(const Enrollee& self, std::string key, std::string ca) {
+  CONCLAVE_TRY_ASSIGN(std::string public_key, public_key_of(key));
+  return EnrolRequest{.call = {.id = self.identity.node_id,
+                               .name = self.name,
+                               .address = self.identity.address,
+                               .server = self.server,
+                               .public_key = std::move(public_key),
+                               .more = self.more,
+                               .token = self.token},
+                      .key = std::move(key),
+                      .ca = std::move(ca)};
+}
+
+Task<void> enrol_into(Loop* loop, Enrollee self, EnrolRequest request,
+                      std::vector<std::string> servers, std::optional<Result<void>>* out) {
+  const Nanos give_up = system_clock().boot_now() + previous_instance_wait_max;
+  for (;;) {
+    Result<void> done = co_await enrol(loop, self, request, servers);
+    // The node's previous instance may also have been the leader, so wait out an election too.
+    const std::string why = done ? "" : done.error().message;
+    const bool must_wait = why.ends_with(daemon::former_self_is_alive) ||
+                           why.contains("rpc error calling") || why.contains("No cluster leader");
+    *out = std::move(done);
+    if (!must_wait || system_clock().boot_now() >= give_up) break;
+    co_await sleep_for(*loop, retry_period);
+  }
+  loop->stop();
+}
+
+Task<void> enrol_once(Loop* loop, Enrollee self, EnrolRequest request,
+                      std::vector<std::string> servers, Result<void>* out) {
+  *out = co_await enrol(loop, std::move(self), std::move(request), std::move(servers));
+  loop->stop();
+}
+
+Task<Result<void>> renew(Loop* loop, Result<Enrollee> self, std::vector<std::string> servers) {
+  if (!self) co_return std::unexpected(self.error());
+  auto credentials = load_node_credentials(self->identity.data_dir);
+  auto request = credentials ? enrol_request_of(*self, credentials->key,
+                                                fingerprint_of(credentials->ca_bundle))
+                             : Result<EnrolRequest>(std::unexpected(credentials.error()));
+  if (!request) co_return std::unexpected(request.error());
+  request->call.certificate = credentials->certificate.substr(
+      0, credentials->certificate.find(end_of_certificate) + end_of_certificate.size());
+  co_return co_await enrol(loop, std::move(*self), std::move(*request), std::move(servers));
+}
+
+/// Whether a certificate for `name` is stored. A renamed node needs a new one.
+bool has_certificate(const std::string& data_dir, const std::string& name) {
+  const auto credentials = load_node_credentials(data_dir);
+  const auto facts = read_certificate(credentials ? credentials->certificate : "");
+  return facts && facts->node && equal_ignoring_case(facts->node->name, name);
+}
+
+}  // namespace
+
+Result<TextList> join_by_token(const AgentConfig& config) {
+  if (config.join_token.empty()) return TextList{};
+  if (config.data_dir.empty()) return refuse("-join-token needs -data-dir");
+  CONCLAVE_TRY_ASSIGN(const daemon::JoinToken token, daemon::decode_join_token(config.join_token));
+  CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config));
+  CONCLAVE_TRY_ASSIGN(const DataDir data_dir, DataDir::open(config.data_dir, config.node_id));
+  const std::string path = join_token_path(data_dir.path());
+  if (path_exists(path)) {
+    CONCLAVE_TRY_ASSIGN(const std::string used, read_file(path, join_token_bytes_max));
+    if (used == token.id) return token.servers;
+  }
+  CONCLAVE_TRY_ASSIGN(const Enrollee self,
+                      enrollee_of(config, {data_dir.node_id(), address, data_dir.path()}));
+  CONCLAVE_TRY_ASSIGN(std::string key, make_key());
+  CONCLAVE_TRY_ASSIGN(EnrolRequest request, enrol_request_of(self, std::move(key), token.ca.data));
+  request.call.pass = token.id;
+  request.call.secret = token.secret;
+  Loop loop("enrolment");
+  std::optional<Result<void>> done;
+  loop.spawn("enrolment", enrol_into(&loop, self, std::move(request), token.servers, &done));
+  loop.run();
+  if (!*done) return fail("cannot join with the join token", done->error());
+  CONCLAVE_TRY(write_file_atomically(path, token.id));
+  return token.servers;
+}
+
+Task<Result<void>> renew_expired_certificate(Loop& loop, const AgentConfig& config,
+                                             const Identity& identity,
+                                             std::vector<std::string> servers) {
+  return renew(&loop, enrollee_of(config, identity), std::move(servers));
+}
+
+Result<bool> get_first_certificate(const AgentConfig& config,
+                                   const std::function<void(const std::string&)>& on_retry) {
+  if (!config.auto_encrypt.tls || !config.rpc_tls.tls.certificate_file.empty()) return false;
+  if (!config.rpc_tls.verify_outgoing) {
+    return refuse(
+        "auto_encrypt.tls needs tls.internal_rpc.ca_file: the agent must verify the server that "
+        "issues its certificate");
+  }
+  CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config));
+  CONCLAVE_TRY_ASSIGN(const DataDir data_dir, DataDir::open(config.data_dir, config.node_id));
+  agent::ServerList known(known_servers_path(data_dir.path()));
+  CONCLAVE_TRY(known.load());
+  if (known.addresses().empty() && config.start_join.empty() && config.retry_join.empty() &&
+      config.join_sources.empty()) {
+    return refuse("auto_encrypt.tls needs server addresses: set retry_join");
+  }
+  CONCLAVE_TRY_ASSIGN(const Enrollee self,
+                      enrollee_of(config, {data_dir.node_id(), address, data_dir.path()}));
+  CONCLAVE_TRY_ASSIGN(std::string key, make_key());
+  CONCLAVE_TRY_ASSIGN(EnrolRequest request, enrol_request_of(self, std::move(key), ""));
+  Repeats logged;
+  std::vector<std::string> servers;
+  for (Nanos next_lookup{};; std::this_thread::sleep_for(retry_period)) {
+    const Nanos now = system_clock().boot_now();
+    std::vector<std::string> failures;
+    if (now >= next_lookup) {
+      next_lookup = now + config.retry_interval;
+      discover::Found found = join_addresses_now(config);
+      servers = known.addresses();
+      servers.insert(servers.end(), found.addresses.begin(), found.addresses.end());
+      failures = std::move(found.failures);
+    }
+    Loop loop("enrolment");
+    Result<void> done;
+    loop.spawn("enrolment", enrol_once(&loop, self, request, servers, &done));
+    loop.run();
+    if (done) return true;
+    failures.push_back(done.error().message);
+    for (const std::string& why : failures) {
+      if (logged.is_new(why, now)) on_retry("auto_encrypt: no certificate yet: " + why);
+    }
+  }
+}
+
+void use_own_certificate(AgentConfig& config, const std::string& data_dir) {
+  if (data_dir.empty()) return;
+  for (const std::string& name : config.auto_encrypt.names) {
+    if (daemon::may_ask_for(name, domain_of(config))) continue;
+    config.warnings.push_back(
+        fmt::format("auto_encrypt.dns_san: \"{}\" is left out of the certificate: only DNS names "
+                    "outside {} are allowed",
+                    name, domain_of(config)));
+  }
+  const SecurityFiles files(data_dir);
+  // A node with its own certificate must also trust peers with cluster-issued certificates.
+  config.rpc_tls.tls.also_ca_file = files.ca_bundle;
+  if (!config.auto_encrypt.tls || !has_certificate(data_dir, config.node_name)) return;
+  for (TlsOptions* tls : {&config.rpc_tls.tls, &config.https_tls}) {
+    if (!tls->certificate_file.empty() || !tls->key_file.empty()) continue;
+    tls->certificate_file = files.certificate;
+    tls->key_file = files.key;
+  }
+}
+
+}  // namespace conclave::cli

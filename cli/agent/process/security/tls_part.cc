@@ -1,0 +1,206 @@
+#include "cli/agent/process/security/tls_part.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <limits>
+#include <utility>
+
+#include "base/core/duration.h"
+#include "base/run/log.h"
+#include "base/run/sleep.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr Nanos file_poll_period = std::chrono::seconds(5);
+/// Short-lived certificates are replaced often, so their files are polled more often.
+constexpr Nanos file_poll_period_min = std::chrono::milliseconds(250);
+constexpr int polls_before_expiry = 10;
+/// Expiry warnings start this long before expiry, or for short-lived certificates when a quarter of
+/// the lifetime is left.
+constexpr Nanos warn_before = std::chrono::hours(24 * 28);
+constexpr Nanos warn_again = std::chrono::hours(24);
+
+std::vector<RevokedCertificates> revoked_by(const NodeSecurity& security) {
+  std::vector<RevokedCertificates> revoked;
+  for (const api::RevokedNode& one : security.revoked) revoked.push_back({one.node, one.before});
+  return revoked;
+}
+
+bool has_etcd_tls(const AgentConfig& config) {
+  return config.ports.etcd > 0 && !config.etcd_tls.certificate_file.empty();
+}
+
+void describe(const std::string& path, std::string& out) {
+  struct stat found{};
+  if (path.empty() || ::stat(path.c_str(), &found) != 0) return;
+  out += fmt::format("{} {} {} {}.{}\n", path, found.st_ino, found.st_size, found.st_mtim.tv_sec,
+                     found.st_mtim.tv_nsec);
+}
+
+void describe(const TlsOptions& options, std::string& out) {
+  for (const std::string* path :
+       {&options.ca_file, &options.also_ca_file, &options.certificate_file, &options.key_file}) {
+    describe(*path, out);
+  }
+  if (options.ca_path.empty()) return;
+  std::error_code error;
+  for (auto entry = std::filesystem::recursive_directory_iterator(options.ca_path, error);
+       !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
+    describe(entry->path().string(), out);
+  }
+}
+
+}  // namespace
+
+Result<void> check_tls(const AgentConfig& config) {
+  CONCLAVE_TRY(ListenerTls::open(config.https_tls));
+  if (has_etcd_tls(config)) CONCLAVE_TRY(ListenerTls::open(config.etcd_tls));
+  if (config.ports.zookeeper_tls > 0) CONCLAVE_TRY(ListenerTls::open(config.zookeeper_tls));
+  CONCLAVE_TRY(NodeCertificates::open(config.rpc_tls));
+  return {};
+}
+
+Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& main,
+                                               const Clock& clock, Metrics& metrics) {
+  std::unique_ptr<TlsPart> part(new TlsPart(main, clock, metrics));
+  part->has_https_ = config.ports.https > 0;
+  part->https_options_ = config.https_tls;
+  part->etcd_options_ = config.etcd_tls;
+  part->zookeeper_options_ = config.zookeeper_tls;
+  part->node_options_ = config.rpc_tls;
+  part->seen_ = part->files();
+  if (!config.data_dir.empty()) {
+    CONCLAVE_TRY_ASSIGN(const NodeSecurity security, load_node_security(config.data_dir));
+    part->revoked_ = revoked_by(security);
+  }
+  CONCLAVE_TRY_ASSIGN(part->https_, ListenerTls::open(part->with_revoked(config.https_tls)));
+  if (has_etcd_tls(config)) {
+    CONCLAVE_TRY_ASSIGN(part->etcd_, ListenerTls::open(part->with_revoked(config.etcd_tls)));
+  }
+  if (config.ports.zookeeper_tls > 0) {
+    CONCLAVE_TRY_ASSIGN(part->zookeeper_,
+                        ListenerTls::open(part->with_revoked(config.zookeeper_tls)));
+  }
+  CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
+  return part;
+}
+
+TlsOptions TlsPart::with_revoked(TlsOptions options) const {
+  options.revoked = revoked_;
+  return options;
+}
+
+NodeTlsOptions TlsPart::nodes_now() const {
+  NodeTlsOptions options = node_options_;
+  options.tls.revoked = revoked_;
+  return options;
+}
+
+void TlsPart::revoke(const NodeSecurity& security) {
+  std::vector<RevokedCertificates> revoked = revoked_by(security);
+  if (revoked == revoked_) return;
+  revoked_ = std::move(revoked);
+  if (const auto done = reload(); !done) {
+    log_error("agent", "Cannot apply certificate revocations yet: {}", done.error().message);
+  }
+}
+
+void TlsPart::start() {
+  check_https(has_https_);
+  main_.spawn("certificates", watch_files());
+}
+
+void TlsPart::check_https(bool is_on) const {
+  if (!is_on || https_->validity()) return;
+  log_warn("agent",
+           "HTTPS has no certificate, so no client can connect to it: set tls.https.cert_file "
+           "and key_file");
+}
+
+Task<void> TlsPart::watch_files() {
+  while (!stopped_) {
+    reload_if_changed();
+    if (has_https_) check_expiry("HTTPS", *https_);
+    if (etcd_ != nullptr) check_expiry("etcd", *etcd_);
+    if (zookeeper_ != nullptr) check_expiry("zookeeper", *zookeeper_);
+    check_expiry("internal_rpc", nodes_->listener());
+    const auto valid = nodes_->listener().validity();
+    const Nanos left =
+        valid ? valid->until - clock_.wall_now() : file_poll_period * polls_before_expiry;
+    co_await sleep_for(
+        main_, std::clamp(left / polls_before_expiry, file_poll_period_min, file_poll_period));
+  }
+}
+
+void TlsPart::reload_if_changed() {
+  std::string now = files();
+  if (now == seen_) return;
+  const Result<void> done = reload();
+  if (done) {
+    log_info("agent", "Reloaded changed certificates; new connections use them");
+    seen_ = std::move(now);
+    reload_error_.clear();
+  } else if (std::exchange(reload_error_, done.error().message) != done.error().message) {
+    // Only a warning: the certificate and key files are rarely replaced at the same instant.
+    log_warn("agent", "Changed certificates cannot be used yet: {}", reload_error_);
+  }
+}
+
+std::string TlsPart::files() const {
+  std::string text;
+  describe(https_options_, text);
+  describe(etcd_options_, text);
+  describe(zookeeper_options_, text);
+  describe(node_options_.tls, text);
+  return text;
+}
+
+Result<void> TlsPart::reload() {
+  CONCLAVE_TRY(https_->reload(with_revoked(https_options_)));
+  if (etcd_ != nullptr) CONCLAVE_TRY(etcd_->reload(with_revoked(etcd_options_)));
+  if (zookeeper_ != nullptr) CONCLAVE_TRY(zookeeper_->reload(with_revoked(zookeeper_options_)));
+  return nodes_->reload(nodes_now());
+}
+
+void TlsPart::reconfigure(const AgentConfig& config) {
+  const bool had_https = std::exchange(has_https_, config.ports.https > 0);
+  https_options_ = config.https_tls;
+  if (has_etcd_tls(config)) etcd_options_ = config.etcd_tls;
+  if (config.ports.zookeeper_tls > 0) zookeeper_options_ = config.zookeeper_tls;
+  node_options_ = config.rpc_tls;
+  seen_ = files();
+  if (const auto done = reload(); !done) {
+    log_error("agent", "Failed to reload the certificates: {}", done.error().message);
+  }
+  if (!had_https) check_https(has_https_);
+}
+
+void TlsPart::check_expiry(std::string_view what, const ListenerTls& tls) {
+  const auto valid = tls.validity();
+  Gauge*& gauge = expiries_[std::string(what)];
+  if (!valid && gauge != nullptr) gauge->set(std::numeric_limits<double>::quiet_NaN());
+  if (!valid) return;
+  if (gauge == nullptr) {
+    gauge = &metrics_.gauge("consul.agent.tls.cert.expiry",
+                            "Seconds until the agent's certificate expires",
+                            {{"listener", std::string(what)}});
+  }
+  const Nanos left = valid->until - clock_.wall_now();
+  gauge->set(std::chrono::duration<double>(left).count());
+  if (left > std::min(warn_before, (valid->until - valid->from) / 4)) return;
+  const Nanos now = clock_.boot_now();
+  if (warned_at_ != Nanos{} && now - warned_at_ < warn_again) return;
+  warned_at_ = now;
+  if (left <= Nanos{}) {
+    log_error("agent", "The {} certificate has expired: peers will reject this agent", what);
+  } else {
+    log_warn("agent", "The {} certificate expires in {}: replace its files", what,
+             format_duration(std::chrono::floor<std::chrono::seconds>(left)));
+  }
+}
+
+}  // namespace conclave::cli

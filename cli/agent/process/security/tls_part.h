@@ -1,0 +1,84 @@
+#pragma once
+
+/// Manages this agent's certificates for HTTPS and internal RPC. Rereads the files on reload and
+/// whenever they change, without closing connections, and warns before expiry. Main thread.
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/net/tls/listener_tls.h"
+#include "base/net/tls/node_tls.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/security/node_security.h"
+
+namespace conclave::cli {
+
+/// Reads all files that `tls` names. Errors are shown to the user. Any thread.
+Result<void> check_tls(const AgentConfig& config);
+
+class TlsPart {
+ public:
+  /// Fails with the same errors as check_tls().
+  static Result<std::unique_ptr<TlsPart>> open(const AgentConfig& config, Loop& main,
+                                               const Clock& clock, Metrics& metrics);
+
+  // The HTTPS and RPC TLS objects exist even without certificates, because a reload may add some.
+  const std::shared_ptr<ListenerTls>& https() const { return https_; }
+  /// nullptr if the etcd port is off or in the clear, which changes only with a restart.
+  const std::shared_ptr<ListenerTls>& etcd() const { return etcd_; }
+  /// Likewise for ports.zookeeper_tls.
+  const std::shared_ptr<ListenerTls>& zookeeper() const { return zookeeper_; }
+  const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
+
+  /// Starts polling the certificate files.
+  void start();
+  void stop() { stopped_ = true; }
+  /// Reloads changed files immediately instead of at the next poll, which is within 5 s.
+  void reload_if_changed();
+  /// Starts rejecting the certificates that the cluster has revoked.
+  void revoke(const NodeSecurity& security);
+  /// Loads the files named by a new configuration, which the caller has already validated.
+  void reconfigure(const AgentConfig& config);
+
+ private:
+  TlsPart(Loop& main, const Clock& clock, Metrics& metrics)
+      : main_(main), clock_(clock), metrics_(metrics) {}
+
+  void check_https(bool is_on) const;
+
+  Task<void> watch_files();
+  /// Returns a fingerprint of the files: their paths, inodes, sizes and modification times.
+  std::string files() const;
+  Result<void> reload();
+  // The configured options, plus the cluster's revocation list.
+  TlsOptions with_revoked(TlsOptions options) const;
+  NodeTlsOptions nodes_now() const;
+  void check_expiry(std::string_view what, const ListenerTls& tls);
+
+  Loop& main_;
+  const Clock& clock_;
+  Metrics& metrics_;
+  bool has_https_ = false;  ///< An HTTPS port is configured.
+  TlsOptions https_options_;
+  TlsOptions etcd_options_;
+  TlsOptions zookeeper_options_;
+  NodeTlsOptions node_options_;
+  std::vector<RevokedCertificates> revoked_;
+  std::shared_ptr<ListenerTls> https_;
+  std::shared_ptr<ListenerTls> etcd_;
+  std::shared_ptr<ListenerTls> zookeeper_;
+  std::shared_ptr<NodeCertificates> nodes_;
+  std::string seen_;                        ///< Result of files() at the last load.
+  std::string reload_error_;                ///< Error of the last reload; "" = none.
+  std::map<std::string, Gauge*> expiries_;  ///< Per listener, once it has had a certificate.
+  Nanos warned_at_{};
+  bool stopped_ = false;
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,131 @@
+#include "cli/agent/process/server/front.h"
+
+#include <utility>
+
+#include "api/locks/remote_locks.h"
+#include "base/run/loop_thread.h"
+#include "base/run/random.h"
+#include "base/run/run_on.h"
+#include "base/run/run_together.h"
+#include "daemon/http/lock_calls.h"
+#include "daemon/http/routes.h"
+#include "daemon/request/contact.h"
+
+namespace conclave::cli {
+namespace {
+
+Task<bool> stop_server(api::HttpServer* server, Nanos grace) {
+  co_await server->stop(grace);
+  co_return true;
+}
+
+bool are_equal(const daemon::GrantSettings& a, const daemon::GrantSettings& b) {
+  return a.enabled == b.enabled && a.otherwise == b.otherwise &&
+         a.key_list_policy == b.key_list_policy;
+}
+
+}  // namespace
+
+Front::Front(Loop* main, std::string name, const FrontShared& shared)
+    : own_loop_(main == nullptr ? std::optional<Loop>(std::in_place, std::move(name))
+                                : std::nullopt),
+      loop_(main == nullptr ? *own_loop_ : *main),
+      reader_(shared.store.make_reader()),
+      hub_(loop_, *reader_, shared.large_reads, shared.metrics),
+      forwarder_(loop_, shared.main, shared.replica, shared.rpc, shared.leader_hold),
+      context_{{loop_, shared.replica, *reader_, hub_, shared.clock, shared.metrics,
+                shared.settings, Rng(random_u64()), shared.renewals, shared.seal},
+               shared.cluster,
+               forwarder_,
+               &shared.snapshots,
+               shared.keyring,
+               &shared.security},
+      keyspace_(context_, shared.large_reads, shared.etcd),
+      router_(shared.router_options),
+      default_token_(shared.tokens, router_),
+      server_(loop_, shared.limits, default_token_, shared.metrics) {
+  router_.report_cache_bytes(daemon::ResponseCache::memory(shared.metrics));
+  context_.keyspace = &keyspace_;
+  context_.zookeeper_watches = &shared.zookeeper_watches;
+  context_.federation = &shared.federation;
+  context_.backups = &shared.backups;
+  context_.verifier = &shared.verifier;
+  context_.trends = &shared.trends;
+  context_.ask_self = shared.ask_http;
+  daemon::add_server_routes(router_, context_);
+  if (shared.etcd.options.client_url.empty()) return;
+  api::HttpLimits limits = shared.limits;
+  limits.client_pool = api::ClientPool::etcd;
+  limits.connections_per_client_max =
+      static_cast<std::uint32_t>(shared.etcd.options.connections_per_client_max);
+  etcd_port_.emplace(daemon::etcd::Services{keyspace_, shared.cluster, shared.ask_http},
+                     shared.host_names);
+  etcd_server_.emplace(loop_, limits, *etcd_port_, shared.metrics);
+}
+
+Front::~Front() { join(); }
+
+void Front::publish(const std::shared_ptr<const daemon::ChangeSet>& changes) {
+  if (loop_.is_here()) {
+    publish_here(*changes);
+  } else {
+    loop_.post([this, changes] { publish_here(*changes); });
+  }
+}
+
+void Front::publish_here(const daemon::ChangeSet& changes) {
+  hub_.publish(changes);
+  keyspace_.publish(changes);
+}
+
+void Front::start(std::vector<HttpSocket> sockets) {
+  for (HttpSocket& socket : sockets) {
+    (socket.protocol == Protocol::etcd ? *etcd_server_ : server_)
+        .serve(socket.descriptor, std::move(socket.tls));
+  }
+  loop_.spawn("contact with the leader", daemon::end_waits_when_cut_off(&context_));
+  if (own_loop_) {
+    thread_ = run_on_own_thread(loop_);
+  }
+}
+
+void Front::reconfigure(const std::shared_ptr<const daemon::ServerSettings>& settings,
+                        const api::RouterOptions& options, const api::HttpLimits& limits) {
+  loop_.post([this, settings, options, limits] {
+    const bool has_other_rules = !are_equal(context_.settings->acl, settings->acl);
+    context_.settings = settings;
+    context_.grants = {};
+    if (has_other_rules) hub_.end_waits();
+    router_.reconfigure(options);
+    server_.limit_connections_per_client(limits.connections_per_client_max);
+  });
+}
+
+void Front::add(std::vector<HttpSocket> sockets) {
+  loop_.post([this, sockets = std::move(sockets)] {
+    for (const HttpSocket& socket : sockets) server_.serve(socket.descriptor, socket.tls);
+  });
+}
+
+Task<void> Front::stop(Nanos grace) {
+  if (loop_.is_here()) co_return co_await stop_here(grace);
+  co_await run_on(loop_, stop_here(grace));
+}
+
+Task<void> Front::stop_here(Nanos grace) {
+  daemon::connection_locks_of(context_).stop();
+  if (context_.remote_locks) context_.remote_locks->stop();
+  std::vector<Task<bool>> stops;
+  stops.push_back(stop_server(&server_, grace));
+  if (etcd_server_) stops.push_back(stop_server(&*etcd_server_, grace));
+  co_await run_together(&loop_, "stop serving", std::move(stops));
+  if (context_.remote_locks) co_await context_.remote_locks->settle(grace);
+}
+
+void Front::join() {
+  if (!thread_.joinable()) return;
+  loop_.stop();
+  thread_.join();
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,109 @@
+#pragma once
+
+/// A front: one loop that answers HTTP, with its own reader, watch hub, router and server. Built
+/// and destroyed while its loop does not run; everything else on its loop.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "agent/acl/default_token.h"
+#include "api/http/server.h"
+#include "api/rest/router.h"
+#include "api/rpc/lasting_calls.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "cli/agent/process/listeners.h"
+#include "daemon/etcd/server/port.h"
+#include "daemon/etcd/service/keyspace.h"
+#include "daemon/http/context.h"
+#include "daemon/http/forwarding.h"
+#include "daemon/replica/snapshot_service.h"
+#include "daemon/request/large_reads.h"
+#include "daemon/request/watch/hub.h"
+#include "daemon/security/keyring_operations.h"
+#include "daemon/store/store.h"
+
+namespace conclave::cli {
+
+/// What all fronts share; each outlives them.
+struct FrontShared {
+  Loop& main;
+  daemon::Store& store;
+  daemon::LargeReads& large_reads;
+  daemon::Replica& replica;
+  daemon::SessionRenewals& renewals;
+  daemon::ClusterOperations& cluster;
+  api::LastingRpc& rpc;  ///< Main's.
+  const Clock& clock;
+  Metrics& metrics;
+  daemon::SnapshotService& snapshots;
+  daemon::KeyringOperations* keyring;  ///< nullptr: there is none.
+  daemon::SecurityOperations& security;
+  std::shared_ptr<const daemon::ServerSettings> settings;
+  api::RouterOptions router_options;
+  api::HttpLimits limits;
+  Nanos leader_hold;  ///< A request for the leader waits so long for one.
+  const agent::OwnTokens& tokens;
+  std::shared_ptr<Seal> seal;
+  daemon::Federation& federation;
+  daemon::etcd::Shared etcd;
+  daemon::zookeeper::WatchReports& zookeeper_watches;
+  daemon::Backups& backups;
+  daemon::Verifier& verifier;
+  daemon::Trends& trends;
+  std::vector<std::string> host_names;
+  /// daemon::ServerContext::ask_self, and daemon::etcd::Services::ask_http.
+  std::function<Task<api::Response>(api::Request)> ask_http;
+};
+
+class Front {
+ public:
+  /// `main` = run on that loop; nullptr = a loop and thread of its own, begun by start().
+  Front(Loop* main, std::string name, const FrontShared& shared);
+  ~Front();
+
+  Loop& loop() { return loop_; }
+  /// Routes may be added before start().
+  api::Router& router() { return router_; }
+  daemon::ServerContext& context() { return context_; }
+
+  /// Called on main after each committed batch.
+  void publish(const std::shared_ptr<const daemon::ChangeSet>& changes);
+  /// Begins to serve these descriptors, which it owns from now on. Main thread.
+  void start(std::vector<HttpSocket> sockets);
+  /// Serves these, too. Any loop.
+  void add(std::vector<HttpSocket> sockets);
+  /// Takes what of a new configuration concerns HTTP. Any loop.
+  void reconfigure(const std::shared_ptr<const daemon::ServerSettings>& settings,
+                   const api::RouterOptions& options, const api::HttpLimits& limits);
+  /// Stops serving; returns when connections are closed or `grace` is over. Any loop.
+  Task<void> stop(Nanos grace);
+  /// Ends the own thread, if there is one. Main, while nobody waits for this front.
+  void join();
+
+ private:
+  void publish_here(const daemon::ChangeSet& changes);
+  Task<void> stop_here(Nanos grace);
+
+  std::optional<Loop> own_loop_;
+  Loop& loop_;
+  std::unique_ptr<daemon::Reader> reader_;
+  daemon::WatchHub hub_;
+  daemon::LeaderForwarder forwarder_;
+  daemon::ServerContext context_;
+  daemon::etcd::Keyspace keyspace_;
+  api::Router router_;
+  agent::DefaultToken default_token_;
+  api::HttpServer server_;
+  // Only with an etcd port.
+  std::optional<daemon::etcd::Port> etcd_port_;
+  std::optional<api::HttpServer> etcd_server_;
+  std::thread thread_;
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,160 @@
+#include "cli/agent/process/server/rejoin.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <sstream>
+#include <utility>
+
+#include "base/core/text.h"
+#include "base/run/clock.h"
+#include "base/run/file.h"
+#include "base/run/log.h"
+#include "daemon/store/damage.h"
+#include "daemon/store/set_aside.h"
+#include "raft/core/configuration.h"
+#include "raft/wal/recovery.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr std::size_t note_bytes_max = 64 << 10;
+
+std::string note_path(const std::string& data_dir) { return data_dir + "/rejoin"; }
+std::string quarantine_path(const std::string& data_dir) { return data_dir + "/state/quarantine"; }
+
+std::string first_line_of(const std::string& text) { return text.substr(0, text.find('\n')); }
+
+bool write_quarantine(const std::string& data_dir, const std::string& reason) {
+  const Result<void> written = write_file_atomically(quarantine_path(data_dir), reason + "\n");
+  if (!written) log_error("server", "{}", written.error().message);
+  return written.has_value();
+}
+
+/// Libraries open files without O_CLOEXEC, and the next run needs their locks and ports.
+void close_descriptors_at_exec() {
+  const auto names = list_directory("/proc/self/fd");
+  if (!names) return;
+  for (const std::string& name : *names) {
+    const auto descriptor = static_cast<int>(parse_u64(name).value_or(0));
+    if (descriptor > STDERR_FILENO) ::fcntl(descriptor, F_SETFD, FD_CLOEXEC);
+  }
+}
+
+struct LastKnown {
+  raft::LogIdentity identity;
+  std::vector<std::string> other_voters;  ///< Their addresses.
+  bool others_have_quorum = false;
+};
+
+/// What the damaged log still says about the cluster.
+LastKnown ask_log(const std::string& data_dir, const std::string& node_id) {
+  const auto log = raft::salvage_log(data_dir + "/raft/wal", raft::Index{});
+  if (!log) return {};
+  LastKnown known{.identity = log->contents.identity, .other_voters = {}};
+  const raft::LogSummary& summary = log->contents.summary;
+  const std::string bytes = summary.configuration_at(summary.last_index()).bytes;
+  const auto configuration = raft::decode_configuration(bytes);
+  if (bytes.empty() || !configuration) return known;
+  for (const raft::Server& server : configuration->servers) {
+    const bool votes = server.suffrage == raft::Suffrage::voter;
+    if (votes && server.id.value != node_id) known.other_voters.push_back(server.address);
+  }
+  known.others_have_quorum =
+      raft::has_quorum(*configuration, [&](const raft::NodeId& id) { return id.value != node_id; });
+  return known;
+}
+
+}  // namespace
+
+Result<std::optional<std::vector<std::string>>> rejoin_addresses(const std::string& data_dir) {
+  if (!path_exists(note_path(data_dir))) return std::nullopt;
+  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(note_path(data_dir), note_bytes_max));
+  std::vector<std::string> addresses;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) addresses.push_back(line);
+  return addresses;
+}
+
+Result<void> begin_anew(const std::string& data_dir, Introducer introducer, const Error& damage) {
+  const LastKnown known = ask_log(data_dir, introducer.self.node_id);
+  const std::vector<std::string>& others = known.other_voters;
+  if (others.empty()) return std::unexpected(damage);
+  log_error("server",
+            "{}. This server cannot continue with its data. It keeps the data and waits until the "
+            "other servers elect a leader",
+            damage.message);
+  introducer.self.cluster_id = known.identity.cluster_id;
+  introducer.self.recovery_epoch = known.identity.recovery_epoch;
+  std::vector<std::string> addresses = std::move(introducer.join_lists);
+  addresses.insert(addresses.end(), others.begin(), others.end());
+  CONCLAVE_TRY(wait_for_cluster(introducer.self, addresses, std::move(introducer.tls)));
+  log_warn("server", "This server is restarting with empty state and will resync from {}",
+           fmt::join(others, ", "));
+  CONCLAVE_TRY(
+      write_file_atomically(note_path(data_dir), fmt::format("{}\n", fmt::join(others, "\n"))));
+  const auto now = std::chrono::duration_cast<std::chrono::seconds>(system_clock().wall_now());
+  CONCLAVE_TRY(daemon::set_aside(data_dir, "damaged", now.count()));
+  return {};
+}
+
+Quarantine quarantine_by(std::string data_dir, std::function<void(const std::string&)> give_up) {
+  return [data_dir = std::move(data_dir), give_up = std::move(give_up)](const std::string& reason) {
+    write_quarantine(data_dir, reason);
+    give_up(first_line_of(reason));
+  };
+}
+
+bool is_quarantined(const std::string& data_dir) { return path_exists(quarantine_path(data_dir)); }
+
+void quarantine_on_damage(std::string data_dir) {
+  daemon::set_damage_handler([data_dir = std::move(data_dir)](const std::string& sentence) {
+    if (!write_quarantine(data_dir, sentence)) return;
+    log_error("store", "{}", sentence);
+    restart_process();
+  });
+}
+
+void restart_process() {
+  // Not main()'s arguments: from the archive, the program is run by a loader with its own.
+  Result<std::string> line = read_file("/proc/self/cmdline");
+  if (!line) return log_error("server", "cannot restart: {}", line.error().message);
+  std::vector<char*> arguments;
+  for (std::size_t at = 0; at < line->size(); at += std::string_view(&(*line)[at]).size() + 1) {
+    arguments.push_back(&(*line)[at]);
+  }
+  arguments.push_back(nullptr);
+  log_warn("server", "restarting to replace this server's state");
+  stop_log();
+  close_descriptors_at_exec();
+  ::execv("/proc/self/exe", arguments.data());
+  log_error("server", "{}", fail_errno("execute", "/proc/self/exe", errno).error().message);
+}
+
+Result<void> end_quarantine(const std::string& data_dir,
+                            const std::function<Introducer()>& introducer) {
+  if (!is_quarantined(data_dir)) return {};
+  const std::string path = quarantine_path(data_dir);
+  CONCLAVE_TRY_ASSIGN(const std::string text, read_file(path));
+  const std::string reason = first_line_of(text);
+  Introducer self = introducer();
+  if (ask_log(data_dir, self.self.node_id).others_have_quorum) {
+    return begin_anew(data_dir, std::move(self),
+                      {ErrorCode::corrupt, fmt::format("{} (see {})", reason, path)});
+  }
+  CONCLAVE_TRY(remove_file(path));
+  return fail(ErrorCode::corrupt,
+              fmt::format("{}. The cluster has no majority without this server, so {}", reason,
+                          daemon::kept_damage_advice));
+}
+
+Result<void> end_rejoin(const std::string& data_dir) {
+  if (!path_exists(note_path(data_dir))) return {};
+  return remove_file(note_path(data_dir));
+}
+
+}  // namespace conclave::cli

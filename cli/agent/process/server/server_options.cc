@@ -1,0 +1,58 @@
+// How a server presents itself to the others.
+
+#include "cli/agent/process/client_part.h"
+#include "cli/agent/process/options.h"
+#include "cli/agent/process/server/server_part.h"
+
+namespace conclave::cli {
+
+daemon::MembershipOptions ServerPart::membership_options() const {
+  daemon::MembershipOptions options;
+  daemon::NodeInfo& card = options.card;
+  card = node_info(config_, identity_);
+  card.expect = static_cast<std::uint64_t>(config_.bootstrap_expect);
+  card.bootstrap = config_.bootstrap;
+  if (log_) {
+    card.incarnation = daemon::id_bytes(log_identity_.incarnation);
+    card.cluster_id = daemon::id_bytes(log_identity_.cluster_id);
+    card.recovery_epoch = log_identity_.recovery_epoch;
+    options.recorded = recorded_servers(log_->recovered);
+  }
+  options.promise_path = identity_.data_dir + "/raft/bootstrap";
+  options.left_path = identity_.data_dir + "/raft/left";
+  options.copy_path = identity_.data_dir + "/raft/copy";
+  options.start_join = config_.start_join;
+  options.retry_join = config_.retry_join;
+  options.look_up = server_lookup(config_, main_);
+  options.retry_interval = config_.retry_interval;
+  options.retry_max = config_.retry_max;
+  options.rejoin_after_leave = config_.rejoin_after_leave;
+  if (rejoin_) {
+    card.expect = 0;
+    card.bootstrap = false;
+    options.retry_join.insert(options.retry_join.end(), rejoin_->begin(), rejoin_->end());
+  }
+  options.autopilot = config_.autopilot;
+  options.upkeep.reap_after = config_.reconnect_timeout;
+  options.leases.ttl = config_.node_lease_ttl;
+  options.domain = domain_of(config_);
+  options.certifies_agents = config_.auto_encrypt.allow_tls;
+  options.access.enabled = config_.acl.enabled;
+  options.access.seal = seal_;
+  const auto first = config_.acl.tokens.find(agent::TokenUse::initial_management);
+  if (first != config_.acl.tokens.end()) options.access.initial_management = first->second;
+  return options;
+}
+
+api::RpcIdentity ServerPart::rpc_identity() const {
+  api::RpcIdentity self;
+  self.node_id = identity_.node_id;
+  self.name = config_.node_name;
+  self.datacenter = config_.datacenter;
+  self.cluster_id = log_identity_.cluster_id;
+  self.recovery_epoch = log_identity_.recovery_epoch;
+  self.is_server = true;
+  return self;
+}
+
+}  // namespace conclave::cli

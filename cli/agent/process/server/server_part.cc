@@ -1,0 +1,346 @@
+#include "cli/agent/process/server/server_part.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/core/host_port.h"
+#include "base/run/log.h"
+#include "base/run/sleep.h"
+#include "cli/agent/process/server/rejoin.h"
+#include "cli/agent/process/server/zookeeper_part.h"
+#include "daemon/expiry/history_trimmer.h"
+#include "daemon/state/session.h"
+#include "daemon/state/state_machine.h"
+#include "daemon/tables/deadlines.h"
+#include "daemon/tables/members.h"
+
+namespace conclave::cli {
+namespace {
+
+/// An election or two.
+constexpr Nanos hand_over_max = std::chrono::seconds(2);
+/// For callers to confirm that they make no more calls. Dead and older ones never do.
+constexpr Nanos goodbye_max = std::chrono::seconds(1);
+constexpr Nanos look_for_leader_again = std::chrono::milliseconds(5);
+
+daemon::ClusterIdentity cluster_identity(const raft::LogIdentity& log) {
+  return {log.cluster_id == UuidBytes{} ? "" : format_uuid(log.cluster_id), log.recovery_epoch};
+}
+
+}  // namespace
+
+ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports,
+                       Loop& main, const Clock& clock, Metrics& metrics, TlsPart& tls, Files files,
+                       std::function<void(const std::string&)> give_up)
+    : config_(config),
+      identity_(identity),
+      main_(main),
+      clock_(clock),
+      metrics_(metrics),
+      ports_(std::move(ports)),
+      store_(std::move(files.store)),
+      reader_(store_->make_reader()),
+      snapshots_(std::move(files.snapshots)),
+      log_was_torn_(files.log && files.log->recovered.torn),
+      log_(std::move(files.log)),
+      rejoin_(std::move(files.rejoin)),
+      log_identity_(log_ ? log_->recovered.identity : raft::LogIdentity{}),
+      keyring_(std::move(files.keyring)),
+      certificates_(tls.nodes()),
+      seal_(std::move(files.seal)),
+      rpc_client_(
+          main, {}, [this] { return rpc_identity(); }, {}, node_tls(), metrics),
+      rpc_server_(
+          main, {}, [this] { return rpc_identity(); }, {}, metrics),
+      replica_(main, clock, metrics, *store_, replica_options(config)),
+      leases_(main, replica_, clock, metrics, [this] { return read_basis(); }),
+      deadline_timer_(main, replica_, [this] { return next_deadline(); }),
+      etcd_(main, replica_, *store_, clock, metrics,
+            {etcd_options(config, identity),
+             {static_cast<std::uint64_t>(config.quota_bytes),
+              static_cast<std::uint64_t>(config.free_space_min_bytes)},
+             identity.node_id,
+             [this] { return raft_facts(); }}),
+      zookeeper_(main, replica_, *reader_, clock, metrics, zookeeper_addresses(config, identity)),
+      zookeeper_port_(make_zookeeper_port(
+          config, identity, {main, replica_, *reader_, zookeeper_.timers(), clock, metrics, *seal_},
+          raft_)),
+      zookeeper_watches_(main, rpc_client_, rpc_server_,
+                         zookeeper_port_ ? &zookeeper_port_->connections() : nullptr,
+                         config.node_name),
+      feature_demand_(main, rpc_client_, replica_, raft_, *seal_),
+      verifier_({.main = main,
+                 .clock = clock,
+                 .metrics = metrics,
+                 .store = *store_,
+                 .replica = replica_,
+                 .raft = raft_,
+                 .rpc = rpc_client_,
+                 .handlers = rpc_server_,
+                 .node_id = identity.node_id,
+                 .interval = config.verification_interval,
+                 .incarnation = [this] { return log_identity_.incarnation; },
+                 .quarantine = quarantine_by(identity.data_dir, give_up)}),
+      membership_(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
+                  membership_options(),
+                  {.take_part = [this] { enter(std::move(*std::exchange(log_, std::nullopt))); },
+                   .met =
+                       [this](const std::string& id, const std::string& address) {
+                         if (consensus_) consensus_->links().suggest({id}, address);
+                       },
+                   .initialise = [this](const daemon::NewLog& made) { return initialise(made); },
+                   .security_news = [this](std::uint64_t number) { security_.heard("", number); },
+                   .check_writing =
+                       [this](const daemon::ReadRows& rows, const std::string& secret,
+                              api::Resource resource, const std::string& name) {
+                         return check_writing(rows, secret, resource, name);
+                       },
+                   .give_up = std::move(give_up)}),
+      cluster_security_(membership_.parts(), rpc_server_),
+      security_(main, clock, tls, identity, config.node_name,
+                [this](const std::string&, daemon::SecurityCall call) {
+                  return cluster_security_.controller().tell(std::move(call));
+                }),
+      snapshot_service_(
+          main, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
+          raft::NodeId{identity.node_id}),
+      backups_({.main = main,
+                .clock = clock,
+                .metrics = metrics,
+                .store = *store_,
+                .snapshots = *snapshots_,
+                .replica = replica_,
+                .raft = raft_,
+                .rpc = rpc_client_,
+                .handlers = rpc_server_,
+                .seal = *seal_,
+                .node_id = identity.node_id,
+                .node_name = config.node_name,
+                .datacenter = config.datacenter,
+                .free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes),
+                .cluster_id = [this] { return cluster_identity(log_identity_).id; },
+                .epoch = [this] { return log_identity_.recovery_epoch; }}),
+      trends_(main, clock, metrics, replica_, rpc_client_, rpc_server_, config.node_name),
+      federation_({.main = main,
+                   .clock = clock,
+                   .metrics = metrics,
+                   .replica = replica_,
+                   .reader = *reader_,
+                   .seal = seal_,
+                   .tls = node_tls(),
+                   .options = federation_options(config, identity, main, ports_.wan.has_value()),
+                   .cluster = [this] { return cluster_identity(log_identity_); },
+                   .has_acl = [this] { return acl_.enabled; }}),
+      listener_(
+          main, listener_limits(config), node_tls(),
+          [this](std::shared_ptr<FramedStream> stream, Hello hello) {
+            accept(std::move(stream), std::move(hello));
+          },
+          metrics),
+      wan_listener_(main, listener_limits(config), node_tls(),
+                    std::bind_front(&ServerPart::accept_link, this), metrics),
+      gauges_(main, clock, metrics, {*store_, replica_, raft_, membership_}, config) {
+  if (keyring_) {
+    keyring_changes_.emplace(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
+                             keyring_, identity.node_id);
+  }
+  replica_.connect(rpc_client_, rpc_server_);
+  leases_.connect(rpc_client_, rpc_server_);
+  etcd_.connect(rpc_client_, rpc_server_);
+  zookeeper_.connect(rpc_client_, rpc_server_);
+  snapshot_service_.transfer().connect(rpc_client_, rpc_server_);
+  replica_.set_restorer(snapshot_service_);
+  replica_.set_observer(backups_.change_log());
+  backups_.configure(config.backup);
+  snapshot_service_.set_seal(seal_);
+  snapshot_service_.set_access_control(config.acl.enabled);
+  snapshots_->on_installed([this] { replica_.state_replaced(); });
+  snapshots_->set_configuration_at(
+      [this](raft::Index index) { return consensus_->host().node().configuration_at(index); });
+  certificates_->on_tightened([this] {
+    rpc_client_.renew_connections();
+    federation_.renew_links();
+    if (consensus_) consensus_->links().reconnect();
+  });
+  replica_.on_feature_wanted([this](std::uint64_t level) { feature_demand_.want(level); });
+  replica_.on_leadership([this](bool leading) {
+    const bool is_new = daemon::stored_revision(reader_->open().rows()) == 1;
+    if (leading && is_new) feature_demand_.begin_with(daemon::supported_feature_level);
+  });
+  replica_.on_configuration([this](const raft::Configuration&) {
+    if (consensus_) consensus_->follow_configuration();
+  });
+}
+
+Result<void> ServerPart::start() {
+  replica_.begin();
+  leases_.start();
+  etcd_.start();
+  zookeeper_.start();
+  deadline_timer_.start();
+  const auto quota = static_cast<std::uint64_t>(config_.quota_bytes);
+  main_.spawn("history",
+              daemon::keep_history_trimmed(&main_, &clock_, &replica_, &*store_, &*reader_, quota));
+  for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
+  if (ports_.wan) {
+    wan_listener_.serve(ports_.wan->release());
+  } else if (!ports_.wan.error().message.empty()) {
+    log(config_.wan.join.empty() ? LogLevel::info : LogLevel::warn, "wan",
+        "other datacenters must use the RPC port: {}", ports_.wan.error().message);
+  }
+  federation_.start();
+  if (keyring_changes_) keyring_changes_->start();
+  gauges_.start();
+  backups_.start();
+  verifier_.start();
+  trends_.start();
+  CONCLAVE_TRY(security_.start(config_.against_cluster));
+  return membership_.start();
+}
+
+Result<void> ServerPart::check_writing(const daemon::ReadRows& rows, const std::string& secret,
+                                       api::Resource resource, const std::string& name) const {
+  daemon::GrantSettings settings = acl_;
+  settings.datacenter = config_.datacenter;
+  CONCLAVE_TRY_ASSIGN(const api::SharedGrant grant,
+                      daemon::grant_of(rows, secret, settings, clock_.wall_now()));
+  return grant->check(resource, api::Level::write, name);
+}
+
+void ServerPart::reconfigure(const agent::AccessOptions& acl) {
+  acl_ = grant_settings(acl);
+  snapshot_service_.set_access_control(acl.enabled);
+  membership_.set_access_control(acl.enabled);
+}
+
+Task<void> ServerPart::hand_over() {
+  if (!raft_.is_leader()) co_return;
+  log_info("server", "transferring leadership before shutdown");
+  const Nanos deadline = clock_.boot_now() + hand_over_max;
+  while (raft_.is_leader() && clock_.boot_now() < deadline) {
+    // Given up after a while, and then tried with who is there.
+    if (!raft_.is_transferring() && !raft_.transfer_leadership({})) co_return;
+    co_await sleep_for(main_, look_for_leader_again);
+  }
+}
+
+Task<void> ServerPart::settle(Nanos patience) {
+  rpc_server_.refuse_calls();
+  federation_.links().say_goodbye();
+  const Nanos began = clock_.boot_now();
+  const auto is_busy = [&] {
+    const Nanos waited = clock_.boot_now() - began;
+    const bool expects_calls =
+        waited < goodbye_max && (rpc_server_.expects_calls() || federation_.links().is_busy());
+    return waited < patience && (expects_calls || forwarded_writes_ > 0 ||
+                                 replica_.has_proposals() || rpc_server_.has_replies());
+  };
+  while (is_busy()) co_await sleep_for(main_, look_for_leader_again);
+  co_await backups_.ship_rest();
+  // Who was answered just now passes it on.
+  co_await sleep_for(main_, look_for_leader_again);
+}
+
+void ServerPart::stop() {
+  gauges_.stop();
+  backups_.stop();
+  verifier_.stop();
+  trends_.stop();
+  security_.stop();
+  membership_.stop();
+  if (keyring_changes_) keyring_changes_->stop();
+  leases_.stop();
+  etcd_.stop();
+  zookeeper_.stop();
+  deadline_timer_.stop();
+  replica_.stop();
+  federation_.stop();
+  listener_.stop();
+  wan_listener_.stop();
+  rpc_client_.stop();
+  rpc_server_.stop();
+  if (consensus_) consensus_->stop();
+}
+
+Task<Result<void>> ServerPart::leave() {
+  co_await federation_.leave();
+  const Result<void> done = co_await membership_.leave();
+  if (!done) federation_.stay();
+  co_return done;
+}
+
+void ServerPart::close() { store_->close(); }
+
+void ServerPart::enter(raft::Wal::Opened log) {
+  Consensus::Setting setting;
+  setting.self = raft::NodeId{identity_.node_id};
+  setting.address = join_host_port(identity_.address, config_.ports.server);
+  setting.options = raft_options(config_);
+  setting.applied = store_->applied();
+  setting.partial_snapshot = snapshots_->partial();
+  setting.tls = node_tls();
+  consensus_ = std::make_unique<Consensus>(std::move(setting), std::move(log), main_, metrics_,
+                                           replica_, *snapshots_);
+  consensus_->links().set_node_names(
+      [this](const raft::NodeId& id) { return membership_.name_of(id.value); });
+  raft_.attach(&consensus_->host());
+  replica_.start(consensus_->host());
+}
+
+/// Answers a node that has no certificate, which is all that it gets here.
+Task<void> ServerPart::enrol(std::shared_ptr<FramedStream> stream, std::string details) {
+  auto reply = co_await cluster_security_.enrolment().on_unauthenticated(
+      std::move(details), daemon::enrolment_binding(*stream->tls()));
+  const std::string answer =
+      reply ? encode_welcome(*reply)
+            : encode_refusal({RefusalCode::certificate, reply.error().message});
+  co_await FramedStream::close_with(std::move(stream), answer);
+}
+
+void ServerPart::accept_link(std::shared_ptr<FramedStream> stream, Hello hello) {
+  if (is_link(hello.purpose)) return federation_.accept(std::move(stream), std::move(hello));
+  main_.spawn("refusal",
+              refuse(std::move(stream),
+                     {RefusalCode::other_datacenter,
+                      "this port only accepts links from other datacenters (`join -wan`)"}));
+}
+
+void ServerPart::accept(std::shared_ptr<FramedStream> stream, Hello hello) {
+  if (is_link(hello.purpose)) return accept_link(std::move(stream), std::move(hello));
+  if (hello.purpose == Purpose::enrol) {
+    return main_.spawn("enrolment", enrol(std::move(stream), std::move(hello.details)));
+  }
+  if (hello.purpose == Purpose::rpc) return rpc_server_.accept(std::move(stream), hello);
+  if (consensus_) return consensus_->links().accept(std::move(stream), hello);
+  main_.spawn("refusal",
+              refuse(std::move(stream),
+                     {RefusalCode::not_ready, "this server does not belong to a cluster yet"}));
+}
+
+daemon::LeaseBasis ServerPart::read_basis() {
+  const daemon::ReadSnapshot snapshot = reader_->open();
+  return {daemon::stored_revision(snapshot.rows()), daemon::live_sessions(snapshot.rows())};
+}
+
+daemon::etcd::RaftFacts ServerPart::raft_facts() const {
+  if (!consensus_) return {};
+  return {daemon::etcd::member_id_of(daemon::id_bytes(log_identity_.cluster_id).data),
+          raft_.term().value, raft_.commit_index().value};
+}
+
+std::optional<std::uint64_t> ServerPart::next_deadline() {
+  const daemon::ReadSnapshot snapshot = reader_->open();
+  return daemon::next_deadline_ms(snapshot.rows());
+}
+
+std::vector<api::Member> ServerPart::read_members() {
+  std::vector<api::Member> members;
+  const daemon::ReadSnapshot snapshot = reader_->open();
+  daemon::visit_members(snapshot.rows(), [&](const api::Member& member) {
+    members.push_back(member);
+    return true;
+  });
+  return members;
+}
+
+}  // namespace conclave::cli

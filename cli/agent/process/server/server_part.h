@@ -1,0 +1,204 @@
+#pragma once
+
+/// The server's half of an agent: state, raft, leases, membership, and the port that nodes speak to
+/// each other on, put together in the order in which they need each other. Log, core and links
+/// (Consensus) come when it is known which cluster this server belongs to: at once when there is a
+/// log or -bootstrap makes one, else when membership has found or founded one.
+///
+/// Main thread, built before main runs and destroyed after it ended.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "agent/http/host.h"
+#include "api/rpc/cluster_keyring.h"
+#include "api/rpc/rpc_client.h"
+#include "api/rpc/rpc_server.h"
+#include "base/core/result.h"
+#include "base/net/listener.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "base/run/seal.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/cluster_ports.h"
+#include "cli/agent/process/host_control.h"
+#include "cli/agent/process/options.h"
+#include "cli/agent/process/security/certificate_renewer.h"
+#include "cli/agent/process/security/tls_part.h"
+#include "cli/agent/process/server/consensus.h"
+#include "cli/agent/process/server/server_gauges.h"
+#include "daemon/backup/backups.h"
+#include "daemon/etcd/service/upkeep.h"
+#include "daemon/expiry/deadline_timer.h"
+#include "daemon/expiry/leases.h"
+#include "daemon/federation/federation.h"
+#include "daemon/members/feature_demand.h"
+#include "daemon/members/membership.h"
+#include "daemon/replica/raft_replica.h"
+#include "daemon/replica/snapshot_service.h"
+#include "daemon/security/keyring_changes.h"
+#include "daemon/security/server_security.h"
+#include "daemon/snapshot/snapshots.h"
+#include "daemon/store/store.h"
+#include "daemon/trends/trends.h"
+#include "daemon/verification/verifier.h"
+#include "daemon/zookeeper/server/port.h"
+#include "daemon/zookeeper/server/watch_reports.h"
+#include "daemon/zookeeper/service/zookeeper_upkeep.h"
+#include "raft/wal/wal.h"
+
+namespace conclave::cli {
+
+class ServerPart final : public agent::Cluster {
+ public:
+  /// Opens what is in the data directory. Errors are sentences for the person who started it;
+  /// nothing is damaged by them. `give_up`: this server was told to join others and cannot; the
+  /// process is to end with that sentence.
+  static Result<std::unique_ptr<ServerPart>> open(const AgentConfig& config,
+                                                  const Identity& identity, ClusterPorts ports,
+                                                  Loop& main, const Clock& clock, Metrics& metrics,
+                                                  TlsPart& tls,
+                                                  std::function<void(const std::string&)> give_up);
+
+  /// Replays what is committed and begins to tick, opens the port for others, finds or founds a
+  /// cluster if there is none yet; listeners are registered before. Errors as open()'s.
+  Result<void> start();
+  /// Access control may be another than at the start.
+  void reconfigure(const agent::AccessOptions& acl);
+  /// Before a stop, while everybody is still served: another server leads when it returns, if one
+  /// can take over.
+  Task<void> hand_over();
+  /// Takes no more from other nodes, who ask another server, and returns when all that was taken
+  /// has its outcome or `patience` is over.
+  Task<void> settle(Nanos patience);
+  /// Everybody who waits for an outcome gets an answer; nothing is proposed afterwards.
+  void stop();
+  /// A last checkpoint, after stop() and when main serves nobody any more.
+  void close();
+
+  daemon::Store& store() { return *store_; }
+  daemon::RaftReplica& replica() { return replica_; }
+  daemon::Leases& leases() { return leases_; }
+  daemon::etcd::Upkeep& etcd() { return etcd_; }
+  /// nullptr: it is off.
+  daemon::zookeeper::Port* zookeeper_port() { return zookeeper_port_.get(); }
+  daemon::zookeeper::WatchReports& zookeeper_watches() { return zookeeper_watches_; }
+  daemon::Federation& federation() { return federation_; }
+  daemon::Backups& backups() { return backups_; }
+  daemon::Verifier& verifier() { return verifier_; }
+  daemon::Trends& trends() { return trends_; }
+  daemon::Membership& membership() { return membership_; }
+  daemon::SnapshotService& snapshots() { return snapshot_service_; }
+  /// nullptr: nodes talk in the clear.
+  daemon::SecurityOperations& security_operations() { return cluster_security_.controller(); }
+  daemon::KeyringChanges* keyring_changes() {
+    return keyring_changes_ ? &*keyring_changes_ : nullptr;
+  }
+  const std::shared_ptr<Seal>& seal() const { return seal_; }
+  CertificateRenewer& security() { return security_; }
+  api::LastingRpc& rpc() { return rpc_client_; }
+  api::RpcServer& rpc_server() { return rpc_server_; }
+  /// See daemon::forwarded_handler().
+  std::size_t& forwarded_writes() { return forwarded_writes_; }
+  // agent::Cluster: the member table as applied here.
+  Task<std::vector<api::Member>> members() override { co_return read_members(); }
+  Task<std::size_t> count_members() override { co_return read_members().size(); }
+  Task<agent::ServerStats> stats() override;
+  Task<Result<void>> check_ready() override;
+  Task<Result<void>> join(std::string address) override {
+    return membership_.join(std::move(address));
+  }
+  Task<Result<void>> join_wan(std::string address) override {
+    return federation_.join(std::move(address));
+  }
+  Task<std::vector<api::Member>> wan_servers() override { co_return federation_.view()->servers; }
+  Task<Result<void>> leave() override;
+  Task<Result<void>> force_leave(std::string name, bool prune, std::string) override {
+    return membership_.force_leave(std::move(name), prune);
+  }
+  /// A torn end of the log was cut off at this start.
+  bool log_was_torn() const { return log_was_torn_; }
+
+ private:
+  /// What is found in the data directory.
+  struct Files {
+    std::unique_ptr<daemon::GenerationStore> store;
+    std::unique_ptr<daemon::Snapshots> snapshots;
+    std::optional<raft::Wal::Opened> log;
+    std::optional<std::vector<std::string>> rejoin;  ///< rejoin.h
+    std::shared_ptr<api::ClusterKeyring> keyring;
+    std::shared_ptr<Seal> seal;
+  };
+  static Result<Files> open_files(const AgentConfig& config, const Identity& identity, Loop& main,
+                                  Metrics& metrics);
+
+  ServerPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports, Loop& main,
+             const Clock& clock, Metrics& metrics, TlsPart& tls, Files files,
+             std::function<void(const std::string&)> give_up);
+
+  std::vector<api::Member> read_members();
+  daemon::LeaseBasis read_basis();
+  daemon::etcd::RaftFacts raft_facts() const;
+  std::optional<std::uint64_t> next_deadline();
+  daemon::MembershipOptions membership_options() const;
+  Result<void> check_writing(const daemon::ReadRows& rows, const std::string& secret,
+                             api::Resource resource, const std::string& name) const;
+  api::RpcIdentity rpc_identity() const;
+  Result<void> initialise(const daemon::NewLog& log);
+  void enter(raft::Wal::Opened log);
+  NodeTls node_tls() const { return {keyring_ ? keyring_->tls() : nullptr, certificates_}; }
+  void accept(std::shared_ptr<FramedStream> stream, Hello hello);
+  void accept_link(std::shared_ptr<FramedStream> stream, Hello hello);
+  Task<void> enrol(std::shared_ptr<FramedStream> stream, std::string details);
+
+  const AgentConfig config_;
+  daemon::GrantSettings acl_ = grant_settings(config_.acl);  ///< Without the datacenter.
+  const Identity identity_;
+  Loop& main_;
+  const Clock& clock_;
+  Metrics& metrics_;
+  ClusterPorts ports_;
+  std::unique_ptr<daemon::GenerationStore> store_;
+  std::unique_ptr<daemon::Reader> reader_;
+  std::unique_ptr<daemon::Snapshots> snapshots_;
+  const bool log_was_torn_;
+  std::optional<raft::Wal::Opened> log_;  ///< Found at the start, until start().
+  const std::optional<std::vector<std::string>> rejoin_;
+  raft::LogIdentity log_identity_;  ///< Zeros: no log yet.
+
+  const std::shared_ptr<api::ClusterKeyring> keyring_;  ///< nullptr without `encrypt`.
+  const std::shared_ptr<NodeCertificates> certificates_;
+  const std::shared_ptr<Seal> seal_;  ///< For the secrets of tokens.
+  api::RpcClient rpc_client_;
+  api::RpcServer rpc_server_;
+  daemon::RaftReplica replica_;
+  daemon::Leases leases_;
+  daemon::DeadlineTimer deadline_timer_;
+  HostControl raft_;
+  daemon::etcd::Upkeep etcd_;
+  daemon::ZookeeperUpkeep zookeeper_;
+  const std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;
+  daemon::zookeeper::WatchReports zookeeper_watches_;
+  daemon::FeatureDemand feature_demand_;
+  daemon::Verifier verifier_;
+  daemon::Membership membership_;
+  daemon::ServerSecurity cluster_security_;
+  CertificateRenewer security_;
+  std::optional<daemon::KeyringChanges> keyring_changes_;
+  daemon::SnapshotService snapshot_service_;
+  daemon::Backups backups_;
+  daemon::Trends trends_;
+  std::unique_ptr<Consensus> consensus_;
+  daemon::Federation federation_;
+  Listener listener_;
+  Listener wan_listener_;
+  ServerGauges gauges_;
+  std::size_t forwarded_writes_ = 0;
+};
+
+}  // namespace conclave::cli

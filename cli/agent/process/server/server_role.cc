@@ -1,0 +1,251 @@
+// A server that is also an agent: the copy of the state, and fronts that read it.
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <utility>
+
+#include "base/core/assert.h"
+#include "base/run/log.h"
+#include "base/run/random.h"
+#include "base/run/run_on.h"
+#include "cli/agent/process/agent_part.h"
+#include "cli/agent/process/dns_part.h"
+#include "cli/agent/process/role.h"
+#include "cli/agent/process/server/front.h"
+#include "cli/agent/process/server/in_process_upstream.h"
+#include "cli/agent/process/server/server_part.h"
+#include "daemon/dns/store_directory.h"
+#include "daemon/http/forwarding.h"
+#include "daemon/http/lock_calls.h"
+#include "daemon/http/routes.h"
+#include "daemon/request/key_quotas.h"
+#include "daemon/request/large_reads.h"
+
+namespace conclave::cli {
+namespace {
+
+/// ZooKeeper's clients resume elsewhere, so only their writes under way are waited for.
+constexpr Nanos zookeeper_drain_max = std::chrono::seconds(1);
+
+class ServerRole final : public Role {
+ public:
+  ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server);
+
+  agent::Cluster& cluster() override { return *server_; }
+  api::Upstream& upstream() override { return *upstream_; }
+  void connect(AgentPart& agent) override;
+  Result<void> start() override;
+  std::size_t fronts() const override { return fronts_.size(); }
+  std::vector<Loop*> loops() override;
+  void serve(std::vector<std::vector<HttpSocket>> sockets) override;
+  void add(std::vector<std::vector<HttpSocket>> sockets) override;
+  void reconfigure(const AgentConfig& config) override;
+  Task<void> stop_fronts(Nanos grace) override;
+  void stop() override { server_->stop(); }
+  void join() override;
+  void close() override { server_->close(); }
+
+ private:
+  void build_fronts(RoleParts& parts);
+  /// What holds for all fronts.
+  std::shared_ptr<const daemon::ServerSettings> settings_of(const AgentConfig& config);
+  std::function<std::string()> dns_token() const {
+    return [tokens = &tokens_] { return tokens->secret_for(agent::TokenUse::dns); };
+  }
+
+  const std::string node_name_;
+  Loop& main_;
+  const agent::OwnTokens& tokens_;
+  std::unique_ptr<ServerPart> server_;
+  daemon::LargeReads large_reads_;
+  Loop dns_loop_{"dns"};
+  const std::unique_ptr<daemon::Reader> dns_reader_;  ///< Main's.
+  daemon::StoreDirectory dns_directory_;
+  DnsPart dns_;
+  std::vector<std::unique_ptr<Front>> fronts_;
+  std::optional<api::Router> upstream_router_;
+  std::optional<InProcessUpstream> upstream_;
+};
+
+ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
+    : node_name_(parts.config.node_name),
+      main_(parts.main),
+      tokens_(parts.tokens),
+      server_(std::move(server)),
+      large_reads_(large_read_options(parts.config, parts.identity), parts.metrics),
+      dns_reader_(server_->store().make_reader()),
+      dns_directory_(parts.main, dns_loop_, parts.clock, server_->replica(), *dns_reader_,
+                     node_name_, Rng(random_u64())),
+      dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, {}, parts.clock,
+           parts.metrics) {
+  build_fronts(parts);
+}
+
+void ServerRole::build_fronts(RoleParts& parts) {
+  const AgentConfig& config = parts.config;
+  const FrontShared shared{
+      parts.main,
+      server_->store(),
+      large_reads_,
+      server_->replica(),
+      server_->leases(),
+      server_->membership(),
+      server_->rpc(),
+      parts.clock,
+      parts.metrics,
+      server_->snapshots(),
+      server_->keyring_changes(),
+      server_->security_operations(),
+      settings_of(config),
+      std::move(parts.routes),
+      http_limits(config),
+      config.rpc_hold_timeout,
+      parts.tokens,
+      server_->seal(),
+      server_->federation(),
+      server_->etcd().shared(),
+      server_->zookeeper_watches(),
+      server_->backups(),
+      server_->verifier(),
+      server_->trends(),
+      config.http_host_names,
+      [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
+  dns_directory_.permit(shared.settings, dns_token());
+  if (config.front_threads == 0) {
+    fronts_.push_back(std::make_unique<Front>(&parts.main, "main", shared));
+  }
+  for (std::int64_t n = 0; n < config.front_threads; ++n) {
+    fronts_.push_back(std::make_unique<Front>(nullptr, "front" + std::to_string(n), shared));
+  }
+  upstream_router_.emplace(api::RouterOptions{});
+  daemon::add_server_routes(*upstream_router_, fronts_.front()->context());
+  daemon::add_dns_routes(*upstream_router_, fronts_.front()->context());
+  daemon::add_lock_call_routes(*upstream_router_, fronts_.front()->context());
+  daemon::add_federation_routes(*upstream_router_, fronts_.front()->context());
+  upstream_.emplace(fronts_.front()->loop(), *upstream_router_);
+  dns_directory_.ask_elsewhere_through(*upstream_);
+  daemon::Federation& federation = server_->federation();
+  federation.links().serve_with(std::bind_front(&InProcessUpstream::call_until, &*upstream_));
+  federation.parts().replication_token = [tokens = &tokens_] {
+    return tokens->secret_for(agent::TokenUse::replication);
+  };
+  server_->rpc_server().add_lasting(
+      api::RpcMethod::http,
+      daemon::forwarded_handler(
+          parts.main, server_->replica(),
+          [at = &*upstream_](api::Request request, std::shared_ptr<api::CallEnd> end) {
+            return at->call_until(std::move(request), std::move(end));
+          },
+          server_->forwarded_writes()));
+}
+
+std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const AgentConfig& config) {
+  auto settings = std::make_shared<daemon::ServerSettings>(server_settings(config));
+  settings->is_recovery_token = [tokens = &tokens_](std::string_view secret) {
+    return tokens->is_recovery(secret);
+  };
+  if (!config.key_quotas.empty()) {
+    settings->key_quotas =
+        std::make_shared<daemon::KeyQuotas>(config.key_quotas, settings->grant_settings());
+    main_.post([this, quotas = std::weak_ptr(settings->key_quotas)] {
+      main_.spawn("key quotas", daemon::keep_counting(&main_, dns_reader_.get(), quotas));
+    });
+  }
+  return settings;
+}
+
+void ServerRole::connect(AgentPart& agent) {
+  server_->security().connect([at = &agent] { return run_on(at->loop(), at->follow_cluster()); });
+  agent.on_sync_problem(
+      [this](const std::string& why) { server_->security().set_sync_problem(why); });
+  for (const auto& front : fronts_) agent.add_routes(front->router());
+  server_->replica().on_changes([this](const std::shared_ptr<const daemon::ChangeSet>& changes) {
+    // First: who is told of a change over HTTP may ask DNS next.
+    if (dns_.is_on()) dns_directory_.publish(changes);
+    for (const auto& front : fronts_) front->publish(changes);
+  });
+  server_->replica().on_leadership([this, at = &agent](bool leading) {
+    if (!leading) return;
+    log_info("server", "New leader elected: payload={}", node_name_);
+    at->sync_soon();
+  });
+}
+
+Result<void> ServerRole::start() {
+  if (auto started = server_->start(); !started) {
+    server_->stop();
+    return started;
+  }
+  if (server_->log_was_torn()) {
+    log_info("raft",
+             "truncated an incomplete write at the end of the log; no acknowledged data was lost");
+  }
+  return {};
+}
+
+void ServerRole::serve(std::vector<std::vector<HttpSocket>> sockets) {
+  for (std::size_t n = 0; n < fronts_.size(); ++n) {
+    std::vector<HttpSocket> own;
+    for (HttpSocket& socket : sockets[n]) {
+      if (socket.protocol != Protocol::zookeeper) {
+        own.push_back(std::move(socket));
+      } else if (Descriptor copy(socket.descriptor); n == 0) {  // Only main serves that port.
+        server_->zookeeper_port()->serve(copy.release(), std::move(socket.tls));
+      }
+    }
+    fronts_[n]->start(std::move(own));
+  }
+  dns_.start();
+}
+
+void ServerRole::add(std::vector<std::vector<HttpSocket>> sockets) {
+  for (std::size_t n = 0; n < fronts_.size(); ++n) fronts_[n]->add(std::move(sockets[n]));
+}
+
+std::vector<Loop*> ServerRole::loops() {
+  std::vector<Loop*> loops = dns_.loops();
+  for (const auto& front : fronts_) loops.push_back(&front->loop());
+  return loops;
+}
+
+/// What a front holds is exchanged on its own loop.
+void ServerRole::reconfigure(const AgentConfig& config) {
+  const auto settings = settings_of(config);
+  const auto options = router_options(config);
+  CONCLAVE_ASSERT_WHY(options.has_value(), "the router options were already validated");
+  dns_.reconfigure(config.dns);
+  dns_directory_.permit(settings, dns_token());
+  for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
+  main_.post([this, acl = config.acl, backup = config.backup, settings] {
+    server_->reconfigure(acl);
+    server_->backups().configure(backup);
+    if (auto* port = server_->zookeeper_port()) port->reconfigure(settings);
+  });
+}
+
+Task<void> ServerRole::stop_fronts(Nanos grace) {
+  co_await server_->hand_over();
+  co_await dns_.stop();
+  if (auto* port = server_->zookeeper_port())
+    co_await port->stop(std::min(grace, zookeeper_drain_max));
+  for (const auto& front : fronts_) co_await front->stop(grace);
+  co_await server_->settle(grace);
+}
+
+void ServerRole::join() {
+  dns_.join();
+  for (const auto& front : fronts_) front->join();
+  large_reads_.stop();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Role>> make_server_role(RoleParts parts) {
+  CONCLAVE_TRY_ASSIGN(auto server, ServerPart::open(parts.config, parts.identity,
+                                                    std::move(parts.ports), parts.main, parts.clock,
+                                                    parts.metrics, parts.tls, parts.give_up));
+  return std::make_unique<ServerRole>(std::move(parts), std::move(server));
+}
+
+}  // namespace conclave::cli

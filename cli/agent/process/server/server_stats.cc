@@ -1,0 +1,75 @@
+// What /v1/agent/self and /v1/agent/ready say about Raft on a server.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "cli/agent/process/server/server_part.h"
+#include "daemon/tables/single_rows.h"
+
+namespace conclave::cli {
+namespace {
+
+std::string_view role_text(raft::Role role) {
+  switch (role) {
+    case raft::Role::leader:
+      return "Leader";
+    case raft::Role::follower:
+      return "Follower";
+    case raft::Role::pre_candidate:
+    case raft::Role::candidate:
+      return "Candidate";
+  }
+  return "Unknown";
+}
+
+}  // namespace
+
+Task<agent::ServerStats> ServerPart::stats() {
+  const daemon::LeaderInfo leader = replica_.leader();
+  agent::ServerStats stats;
+  stats.leader = leader.is_leader;
+  stats.leader_address = leader.leader_address;
+  stats.datacenters = federation_.view()->others.size() + 1;
+  if (!consensus_) {
+    stats.raft = {{"state", "Follower"}, {"num_peers", "0"}, {"protocol_version", "3"}};
+    co_return stats;
+  }
+  const raft::Node& node = consensus_->host().node();
+  const auto number = [](std::uint64_t value) { return std::to_string(value); };
+  stats.raft = {
+      {"state", std::string(role_text(node.role()))},
+      {"term", number(node.current_term().value)},
+      {"last_log_index", number(node.last_index().value)},
+      {"commit_index", number(node.commit_index().value)},
+      {"applied_index", number(store_->applied().index)},
+      {"fsm_pending", number(node.commit_index().value - store_->applied().index)},
+      {"num_peers", number(std::max<std::size_t>(node.configuration().servers.size(), 1) - 1)},
+      {"latest_configuration_index", number(node.configuration_index().value)},
+      {"protocol_version", "3"},
+  };
+  co_return stats;
+}
+
+Task<Result<void>> ServerPart::check_ready() {
+  if (!consensus_ || replica_.leader().leader_address.empty()) {
+    co_return fail(ErrorCode::no_leader, "No cluster leader");
+  }
+  const raft::Server* self = raft::find_member(consensus_->host().node().configuration(),
+                                               {identity_.node_id}, log_identity_.incarnation);
+  const std::string zone_tag = daemon::read_autopilot(reader_->open().rows())
+                                   .value_or(api::AutopilotConfig{})
+                                   .redundancy_zone_tag;
+  const bool may_stand_by = config_.read_replica || config_.node_meta.contains(zone_tag);
+  if (self == nullptr || (self->suffrage != raft::Suffrage::voter && !may_stand_by)) {
+    co_return fail(ErrorCode::unavailable, "this server is not a voter yet");
+  }
+  // A majority confirms the leader, and this server applies all that was committed.
+  const auto permit = co_await replica_.read_permit(api::Consistency::consistent);
+  if (!permit) co_return std::unexpected(permit.error());
+  co_return Result<void>();
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,57 @@
+#include "cli/agent/process/server/zookeeper_part.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "base/core/host_port.h"
+
+namespace conclave::cli {
+namespace {
+
+/// A follower that has answered within this time counts as synced.
+constexpr Nanos synced_silence_max = std::chrono::seconds(2);
+
+daemon::zookeeper::Ensemble ensemble_of(const daemon::RaftControl& raft, const std::string& self) {
+  daemon::zookeeper::Ensemble ensemble{.mode = "observer"};
+  const std::vector<raft::PeerStanding> peers = raft.peers();
+  const raft::Configuration configuration = raft.configuration();
+  for (std::size_t i = 0; i < configuration.servers.size(); ++i) {
+    const raft::Server& server = configuration.servers[i];
+    if (server.id.value == self) ensemble.server_id = i + 1;
+    if (server.suffrage != raft::Suffrage::voter) continue;
+    if (server.id.value == self) ensemble.mode = "follower";
+    const auto peer = std::ranges::find(peers, server.id, &raft::PeerStanding::id);
+    if (peer == peers.end() || server.id.value == self) continue;
+    ++ensemble.followers;
+    if (peer->ticks_since_heard <=
+        static_cast<std::uint64_t>(synced_silence_max / raft.tick_length()))
+      ++ensemble.synced_followers;
+  }
+  if (raft.is_leader()) ensemble.mode = configuration.servers.size() == 1 ? "standalone" : "leader";
+  return ensemble;
+}
+
+}  // namespace
+
+daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identity& identity) {
+  const auto address_of = [&](std::int64_t port) {
+    if (port <= 0) return std::string();
+    return join_host_port(advertised_among(config.zookeeper_addresses, identity), port);
+  };
+  return {identity.node_id, address_of(config.ports.zookeeper),
+          address_of(config.ports.zookeeper_tls)};
+}
+
+std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(
+    const AgentConfig& config, const Identity& identity, const daemon::zookeeper::HostParts& parts,
+    const daemon::RaftControl& raft) {
+  if (!zookeeper_addresses(config, identity).has_port()) return nullptr;
+  return std::make_unique<daemon::zookeeper::Port>(
+      parts, std::make_shared<daemon::ServerSettings>(server_settings(config)),
+      daemon::zookeeper::PortSetting{
+          config.zookeeper, config.ports.zookeeper, config.ports.zookeeper_tls,
+          [&raft, self = identity.node_id] { return ensemble_of(raft, self); }});
+}
+
+}  // namespace conclave::cli

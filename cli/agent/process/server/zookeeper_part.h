@@ -1,0 +1,22 @@
+#pragma once
+
+/// Builds a server's ZooKeeper port from its configuration and its other parts.
+
+#include <memory>
+
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/options.h"
+#include "daemon/command/zookeeper_commands.h"
+#include "daemon/members/raft_control.h"
+#include "daemon/zookeeper/server/port.h"
+
+namespace conclave::cli {
+
+daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identity& identity);
+
+/// nullptr if it is off. `raft` outlives the port.
+std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(
+    const AgentConfig& config, const Identity& identity, const daemon::zookeeper::HostParts& parts,
+    const daemon::RaftControl& raft);
+
+}  // namespace conclave::cli

@@ -1,0 +1,59 @@
+#pragma once
+
+/// The process and the system around it: limits, systemd, the PID file, the lines printed at the
+/// start.
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/core/duration.h"
+#include "base/core/result.h"
+#include "base/run/loop.h"
+#include "cli/agent/config/agent_config.h"
+#include "cli/agent/process/options.h"
+
+namespace conclave::cli {
+
+/// Raises the limit of open files to the maximum: every waiting client needs one.
+void raise_open_file_limit();
+
+/// Sends a state such as "READY=1" to systemd (Type=notify). Without systemd it does nothing.
+void notify_systemd(const char* state);
+
+/// How long systemd's watchdog (WatchdogSec) waits for a sign of life; zero if there is none.
+Nanos watchdog_limit();
+/// Sends four signs of life per `limit` until `*ending`, but only while all `loops` run, so that
+/// systemd restarts a process that hangs. Returns at once if `limit` is zero. Runs on `main`; all
+/// arguments must outlive it.
+Task<void> feed_watchdog(Loop& main, std::vector<Loop*> loops, Nanos limit, const bool* ending);
+
+enum class Protocol : std::uint8_t { http, etcd, zookeeper };
+
+/// Where the agent answers HTTP.
+struct ListeningPlace {
+  std::string address;  ///< "127.0.0.1:8500" or "unix:///run/conclave.sock".
+  bool tls = false;
+  Protocol protocol = Protocol::http;
+};
+
+/// The lines that an agent prints at the start: what it is and where it listens.
+std::string banner(const AgentConfig& config, const Identity& identity,
+                   const std::vector<ListeningPlace>& places);
+
+/// The file with the process ID. It is removed with this object.
+class PidFile {
+ public:
+  /// With "" there is no file.
+  static Result<PidFile> write(const std::string& path);
+  ~PidFile();
+  PidFile(PidFile&& other) noexcept : path_(std::exchange(other.path_, {})) {}
+  PidFile& operator=(PidFile&&) = delete;
+
+ private:
+  explicit PidFile(std::string path) : path_(std::move(path)) {}
+  std::string path_;
+};
+
+}  // namespace conclave::cli

@@ -1,0 +1,51 @@
+#pragma once
+
+/// The functions of address templates, with the names and arguments of HashiCorp's go-sockaddr.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/core/result.h"
+#include "cli/agent/sockaddr/interfaces.h"
+
+namespace conclave::cli::sockaddr {
+
+using Value = std::variant<Interfaces, std::int64_t, std::string>;
+
+/// Calls a function. The piped argument is the last one; `all` are the addresses of the machine.
+/// Errors say which functions exist, which arguments one takes, or what is wrong with an argument.
+Result<Value> call_function(std::string_view name, const std::vector<Value>& arguments,
+                            const Interfaces& all);
+
+// The functions that have files of their own:
+
+/// `include` (with `wanted`) and `exclude`. The selector is address, flags, name, network, port,
+/// rfc, size or type. `value` may contain alternatives separated by `|`; for networks and RFCs the
+/// matches of the first one come first. An interface must have all of the given flags. For address
+/// and name it is a regular expression. Case is ignored, except in names and addresses.
+Result<Interfaces> filter(std::string_view selector, std::string_view value, bool wanted,
+                          const Interfaces& list);
+
+/// `sort`. `clauses` are separated by commas: address, default, name, port, private, size or type,
+/// each with an optional sign. "default,-size" puts the interface of the default route first, and
+/// sorts its addresses by network size, small networks first. Equal elements keep their order.
+Result<Interfaces> sorted(std::string_view clauses, Interfaces list);
+
+/// `unique`. Of neighbours with the same "address" or "name" it keeps the first.
+Result<Interfaces> unique(std::string_view attribute, const Interfaces& list);
+
+/// `attr` and `join`. Attributes: address, binary, broadcast (IPv4), first_usable, flags, hex,
+/// host, last_usable, mask_bits, name, netmask, network, octets, port, size, string, type, uint32
+/// (IPv4) and uint128 (IPv6).
+Result<std::string> attribute(std::string_view name, const InterfaceAddress& one);
+
+/// `math`. "address" adds `value`, which has a sign, to the address, and wraps around at its width.
+/// "network" counts from the first ("+2") or last address ("-1") of its network, and wraps around
+/// within the network. "mask" keeps the first `value` bits.
+Result<Network> calculate(std::string_view operation, std::string_view value,
+                          const Network& network);
+
+}  // namespace conclave::cli::sockaddr

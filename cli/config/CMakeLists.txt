@@ -1,4 +1,0 @@
-conclave_library(
-  DEPS base_core base_run base_net api_model api_etcd api_codec api_hcl api_audit api_admission
-       api_zookeeper api_rest api_storage
-       agent_rules agent_acl agent_dns cli_sockaddr cli_discover fmt::fmt)

@@ -1,4 +1,0 @@
-conclave_test(NAME unit_cli_run LABEL unit
-  SOURCES data_dir_test.cc endless_response_test.cc node_security_test.cc options_test.cc
-          certificate_renewer_test.cc upstream_test.cc watchdog_test.cc ../api_http/test_server.cc
-  DEPS cli_run)

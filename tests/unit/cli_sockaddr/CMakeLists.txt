@@ -1,5 +1,0 @@
-conclave_test(
-  NAME unit_cli_sockaddr
-  LABEL unit
-  SOURCES ip_address_test.cc template_test.cc
-  DEPS cli_sockaddr)
