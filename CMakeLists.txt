@@ -17,9 +17,10 @@ foreach(folder
     cmake
     base/core base/run base/net
     raft/core raft/wal raft/net raft/host
-    api/model api/etcd api/zookeeper api/codec api/msgpack api/query api/hcl api/acl api/http
+    api/model api/etcd api/zookeeper api/codec api/formats/msgpack api/query api/formats/hcl api/acl
+    api/http
     api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks
-    api/archive api/aws api/storage
+    api/formats/archive api/cloud/aws api/cloud/object_store
     daemon/command daemon/store daemon/tables daemon/state daemon/zookeeper/connection daemon/read
     daemon/snapshot daemon/consul_snapshot daemon/replica daemon/request daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "api/hcl/document.h"
+#include "api/formats/hcl/document.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 

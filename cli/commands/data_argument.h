@@ -5,7 +5,7 @@
 #include <string>
 
 #include "api/codec/reader.h"
-#include "api/hcl/document.h"
+#include "api/formats/hcl/document.h"
 #include "base/core/result.h"
 #include "cli/commands/command.h"
 

@@ -1,4 +1,4 @@
 conclave_library(
-  DEPS base_core base_run raft_core raft_wal api_archive api_codec api_model daemon_command
+  DEPS base_core base_run raft_core raft_wal api_formats_archive api_codec api_model daemon_command
        daemon_consul_snapshot daemon_replica daemon_snapshot daemon_state daemon_store daemon_tables
-       api_storage daemon_backup cli_commands fmt::fmt)
+       api_cloud_object_store daemon_backup cli_commands fmt::fmt)

@@ -12,7 +12,7 @@
 #include <span>
 #include <utility>
 
-#include "api/archive/archive_writer.h"
+#include "api/formats/archive/archive_writer.h"
 #include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "base/run/clock.h"

@@ -7,8 +7,8 @@
 #include <memory>
 #include <utility>
 
-#include "api/storage/envelope.h"
-#include "api/storage/object_store.h"
+#include "api/cloud/object_store/envelope.h"
+#include "api/cloud/object_store/object_store.h"
 #include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "base/core/uuid.h"

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "api/archive/archive_reader.h"
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
+#include "api/formats/archive/archive_reader.h"
 #include "base/run/file.h"
 #include "cli/commands/flags.h"
 #include "cli/offline/commands.h"

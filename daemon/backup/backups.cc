@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "api/cloud/object_store/envelope.h"
+#include "api/cloud/object_store/object_store.h"
 #include "api/model/record.h"
-#include "api/storage/envelope.h"
-#include "api/storage/object_store.h"
 #include "base/core/utc.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"

@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
+#include "api/cloud/object_store/object_store.h"
 #include "api/model/field.h"
-#include "api/storage/object_store.h"
 #include "base/core/duration.h"
 
 namespace conclave::daemon::backup {

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "api/archive/archive_reader.h"
+#include "api/formats/archive/archive_reader.h"
 #include "base/core/utc.h"
 #include "daemon/backup/state_file.h"
 

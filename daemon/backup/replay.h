@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "api/archive/meta.h"
+#include "api/formats/archive/meta.h"
 #include "base/core/result.h"
 #include "base/run/file.h"
 #include "daemon/backup/repository.h"

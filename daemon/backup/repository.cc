@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/cloud/object_store/envelope.h"
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
-#include "api/storage/envelope.h"
 #include "base/core/format_head.h"
 #include "base/core/hash.h"
 #include "base/core/printable.h"

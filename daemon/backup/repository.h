@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/storage/object_store.h"
+#include "api/cloud/object_store/object_store.h"
 #include "base/core/result.h"
 #include "daemon/backup/layout.h"
 #include "daemon/backup/piece.h"

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "api/archive/archive_writer.h"
+#include "api/formats/archive/archive_writer.h"
 #include "base/run/file.h"
 #include "daemon/backup/state_file.h"
 #include "daemon/snapshot/snapshot_reader.h"

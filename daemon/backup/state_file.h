@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/archive/meta.h"
+#include "api/formats/archive/meta.h"
 #include "base/core/result.h"
 #include "base/run/file.h"
 #include "daemon/backup/piece.h"

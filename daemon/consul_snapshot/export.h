@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/msgpack/fields.h"
+#include "api/formats/msgpack/fields.h"
 #include "base/core/result.h"
 #include "base/run/file.h"
 #include "base/run/seal.h"

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "api/formats/msgpack/fields.h"
 #include "api/model/acl.h"
 #include "api/model/autopilot.h"
 #include "api/model/catalog.h"
 #include "api/model/coordinate.h"
 #include "api/model/kv.h"
 #include "api/model/prepared_query.h"
-#include "api/msgpack/fields.h"
 #include "daemon/consul_snapshot/template_layouts.h"
 
 namespace conclave::daemon {

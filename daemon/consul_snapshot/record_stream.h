@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/msgpack/value.h"
+#include "api/formats/msgpack/value.h"
 #include "base/core/result.h"
 
 namespace conclave::daemon {

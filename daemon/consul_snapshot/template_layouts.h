@@ -2,8 +2,8 @@
 
 /// Templated policies in Consul's snapshots.
 
+#include "api/formats/msgpack/fields.h"
 #include "api/model/acl.h"
-#include "api/msgpack/fields.h"
 
 namespace conclave::api {
 

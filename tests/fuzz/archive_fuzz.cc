@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "api/archive/archive_reader.h"
+#include "api/formats/archive/archive_reader.h"
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 

@@ -5,8 +5,8 @@
 #include <cctype>
 #include <string>
 
-#include "api/hcl/document.h"
-#include "api/hcl/parser.h"
+#include "api/formats/hcl/document.h"
+#include "api/formats/hcl/parser.h"
 #include "base/core/assert.h"
 #include "tests/fuzz/input.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "api/codec/reader.h"
-#include "api/hcl/shape.h"
+#include "api/formats/hcl/shape.h"
 #include "base/core/text.h"
 #include "cli/agent/config/bare_duration.h"
 #include "cli/agent/config/load_steps.h"

@@ -11,7 +11,7 @@
 
 #include "agent/rules/definitions.h"
 #include "api/codec/reader.h"
-#include "api/hcl/shape.h"
+#include "api/formats/hcl/shape.h"
 #include "base/core/similar.h"
 #include "base/core/text.h"
 #include "cli/agent/config/bare_duration.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "api/codec/reader.h"
-#include "api/hcl/shape.h"
+#include "api/formats/hcl/shape.h"
 #include "base/core/uuid.h"
 #include "cli/agent/config/load_steps.h"
 #include "cli/agent/config/named_blocks.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/hcl/document.h"
+#include "api/formats/hcl/document.h"
 #include "base/core/result.h"
 #include "cli/agent/config/agent_flags.h"
 #include "cli/agent/config/settings.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "api/codec/reader.h"
-#include "api/hcl/shape.h"
+#include "api/formats/hcl/shape.h"
 #include "cli/agent/config/load_steps.h"
 
 namespace conclave::cli {

@@ -1,5 +1,5 @@
-#include "api/aws/credentials.h"
-#include "api/aws/query.h"
+#include "api/cloud/aws/credentials.h"
+#include "api/cloud/aws/query.h"
 #include "cli/agent/discover/providers.h"
 
 namespace conclave::cli::discover {

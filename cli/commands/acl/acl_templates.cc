@@ -7,7 +7,7 @@
 
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
-#include "api/hcl/document.h"
+#include "api/formats/hcl/document.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"

@@ -4,8 +4,8 @@
 #include <array>
 #include <ostream>
 
-#include "api/hcl/document.h"
-#include "api/hcl/scanner.h"
+#include "api/formats/hcl/document.h"
+#include "api/formats/hcl/scanner.h"
 #include "base/core/printable.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/data_argument.h"

@@ -4,7 +4,7 @@
 #include <ostream>
 
 #include "api/codec/writer.h"
-#include "api/hcl/document.h"
+#include "api/formats/hcl/document.h"
 #include "api/model/agent_service.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"

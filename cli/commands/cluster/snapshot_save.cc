@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <ostream>
 
-#include "api/archive/archive_reader.h"
+#include "api/formats/archive/archive_reader.h"
 #include "base/run/file.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/commands.h"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <variant>
 
-#include "api/archive/archive_reader.h"
+#include "api/formats/archive/archive_reader.h"
 #include "api/http/target.h"
 #include "base/core/hash.h"
 #include "base/core/host_port.h"

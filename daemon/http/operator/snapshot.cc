@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "api/archive/archive_writer.h"
 #include "api/codec/writer.h"
+#include "api/formats/archive/archive_writer.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
 #include "daemon/etcd/service/browsing.h"

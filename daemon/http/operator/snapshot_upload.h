@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "api/archive/archive_reader.h"
+#include "api/formats/archive/archive_reader.h"
 #include "api/http/message.h"
 #include "api/model/restore_plan.h"
 #include "base/run/condition.h"

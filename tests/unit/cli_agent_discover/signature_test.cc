@@ -1,4 +1,4 @@
-#include "api/aws/signature.h"
+#include "api/cloud/aws/signature.h"
 
 #include <gtest/gtest.h>
 

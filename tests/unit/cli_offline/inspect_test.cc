@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "api/archive/archive_writer.h"
+#include "api/formats/archive/archive_writer.h"
 #include "cli/offline/commands.h"
 #include "daemon/snapshot/snapshot_output.h"
 #include "daemon/state/state_machine.h"

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "api/storage/envelope.h"
-#include "api/storage/object_store.h"
+#include "api/cloud/object_store/envelope.h"
+#include "api/cloud/object_store/object_store.h"
 #include "base/run/file.h"
 
 namespace conclave::cli {

@@ -1,0 +1,59 @@
+#include "api/cloud/aws/query.h"
+
+#include <fmt/format.h>
+#include <boost/algorithm/string/replace.hpp>
+
+#include "api/http/target.h"
+#include "base/run/clock.h"
+#include "base/run/environment.h"
+
+namespace conclave::api::aws {
+namespace {
+
+std::string endpoint_of(const Query& query) {
+  const auto& [service, region] = query.scope;
+  std::string own = "AWS_ENDPOINT_URL_";
+  for (const char c : service) own += c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+  for (const std::string& given : {query.endpoint, variable(own), variable("AWS_ENDPOINT_URL")}) {
+    if (!given.empty()) return given.contains("://") ? given : "https://" + given;
+  }
+  return fmt::format("https://{}.{}.amazonaws.com{}", service, region,
+                     region.starts_with("cn-") ? ".cn" : "");
+}
+
+/// EC2 and STS nest their errors differently.
+std::string fault_in(const Xml& root) {
+  for (const char* path : {"Errors.Error", "Error"}) {
+    if (const auto error = root.get_child_optional(path)) {
+      return fmt::format(": {}: {}", error->get("Code", ""), error->get("Message", ""));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Task<Result<Xml>> call(Loop* loop, Query query) {
+  ClientRequest request;
+  request.method = "POST";
+  request.url = endpoint_of(query);
+  request.proxies = proxies_of_environment();
+  request.headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
+  for (const auto& [name, value] : query.form) {
+    request.body += (request.body.empty() ? "" : "&") + name + "=" + percent_encode(value);
+  }
+  // As the SDKs do. Emulators such as moto encode the form anew to verify its signature.
+  boost::replace_all(request.body, "%20", "+");
+  if (!query.credentials.access_key_id.empty()) {
+    const auto done = sign(request, query.credentials, query.scope, system_clock().wall_now());
+    if (!done) co_return std::unexpected(done.error());
+  }
+  const auto response = co_await http_call(*loop, request);
+  if (!response) co_return std::unexpected(response.error());
+  std::optional<XmlDocument> xml = parse_xml(response->body, Spaces::trim);
+  if (response->status == 200 && xml) co_return std::move(xml->root);
+  co_return fail(ErrorCode::failed, fmt::format("{} answered {}{}", request.url, response->status,
+                                                xml ? fault_in(xml->root) : " without XML"));
+}
+
+}  // namespace conclave::api::aws

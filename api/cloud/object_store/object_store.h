@@ -1,0 +1,75 @@
+#pragma once
+
+/// Named objects in a directory or in an S3 bucket. All calls block, so they belong on a worker
+/// thread or the command line. One thread at a time may use a store.
+///
+/// A name is relative to the destination: parts joined by '/', none of them empty, "." or "..".
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/cloud/aws/signature.h"
+#include "base/core/result.h"
+
+namespace conclave::api {
+
+/// put() and get() of more fail with too_large.
+inline constexpr std::uint64_t object_bytes_max = std::uint64_t{256} << 20;
+/// list() and folders() of more fail with too_large.
+inline constexpr std::size_t listed_objects_max = 1'000'000;
+
+struct StoredObject {
+  std::string name;
+  std::uint64_t size = 0;
+
+  friend bool operator==(const StoredObject&, const StoredObject&) = default;
+};
+
+class ObjectStore {
+ public:
+  virtual ~ObjectStore() = default;
+
+  /// Atomic and durable. Replaces an object of the same name. After an error, the object may have
+  /// been written or not.
+  virtual Result<void> put(const std::string& name, std::string_view bytes) = 0;
+
+  /// ErrorCode::not_found means that the object is absent, and nothing else. A missing bucket or
+  /// missing credentials have other codes.
+  virtual Result<std::string> get(const std::string& name) = 0;
+
+  /// All objects below `prefix` whose names are greater than `after`, sorted by name. `prefix` is
+  /// "" or ends in '/'. Both `after` and the results are whole names, with the prefix. Foreign
+  /// objects without a valid name are left out. A missing directory is empty.
+  virtual Result<std::vector<StoredObject>> list(const std::string& prefix,
+                                                 const std::string& after) = 0;
+
+  /// The direct subfolders of `prefix`, sorted, without the prefix and without a slash.
+  virtual Result<std::vector<std::string>> folders(const std::string& prefix) = 0;
+
+  /// Not an error if the object is absent.
+  virtual Result<void> remove(const std::string& name) = 0;
+};
+
+struct StoreAccess {
+  /// `/directory`, `file:///directory`, or
+  /// `s3://BUCKET[/PREFIX][?endpoint=URL&region=R&ca_file=PATH&path_style=true|false]`.
+  std::string destination;
+  /// Empty: they are found as by aws::find_credentials(), and renewed before they expire.
+  aws::Credentials credentials = {};
+  /// May be null. Once it is true, calls fail, and a call under way does so within about 200 ms
+  /// unless it is stuck in the file system.
+  std::shared_ptr<const std::atomic<bool>> cancelled = {};
+};
+
+/// Checks the syntax; no I/O. Errors never repeat a secret that the text may contain.
+Result<void> check_destination(std::string_view destination);
+
+/// No I/O.
+Result<std::unique_ptr<ObjectStore>> open_object_store(StoreAccess access);
+
+}  // namespace conclave::api

@@ -1,0 +1,76 @@
+#pragma once
+
+/// Blocking requests to one bucket: credentials, signature, timeouts, retries and cancellation.
+/// Internal to api/cloud/object_store.
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/cloud/aws/signature.h"
+#include "api/cloud/object_store/cancellation.h"
+#include "api/cloud/object_store/destination.h"
+#include "api/http/client.h"
+#include "base/core/duration.h"
+
+namespace conclave::api {
+
+struct S3Timing {
+  int attempts_max = 4;
+  /// Before the second attempt; it doubles for each further one, and up to half is added at random.
+  Nanos backoff = std::chrono::milliseconds(200);
+  /// An attempt fails after `timeout` and a second for each `bytes_per_second_min` transferred, or
+  /// after `stall_max` without progress.
+  Nanos timeout = std::chrono::seconds(20);
+  std::uint64_t bytes_per_second_min = 64 << 10;
+  Nanos stall_max = std::chrono::seconds(90);
+  /// Credentials that were found are looked up again after this long. AWS offers new ones at least
+  /// five minutes before the old ones expire.
+  Nanos credentials_age_max = std::chrono::minutes(4);
+};
+
+struct S3Request {
+  std::string method;
+  std::string key = {};    ///< Not escaped; "" = the bucket.
+  std::string query = {};  ///< Escaped.
+  std::string_view body = {};
+  std::uint64_t response_bytes_max = 1 << 20;
+  /// Examines a 2xx response. An error counts as a transient failure.
+  std::function<Result<void>(const ClientResponse&)> accept = {};
+};
+
+class S3Client {
+ public:
+  /// `destination` includes what the environment says of endpoint and CA.
+  S3Client(S3Destination destination, aws::Credentials credentials, Cancellation cancellation,
+           S3Timing timing);
+
+  /// The body of an accepted 2xx response. not_found only for NoSuchKey.
+  Result<std::string> call(const S3Request& request);
+
+ private:
+  struct Attempt {
+    Result<std::string> body;
+    bool may_repeat = false;
+  };
+
+  Result<void> find_access();
+  Attempt attempt(const S3Request& request, const std::vector<Header>& digests);
+  Result<ClientResponse> transfer(const S3Request& request, ClientRequest http) const;
+  Result<void> pause(Nanos duration) const;
+
+  const S3Destination destination_;
+  const Cancellation cancellation_;
+  const S3Timing timing_;
+  const bool are_credentials_given_;
+  const std::shared_ptr<TlsContext> tls_;
+  std::string region_;  ///< "" until it is found.
+  aws::Credentials credentials_;
+  Nanos look_up_at_{};  ///< When to find credentials again, by Clock::boot_now().
+};
+
+}  // namespace conclave::api

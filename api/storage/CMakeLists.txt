@@ -1,1 +1,0 @@
-conclave_library(DEPS OpenSSL::Crypto base_core base_run base_net api_http api_aws fmt::fmt)

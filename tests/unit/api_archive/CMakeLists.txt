@@ -1,3 +1,0 @@
-conclave_test(NAME unit_api_archive LABEL unit
-  SOURCES archive_test.cc
-  DEPS api_archive)

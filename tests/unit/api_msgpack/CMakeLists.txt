@@ -1,3 +1,0 @@
-conclave_test(NAME unit_api_msgpack LABEL unit
-  SOURCES fields_test.cc value_test.cc
-  DEPS api_msgpack)
