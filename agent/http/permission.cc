@@ -109,9 +109,7 @@ Task<Result<api::SharedGrant>> permit(AgentContext* context, Need need, std::str
   if (context->access == nullptr) co_return api::unlimited_grant();
   Result<api::SharedGrant> caller = co_await context->access->of(std::move(token));
   if (!caller) co_return caller;
-  if (auto allowed = check_need(need, **caller, context->local, rest); !allowed) {
-    co_return std::unexpected(std::move(allowed).error());
-  }
+  CONCLAVE_CO_TRY(check_need(need, **caller, context->local, rest));
   co_return caller;
 }
 

@@ -143,9 +143,8 @@ Task<void> ConnectionLock::run(std::shared_ptr<ConnectionLock> lock) {
 Task<Result<void>> ConnectionLock::arrive() {
   for (bool is_last = false;; is_last = true) {
     if (pending_id_.empty()) {
-      auto lease = co_await locks_.lease();
-      if (!lease) co_return std::unexpected(std::move(lease).error());
-      lease_ = std::move(*lease);
+      CONCLAVE_CO_TRY_ASSIGN(auto lease, co_await locks_.lease());
+      lease_ = std::move(lease);
       pending_id_ = random_uuid();
     }
     auto hold = co_await calls_->take(lease_->id, pending_id_);

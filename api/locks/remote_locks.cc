@@ -56,9 +56,9 @@ Task<Result<std::string>> ask_server(SendRequest send, Request request) {
 }
 
 Task<Result<bool>> ask_whether(SendRequest send, Request request) {
-  const auto answer = co_await ask_server(std::move(send), std::move(request));
-  if (!answer) co_return std::unexpected(answer.error());
-  co_return answer->starts_with("true");
+  CONCLAVE_CO_TRY_ASSIGN(const auto answer,
+                         co_await ask_server(std::move(send), std::move(request)));
+  co_return answer.starts_with("true");
 }
 
 class RemoteLeaseCalls final : public LeaseCalls {
@@ -90,9 +90,8 @@ class RemoteLockCalls final : public LockCalls {
     Request request = request_;
     request.set_header(lease_header, std::move(lease));
     request.set_header(ticket_header, std::move(id));
-    const auto record = co_await ask_server(send_, std::move(request));
-    if (!record) co_return std::unexpected(record.error());
-    co_return decode_record<LockHold>(*record);
+    CONCLAVE_CO_TRY_ASSIGN(const auto record, co_await ask_server(send_, std::move(request)));
+    co_return decode_record<LockHold>(record);
   }
 
   Task<Result<HoldState>> watch(LockHold hold, HoldState known,

@@ -90,17 +90,24 @@ inline std::unexpected<Error> fail(std::string_view doing, const Error& error) {
 // A declaration, and an expression that must move, cannot stand in parentheses.
 // NOLINTBEGIN(bugprone-macro-parentheses)
 
-/// Runs an expression of type Result<void>; returns its error from the enclosing function.
-#define CONCLAVE_TRY(expression)                                         \
-  if (auto conclave_result = (expression); !conclave_result.has_value()) \
-  return std::unexpected(std::move(conclave_result).error())
-
+/// Evaluates a Result, and returns its error from the enclosing function.
+#define CONCLAVE_TRY(...) CONCLAVE_TRY_WITH(return, __VA_ARGS__)
 /// CONCLAVE_TRY_ASSIGN(auto name, expression): the value of a Result<T>, or return its error.
-#define CONCLAVE_TRY_ASSIGN(target, expression) \
-  CONCLAVE_TRY_ASSIGN_INNER(CONCLAVE_CONCAT(conclave_result_, __LINE__), target, expression)
-#define CONCLAVE_TRY_ASSIGN_INNER(result, target, expression)                 \
-  auto result = (expression);                                                 \
-  if (!result.has_value()) return std::unexpected(std::move(result).error()); \
+#define CONCLAVE_TRY_ASSIGN(target, ...) \
+  CONCLAVE_ASSIGN_WITH(return, CONCLAVE_CONCAT(conclave_result_, __LINE__), target, __VA_ARGS__)
+
+/// CONCLAVE_TRY for a coroutine.
+#define CONCLAVE_CO_TRY(...) CONCLAVE_TRY_WITH(co_return, __VA_ARGS__)
+/// CONCLAVE_TRY_ASSIGN for a coroutine.
+#define CONCLAVE_CO_TRY_ASSIGN(target, ...) \
+  CONCLAVE_ASSIGN_WITH(co_return, CONCLAVE_CONCAT(conclave_result_, __LINE__), target, __VA_ARGS__)
+
+#define CONCLAVE_TRY_WITH(leave, ...)                                     \
+  if (auto conclave_result = (__VA_ARGS__); !conclave_result.has_value()) \
+  leave std::unexpected(std::move(conclave_result).error())
+#define CONCLAVE_ASSIGN_WITH(leave, result, target, ...)                     \
+  auto result = (__VA_ARGS__);                                               \
+  if (!result.has_value()) leave std::unexpected(std::move(result).error()); \
   target = std::move(result).value()
 
 // NOLINTEND(bugprone-macro-parentheses)

@@ -72,18 +72,16 @@ Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* reque
   for (int tries = 0; tries < change_tries; ++tries) {
     // Back off: the leader may still be writing the built-in policies and tokens.
     if (tries > change_tries / 2) co_await sleep_for(context->loop, std::chrono::milliseconds(100));
-    const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
-    if (!barrier) co_return std::unexpected(barrier.error());
-    auto body = prepare(*context, *requester, need, change);
-    if (!body) co_return std::unexpected(body.error());
-    if (body->objects.empty() && body->removed.empty()) co_return std::move(*body);
+    CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
+    CONCLAVE_CO_TRY_ASSIGN(auto body, prepare(*context, *requester, need, change));
+    if (body.objects.empty() && body.removed.empty()) co_return body;
     // Already authorized by prepare(): logins and bootstrap must work without acl:write.
-    const auto outcome =
-        co_await commit_decided(context, requester, {.body = *body, .request_id = {}});
-    if (!outcome) co_return std::unexpected(outcome.error());
-    if (!outcome->done) continue;
-    complete_written(whole_state(*context).rows(), *body, outcome->revision);
-    co_return std::move(*body);
+    CONCLAVE_CO_TRY_ASSIGN(
+        const auto outcome,
+        co_await commit_decided(context, requester, {.body = body, .request_id = {}}));
+    if (!outcome.done) continue;
+    complete_written(whole_state(*context).rows(), body, outcome.revision);
+    co_return body;
   }
   co_return fail(ErrorCode::unavailable,
                  "too many concurrent ACL changes; nothing was changed: try again");

@@ -50,38 +50,36 @@ Task<Result<JsonValue>> read_document(AccessContext* context, std::string url, s
 Task<Result<api::JwtConfig>> discover(AccessContext* context, api::JwtConfig config,
                                       std::optional<Nanos> since) {
   if (config.discovery_url.empty()) co_return config;
-  const auto document = co_await read_document(context, discovery_address(config.discovery_url),
-                                               config.server_ca, since);
-  if (!document) co_return std::unexpected(document.error());
-  const auto issuer = read_issuer(*document, config.discovery_url);
-  if (!issuer) co_return std::unexpected(issuer.error());
-  config.bound_issuer = issuer->name;
-  config.jwks_url = issuer->keys_url;
+  CONCLAVE_CO_TRY_ASSIGN(const auto document,
+                         co_await read_document(context, discovery_address(config.discovery_url),
+                                                config.server_ca, since));
+  CONCLAVE_CO_TRY_ASSIGN(const auto issuer, read_issuer(document, config.discovery_url));
+  config.bound_issuer = issuer.name;
+  config.jwks_url = issuer.keys_url;
   co_return config;
 }
 
 /// Fills in the configuration's keys from its `jwks_url`.
 Task<Result<api::JwtConfig>> fetch_keys(AccessContext* context, api::JwtConfig config,
                                         std::optional<Nanos> since) {
-  const auto keys = co_await read_document(context, config.jwks_url, config.server_ca, since);
-  if (!keys) co_return std::unexpected(keys.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto keys,
+                         co_await read_document(context, config.jwks_url, config.server_ca, since));
   config.jwks.clear();
-  keys->append_to(config.jwks);
+  keys.append_to(config.jwks);
   co_return config;
 }
 
 Task<Result<LoginIdentity>> identify_by_jwt(AccessContext* context,
                                             const api::AclAuthMethod* method, LoginProof proof) {
-  const auto json = config_of(*context, *method);
-  if (!json) co_return std::unexpected(json.error());
-  auto config = api::read_jwt_config(*json);
+  CONCLAVE_CO_TRY_ASSIGN(const auto json, config_of(*context, *method));
+  auto config = api::read_jwt_config(json);
   if (config && config->fetches_keys() && !proof.bearer_token.empty()) {
     config = co_await with_fetched_keys(context, std::move(*config), proof.bearer_token);
   }
   if (!config) co_return std::unexpected(config.error());
-  auto said = api::verify_jwt(*config, proof.bearer_token, context->clock.wall_now());
-  if (!said) co_return std::unexpected(said.error());
-  co_return std::move(*said);
+  CONCLAVE_CO_TRY_ASSIGN(auto said,
+                         api::verify_jwt(*config, proof.bearer_token, context->clock.wall_now()));
+  co_return said;
 }
 
 /// Always fails: OIDC logins use two endpoints of their own (daemon/http/acl/acl_oidc.cc).
@@ -102,28 +100,25 @@ Result<api::BindVariables> check_kubernetes(const JsonValue& json) {
 Task<Result<LoginIdentity>> identify_by_account(AccessContext* context,
                                                 const api::AclAuthMethod* method,
                                                 LoginProof proof) {
-  const auto json = config_of(*context, *method);
-  if (!json) co_return std::unexpected(json.error());
-  const auto config = api::read_kubernetes_config(*json);
-  if (!config) co_return std::unexpected(config.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto json, config_of(*context, *method));
+  CONCLAVE_CO_TRY_ASSIGN(const auto config, api::read_kubernetes_config(json));
   if (!api::is_jwt(proof.bearer_token)) {
     co_return fail(ErrorCode::failed, "failed to parse and validate JWT");
   }
   api::ClientRequest request{.method = "POST",
-                             .url = config->url + "/apis/authentication.k8s.io/v1/tokenreviews",
-                             .headers = {{"Authorization", "Bearer " + config->token},
+                             .url = config.url + "/apis/authentication.k8s.io/v1/tokenreviews",
+                             .headers = {{"Authorization", "Bearer " + config.token},
                                          {"Content-Type", "application/json"}},
                              .body = api::token_review(proof.bearer_token)};
-  const auto review = co_await auth_servers(*context).ask(std::move(request), config->ca);
-  if (!review) co_return std::unexpected(review.error());
-  auto account = api::read_token_review(*review);
-  if (!account) co_return std::unexpected(account.error());
-  request = {.url = config->url + api::account_path(*account),
-             .headers = {{"Authorization", "Bearer " + config->token}}};
-  const auto details = co_await auth_servers(*context).ask(std::move(request), config->ca);
+  CONCLAVE_CO_TRY_ASSIGN(const auto review,
+                         co_await auth_servers(*context).ask(std::move(request), config.ca));
+  CONCLAVE_CO_TRY_ASSIGN(auto account, api::read_token_review(review));
+  request = {.url = config.url + api::account_path(account),
+             .headers = {{"Authorization", "Bearer " + config.token}}};
+  const auto details = co_await auth_servers(*context).ask(std::move(request), config.ca);
   if (!details) co_return fail("annotation lookup failed", details.error());
-  api::rename_account(*account, *details);
-  co_return api::KubernetesIdentity{std::move(*account)};
+  api::rename_account(account, *details);
+  co_return api::KubernetesIdentity{std::move(account)};
 }
 
 // Client certificates

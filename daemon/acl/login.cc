@@ -113,8 +113,7 @@ Result<WriteAcl> log_out(const AclView& view) {
 Task<Result<api::AclAuthMethod>> wait_for_auth_method(AccessContext* context,
                                                       const Requester* requester,
                                                       std::string name) {
-  const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
-  if (!barrier) co_return std::unexpected(barrier.error());
+  CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
   const ReadSnapshot snapshot = whole_state(*context);
   auto method = find_acl_auth_method(snapshot.rows(), name);
   if (!method) co_return no_method(name);
@@ -135,18 +134,18 @@ Task<Result<api::AclToken>> log_in(AccessContext* context, Requester requester,
                                    std::string method_name, std::string bearer_token,
                                    LoginMeta meta) {
   requester.token.clear();
-  auto method = co_await wait_for_auth_method(context, &requester, std::move(method_name));
-  if (!method) co_return std::unexpected(method.error());
-  const AuthMethodType* type = find_auth_method_type(method->type);
+  CONCLAVE_CO_TRY_ASSIGN(
+      auto method, co_await wait_for_auth_method(context, &requester, std::move(method_name)));
+  const AuthMethodType* type = find_auth_method_type(method.type);
   if (type == nullptr) {
     co_return fail(ErrorCode::failed, "this type of auth method is not supported");
   }
-  auto identity = co_await type->identify(context, &*method,
-                                          {.bearer_token = std::string(trim_spaces(bearer_token)),
-                                           .certificate = requester.certificate});
-  if (!identity) co_return std::unexpected(identity.error());
-  co_return co_await issue_login_token(context, &requester, std::move(*method),
-                                       std::move(*identity), std::move(meta));
+  CONCLAVE_CO_TRY_ASSIGN(auto identity, co_await type->identify(
+                                            context, &method,
+                                            {.bearer_token = std::string(trim_spaces(bearer_token)),
+                                             .certificate = requester.certificate}));
+  co_return co_await issue_login_token(context, &requester, std::move(method), std::move(identity),
+                                       std::move(meta));
 }
 
 }  // namespace conclave::daemon

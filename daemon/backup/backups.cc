@@ -194,9 +194,8 @@ backup::DutyReply Backups::answer(backup::DutyCall duty) {
 }
 
 Task<Result<std::string>> Backups::answer_encoded(std::string body) {
-  auto duty = api::decode_record<backup::DutyCall>(body);
-  if (!duty) co_return std::unexpected(duty.error());
-  co_return api::encode_record(answer(std::move(*duty)));
+  CONCLAVE_CO_TRY_ASSIGN(auto duty, api::decode_record<backup::DutyCall>(body));
+  co_return api::encode_record(answer(std::move(duty)));
 }
 
 api::BackupReport Backups::report_of(const api::BackupState& state) const {

@@ -160,17 +160,15 @@ void Maker::open_gap(Turn& turn) {
 
 Task<Result<void>> Maker::look_up(SharedTurn turn) {
   if (!turn->repository) {
-    auto opened = open(*turn);
-    if (!opened) co_return std::unexpected(opened.error());
-    turn->repository = std::move(*opened);
+    CONCLAVE_CO_TRY_ASSIGN(auto opened, open(*turn));
+    turn->repository = std::move(opened);
   }
   using Found = Result<std::optional<Reach>>;
   const Found found = co_await shipper_.run<Found>(
       [repository = turn->repository] { return repository->latest(); });
   if (!found) co_return std::unexpected(found.error());
   // After the barrier, this server has applied everything that any server has shipped.
-  const auto permit = co_await parts_.replica.read_permit(Consistency::standard);
-  if (!permit) co_return std::unexpected(permit.error());
+  CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
   if (*turn->has_ended) co_return Result<void>();
   const Reach reach = found->value_or(Reach{});
   if (reach.position > Position{parts_.epoch(), log_.through()})
@@ -248,13 +246,11 @@ Task<Result<void>> Maker::ship(SharedTurn turn) {
 }
 
 Task<Result<void>> Maker::make_snapshot(SharedTurn turn) {
-  const auto permit = co_await parts_.replica.read_permit(Consistency::standard);
-  if (!permit) co_return std::unexpected(permit.error());
+  CONCLAVE_CO_TRY(co_await parts_.replica.read_permit(Consistency::standard));
   const api::BackupState state = read_backup_state(parts_.store.make_reader()->open().rows());
   if (turn == turn_ && state.is_on()) follow(state);
   if (*turn->has_ended || !(turn->gap || is_snapshot_scheduled(*turn))) co_return Result<void>();
-  auto repository = open(*turn);
-  if (!repository) co_return std::unexpected(repository.error());
+  CONCLAVE_CO_TRY_ASSIGN(auto repository, open(*turn));
   const Store::Usage usage = parts_.store.usage();
   if (usage.disk_free_bytes < usage.data_bytes + parts_.free_space_min_bytes) {
     co_return fail(ErrorCode::unavailable,
@@ -279,7 +275,7 @@ Task<Result<void>> Maker::make_snapshot(SharedTurn turn) {
                          .estimated_bytes = usage.data_bytes});
   turn->job = job;
   auto running = snapshotter_.run<Result<std::uint64_t>>(
-      [job, to = *repository,
+      [job, to = repository,
        frozen = std::make_shared<GenerationStore::Frozen>(parts_.store.freeze())] {
         return job->run(*to, std::move(*frozen));
       });
@@ -293,7 +289,7 @@ Task<Result<void>> Maker::make_snapshot(SharedTurn turn) {
   }
   const auto duration =
       std::chrono::ceil<std::chrono::milliseconds>(parts_.clock.boot_now() - began);
-  const api::BackupSummary made{.name = (*repository)->path(snapshot.folder()),
+  const api::BackupSummary made{.name = repository->path(snapshot.folder()),
                                 .time = format_utc(snapshot.time),
                                 .server = parts_.node_name,
                                 .index = snapshot.position.index,

@@ -101,15 +101,13 @@ Task<void> LeaderTimers::expire(std::string id, Command command, std::uint64_t l
 }
 
 Task<Result<bool>> LeaderTimers::renew(std::string id) {
-  const auto answer = co_await ask(std::move(id), false);
-  if (!answer) co_return std::unexpected(answer.error());
-  co_return answer->renewed == Renewed::yes;
+  CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await ask(std::move(id), false));
+  co_return answer.renewed == Renewed::yes;
 }
 
 Task<Result<std::optional<Nanos>>> LeaderTimers::remaining(std::string id) {
-  const auto answer = co_await ask(std::move(id), true);
-  if (!answer) co_return std::unexpected(answer.error());
-  co_return answer->renewed == Renewed::yes ? std::optional(answer->remaining) : std::nullopt;
+  CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await ask(std::move(id), true));
+  co_return answer.renewed == Renewed::yes ? std::optional(answer.remaining) : std::nullopt;
 }
 
 Task<Result<RenewAnswer>> LeaderTimers::ask(std::string id, bool only_asks) {
@@ -136,13 +134,13 @@ Task<Result<RenewAnswer>> LeaderTimers::ask_once(std::string id, bool only_asks,
   const Nanos timeout = std::max(time_left, ask_again_after);
   if (only_asks) {
     RenewCall question{.sessions = {std::move(id)}, .only_asks = true};
-    const auto answers = co_await leader_.call(leader.leader_address, std::move(question), timeout);
-    if (!answers) co_return std::unexpected(answers.error());
-    co_return answers->answers.front();
+    CONCLAVE_CO_TRY_ASSIGN(const auto answers, co_await leader_.call(leader.leader_address,
+                                                                     std::move(question), timeout));
+    co_return answers.answers.front();
   }
-  const auto renewed = co_await leader_.renew(leader.leader_address, std::move(id), timeout);
-  if (!renewed) co_return std::unexpected(renewed.error());
-  co_return RenewAnswer{*renewed ? Renewed::yes : Renewed::no};
+  CONCLAVE_CO_TRY_ASSIGN(const auto renewed,
+                         co_await leader_.renew(leader.leader_address, std::move(id), timeout));
+  co_return RenewAnswer{renewed ? Renewed::yes : Renewed::no};
 }
 
 /// A leader that was deposed without knowing must not promise anything: its successor gave
@@ -152,8 +150,7 @@ Task<Result<void>> LeaderTimers::hold_lease() {
   while (still_leads(leadership)) {
     ReadPermit permit;
     if (replica_.read_permit_now(Consistency::standard, permit)) co_return Result<void>{};
-    const auto confirmed = co_await replica_.read_permit(Consistency::standard);
-    if (!confirmed) co_return std::unexpected(confirmed.error());
+    CONCLAVE_CO_TRY(co_await replica_.read_permit(Consistency::standard));
     if (!replica_.read_permit_now(Consistency::standard, permit)) {
       co_await outcomes_.wait_for(ask_again_after);
     }
@@ -175,7 +172,7 @@ Task<Result<RenewAnswer>> LeaderTimers::answer_when_known(std::string id, bool o
   const Nanos give_up = clock_.boot_now() + renewal_hold_max;
   const std::uint64_t leadership = leadership_;
   while (still_leads(leadership)) {
-    if (const auto held = co_await hold_lease(); !held) co_return std::unexpected(held.error());
+    CONCLAVE_CO_TRY(co_await hold_lease());
     if (!still_leads(leadership)) break;
     const RenewAnswer answer = answer_now(id, only_asks);
     if (answer.renewed != Renewed::expiring) co_return answer;
@@ -195,12 +192,11 @@ Task<Result<std::string>> LeaderTimers::answer_call(std::string body) {
   }
   RenewAnswers answers;
   if (call->hold) {
-    const auto answer = co_await answer_when_known(call->sessions[0], false);
-    if (!answer) co_return std::unexpected(answer.error());
-    answers.answers.push_back(*answer);
+    CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await answer_when_known(call->sessions[0], false));
+    answers.answers.push_back(answer);
     co_return api::encode_record(answers);
   }
-  if (const auto held = co_await hold_lease(); !held) co_return std::unexpected(held.error());
+  CONCLAVE_CO_TRY(co_await hold_lease());
   for (const std::string& id : call->sessions)
     answers.answers.push_back(answer_now(id, call->only_asks));
   co_return api::encode_record(answers);

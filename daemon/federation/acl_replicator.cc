@@ -121,10 +121,9 @@ Task<Result<void>> AclReplicator::copy(std::shared_ptr<const AclExport> source) 
     std::vector<WriteAcl> commands = plan(*source).commands;
     if (commands.empty()) co_return Result<void>();
     for (WriteAcl& body : commands) {
-      const auto outcome =
-          co_await parts_.replica.propose_as_leader({.body = std::move(body), .request_id = {}});
-      if (!outcome) co_return std::unexpected(outcome.error());
-      if (!outcome->done) break;
+      CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await parts_.replica.propose_as_leader(
+                                                     {.body = std::move(body), .request_id = {}}));
+      if (!outcome.done) break;
     }
   }
   co_return fail(ErrorCode::unavailable, "local changes of ACL objects keep interfering");

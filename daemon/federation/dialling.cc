@@ -62,16 +62,16 @@ Task<Result<void>> Federation::connect(std::string address, std::optional<RawLin
   LinkHello hello = self();
   if (hello.cluster_id.empty()) co_return fail(ErrorCode::no_leader, "No cluster leader");
   hello.is_join = is_join;
-  auto greeted = co_await dial_link(&parts_, address, std::move(hello), std::move(key));
-  if (!greeted) co_return std::unexpected(greeted.error());
-  greeted->peer.is_join = is_join;
-  greeted->peer.is_trial = false;
-  if (const auto admitted = co_await admit(*greeted); !admitted) {
-    greeted->stream->close();
+  CONCLAVE_CO_TRY_ASSIGN(auto greeted,
+                         co_await dial_link(&parts_, address, std::move(hello), std::move(key)));
+  greeted.peer.is_join = is_join;
+  greeted.peer.is_trial = false;
+  if (const auto admitted = co_await admit(greeted); !admitted) {
+    greeted.stream->close();
     co_return fail(address, admitted.error());
   }
-  links_.add(*greeted, false);
-  co_return is_join ? co_await await_entry(greeted->peer.datacenter) : Result<void>();
+  links_.add(greeted, false);
+  co_return is_join ? co_await await_entry(greeted.peer.datacenter) : Result<void>();
 }
 
 void Federation::dial_missing() {

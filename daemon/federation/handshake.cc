@@ -69,21 +69,20 @@ Task<Result<Greeted>> dial_link(const FederationParts* parts, std::string addres
       .hello = key ? Hello{Purpose::keyed_link, key->id} : Hello{Purpose::link, hello},
       .timeout = self.is_join ? handshake_max : link_silence_max,
       .tls = key ? NodeTls() : parts->tls};
-  auto dialled = co_await dial(parts->main, std::move(options));
-  if (!dialled) co_return std::unexpected(dialled.error());
-  Result<HelloAnswer> answer = dialled->answer;
+  CONCLAVE_CO_TRY_ASSIGN(auto dialled, co_await dial(parts->main, std::move(options)));
+  Result<HelloAnswer> answer = dialled.answer;
   if (key && !answer->refusal) {
-    answer = co_await greet_with_key(dialled->stream, key->secret, hello);
+    answer = co_await greet_with_key(dialled.stream, key->secret, hello);
   }
   if (answer && answer->refusal) {
     const bool is_own = answer->refusal->code == RefusalCode::wrong_receiver;
     answer = fail(is_own ? ErrorCode::exists : ErrorCode::denied, answer->refusal->sentence);
   }
-  Result<Greeted> greeted = Greeted{dialled->stream, {}, key ? key->id : "", true};
+  Result<Greeted> greeted = Greeted{dialled.stream, {}, key ? key->id : "", true};
   greeted = answer ? read_peer(*parts, std::move(*greeted), answer->details)
                    : std::unexpected(answer.error());
   if (greeted) co_return greeted;
-  dialled->stream->close();
+  dialled.stream->close();
   co_return fail(address, greeted.error());
 }
 
@@ -98,11 +97,10 @@ Task<Result<Greeted>> receive_link(const FederationParts* parts,
     co_return fail(ErrorCode::denied,
                    "the link token is unknown: it has expired, or the datacenter was unlinked");
   }
-  const auto key = unseal_key(*parts, *sealed);
-  if (!key) co_return std::unexpected(key.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto key, unseal_key(*parts, *sealed));
   const std::string welcome = encode_welcome({});
   Result<void> done = co_await stream->write(welcome);
-  if (done) done = co_await start_keyed_tls(stream, key->secret, true);
+  if (done) done = co_await start_keyed_tls(stream, key.secret, true);
   if (!done) {
     stream->close();
     co_return std::unexpected(done.error());
@@ -110,7 +108,7 @@ Task<Result<Greeted>> receive_link(const FederationParts* parts,
   const auto details = co_await stream->read_frame();
   stream->lift_deadline();
   if (!details) co_return std::unexpected(details.error());
-  co_return read_peer(*parts, {stream, {}, key->id, false}, *details);
+  co_return read_peer(*parts, {stream, {}, key.id, false}, *details);
 }
 
 Task<bool> answer_link(std::shared_ptr<FramedStream> stream, Result<LinkHello> self) {

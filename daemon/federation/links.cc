@@ -159,10 +159,9 @@ void Links::announce(LinkNews news) {
 
 Task<Result<api::RpcReply>> Links::on_ping(std::shared_ptr<Link> link, std::string body) {
   if (link == nullptr || body.empty() || link->is_trial) co_return api::RpcReply("");
-  auto news = api::decode_body<LinkNews>(body);
-  if (!news) co_return std::unexpected(news.error());
-  if (news->datacenters.empty()) news->datacenters = std::move(link->heard.datacenters);
-  link->heard = std::move(*news);
+  CONCLAVE_CO_TRY_ASSIGN(auto news, api::decode_body<LinkNews>(body));
+  if (news.datacenters.empty()) news.datacenters = std::move(link->heard.datacenters);
+  link->heard = std::move(news);
   linked_.notify_all();
   changed_();
   co_return api::RpcReply("");
@@ -242,13 +241,13 @@ Task<Result<api::Response>> Links::call(std::string datacenter, api::Request req
 
 Task<Result<std::string>> Links::read_on(std::shared_ptr<Link> link, api::Request request) {
   request.set_header(api::takes_body_header, "1");
-  auto reply = co_await link->calls->call(
-      api::RpcMethod::link_request,
-      envelope(link->peer.datacenter, parts_.options.datacenter,
-               api::encode_forwarded(request, parts_.options.server.name)),
-      link_call_max, nullptr);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return co_await body_of(api::decode_answer(std::move(*reply)), trial_bytes_max);
+  CONCLAVE_CO_TRY_ASSIGN(auto reply,
+                         co_await link->calls->call(
+                             api::RpcMethod::link_request,
+                             envelope(link->peer.datacenter, parts_.options.datacenter,
+                                      api::encode_forwarded(request, parts_.options.server.name)),
+                             link_call_max, nullptr));
+  co_return co_await body_of(api::decode_answer(std::move(reply)), trial_bytes_max);
 }
 
 Task<Result<api::RpcReply>> Links::on_request(std::shared_ptr<Link> link, std::string body,
@@ -270,9 +269,8 @@ Task<Result<api::RpcReply>> Links::on_request(std::shared_ptr<Link> link, std::s
   if (!is_direct && sender != nullptr && sender->is_removed) {
     co_return fail(ErrorCode::io, origin + " was unlinked");
   }
-  auto forwarded = api::decode_forwarded(in.rest());
-  if (!forwarded) co_return std::unexpected(forwarded.error());
-  api::Request& request = forwarded->request;
+  CONCLAVE_CO_TRY_ASSIGN(auto forwarded, api::decode_forwarded(in.rest()));
+  api::Request& request = forwarded.request;
   request.set_header(api::agent_write_header, "");
   request.set_header(api::origin_header, origin);
   const auto& keys = parts_.stored.keys;
@@ -314,10 +312,9 @@ Task<Result<std::string>> body_of(Result<api::Response> response, std::size_t by
     body = **shared;
   }
   while (auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response->body)) {
-    const auto piece = co_await (*stream)->next();
-    if (!piece) co_return std::unexpected(piece.error());
-    if (piece->empty()) break;
-    body += *piece;
+    CONCLAVE_CO_TRY_ASSIGN(const auto piece, co_await (*stream)->next());
+    if (piece.empty()) break;
+    body += piece;
     if (body.size() > bytes_max) {
       co_return fail(ErrorCode::too_large,
                      "the response has more than " + std::to_string(bytes_max >> 20) + " MiB");

@@ -129,20 +129,19 @@ Task<Result<void>> MirrorFollower::advance(api::Mirror mirror) {
 
 Task<Result<void>> MirrorFollower::commit(ChangeMirror command) {
   std::string by = "mirror of " + command.mirror.datacenter;
-  const auto outcome = co_await parts_.replica.propose_as_leader(
-      {.body = std::move(command), .request_id = {}, .by = std::move(by)});
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (!outcome->done) co_return fail(ErrorCode::exists, "the mirror is being changed concurrently");
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await parts_.replica.propose_as_leader(
+                             {.body = std::move(command), .request_id = {}, .by = std::move(by)}));
+  if (!outcome.done) co_return fail(ErrorCode::exists, "the mirror is being changed concurrently");
   co_return Result<void>();
 }
 
 Task<Result<void>> MirrorFollower::redefine(
     std::function<Result<api::Mirror>(const ReadRows&)> change) {
   for (int tries = 1;; ++tries) {
-    auto mirror = change(parts_.reader.open().rows());
-    if (!mirror) co_return std::unexpected(mirror.error());
-    const std::string datacenter = mirror->datacenter;
-    const Result<void> done = co_await commit({.mirror = std::move(*mirror)});
+    CONCLAVE_CO_TRY_ASSIGN(auto mirror, change(parts_.reader.open().rows()));
+    const std::string datacenter = mirror.datacenter;
+    const Result<void> done = co_await commit({.mirror = std::move(mirror)});
     if (!done && done.error().code == ErrorCode::exists && tries < redefine_tries) continue;
     const auto followed = followed_.find(datacenter);
     if (followed != followed_.end() && followed->second != nullptr) followed->second->cancel();
@@ -160,9 +159,8 @@ Task<Result<void>> MirrorFollower::add(std::string datacenter, api::MirrorReques
     }
     return mirror;
   };
-  const auto wanted = change(parts_.reader.open().rows());
-  if (!wanted) co_return std::unexpected(wanted.error());
-  if (const auto probed = co_await ask_source(*wanted, true); !probed) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto wanted, change(parts_.reader.open().rows()));
+  if (const auto probed = co_await ask_source(wanted, true); !probed) {
     co_return fail(datacenter, probed.error());
   }
   co_return co_await redefine(change);

@@ -68,9 +68,8 @@ Task<Result<void>> Federation::await_entry(std::string datacenter) {
 }
 
 Task<Result<void>> Federation::join(std::string address) {
-  const auto complete = join_address(address, default_wan_port);
-  if (!complete) co_return std::unexpected(complete.error());
-  const Result<void> done = co_await connect(*complete, std::nullopt, true);
+  CONCLAVE_CO_TRY_ASSIGN(const auto complete, join_address(address, default_wan_port));
+  const Result<void> done = co_await connect(complete, std::nullopt, true);
   co_return !done && done.error().code == ErrorCode::exists ? Result<void>() : done;
 }
 
@@ -83,13 +82,12 @@ Task<Result<api::NewJoinToken>> Federation::create_link_token(api::LinkTokenRequ
                   .addresses = {},
                   .key_id = random_uuid(),
                   .key = {random_bytes(link_key_bytes)}};
-  const auto sealed = parts_.seal->close(token.key.data);
-  if (!sealed) co_return std::unexpected(sealed.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto sealed, parts_.seal->close(token.key.data));
   const Nanos expires_at = parts_.clock.wall_now() + *ttl;
   const bool is_first = stored_row_.empty();
   const auto done = co_await change([&](api::Federation& federation) {
     federation.keys.push_back({.id = token.key_id,
-                               .sealed = {*sealed},
+                               .sealed = {sealed},
                                .datacenter = {},
                                .expires_at = expires_at,
                                .shares_tokens = !request.is_independent && parts_.has_acl()});
@@ -131,11 +129,10 @@ Task<Result<Greeted>> Federation::dial_any(LinkToken token, LinkHello hello) {
 Task<Result<api::LinkPlan>> Federation::plan_link(LinkToken token, bool is_independent) {
   LinkHello hello = self();
   hello.is_trial = true;
-  auto greeted = co_await dial_any(token, hello);
-  if (!greeted) co_return std::unexpected(greeted.error());
-  LinkHello& peer = greeted->peer;
+  CONCLAVE_CO_TRY_ASSIGN(auto greeted, co_await dial_any(token, hello));
+  LinkHello& peer = greeted.peer;
   peer.is_trial = true;
-  const auto trial = links_.add(*greeted, true);
+  const auto trial = links_.add(greeted, true);
   api::Federation with_key = parts_.stored;
   add_link_key(with_key, token, {}, peer);
   Result<void> done = check_link(with_key, hello, peer, token.key_id, parts_.clock.wall_now());
@@ -172,33 +169,30 @@ Task<Result<api::LinkPlan>> Federation::plan_link(LinkToken token, bool is_indep
 }
 
 Task<Result<api::LinkPlan>> Federation::link(api::LinkRequest request, bool is_plan) {
-  const auto token = parse_link_token(request.token);
-  if (!token) co_return std::unexpected(token.error());
-  auto plan = co_await plan_link(*token, request.is_independent);
+  CONCLAVE_CO_TRY_ASSIGN(const auto token, parse_link_token(request.token));
+  auto plan = co_await plan_link(token, request.is_independent);
   if (!plan || is_plan) co_return plan;
-  const auto sealed = parts_.seal->close(token->key.data);
-  if (!sealed) co_return std::unexpected(sealed.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto sealed, parts_.seal->close(token.key.data));
   LinkHello hello = self();
   hello.is_join = true;
   hello.shares_tokens = !request.is_independent;
-  auto greeted = co_await dial_any(*token, hello);
-  if (!greeted) co_return std::unexpected(greeted.error());
-  LinkHello& peer = greeted->peer;
+  CONCLAVE_CO_TRY_ASSIGN(auto greeted, co_await dial_any(token, hello));
+  LinkHello& peer = greeted.peer;
   peer.is_join = true;
   peer.shares_tokens = peer.shares_tokens && hello.shares_tokens;
   Result<void> done = co_await change([&](api::Federation& federation) -> Result<void> {
-    add_link_key(federation, *token, *sealed, peer);
-    CONCLAVE_TRY(check_link(federation, hello, peer, token->key_id, parts_.clock.wall_now()));
-    note_join(federation, hello, peer, token->key_id);
+    add_link_key(federation, token, sealed, peer);
+    CONCLAVE_TRY(check_link(federation, hello, peer, token.key_id, parts_.clock.wall_now()));
+    note_join(federation, hello, peer, token.key_id);
     follow_members(federation);
     if (plan->copies_tokens) federation.primary = peer.datacenter;
     return {};
   });
   if (done) {
-    links_.add(*greeted, false);
+    links_.add(greeted, false);
     done = co_await await_entry(peer.datacenter);
   } else {
-    greeted->stream->close();
+    greeted.stream->close();
   }
   if (!done) co_return std::unexpected(done.error());
   co_return plan;

@@ -22,10 +22,10 @@ constexpr Nanos call_timeout = std::chrono::seconds(35);
 /// Tasks start lazily, so `rpc` is used only when this task is awaited on the main loop.
 Task<Result<api::Response>> call_on_main(api::LastingRpc* rpc, std::string address,
                                          std::string body, Nanos timeout) {
-  auto reply = co_await rpc->call_until(std::move(address), api::RpcMethod::http, std::move(body),
-                                        timeout, nullptr);
-  if (!reply) co_return std::unexpected(std::move(reply).error());
-  co_return api::decode_answer(std::move(*reply));
+  CONCLAVE_CO_TRY_ASSIGN(auto reply,
+                         co_await rpc->call_until(std::move(address), api::RpcMethod::http,
+                                                  std::move(body), timeout, nullptr));
+  co_return api::decode_answer(std::move(reply));
 }
 
 constexpr Nanos leader_wait_max = std::chrono::seconds(1);
@@ -55,24 +55,22 @@ std::string node_of(const api::Request& request, const api::RpcPeer& caller) {
 
 Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, api::RpcPeer caller,
                                         std::shared_ptr<api::CallEnd> end, std::string body) {
-  auto call = api::decode_forwarded(body);
-  if (!call) co_return std::unexpected(call.error());
-  const auto allowed = check_speaker(caller, node_of(call->request, caller), call->node);
-  if (!allowed) co_return std::unexpected(allowed.error());
-  if (!call->node.empty()) {
-    call->request.headers.push_back({std::string(api::asked_node_id_header), caller.node_id});
+  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_forwarded(body));
+  CONCLAVE_CO_TRY(check_speaker(caller, node_of(call.request, caller), call.node));
+  if (!call.node.empty()) {
+    call.request.headers.push_back({std::string(api::asked_node_id_header), caller.node_id});
   }
-  const bool may_go_elsewhere = !call->node.empty() && !api::is_read(call->request);
-  const std::size_t write = may_go_elsewhere && !call->request.has_parameter("wait") ? 1 : 0;
+  const bool may_go_elsewhere = !call.node.empty() && !api::is_read(call.request);
+  const std::size_t write = may_go_elsewhere && !call.request.has_parameter("wait") ? 1 : 0;
   with->writes += write;
   if (may_go_elsewhere && !co_await find_leader(&with->main, &with->replica)) {
     with->writes -= write;
     co_return fail(ErrorCode::io, std::string(api::no_cluster_leader));
   }
   // A request from a server is served here; one from an agent may be forwarded to the leader.
-  if (call->node.empty()) call->request.headers.push_back({std::string(forwarded_mark), "1"});
-  const bool takes_body = !call->request.header(api::takes_body_header).empty();
-  api::Response response = co_await with->answer(std::move(call->request), end);
+  if (call.node.empty()) call.request.headers.push_back({std::string(forwarded_mark), "1"});
+  const bool takes_body = !call.request.header(api::takes_body_header).empty();
+  api::Response response = co_await with->answer(std::move(call.request), end);
   with->writes -= write;
   if (!takes_body) {
     if (const auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {

@@ -146,18 +146,16 @@ class Batches {
 /// Commits the next transaction, and returns the number of keys changed.
 Task<Result<std::uint64_t>> commit_batch(ServerContext* context, const Requester* requester,
                                          const api::Request* request, Batches* batches) {
-  auto txn = batches->next();
-  if (!txn) co_return std::unexpected(txn.error());
+  CONCLAVE_CO_TRY_ASSIGN(auto txn, batches->next());
   const auto keys =
-      std::ranges::count_if(txn->ops, [](const KvOp& op) { return op.verb != KvVerb::touch; });
-  auto command = make_command(*request, std::move(*txn));
-  if (!command) co_return std::unexpected(command.error());
+      std::ranges::count_if(txn.ops, [](const KvOp& op) { return op.verb != KvVerb::touch; });
+  CONCLAVE_CO_TRY_ASSIGN(auto command, make_command(*request, std::move(txn)));
   // A retried request plans only the remaining keys, so its batches differ and need new IDs.
-  if (request->has_parameter("batches")) command->request_id = random_uuid();
-  const auto outcome = co_await commit_any_size(context, requester, std::move(*command));
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (outcome->txn_errors.empty()) co_return static_cast<std::uint64_t>(keys);
-  co_return fail(ErrorCode::conflict, outcome->txn_errors.front().what);
+  if (request->has_parameter("batches")) command.request_id = random_uuid();
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await commit_any_size(context, requester, std::move(command)));
+  if (outcome.txn_errors.empty()) co_return static_cast<std::uint64_t>(keys);
+  co_return fail(ErrorCode::conflict, outcome.txn_errors.front().what);
 }
 
 }  // namespace

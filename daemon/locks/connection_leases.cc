@@ -39,8 +39,7 @@ Task<Result<std::string>> open_connection_lease(AccessContext* context) {
                                   .behavior = "release",
                                   .ttl = ttl}};
   }
-  const auto opened = co_await commit_as_server(context, std::move(command));
-  if (!opened) co_return std::unexpected(opened.error());
+  CONCLAVE_CO_TRY(co_await commit_as_server(context, std::move(command)));
   co_return id;
 }
 

@@ -30,8 +30,7 @@ std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
 Task<Result<std::string>> release_hold(AccessContext* context, LockHold hold) {
   std::string refusal = what_it_waited_for(whole_state(*context).rows(), hold);
   ReleaseLock release{.lock = hold.lock, .fence = hold.fence, .hold = hold.number};
-  const auto outcome = co_await commit_as_server(context, {.body = std::move(release)});
-  if (!outcome) co_return std::unexpected(outcome.error());
+  CONCLAVE_CO_TRY(co_await commit_as_server(context, {.body = std::move(release)}));
   co_return refusal;
 }
 
@@ -123,9 +122,9 @@ class LocalLockCalls final : public api::LockCalls {
 Task<Result<std::uint64_t>> try_lock(AccessContext* context, const Requester* requester,
                                      Command command) {
   const TakeLock take = *body_as<TakeLock>(command.body);
-  const auto outcome = co_await commit(context, requester, std::move(command));
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (outcome->done) co_return outcome->fence;
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await commit(context, requester, std::move(command)));
+  if (outcome.done) co_return outcome.fence;
   co_return fail(ErrorCode::conflict,
                  refusal_text(whole_state(*context).rows(), take.locks, take.limit, 0));
 }
@@ -156,15 +155,14 @@ Evaluation WatchHold::operator()(const PermittedRows& rows, ListOutput&) const {
 
 Task<Result<bool>> confirm_hold(AccessContext* context, Requester requester, LockHold hold) {
   RenewLock confirmation{.lock = hold.lock, .fence = hold.fence, .confirms = hold.number};
-  const auto outcome = co_await commit(context, &requester, {.body = std::move(confirmation)});
-  if (!outcome) co_return std::unexpected(outcome.error());
-  co_return outcome->done;
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await commit(context, &requester, {.body = std::move(confirmation)}));
+  co_return outcome.done;
 }
 
 Task<Result<std::string>> release_hold_for_agent(AccessContext* context, const Requester* requester,
                                                  LockHold hold) {
-  const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
-  if (!barrier) co_return std::unexpected(barrier.error());
+  CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
   const auto lock_request = find_lock_request(whole_state(*context).rows(), hold.fence);
   const Hold* known = lock_request ? lock_request->hold(hold.number) : nullptr;
   const bool is_its_own = known != nullptr && is_connection_lease(hold.lease) &&

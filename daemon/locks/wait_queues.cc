@@ -263,8 +263,7 @@ void TaskWait::start(Nanos timeout, std::function<void(Result<TakenTask>)> compl
 Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken) {
   if (current_revision(*context) < taken.revision) {
     // This server is a follower and has to catch up.
-    const auto barrier = co_await await_barrier(context, nullptr, api::ReadOptions{});
-    if (!barrier) co_return std::unexpected(barrier.error());
+    CONCLAVE_CO_TRY(co_await await_barrier(context, nullptr, api::ReadOptions{}));
   }
   const ReadSnapshot snapshot = whole_state(*context);
   const auto task = find_task(snapshot.rows(), taken.fence);

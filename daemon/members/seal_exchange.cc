@@ -25,16 +25,14 @@ std::vector<std::string> keys_of(const SealExchange& exchange) {
 Task<Result<std::vector<std::string>>> exchange_seal_keys(api::Rpc* rpc, Seal* seal,
                                                           std::string address, std::uint64_t level,
                                                           Nanos timeout) {
-  const auto reply =
-      co_await rpc->call(std::move(address), exchange_seal, encode_exchange(*seal), timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  const auto exchange = api::decode_record<SealExchange>(*reply);
-  if (!exchange) co_return std::unexpected(exchange.error());
-  if (exchange->feature_level < level) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await rpc->call(std::move(address), exchange_seal,
+                                                              encode_exchange(*seal), timeout));
+  CONCLAVE_CO_TRY_ASSIGN(const auto exchange, api::decode_record<SealExchange>(reply));
+  if (exchange.feature_level < level) {
     co_return fail(ErrorCode::failed, "it runs an older version");
   }
-  std::vector<std::string> keys = keys_of(*exchange);
-  if (const auto adopted = seal->adopt(keys); !adopted) co_return std::unexpected(adopted.error());
+  std::vector<std::string> keys = keys_of(exchange);
+  CONCLAVE_CO_TRY(seal->adopt(keys));
   co_return keys;
 }
 

@@ -51,8 +51,7 @@ Result<RangeResult> evaluate_range(const PermittedRows& rows, const RangeRequest
 
 Task<Result<RangeResult>> read_range(AccessContext* context, const Requester* requester,
                                      RangeRequest request) {
-  const auto barrier = co_await await_barrier(context, requester, request.options);
-  if (!barrier) co_return std::unexpected(barrier.error());
+  CONCLAVE_CO_TRY(co_await await_barrier(context, requester, request.options));
   std::string identity =
       fmt::format("range {} {} {} {}{}", request.revision, request.limit,
                   request.range.begin.size(), request.range.begin, request.range.end);

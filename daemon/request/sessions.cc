@@ -20,14 +20,11 @@ Result<void> check_session_permission(AccessContext& context, const Requester& r
 
 Task<Result<api::Session>> renew_session(AccessContext* context, const Requester* requester,
                                          std::string id) {
-  const auto allowed = check_session_permission(*context, *requester, id);
-  if (!allowed) co_return std::unexpected(allowed.error());
-  const auto renewed = co_await Guard::open(context->renewals).renew(id);
-  if (!renewed) co_return std::unexpected(renewed.error());
-  if (*renewed) {
+  CONCLAVE_CO_TRY(check_session_permission(*context, *requester, id));
+  CONCLAVE_CO_TRY_ASSIGN(const auto renewed, co_await Guard::open(context->renewals).renew(id));
+  if (renewed) {
     // The leader renewed the session, but this server may have to catch up before reading it.
-    const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
-    if (!barrier) co_return std::unexpected(barrier.error());
+    CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
     SessionListing listing = read_session(whole_state(*context).rows(), id);
     if (!listing.sessions.empty()) co_return std::move(listing.sessions.front());
   }

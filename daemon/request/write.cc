@@ -132,9 +132,7 @@ Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* r
 
 Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
                                       Command command, AgentWrite place) {
-  if (auto fits = check_sizes(*context->settings, command.body); !fits) {
-    co_return std::unexpected(std::move(fits).error());
-  }
+  CONCLAVE_CO_TRY(check_sizes(*context->settings, command.body));
   if (auto refusal = judge(*context, *requester, command)) {
     co_return std::move(*refusal);
   }

@@ -160,10 +160,9 @@ Task<Result<std::string>> AclReconciler::on_exchange(api::RpcPeer peer, std::str
 }
 
 Task<Result<void>> AclReconciler::write(WriteAcl body) {
-  const auto outcome =
-      co_await parts_.replica.propose_as_leader({.body = std::move(body), .request_id = {}});
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await parts_.replica.propose_as_leader(
+                                                 {.body = std::move(body), .request_id = {}}));
+  if (!outcome.error.empty()) co_return fail(ErrorCode::failed, outcome.error);
   // If the write was not applied, a concurrent write won; the next round checks again.
   co_return Result<void>();
 }
@@ -171,9 +170,8 @@ Task<Result<void>> AclReconciler::write(WriteAcl body) {
 Task<Result<void>> AclReconciler::raise_level() {
   const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
   if (level >= access_control_level) co_return Result<void>();
-  const auto outcome = co_await parts_.replica.propose_as_leader(
-      {.body = SetFeatureLevel{access_control_level}, .request_id = {}});
-  if (!outcome) co_return std::unexpected(outcome.error());
+  CONCLAVE_CO_TRY(co_await parts_.replica.propose_as_leader(
+      {.body = SetFeatureLevel{access_control_level}, .request_id = {}}));
   co_return Result<void>();
 }
 
@@ -183,9 +181,9 @@ Task<Result<void>> AclReconciler::take_over_consul_records() {
   {
     const ReadSnapshot snapshot = parts_.reader.open();
     if (!has_consul_records(snapshot.rows())) co_return Result<void>();
-    auto read = read_consul_records(snapshot.rows(), *parts_.options.access.seal);
-    if (!read) co_return std::unexpected(read.error());
-    objects = std::move(*read);
+    CONCLAVE_CO_TRY_ASSIGN(auto read,
+                           read_consul_records(snapshot.rows(), *parts_.options.access.seal));
+    objects = std::move(read);
     std::erase_if(objects, [&](const auto& object) { return is_there(snapshot.rows(), object); });
   }
   log_info("server", "ACL objects imported from Consul: {}", objects.size());
@@ -216,11 +214,10 @@ Task<Result<void>> AclReconciler::write_what_is_missing() {
     }
     const std::string& secret = options.initial_management;
     if (!secret.empty() && !find_acl_token_by_secret(rows, secret)) {
-      auto sealed = options.seal->close(secret);
-      if (!sealed) co_return std::unexpected(sealed.error());
+      CONCLAVE_CO_TRY_ASSIGN(auto sealed, options.seal->close(secret));
       api::AclToken token{.accessor_id = random_uuid(),
                           .secret_hash = {hash_of_secret(secret)},
-                          .sealed_secret = {std::move(*sealed)},
+                          .sealed_secret = {std::move(sealed)},
                           .description = "Initial Management Token",
                           .policies = {{.id = std::string(api::management_policy_id)}},
                           .created_at = now};

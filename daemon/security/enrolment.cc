@@ -127,10 +127,9 @@ Task<Result<std::string>> Enrolment::on_unauthenticated(std::string details, std
 }
 
 Task<Result<std::string>> Enrolment::on_forwarded(std::string body) {
-  auto call = api::decode_record<EnrolCall>(body);
-  if (!call) co_return std::unexpected(call.error());
+  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<EnrolCall>(body));
   if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
-  co_return co_await enrol_as_leader(std::move(*call));
+  co_return co_await enrol_as_leader(std::move(call));
 }
 
 Task<Result<std::string>> Enrolment::enrol(EnrolCall call) {
@@ -183,12 +182,9 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
                          : "this cluster is not secured: start the node with -retry-join instead");
     }
     api::ClusterSecurity security = before;
-    const auto allowed = authorize(call, security, now);
-    if (!allowed) co_return std::unexpected(allowed.error());
+    CONCLAVE_CO_TRY(authorize(call, security, now));
     const auto known = find_member(parts_.reader.open().rows(), call.name);
-    if (const auto free = check_place(parts_.reader.open().rows(), call); !free) {
-      co_return std::unexpected(free.error());
-    }
+    CONCLAVE_CO_TRY(check_place(parts_.reader.open().rows(), call));
     // Revoke the certificates of the name's previous owner.
     if (known && !call.pass.empty()) security_.add_revoked(security, call.name);
     if (security == before) break;
@@ -205,15 +201,15 @@ Task<Result<std::string>> Enrolment::enrol_as_leader(EnrolCall call) {
       .name = call.name,
       .address = call.address,
       .tags = {{"dc", parts_.card().node.datacenter}, {"role", call.server ? "consul" : "node"}}};
-  auto certificate =
+  CONCLAVE_CO_TRY_ASSIGN(
+      auto certificate,
       certify({.member = member,
                .domain = parts_.options.domain,
                .public_key = call.public_key,
                .revision = stored_revision(snapshot.rows()),
                .more = parts_.options.certifies_agents ? call.more : CertificateNames{}},
-              "", security, *parts_.options.access.seal, now);
-  if (!certificate) co_return std::unexpected(certificate.error());
-  std::string reply = api::encode_record(EnrolReply{.certificate = std::move(*certificate),
+              "", security, *parts_.options.access.seal, now));
+  std::string reply = api::encode_record(EnrolReply{.certificate = std::move(certificate),
                                                     .number = security.modify_index,
                                                     .step = security.step});
   if (reply.size() + 1 >= hello_bytes_max) co_return refuse("the node name is too long");

@@ -36,10 +36,9 @@ Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
   }
   Nanos ttl = join_token_ttl;
   if (!request.ttl.empty()) {
-    const auto given = parse_duration(request.ttl);
-    if (!given) co_return std::unexpected(given.error());
-    if (*given <= Nanos{}) co_return refuse("the TTL of a join token must be positive");
-    ttl = *given;
+    CONCLAVE_CO_TRY_ASSIGN(const auto given, parse_duration(request.ttl));
+    if (given <= Nanos{}) co_return refuse("the TTL of a join token must be positive");
+    ttl = given;
   }
   JoinToken token{.ca = {fingerprint_of(security.ca_bundle)},
                   .id = random_uuid(),
@@ -54,8 +53,7 @@ Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
                                     .uses_left = request.uses,
                                     .expires_at = parts_.clock.wall_now() + ttl};
   security.join_tokens.push_back(record);
-  if (auto done = co_await write(std::move(security)); !done)
-    co_return std::unexpected(done.error());
+  CONCLAVE_CO_TRY(co_await write(std::move(security)));
   co_return api::NewJoinToken{
       .id = record.id, .token = encode_join_token(token), .expires = format_utc(record.expires_at)};
 }

@@ -84,9 +84,8 @@ Task<Result<std::string>> NodeTokens::secret_of(std::string node) {
       if (secret && token == *before) co_return *secret;
     }
     if (!secret) {
-      auto given = give_secret(token, seal);
-      if (!given) co_return std::unexpected(given.error());
-      secret = std::move(*given);
+      CONCLAVE_CO_TRY_ASSIGN(auto given, give_secret(token, seal));
+      secret = std::move(given);
     }
     const Result<bool> done = co_await write({std::move(token)});
     if (!done) co_return std::unexpected(done.error());
@@ -114,8 +113,7 @@ Task<Result<void>> NodeTokens::replace_secrets() {
   while (!tokens.empty()) {
     std::vector<api::AclObject> batch;
     for (; !tokens.empty() && batch.size() < acl_objects_max; tokens.pop_back()) {
-      const auto secret = give_secret(tokens.back(), *parts_.options.access.seal);
-      if (!secret) co_return std::unexpected(secret.error());
+      CONCLAVE_CO_TRY(give_secret(tokens.back(), *parts_.options.access.seal));
       batch.emplace_back(std::move(tokens.back()));
     }
     const Result<bool> done = co_await write(std::move(batch));
@@ -148,8 +146,7 @@ Task<Result<void>> NodeTokens::complete() {
     });
   }
   for (std::string& node : absent) {
-    const auto made = co_await secret_of(std::move(node));
-    if (!made) co_return std::unexpected(made.error());
+    CONCLAVE_CO_TRY(co_await secret_of(std::move(node)));
   }
   for (int failures = 0; failures < token_attempts_max;) {
     std::vector<api::AclObject> changed;
@@ -177,12 +174,13 @@ Task<Result<void>> NodeTokens::complete() {
 Task<Result<bool>> NodeTokens::write(std::vector<api::AclObject> tokens,
                                      std::vector<AclRemoval> removed) {
   for (api::AclObject& object : tokens) api::set_hash(std::get<api::AclToken>(object));
-  const auto outcome = co_await parts_.replica.propose_as_leader(
-      {.body = WriteAcl{.objects = std::move(tokens), .removed = std::move(removed)},
-       .request_id = {}});
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
-  co_return outcome->done;
+  CONCLAVE_CO_TRY_ASSIGN(
+      const auto outcome,
+      co_await parts_.replica.propose_as_leader(
+          {.body = WriteAcl{.objects = std::move(tokens), .removed = std::move(removed)},
+           .request_id = {}}));
+  if (!outcome.error.empty()) co_return fail(ErrorCode::failed, outcome.error);
+  co_return outcome.done;
 }
 
 }  // namespace conclave::daemon

@@ -185,51 +185,46 @@ Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
     reply->ask_again = std::chrono::seconds(1);
     co_return reply;
   }
-  auto token = co_await access_.node_tokens().secret_of(call.name);
-  if (!token) co_return std::unexpected(token.error());
-  reply->security.token = std::move(*token);
+  CONCLAVE_CO_TRY_ASSIGN(auto token, co_await access_.node_tokens().secret_of(call.name));
+  reply->security.token = std::move(token);
   co_return reply;
 }
 
 Task<Result<SecurityReply>> SecurityController::forward_to_leader(SecurityCall call) {
   std::string leader = parts_.replica.leader().leader_address;
   if (leader.empty()) co_return no_leader();
-  const auto reply = co_await parts_.rpc.call(std::move(leader), api::RpcMethod::pass_security,
-                                              api::encode_record(call), membership_call_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::decode_record<SecurityReply>(*reply);
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await parts_.rpc.call(
+                                               std::move(leader), api::RpcMethod::pass_security,
+                                               api::encode_record(call), membership_call_timeout));
+  co_return api::decode_record<SecurityReply>(reply);
 }
 
 Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::string body) {
-  auto call = api::decode_record<SecurityCall>(body);
-  if (!call) co_return std::unexpected(call.error());
-  if (call->id != peer.node_id || call->name != peer.name) {
+  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<SecurityCall>(body));
+  if (call.id != peer.node_id || call.name != peer.name) {
     co_return fail(ErrorCode::denied, "a node may only request its own certificate");
   }
   // Servers have the CA key and never make this call, so reject a caller using a server's name.
-  const auto member = find_member(parts_.reader.open().rows(), call->name);
+  const auto member = find_member(parts_.reader.open().rows(), call.name);
   if (member && is_server(*member)) {
-    co_return fail(ErrorCode::denied, call->name + " is a server and issues its own certificate");
+    co_return fail(ErrorCode::denied, call.name + " is a server and issues its own certificate");
   }
   // The caller's connection may predate the revocation.
-  if (is_shut_out(read(), call->name, call->certificate, call->public_key)) {
+  if (is_shut_out(read(), call.name, call.certificate, call.public_key)) {
     co_return fail(ErrorCode::denied,
                    fmt::format("the certificate of {} was revoked: start it with a join token "
                                "(`conclave cluster join-token`)",
-                               call->name));
+                               call.name));
   }
-  const auto reply = co_await tell(std::move(*call));
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::encode_record(*reply);
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await tell(std::move(call)));
+  co_return api::encode_record(reply);
 }
 
 Task<Result<std::string>> SecurityController::on_forwarded(std::string body) {
-  auto call = api::decode_record<SecurityCall>(body);
-  if (!call) co_return std::unexpected(call.error());
+  CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<SecurityCall>(body));
   if (!parts_.raft.is_leader()) co_return no_leader();
-  const auto reply = co_await tell(std::move(*call));
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::encode_record(*reply);
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await tell(std::move(call)));
+  co_return api::encode_record(reply);
 }
 
 // --- the leader
@@ -291,10 +286,10 @@ Task<std::map<std::string, NodeSecurityStatus>> SecurityController::ask_servers(
 }
 
 Task<Result<NodeSecurityStatuses>> SecurityController::ask(std::string address) {
-  const auto reply = co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security, {},
-                                              statuses_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::decode_record<NodeSecurityStatuses>(*reply);
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply,
+                         co_await parts_.rpc.call(std::move(address), api::RpcMethod::list_security,
+                                                  {}, statuses_timeout));
+  co_return api::decode_record<NodeSecurityStatuses>(reply);
 }
 
 api::SecurityReport SecurityController::report_of(
@@ -358,15 +353,15 @@ Task<Result<void>> SecurityController::write(api::ClusterSecurity security) {
   std::erase_if(security.revoked, [&](const api::RevokedNode& one) { return one.until <= now; });
   std::erase_if(security.join_tokens,
                 [&](const api::JoinTokenRecord& one) { return one.expires_at <= now; });
-  const auto outcome = co_await parts_.replica.propose_as_leader(
-      {.body = SetSecurity{std::move(security)}, .request_id = {}});
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (!outcome->error.empty()) co_return fail(ErrorCode::failed, outcome->error);
-  if (!outcome->done) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await parts_.replica.propose_as_leader(
+                             {.body = SetSecurity{std::move(security)}, .request_id = {}}));
+  if (!outcome.error.empty()) co_return fail(ErrorCode::failed, outcome.error);
+  if (!outcome.done) {
     co_return fail(ErrorCode::unavailable,
                    "the cluster's security settings were changed concurrently: try again");
   }
-  number_ = outcome->revision;
+  number_ = outcome.revision;
   co_return Result<void>();
 }
 
@@ -380,37 +375,36 @@ Task<Result<void>> SecurityController::change_on_main(api::SecurityChange reques
   const api::ClusterSecurity before = read();
   api::ClusterSecurity security = before;
   if (!request.certificate_ttl.empty()) {
-    const auto ttl = parse_duration(request.certificate_ttl);
-    if (!ttl) co_return std::unexpected(ttl.error());
-    if (*ttl < certificate_ttl_min) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto ttl, parse_duration(request.certificate_ttl));
+    if (ttl < certificate_ttl_min) {
       co_return refuse("the certificate TTL must be at least 5s");
     }
-    security.certificate_ttl = *ttl;
+    security.certificate_ttl = ttl;
   }
-  const auto step = request.step.empty() ? security.step : read_step(request.step);
-  if (!step) co_return std::unexpected(step.error());
-  if (*step != security.step) {
-    if (!is_next(security.step, *step)) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto step,
+                         request.step.empty() ? security.step : read_step(request.step));
+  if (step != security.step) {
+    if (!is_next(security.step, step)) {
       co_return refuse(fmt::format("cannot move from security step {} directly to {}",
                                    api::step_text(security.step), request.step));
     }
     const auto statuses = co_await ask_servers();
-    if (std::string lag = lag_of(report_of(statuses), *step); !lag.empty()) {
+    if (std::string lag = lag_of(report_of(statuses), step); !lag.empty()) {
       co_return fail(ErrorCode::failed, std::move(lag));
     }
-    if (*step > security.step) {
-      if (auto done = co_await access_.prepare(*step); !done) co_return done;
+    if (step > security.step) {
+      if (auto done = co_await access_.prepare(step); !done) co_return done;
     }
-    if (*step != api::SecurityStep::open && security.ca_bundle.empty()) {
+    if (step != api::SecurityStep::open && security.ca_bundle.empty()) {
       auto made = add_ca(security, *parts_.options.access.seal, parts_.card().node.datacenter,
                          parts_.clock.wall_now());
       if (!made) co_return made;
     }
-    security.step = *step;
+    security.step = step;
   }
   if (security == before) co_return Result<void>();
   auto written = co_await write(std::move(security));
-  if (written) log_info("server", "the cluster's security step is now {}", api::step_text(*step));
+  if (written) log_info("server", "the cluster's security step is now {}", api::step_text(step));
   co_return written;
 }
 

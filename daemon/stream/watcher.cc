@@ -201,11 +201,9 @@ Task<Result<std::unique_ptr<Watcher>>> begin_watch(AccessContext* context, Reque
   // A client that resumes needs no read barrier, unless this server may be behind.
   if (!options.after || options.after->revision > current_revision(*context) || options.ends ||
       !is_in_contact(context->replica)) {
-    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
-    if (!barrier) co_return std::unexpected(barrier.error());
+    CONCLAVE_CO_TRY(co_await await_barrier(context, &requester, api::ReadOptions{}));
   }
-  const auto allowed = with_read_filter(*context, requester, [](MaySee) {});
-  if (!allowed) co_return std::unexpected(allowed.error());
+  CONCLAVE_CO_TRY(with_read_filter(*context, requester, [](MaySee) {}));
   requester.audit = nullptr;  // The audit entry lives only as long as the request.
   context->watches_begun.add();
   co_return std::make_unique<Watcher>(*context, std::move(requester), std::move(options));

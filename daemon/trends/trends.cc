@@ -80,10 +80,9 @@ Task<void> Trends::exchange_with_leader() {
 }
 
 Task<Result<std::string>> Trends::answer(std::string body) {
-  const auto request = api::decode_record<SampleExchange>(body);
-  if (!request) co_return std::unexpected(request.error());
-  const SampleExchange reply{.after = request->after, .servers = samples_.after(request->after)};
-  samples_.add(request->servers, unix_now());
+  CONCLAVE_CO_TRY_ASSIGN(const auto request, api::decode_record<SampleExchange>(body));
+  const SampleExchange reply{.after = request.after, .servers = samples_.after(request.after)};
+  samples_.add(request.servers, unix_now());
   co_return api::encode_record(reply);
 }
 
@@ -99,12 +98,11 @@ Task<Result<void>> Trends::exchange(std::string address) {
     request.after = last->second - std::min(last->second, overlap_s);
   }
   request.servers = samples_.after(request.after);
-  const auto body = co_await rpc_.call(address, api::RpcMethod::recent_metrics,
-                                       api::encode_record(request), exchange_timeout);
-  if (!body) co_return std::unexpected(body.error());
-  const auto reply = api::decode_record<SampleExchange>(*body);
-  if (!reply) co_return std::unexpected(reply.error());
-  samples_.add(reply->servers, unix_now());
+  CONCLAVE_CO_TRY_ASSIGN(const auto body,
+                         co_await rpc_.call(address, api::RpcMethod::recent_metrics,
+                                            api::encode_record(request), exchange_timeout));
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply, api::decode_record<SampleExchange>(body));
+  samples_.add(reply.servers, unix_now());
   if (exchanged_term_ == term) exchanged_at_[address] = began;
   co_return Result<void>{};
 }

@@ -130,10 +130,10 @@ Task<Result<DigestAnswer>> Verifier::ask(raft::Server server, std::uint64_t numb
   if (stopped_) co_return std::unexpected(not_leading());
   if (server.id.value == parts_.node_id) co_return own_answer(number);
   std::string call = api::encode_record(DigestCall{number});
-  const auto body = co_await parts_.rpc.call(server.address, api::RpcMethod::replica_digest,
-                                             std::move(call), digest_call_timeout);
-  if (!body) co_return std::unexpected(body.error());
-  co_return api::decode_record<DigestAnswer>(*body);
+  CONCLAVE_CO_TRY_ASSIGN(const auto body,
+                         co_await parts_.rpc.call(server.address, api::RpcMethod::replica_digest,
+                                                  std::move(call), digest_call_timeout));
+  co_return api::decode_record<DigestAnswer>(body);
 }
 
 }  // namespace conclave::daemon

@@ -35,10 +35,9 @@ Task<Result<std::string>> ask_metadata(Loop* loop, std::string method, std::stri
   request.headers = std::move(headers);
   request.timeout = metadata_timeout;
   request.body_bytes_max = credentials_bytes_max;
-  const auto response = co_await http_call(*loop, std::move(request));
-  if (!response) co_return std::unexpected(response.error());
-  if (response->status == 200) co_return std::string(trim_spaces(response->body));
-  co_return fail(ErrorCode::failed, fmt::format("{} answered {}", url, response->status));
+  CONCLAVE_CO_TRY_ASSIGN(const auto response, co_await http_call(*loop, std::move(request)));
+  if (response.status == 200) co_return std::string(trim_spaces(response.body));
+  co_return fail(ErrorCode::failed, fmt::format("{} answered {}", url, response.status));
 }
 
 /// Uses a session (IMDSv2) if the service grants one.
@@ -74,17 +73,15 @@ Task<Result<Credentials>> from_environment(Loop*, std::string) {
 Task<Result<Credentials>> from_web_identity(Loop* loop, std::string region) {
   const std::string path = variable("AWS_WEB_IDENTITY_TOKEN_FILE");
   if (path.empty()) co_return Credentials{};
-  const auto token = read_token(path);
-  if (!token) co_return std::unexpected(token.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto token, read_token(path));
   Query query{.scope = {"sts", std::move(region)},
               .form = {{"Action", "AssumeRoleWithWebIdentity"},
                        {"Version", "2011-06-15"},
                        {"RoleArn", variable("AWS_ROLE_ARN")},
                        {"RoleSessionName", variable_or("AWS_ROLE_SESSION_NAME", "conclave")},
-                       {"WebIdentityToken", *token}}};
-  const auto root = co_await call(loop, std::move(query));
-  if (!root) co_return std::unexpected(root.error());
-  const auto given = root->get_child_optional("AssumeRoleWithWebIdentityResult.Credentials");
+                       {"WebIdentityToken", token}}};
+  CONCLAVE_CO_TRY_ASSIGN(const auto root, co_await call(loop, std::move(query)));
+  const auto given = root.get_child_optional("AssumeRoleWithWebIdentityResult.Credentials");
   if (!given) co_return fail(ErrorCode::failed, "the response has no key");
   co_return Credentials{given->get("AccessKeyId", ""), given->get("SecretAccessKey", ""),
                         given->get("SessionToken", "")};
@@ -128,19 +125,18 @@ Task<Result<Credentials>> from_container(Loop* loop, std::string) {
       path.empty() ? variable("AWS_CONTAINER_CREDENTIALS_FULL_URI") : "http://169.254.170.2" + path;
   if (url.empty()) co_return Credentials{};
   const std::string file = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
-  const auto token =
-      file.empty() ? variable("AWS_CONTAINER_AUTHORIZATION_TOKEN") : read_token(file);
-  if (!token) co_return std::unexpected(token.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto token, file.empty()
+                                               ? variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")
+                                               : read_token(file));
   std::vector<Header> headers;
-  if (!token->empty()) headers.push_back({"Authorization", *token});
+  if (!token.empty()) headers.push_back({"Authorization", token});
   co_return from_json(co_await ask_metadata(loop, "GET", url, headers));
 }
 
 Task<Result<Credentials>> from_instance(Loop* loop, std::string) {
   const std::string path = "iam/security-credentials/";
-  const auto role = co_await ask_instance(loop, path);
-  if (!role) co_return std::unexpected(role.error());
-  co_return from_json(co_await ask_instance(loop, path + *role));
+  CONCLAVE_CO_TRY_ASSIGN(const auto role, co_await ask_instance(loop, path));
+  co_return from_json(co_await ask_instance(loop, path + role));
 }
 
 struct CredentialSource {

@@ -45,14 +45,12 @@ Task<Result<Xml>> call(Loop* loop, Query query) {
   // As the SDKs do. Emulators such as moto encode the form anew to verify its signature.
   boost::replace_all(request.body, "%20", "+");
   if (!query.credentials.access_key_id.empty()) {
-    const auto done = sign(request, query.credentials, query.scope, system_clock().wall_now());
-    if (!done) co_return std::unexpected(done.error());
+    CONCLAVE_CO_TRY(sign(request, query.credentials, query.scope, system_clock().wall_now()));
   }
-  const auto response = co_await http_call(*loop, request);
-  if (!response) co_return std::unexpected(response.error());
-  std::optional<XmlDocument> xml = parse_xml(response->body, Spaces::trim);
-  if (response->status == 200 && xml) co_return std::move(xml->root);
-  co_return fail(ErrorCode::failed, fmt::format("{} answered {}{}", request.url, response->status,
+  CONCLAVE_CO_TRY_ASSIGN(const auto response, co_await http_call(*loop, request));
+  std::optional<XmlDocument> xml = parse_xml(response.body, Spaces::trim);
+  if (response.status == 200 && xml) co_return std::move(xml->root);
+  co_return fail(ErrorCode::failed, fmt::format("{} answered {}{}", request.url, response.status,
                                                 xml ? fault_in(xml->root) : " without XML"));
 }
 

@@ -53,21 +53,19 @@ Task<Result<aws::Query>> instances_query(Loop* loop, Source source) {
 }  // namespace
 
 Task<Result<Hosts>> find_in_aws(Loop* loop, Source source) {
-  const auto first = co_await instances_query(loop, source);
-  if (!first) co_return std::unexpected(first.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto first, co_await instances_query(loop, source));
   Hosts hosts;
   std::string next;
   for (int page = 0; page == 0 || (!next.empty() && page < instance_pages_max); ++page) {
-    aws::Query query = *first;
+    aws::Query query = first;
     if (!next.empty()) query.form.emplace_back("NextToken", next);
-    const auto root = co_await aws::call(loop, std::move(query));
-    if (!root) co_return std::unexpected(root.error());
-    for (const auto& reservation : set_of(*root, "reservationSet")) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto root, co_await aws::call(loop, std::move(query)));
+    for (const auto& reservation : set_of(root, "reservationSet")) {
       for (const auto& instance : set_of(reservation.second, "instancesSet")) {
         add_instance(instance.second, source.argument("addr_type"), hosts);
       }
     }
-    next = root->get("nextToken", "");
+    next = root.get("nextToken", "");
   }
   std::erase(hosts, "");
   co_return hosts;

@@ -74,12 +74,12 @@ Task<Result<Hosts>> find_in_kubernetes(Loop* loop, Source source) {
   Result<KubeAccess> access = find_kube_access(source.argument("kubeconfig"));
   if (access && !access->plugin.empty()) access = co_await with_plugin_credentials(loop, *access);
   if (!access) co_return std::unexpected(access.error());
-  const auto response = co_await api::http_call(*loop, pods_request(source, *access));
-  if (!response) co_return std::unexpected(response.error());
-  const auto list = api::parse_json(response->body);
-  if (response->status != 200 || !list) {
+  CONCLAVE_CO_TRY_ASSIGN(const auto response,
+                         co_await api::http_call(*loop, pods_request(source, *access)));
+  const auto list = api::parse_json(response.body);
+  if (response.status != 200 || !list) {
     co_return fail(ErrorCode::failed,
-                   fmt::format("{} answered {}: {}", access->server, response->status,
+                   fmt::format("{} answered {}: {}", access->server, response.status,
                                list ? text_at(*list, {"message"}) : "not JSON"));
   }
   co_return hosts_of_pods(*list, parse_bool(source.argument("host_network")).value_or(false));

@@ -19,25 +19,24 @@ Task<Result<std::string>> output_of(Loop* loop, std::vector<std::string> command
                          .capture_errors = false,
                          .output_max = program_output_max,
                          .timeout = program_timeout};
-  auto ended = co_await run_process(*loop, std::move(options));
-  if (!ended) co_return std::unexpected(ended.error());
-  if (ended->timed_out) {
+  CONCLAVE_CO_TRY_ASSIGN(auto ended, co_await run_process(*loop, std::move(options)));
+  if (ended.timed_out) {
     co_return fail(ErrorCode::failed, "timed out after " + format_duration(program_timeout));
   }
-  if (ended->exit_code != 0) {
-    co_return fail(ErrorCode::failed, fmt::format("exit status {}", ended->exit_code));
+  if (ended.exit_code != 0) {
+    co_return fail(ErrorCode::failed, fmt::format("exit status {}", ended.exit_code));
   }
-  if (ended->output_size > program_output_max) {
+  if (ended.output_size > program_output_max) {
     co_return fail(ErrorCode::too_large, "printed more than 64 KiB");
   }
-  co_return std::move(ended->output);
+  co_return std::move(ended.output);
 }
 
 Task<Result<Hosts>> find_by_program(Loop* loop, Source source) {
-  const auto output = co_await output_of(loop, std::move(source.command), {});
-  if (!output) co_return std::unexpected(output.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto output,
+                         co_await output_of(loop, std::move(source.command), {}));
   Hosts hosts;
-  std::istringstream words(*output);
+  std::istringstream words(output);
   for (std::string word; words >> word;) hosts.push_back(word);
   co_return hosts;
 }

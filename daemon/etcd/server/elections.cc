@@ -74,10 +74,9 @@ Task<GrpcResult<void>> await_change(Call* call, std::vector<Interval> ranges,
       co_await call->wait();
       continue;
     }
-    const auto events = co_await read_events(keyspace, &call->client, &*due, {}, due->through());
-    if (!events) co_return std::unexpected(events.error());
-    if (events->batch.events > 0 || events->batch.compact_revision != 0)
-      co_return GrpcResult<void>();
+    CONCLAVE_CO_TRY_ASSIGN(const auto events, co_await read_events(keyspace, &call->client, &*due,
+                                                                   {}, due->through()));
+    if (events.batch.events > 0 || events.batch.compact_revision != 0) co_return GrpcResult<void>();
     co_await yield_turn(keyspace->context.loop);
   }
 }
@@ -85,10 +84,9 @@ Task<GrpcResult<void>> await_change(Call* call, std::vector<Interval> ranges,
 /// Creates the client's key, unless it is there.
 Task<GrpcResult<LeaderKey>> enter_queue(Call* call, CampaignRequest request, bool updates_value) {
   if (request.lease == 0) {
-    const auto granted =
-        co_await grant_lease(call->keyspace(), &call->client, {.ttl = default_lease_ttl});
-    if (!granted) co_return std::unexpected(granted.error());
-    request.lease = granted->id;
+    CONCLAVE_CO_TRY_ASSIGN(const auto granted, co_await grant_lease(call->keyspace(), &call->client,
+                                                                    {.ttl = default_lease_ttl}));
+    request.lease = granted.id;
   }
   LeaderKey own{.name = request.name,
                 .key = fmt::format("{}/{:x}", request.name, request.lease),
@@ -96,15 +94,14 @@ Task<GrpcResult<LeaderKey>> enter_queue(Call* call, CampaignRequest request, boo
   const RequestOp write =
       op_of(PutRequest{.key = own.key, .value = request.value, .lease = own.lease});
   std::vector<RequestOp> read = {op_of(RangeRequest{.key = own.key})};
-  const auto entered = co_await if_created_at(call, own.key, 0, write, std::move(read));
-  if (!entered) co_return std::unexpected(entered.error());
-  own.rev = entered->header.revision;
-  if (entered->succeeded) co_return own;
-  const KeyValue& known = entered->responses.front().response_range->kvs.front();
+  CONCLAVE_CO_TRY_ASSIGN(const auto entered,
+                         co_await if_created_at(call, own.key, 0, write, std::move(read)));
+  own.rev = entered.header.revision;
+  if (entered.succeeded) co_return own;
+  const KeyValue& known = entered.responses.front().response_range->kvs.front();
   own.rev = known.create_revision;
   if (!updates_value || known.value == request.value) co_return own;
-  const auto updated = co_await if_created_at(call, own.key, own.rev, write);
-  if (!updated) co_return std::unexpected(updated.error());
+  CONCLAVE_CO_TRY(co_await if_created_at(call, own.key, own.rev, write));
   co_return own;
 }
 
@@ -115,18 +112,16 @@ Task<GrpcResult<ResponseHeader>> await_turn(Call* call, const LeaderKey* own, co
   ahead.serializable = ahead.keys_only = true;
   ahead.max_create_revision = own->rev - 1;
   for (;;) {
-    const auto found = co_await if_created_at(call, own->key, own->rev, op_of(ahead));
-    if (!found) co_return std::unexpected(found.error());
-    if (!found->succeeded) co_return election_error(expired);
-    const std::vector<KeyValue>& others = found->responses.front().response_range->kvs;
-    if (others.empty() && !ahead.serializable) co_return found->header;
+    CONCLAVE_CO_TRY_ASSIGN(const auto found,
+                           co_await if_created_at(call, own->key, own->rev, op_of(ahead)));
+    if (!found.succeeded) co_return election_error(expired);
+    const std::vector<KeyValue>& others = found.responses.front().response_range->kvs;
+    if (others.empty() && !ahead.serializable) co_return found.header;
     // A server that is cut off must not grant a lock whose lease has ended since.
     ahead.serializable = !others.empty();
     if (others.empty()) continue;
     std::vector<Interval> keys = {{others.front().key}, {own->key}};
-    if (const auto changed = co_await await_change(call, std::move(keys), found->header.revision);
-        !changed)
-      co_return std::unexpected(changed.error());
+    CONCLAVE_CO_TRY(co_await await_change(call, std::move(keys), found.header.revision));
   }
 }
 
@@ -156,9 +151,8 @@ std::unexpected<GrpcStatus> leader_missing() {
 
 Task<GrpcResult<LockResponse>> lock(Call* call, CampaignRequest request) {
   request.value.clear();
-  auto held = co_await take_turn(call, std::move(request), true);
-  if (!held) co_return std::unexpected(held.error());
-  co_return LockResponse{held->header, std::move(held->leader.key)};
+  CONCLAVE_CO_TRY_ASSIGN(auto held, co_await take_turn(call, std::move(request), true));
+  co_return LockResponse{held.header, std::move(held.leader.key)};
 }
 
 Task<GrpcResult<HeaderResponse>> unlock(Call* call, UnlockRequest request) {

@@ -39,9 +39,8 @@ Task<MembersResponse> members_now(Call* call) {
 
 /// Finds the server that an operator wants to act on. `missing`: the error if there is none.
 Task<GrpcResult<RaftServerView>> find_server(Call* call, std::uint64_t member_id, Fault missing) {
-  const auto allowed = co_await authorize_cluster_operation(call->keyspace(), &call->client,
-                                                            api::Resource::operator_);
-  if (!allowed) co_return std::unexpected(allowed.error());
+  CONCLAVE_CO_TRY(co_await authorize_cluster_operation(call->keyspace(), &call->client,
+                                                       api::Resource::operator_));
   const RaftConfigurationView view = co_await call->services.cluster.raft_configuration();
   const auto found = std::ranges::find(
       view.servers, member_id, [](const RaftServerView& one) { return member_id_of(one.id); });
@@ -71,21 +70,17 @@ Task<GrpcResult<api::Response>> ask_conclave(Call* call, api::Method method, std
 
 Task<GrpcResult<MembersResponse>> list_members(Call* call, MemberListRequest request) {
   if (request.linearizable) {
-    if (const auto ready = co_await await_leader(call->keyspace()); !ready)
-      co_return std::unexpected(ready.error());
+    CONCLAVE_CO_TRY(co_await await_leader(call->keyspace()));
   }
-  if (const auto caller = co_await authorize(call->keyspace(), &call->client, needs_identity);
-      !caller)
-    co_return std::unexpected(caller.error());
+  CONCLAVE_CO_TRY(co_await authorize(call->keyspace(), &call->client, needs_identity));
   co_return co_await members_now(call);
 }
 
 Task<GrpcResult<MembersResponse>> remove_member(Call* call, MemberId request) {
-  const auto server = co_await find_server(call, request.id, Fault::member_not_found);
-  if (!server) co_return std::unexpected(server.error());
-  const auto removed = co_await ask_conclave(
-      call, api::Method::del, "/v1/operator/raft/peer?id=" + api::percent_encode(server->id));
-  if (!removed) co_return std::unexpected(removed.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto server,
+                         co_await find_server(call, request.id, Fault::member_not_found));
+  CONCLAVE_CO_TRY(co_await ask_conclave(
+      call, api::Method::del, "/v1/operator/raft/peer?id=" + api::percent_encode(server.id)));
   MembersResponse rest = co_await members_now(call);
   std::erase_if(rest.members, [&](const ClusterMember& member) { return member.id == request.id; });
   co_return rest;
@@ -100,32 +95,30 @@ Task<GrpcResult<MembersResponse>> add_member(Call*, MemberAddRequest request) {
 }
 
 Task<GrpcResult<MembersResponse>> update_member(Call* call, MemberId request) {
-  if (const auto server = co_await find_server(call, request.id, Fault::member_not_found); !server)
-    co_return std::unexpected(server.error());
+  CONCLAVE_CO_TRY(co_await find_server(call, request.id, Fault::member_not_found));
   co_return api::fail_call(
       GrpcCode::failed_precondition,
       "Conclave's servers announce their own addresses: restart this one with the new -advertise");
 }
 
 Task<GrpcResult<MembersResponse>> promote_member(Call* call, MemberId request) {
-  const auto server = co_await find_server(call, request.id, Fault::member_not_found);
-  if (!server) co_return std::unexpected(server.error());
-  if (server->voter) co_return fail_with(Fault::member_not_learner);
+  CONCLAVE_CO_TRY_ASSIGN(const auto server,
+                         co_await find_server(call, request.id, Fault::member_not_found));
+  if (server.voter) co_return fail_with(Fault::member_not_learner);
   co_return api::fail_call(
       GrpcCode::failed_precondition,
       "autopilot promotes a server by itself once it has caught up and is stable");
 }
 
 Task<GrpcResult<HeaderResponse>> move_leader(Call* call, MoveLeaderRequest request) {
-  const auto server = co_await find_server(call, request.target_id, Fault::bad_transferee);
-  if (!server) co_return std::unexpected(server.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto server,
+                         co_await find_server(call, request.target_id, Fault::bad_transferee));
   if (!call->keyspace()->context.replica.leader().is_leader) co_return fail_with(Fault::not_leader);
-  if (!server->voter) co_return fail_with(Fault::bad_transferee);
-  if (!server->leader) {
-    const auto moved = co_await ask_conclave(
+  if (!server.voter) co_return fail_with(Fault::bad_transferee);
+  if (!server.leader) {
+    CONCLAVE_CO_TRY(co_await ask_conclave(
         call, api::Method::post,
-        "/v1/operator/raft/transfer-leader?id=" + api::percent_encode(server->id));
-    if (!moved) co_return std::unexpected(moved.error());
+        "/v1/operator/raft/transfer-leader?id=" + api::percent_encode(server.id)));
   }
   co_return HeaderResponse{call->keyspace()->header()};
 }
@@ -135,10 +128,10 @@ Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {
           co_await authorize_cluster_operation(call->keyspace(), &call->client, api::Resource::acl);
       !allowed)
     co_return allowed;
-  const auto backup = co_await ask_conclave(call, api::Method::get, "/v1/snapshot");
-  if (!backup) co_return std::unexpected(backup.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto backup,
+                         co_await ask_conclave(call, api::Method::get, "/v1/snapshot"));
   co_await finish_audit(call, {});
-  api::BodyStream& archive = *std::get<std::unique_ptr<api::BodyStream>>(backup->body);
+  api::BodyStream& archive = *std::get<std::unique_ptr<api::BodyStream>>(backup.body);
   Sha256 digest;
   // The size is not known in advance. Clients look only at whether anything remains.
   SnapshotResponse part{.header = call->keyspace()->header(),

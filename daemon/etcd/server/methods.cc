@@ -72,12 +72,11 @@ Task<GrpcResult<void>> range_stream(Call* call, RangeRequest request) {
 
 Task<GrpcResult<void>> keep_alive(Call* call) {
   for (;;) {
-    const auto request = co_await receive<LeaseId>(call);
-    if (!request) co_return std::unexpected(request.error());
-    if (!*request) co_return GrpcResult<void>();
-    const auto renewed = co_await renew_lease(call->keyspace(), &call->client, **request);
-    if (!renewed) co_return std::unexpected(renewed.error());
-    call->grpc.send(*renewed);
+    CONCLAVE_CO_TRY_ASSIGN(const auto request, co_await receive<LeaseId>(call));
+    if (!request) co_return GrpcResult<void>();
+    CONCLAVE_CO_TRY_ASSIGN(const auto renewed,
+                           co_await renew_lease(call->keyspace(), &call->client, *request));
+    call->grpc.send(renewed);
     co_await yield_turn(call->keyspace()->context.loop);
     if (auto room = co_await await_room(call); !room) co_return room;
   }

@@ -92,19 +92,16 @@ Task<GrpcResult<void>> WatchStream::run() {
 
 Task<GrpcResult<void>> WatchStream::handle_requests() {
   for (int handled = 0; handled < requests_per_turn; ++handled) {
-    auto request = call_.grpc.take<WatchRequest>();
-    if (!request) co_return std::unexpected(request.error());
-    if (!*request) break;
-    auto& [create_request, cancel_request, progress_request] = **request;
+    CONCLAVE_CO_TRY_ASSIGN(auto request, call_.grpc.take<WatchRequest>());
+    if (!request) break;
+    auto& [create_request, cancel_request, progress_request] = *request;
     if (create_request) {
-      if (const auto created = co_await create(std::move(*create_request)); !created)
-        co_return std::unexpected(created.error());
+      CONCLAVE_CO_TRY(co_await create(std::move(*create_request)));
     } else if (cancel_request && watches_.erase(cancel_request->watch_id) > 0) {
       call_.grpc.send(WatchResponse{
           .header = keyspace_.header(), .watch_id = cancel_request->watch_id, .canceled = true});
     } else if (progress_request) {
-      if (const auto ready = co_await await_readable(&keyspace_, true); !ready)
-        co_return std::unexpected(ready.error());
+      CONCLAVE_CO_TRY(co_await await_readable(&keyspace_, true));
       ++progress_requests_;
       progress_revision_ = keyspace_.summary().revision;
     }
@@ -191,16 +188,15 @@ Task<GrpcResult<void>> WatchStream::deliver(Watch* watch, std::int64_t target) {
     if (call_.grpc.exchange().is_congested()) {
       if (auto room = co_await await_room(&call_); !room) co_return room;
     }
-    auto events =
-        co_await read_events(&keyspace_, &call_.client, &subscription, watch->query, target);
-    if (!events) co_return std::unexpected(events.error());
-    if (events->batch.compact_revision != 0)
-      cancel_as_compacted(*watch, events->batch.compact_revision);
-    if (events->batch.events == 0) break;
+    CONCLAVE_CO_TRY_ASSIGN(auto events, co_await read_events(&keyspace_, &call_.client,
+                                                             &subscription, watch->query, target));
+    if (events.batch.compact_revision != 0)
+      cancel_as_compacted(*watch, events.batch.compact_revision);
+    if (events.batch.events == 0) break;
     CONCLAVE_ASSERT_WHY(watch->subscription, "a cancelled watch gets no events");
     watch->has_had_events = true;
-    goes_on = events->batch.is_fragment;
-    if (auto sent = co_await send_body(&call_, std::move(events->response)); !sent) co_return sent;
+    goes_on = events.batch.is_fragment;
+    if (auto sent = co_await send_body(&call_, std::move(events.response)); !sent) co_return sent;
   }
   co_return GrpcResult<void>();
 }

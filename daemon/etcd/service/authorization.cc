@@ -57,8 +57,7 @@ Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need
 Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need) {
   Checked<EtcdCaller> caller = authorize_now(*keyspace, *client, need);
   if (!caller) {
-    if (const auto current = co_await await_leader(keyspace); !current)
-      co_return std::unexpected(current.error());
+    CONCLAVE_CO_TRY(co_await await_leader(keyspace));
     caller = authorize_now(*keyspace, *client, need);
   }
   if (caller) co_return std::move(*caller);
@@ -70,8 +69,7 @@ Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Cli
                                                    api::Resource resource) {
   AccessContext& context = keyspace->context;
   if (!context.settings->acl.enabled) {
-    if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
-      co_return std::unexpected(root.error());
+    CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
   } else if (!check_permission(context, client->requester, resource, api::Level::write)) {
     if (auto current = co_await await_leader(keyspace); !current) co_return current;
     if (!check_permission(context, client->requester, resource, api::Level::write)) {

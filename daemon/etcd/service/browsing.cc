@@ -191,8 +191,8 @@ Task<Result<LeasesReport>> browse_leases(Keyspace* keyspace, Requester requester
 Task<Result<std::optional<LeaseReport>>> browse_lease(Keyspace* keyspace, Requester requester,
                                                       std::int64_t id, KeyPaging paging) {
   // First, so that no key is attached between the check and the read while the leader answers.
-  const auto remaining = co_await keyspace->lease_timers.remaining(std::to_string(id));
-  if (!remaining) co_return std::unexpected(remaining.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto remaining,
+                         co_await keyspace->lease_timers.remaining(std::to_string(id)));
   const auto allowed = co_await authorize_browsing(
       keyspace, std::move(requester), [&](const Rights& rights, const ReadRows& rows) {
         return rights.covers_lease(PermissionType::read, rows, id);
@@ -203,9 +203,9 @@ Task<Result<std::optional<LeaseReport>>> browse_lease(Keyspace* keyspace, Reques
     found.reset();
     const auto lease = find_lease(rows, id);
     // During an import, no lease runs.
-    if (!lease || (!*remaining && !read_summary(rows).is_importing())) return;
+    if (!lease || (!remaining && !read_summary(rows).is_importing())) return;
     found = LeaseReport{.id = hexadecimal_id(id), .granted_ttl = lease->ttl, .ttl = lease->ttl};
-    if (*remaining) found->ttl = std::chrono::floor<std::chrono::seconds>(**remaining).count();
+    if (remaining) found->ttl = std::chrono::floor<std::chrono::seconds>(*remaining).count();
     std::size_t bytes = 0;
     rows.scan_prefix_from(
         number_key(Table::etcd_leased_keys, static_cast<std::uint64_t>(id)),

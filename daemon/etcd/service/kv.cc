@@ -66,16 +66,14 @@ Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
     return rights.covers(PermissionType::read, interval_of(*range));
   };
   if (authorize_now(*keyspace, *client, may_read)) co_return GrpcResult<void>();
-  if (const auto caller = co_await authorize(keyspace, client, may_read); !caller)
-    co_return std::unexpected(caller.error());
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, may_read));
   co_return GrpcResult<void>();
 }
 
 Task<GrpcResult<ListBody>> read_only_txn(Keyspace* keyspace, const Client* client,
                                          TxnRequest request) {
   if (client->requester.audit != nullptr) client->requester.audit->is_decision = false;
-  if (const auto ready = co_await await_readable(keyspace, is_serializable(request)); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_readable(keyspace, is_serializable(request)));
   const auto caller = co_await authorize(
       keyspace, client,
       [&](const Rights& rights, const ReadRows& rows) { return rights.covers(rows, request); });
@@ -98,14 +96,12 @@ Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, Txn
   if (fault != Fault::none) co_return fail_with(fault);
   if (is_read_only(request)) co_return co_await read_only_txn(keyspace, client, std::move(request));
   const EtcdChange change = EtcdTxn{std::move(request)};
-  const auto outcome = co_await commit_change(keyspace, client, &change);
-  if (!outcome) co_return std::unexpected(outcome.error());
-  const RanTxn ran{std::get<EtcdTxn>(change).request, is_single_operation, outcome->etcd,
-                   outcome->done};
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit_change(keyspace, client, &change));
+  const RanTxn ran{std::get<EtcdTxn>(change).request, is_single_operation, outcome.etcd,
+                   outcome.done};
   if (needs_rows(ran) && keyspace->summary().revision < ran.outcome.revision) {
     // Asking the leader is quicker than waiting until it tells of the commit.
-    if (const auto ready = co_await await_leader(keyspace); !ready)
-      co_return std::unexpected(ready.error());
+    CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   }
   co_return co_await render(
       keyspace, client->encoding,
@@ -120,10 +116,8 @@ TxnRequest txn_of(RequestOp op) {
 
 Task<GrpcResult<ListBody>> hash_at(Keyspace* keyspace, const Client* client, std::int64_t revision,
                                    bool is_of_all) {
-  if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
-    co_return std::unexpected(root.error());
-  if (const auto ready = co_await await_readable(keyspace, true); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
+  CONCLAVE_CO_TRY(co_await await_readable(keyspace, true));
   co_return co_await render(
       keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
         const Summary summary = read_summary(rows);
@@ -161,8 +155,7 @@ bool is_valid_import(const ImportRequest& request) {
 }  // namespace
 
 Task<GrpcResult<ListBody>> range(Keyspace* keyspace, const Client* client, RangeRequest request) {
-  if (const auto ready = co_await prepare_range(keyspace, client, &request); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await prepare_range(keyspace, client, &request));
   keyspace->context.reads.add();
   const std::optional<std::int64_t> count = known_count(*keyspace, request);
   RangePage page;
@@ -249,10 +242,9 @@ Task<GrpcResult<ListBody>> txn(Keyspace* keyspace, const Client* client, TxnRequ
 Task<GrpcResult<TxnResponse>> decoded_txn(Keyspace* keyspace, const Client* client,
                                           TxnRequest request) {
   const Client in_protobuf{client->requester, api::Encoding::protobuf, client->began};
-  const auto body = co_await txn(keyspace, &in_protobuf, std::move(request));
-  if (!body) co_return std::unexpected(body.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto body, co_await txn(keyspace, &in_protobuf, std::move(request)));
   const Result<std::string> bytes =
-      body->spooled ? body->spooled->read(0, body->spooled->size()) : *body->text;
+      body.spooled ? body.spooled->read(0, body.spooled->size()) : *body.text;
   if (!bytes) co_return std::unexpected(status_of(bytes.error()));
   co_return *api::decode_protobuf<TxnResponse>(*bytes);
 }
@@ -281,9 +273,8 @@ Task<GrpcResult<ImportResponse>> import_keys(Keyspace* keyspace, const Client* c
     co_return api::fail_call(GrpcCode::invalid_argument,
                              "a key, lease or revision of the import is invalid");
   const EtcdChange change = EtcdImport{std::move(request)};
-  const auto outcome = co_await commit_change(keyspace, client, &change);
-  if (!outcome) co_return std::unexpected(outcome.error());
-  co_return ImportResponse{keyspace->header(outcome->etcd.revision), outcome->done};
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit_change(keyspace, client, &change));
+  co_return ImportResponse{keyspace->header(outcome.etcd.revision), outcome.done};
 }
 
 }  // namespace conclave::daemon::etcd

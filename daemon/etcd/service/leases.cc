@@ -19,9 +19,8 @@ Task<GrpcResult<LeaseResponse>> grant_lease(Keyspace* keyspace, const Client* cl
   const auto id = request.id != 0 ? request.id : static_cast<std::int64_t>(random_u64() >> 1 | 1);
   const std::int64_t ttl = std::max(request.ttl, lease_ttl_min);
   const EtcdChange change = EtcdGrant{id, ttl};
-  const auto outcome = co_await commit_change(keyspace, client, &change);
-  if (!outcome) co_return std::unexpected(outcome.error());
-  co_return LeaseResponse{keyspace->header(outcome->etcd.revision), id, ttl};
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit_change(keyspace, client, &change));
+  co_return LeaseResponse{keyspace->header(outcome.etcd.revision), id, ttl};
 }
 
 Task<GrpcResult<HeaderResponse>> revoke_lease(Keyspace* keyspace, const Client* client,
@@ -31,8 +30,7 @@ Task<GrpcResult<HeaderResponse>> revoke_lease(Keyspace* keyspace, const Client* 
 
 Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* client,
                                             LeaseId request) {
-  if (const auto ready = co_await await_leader(keyspace); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   const auto caller =
       co_await authorize(keyspace, client, [&](const Rights& rights, const ReadRows& rows) {
         return rights.covers_lease(PermissionType::write, rows, request.id);
@@ -59,8 +57,7 @@ Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* cl
 
 Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client,
                                         LeaseTimeToLiveRequest request) {
-  if (const auto ready = co_await await_leader(keyspace); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   const auto remaining = co_await keyspace->lease_timers.remaining(std::to_string(request.id));
   if (!remaining) co_return std::unexpected(status_of(remaining.error()));
   const auto caller =
@@ -86,8 +83,7 @@ Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client
 }
 
 Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client, EmptyMessage) {
-  if (const auto ready = co_await await_leader(keyspace); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   const auto caller =
       co_await authorize(keyspace, client, [](const Rights& rights, const ReadRows& rows) {
         bool is_covered = true;

@@ -28,8 +28,7 @@ std::string client_url_of(const Keyspace& keyspace, std::string_view node_id) {
 
 Task<GrpcResult<StatusResponse>> server_status(Keyspace* keyspace, const Client* client,
                                                EmptyMessage) {
-  if (const auto caller = co_await authorize(keyspace, client, needs_identity); !caller)
-    co_return std::unexpected(caller.error());
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_identity));
   const LeaderInfo leader = keyspace->context.replica.leader();
   const ServerFacts& facts = keyspace->facts;
   const std::uint64_t applied = whole_state(keyspace->context).applied().index;
@@ -58,10 +57,8 @@ Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
     co_return api::fail_call(GrpcCode::invalid_argument, "unknown alarm or action");
   std::vector<AlarmMember> alarms;
   if (request.action == AlarmAction::get) {
-    if (const auto ready = co_await await_leader(keyspace); !ready)
-      co_return std::unexpected(ready.error());
-    if (const auto caller = co_await authorize(keyspace, client, needs_identity); !caller)
-      co_return std::unexpected(caller.error());
+    CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+    CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_identity));
     alarms = active_alarms(*keyspace);
     std::erase_if(alarms, [&](const AlarmMember& one) {
       return request.alarm != AlarmType::none && one.alarm != request.alarm;
@@ -70,17 +67,15 @@ Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
     const EtcdAlarm change{
         {request.member_id, request.alarm},
         request.action == AlarmAction::activate && request.alarm != AlarmType::none};
-    const auto outcome = co_await commit_and_apply(keyspace, client, change);
-    if (!outcome) co_return std::unexpected(outcome.error());
-    if (outcome->done) alarms.push_back(change.alarm);
+    CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit_and_apply(keyspace, client, change));
+    if (outcome.done) alarms.push_back(change.alarm);
   }
   co_return AlarmResponse{keyspace->header(), std::move(alarms)};
 }
 
 Task<GrpcResult<HeaderResponse>> defragment(Keyspace* keyspace, const Client* client,
                                             EmptyMessage) {
-  if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
-    co_return std::unexpected(root.error());
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
   co_return HeaderResponse{keyspace->header()};
 }
 

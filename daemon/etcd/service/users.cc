@@ -46,8 +46,7 @@ Task<GrpcResult<T>> run_bcrypt(Keyspace* keyspace, std::function<T()> work) {
 
 Task<GrpcResult<HeaderResponse>> set_password(Keyspace* keyspace, const Client* client,
                                               EtcdAuthVerb verb, PasswordRequest request) {
-  if (const auto root = co_await authorize(keyspace, client, needs_root); !root)
-    co_return std::unexpected(root.error());
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
   GrpcResult<std::string> hash = decode_base64(request.hashed_password).value_or("");
   if (request.password.contains('\0'))
     co_return api::fail_call(GrpcCode::invalid_argument, "a password must not contain a zero byte");
@@ -73,8 +72,7 @@ Task<GrpcResult<std::string>> token_key(Keyspace* keyspace) {
   const auto outcome = co_await commit_as_server(&keyspace->context,
                                                  {.body = EtcdCommand{change}, .request_id = {}});
   if (!outcome) co_return std::unexpected(status_of(outcome.error()));
-  if (const auto ready = co_await await_leader(keyspace); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   co_return stored();
 }
 
@@ -82,9 +80,8 @@ Task<GrpcResult<std::string>> token_key(Keyspace* keyspace) {
 Task<GrpcResult<void>> prepare_reading(Keyspace* keyspace, const Client* client,
                                        FunctionRef<bool(const UserRow&)> is_own) {
   if (auto ready = co_await await_leader(keyspace); !ready) co_return ready;
-  const auto caller = co_await authorize(keyspace, client, needs_identity);
-  if (!caller) co_return std::unexpected(caller.error());
-  const auto user = find_user(whole_state(keyspace->context).rows(), caller->user);
+  CONCLAVE_CO_TRY_ASSIGN(const auto caller, co_await authorize(keyspace, client, needs_identity));
+  const auto user = find_user(whole_state(keyspace->context).rows(), caller.user);
   if ((user && is_own(*user)) || authorize_now(*keyspace, *client, needs_root))
     co_return GrpcResult<void>();
   co_return fail_with(Fault::permission_denied);
@@ -107,8 +104,7 @@ Task<GrpcResult<Response>> list_names(Keyspace* keyspace, const Client* client, 
 
 Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Client* client,
                                                     PasswordRequest request) {
-  if (const auto ready = co_await await_leader(keyspace); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   if (!read_auth(whole_state(keyspace->context).rows()).is_enabled)
     co_return fail_with(Fault::auth_not_enabled);
   api::AuditEntry* const audit = client->requester.audit;
@@ -127,16 +123,14 @@ Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Cl
   if (!is_right) co_return std::unexpected(is_right.error());
   if (!*is_right) co_return fail_with(Fault::auth_failed);
   if (audit != nullptr) audit->is_refused = false;
-  const auto key = co_await token_key(keyspace);
-  if (!key) co_return std::unexpected(key.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto key, co_await token_key(keyspace));
   co_return AuthenticateResponse{
       keyspace->header(),
-      sign_token({user->name, user->password_epoch, client->began + token_lifetime}, *key)};
+      sign_token({user->name, user->password_epoch, client->began + token_lifetime}, key)};
 }
 
 Task<GrpcResult<AuthStatusResponse>> auth_status(Keyspace* keyspace, const Client*, EmptyMessage) {
-  if (const auto ready = co_await await_leader(keyspace); !ready)
-    co_return std::unexpected(ready.error());
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   const AuthState auth = read_auth(whole_state(keyspace->context).rows());
   co_return AuthStatusResponse{keyspace->header(), auth.is_enabled, auth.revision};
 }

@@ -43,14 +43,13 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
   // Also for the methods that only sometimes write.
   api::AuditEntry* const audit = client->requester.audit;
   if (audit != nullptr && !std::holds_alternative<EtcdRenew>(*change)) audit->is_decision = true;
-  const auto caller = co_await authorize(keyspace, client, is_permitted);
-  if (!caller) co_return std::unexpected(caller.error());
+  CONCLAVE_CO_TRY_ASSIGN(const auto caller, co_await authorize(keyspace, client, is_permitted));
   if (keyspace->facts.awaits_upgrade)
     co_return api::fail_call(GrpcCode::failed_precondition, std::string(upgrade_needed));
   for (Nanos deadline{};;) {
     auto outcome =
         co_await commit_decided(&keyspace->context, &client->requester,
-                                {.body = EtcdCommand{*change, *caller}, .request_id = {}});
+                                {.body = EtcdCommand{*change, caller}, .request_id = {}});
     if (!outcome) co_return std::unexpected(status_of(outcome.error()));
     if (outcome->etcd.fault == Fault::none) {
       if (audit != nullptr && audit->revision != 0)
@@ -74,9 +73,9 @@ Task<GrpcResult<Outcome>> commit_and_apply(Keyspace* keyspace, const Client* cli
 
 Task<GrpcResult<HeaderResponse>> commit_for_header(Keyspace* keyspace, const Client* client,
                                                    EtcdChange change) {
-  const auto outcome = co_await commit_and_apply(keyspace, client, std::move(change));
-  if (!outcome) co_return std::unexpected(outcome.error());
-  co_return HeaderResponse{keyspace->header(outcome->etcd.revision)};
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
+                         co_await commit_and_apply(keyspace, client, std::move(change)));
+  co_return HeaderResponse{keyspace->header(outcome.etcd.revision)};
 }
 
 }  // namespace conclave::daemon::etcd

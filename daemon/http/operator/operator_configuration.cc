@@ -27,14 +27,14 @@ using Settings = std::map<std::string, std::string>;
 
 Task<Result<Settings>> settings_at(ServerContext* context, std::string address,
                                    api::Request request) {
-  auto response =
-      co_await context->forwarder.ask(std::move(address), std::move(request), settings_timeout);
-  if (!response) co_return std::unexpected(std::move(response).error());
-  const std::string* body = std::get_if<std::string>(&response->body);
-  if (body == nullptr || response->status != 200) {
+  CONCLAVE_CO_TRY_ASSIGN(
+      auto response,
+      co_await context->forwarder.ask(std::move(address), std::move(request), settings_timeout));
+  const std::string* body = std::get_if<std::string>(&response.body);
+  if (body == nullptr || response.status != 200) {
     // Older versions do not support this endpoint.
     co_return fail(ErrorCode::failed,
-                   fmt::format("the server returned status {}", response->status));
+                   fmt::format("the server returned status {}", response.status));
   }
   co_return api::decode_body<Settings>(*body);
 }

@@ -124,10 +124,9 @@ Result<std::vector<api::Keyring>> joined_rings(const Result<std::vector<std::str
 Task<Result<void>> change_shared_keys(ServerContext* context, api::Request request,
                                       std::vector<std::string> names, std::string key) {
   if (request.method != api::Method::post) {
-    const auto rings =
-        joined_rings(co_await ask_sharers(context, &request, api::Method::get, names));
-    if (!rings) co_return std::unexpected(rings.error());
-    for (const api::Keyring& ring : std::span(*rings).subspan(1)) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto rings, joined_rings(co_await ask_sharers(
+                                                 context, &request, api::Method::get, names)));
+    for (const api::Keyring& ring : std::span(rings).subspan(1)) {
       if (request.method == api::Method::put && !ring.keys.contains(key)) {
         co_return fail(ErrorCode::failed, ring.datacenter + ": the key is not installed");
       }

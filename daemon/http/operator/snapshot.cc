@@ -86,11 +86,9 @@ Task<Result<SnapshotUpload::Arrived>> receive_snapshot(ServerContext* context,
   const auto upload = std::dynamic_pointer_cast<SnapshotUpload>(request->sink);
   // It was refused when it began, whatever the token grants by now.
   if (upload == nullptr) co_return fail(ErrorCode::denied, "Permission denied");
-  const auto barrier = co_await await_barrier(context, requester, api::ReadOptions{});
-  if (!barrier) co_return std::unexpected(barrier.error());
-  auto target = read_restore_target(*context, *requester);
-  if (!target) co_return std::unexpected(target.error());
-  auto arrived = co_await upload->finish(std::move(*target), is_dry_run);
+  CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
+  CONCLAVE_CO_TRY_ASSIGN(auto target, read_restore_target(*context, *requester));
+  auto arrived = co_await upload->finish(std::move(target), is_dry_run);
   if (is_dry_run && arrived && !arrived->unused.empty()) {
     arrived->plan.notes.push_back(
         "Stored but not used, for a later version or a migration back to Consul: " +

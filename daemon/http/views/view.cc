@@ -28,10 +28,9 @@ std::optional<std::uint64_t> parse_hexadecimal(std::string_view text) {
 
 Task<Result<ReadBarrier>> await_view_barrier(ServerContext* context, const Requester* requester,
                                              const api::Request* request) {
-  auto options = read_options(*request, *context->settings);
-  if (!options) co_return std::unexpected(options.error());
-  options->cached = false;
-  co_return co_await await_barrier(context, requester, std::move(*options));
+  CONCLAVE_CO_TRY_ASSIGN(auto options, read_options(*request, *context->settings));
+  options.cached = false;
+  co_return co_await await_barrier(context, requester, std::move(options));
 }
 
 }  // namespace conclave::daemon

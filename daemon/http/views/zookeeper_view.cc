@@ -35,13 +35,10 @@ struct TreeRead {
 
 Task<Result<TreeRead>> begin_tree_read(ServerContext* context, const Requester* requester,
                                        const api::Request* request, std::string session = {}) {
-  const auto limit = page_limit(*request);
-  if (!limit) co_return std::unexpected(limit.error());
-  const auto id = parse_zookeeper_session(session);
-  if (!id) co_return std::unexpected(id.error());
-  auto barrier = co_await await_view_barrier(context, requester, request);
-  if (!barrier) co_return std::unexpected(barrier.error());
-  co_return TreeRead{*barrier, *limit, *id};
+  CONCLAVE_CO_TRY_ASSIGN(const auto limit, page_limit(*request));
+  CONCLAVE_CO_TRY_ASSIGN(const auto id, parse_zookeeper_session(session));
+  CONCLAVE_CO_TRY_ASSIGN(auto barrier, co_await await_view_barrier(context, requester, request));
+  co_return TreeRead{barrier, limit, id};
 }
 
 Task<Result<zookeeper::TreeReport>> read_tree_report(ServerContext* context,

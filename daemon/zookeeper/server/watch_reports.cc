@@ -53,9 +53,8 @@ WatchesReport WatchReports::own_watches(const WatchQuery& query) const {
 }
 
 Task<Result<std::string>> WatchReports::answer(std::string body) const {
-  const auto query = api::decode_record<WatchQuery>(body);
-  if (!query) co_return std::unexpected(query.error());
-  co_return api::encode_record(own_watches(*query));
+  CONCLAVE_CO_TRY_ASSIGN(const auto query, api::decode_record<WatchQuery>(body));
+  co_return api::encode_record(own_watches(query));
 }
 
 Task<WatchesReport> WatchReports::ask(Server server, WatchQuery query) {

@@ -134,19 +134,18 @@ ZkImport plan_import(const ReadRows& rows, ImportRequest request) {
 Task<Result<void>> set_identity(AccessContext* context, const Requester* requester,
                                 std::string name, IdentityRequest request) {
   if (auto begun = co_await begin_administration(context, requester); !begun) co_return begun;
-  auto change = plan_identity(*context, std::move(name), request);
-  if (!change) co_return std::unexpected(change.error());
-  const auto outcome = co_await commit_zookeeper(context, requester, std::move(*change));
+  CONCLAVE_CO_TRY_ASSIGN(auto change, plan_identity(*context, std::move(name), request));
+  const auto outcome = co_await commit_zookeeper(context, requester, std::move(change));
   co_return outcome ? Result<void>() : std::unexpected(outcome.error());
 }
 
 Task<Result<void>> remove_identity(AccessContext* context, const Requester* requester,
                                    std::string name) {
   if (auto begun = co_await begin_administration(context, requester); !begun) co_return begun;
-  const auto outcome =
-      co_await commit_zookeeper(context, requester, ZkSetIdentity{.name = name, .removes = true});
-  if (!outcome) co_return std::unexpected(outcome.error());
-  if (!outcome->done)
+  CONCLAVE_CO_TRY_ASSIGN(
+      const auto outcome,
+      co_await commit_zookeeper(context, requester, ZkSetIdentity{.name = name, .removes = true}));
+  if (!outcome.done)
     co_return fail(ErrorCode::not_found, "there is no identity " + in_quotes(name));
   co_return Result<void>();
 }
@@ -160,8 +159,7 @@ Task<Result<ImportResponse>> import_part(AccessContext* context, const Requester
   const ImportResponse response{plan.nodes.size(), plan.removed.size(),
                                 plan.removed.size() < import_items_max};
   if (plan == ZkImport{}) co_return response;
-  const auto outcome = co_await commit_zookeeper(context, requester, std::move(plan));
-  if (!outcome) co_return std::unexpected(outcome.error());
+  CONCLAVE_CO_TRY(co_await commit_zookeeper(context, requester, std::move(plan)));
   co_return response;
 }
 

@@ -142,13 +142,12 @@ Task<Result<void>> enrol(Loop* loop, Enrollee self, EnrolRequest request,
       .key = request.key,
       .ca_bundle = reply->certificate.substr(end + end_of_certificate.size())};
   if (auto stored = store_node_credentials(data_dir, credentials); !stored) co_return stored;
-  auto security = load_node_security(data_dir);
-  if (!security) co_return std::unexpected(security.error());
-  if (security->number >= reply->number) co_return Result<void>();
+  CONCLAVE_CO_TRY_ASSIGN(auto security, load_node_security(data_dir));
+  if (security.number >= reply->number) co_return Result<void>();
   co_return store_node_security(data_dir, {.number = reply->number,
                                            .step = reply->step,
-                                           .revoked = std::move(security->revoked),
-                                           .token = std::move(security->token)});
+                                           .revoked = std::move(security.revoked),
+                                           .token = std::move(security.token)});
 }
 
 Result<EnrolRequest> enrol_request_of(const Enrollee& self, std::string key, std::string ca) {
@@ -189,13 +188,13 @@ Task<void> enrol_once(Loop* loop, Enrollee self, EnrolRequest request,
 Task<Result<void>> renew(Loop* loop, Result<Enrollee> self, std::vector<std::string> servers) {
   if (!self) co_return std::unexpected(self.error());
   auto credentials = load_node_credentials(self->identity.data_dir);
-  auto request = credentials ? enrol_request_of(*self, credentials->key,
-                                                fingerprint_of(credentials->ca_bundle))
-                             : Result<EnrolRequest>(std::unexpected(credentials.error()));
-  if (!request) co_return std::unexpected(request.error());
-  request->call.certificate = credentials->certificate.substr(
+  CONCLAVE_CO_TRY_ASSIGN(auto request,
+                         credentials ? enrol_request_of(*self, credentials->key,
+                                                        fingerprint_of(credentials->ca_bundle))
+                                     : Result<EnrolRequest>(std::unexpected(credentials.error())));
+  request.call.certificate = credentials->certificate.substr(
       0, credentials->certificate.find(end_of_certificate) + end_of_certificate.size());
-  co_return co_await enrol(loop, std::move(*self), std::move(*request), std::move(servers));
+  co_return co_await enrol(loop, std::move(*self), std::move(request), std::move(servers));
 }
 
 /// Whether a certificate for `name` is stored. A renamed node needs a new one.

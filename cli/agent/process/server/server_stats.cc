@@ -67,8 +67,7 @@ Task<Result<void>> ServerPart::check_ready() {
     co_return fail(ErrorCode::unavailable, "this server is not a voter yet");
   }
   // A majority confirms the leader, and this server applies all that was committed.
-  const auto permit = co_await replica_.read_permit(api::Consistency::consistent);
-  if (!permit) co_return std::unexpected(permit.error());
+  CONCLAVE_CO_TRY(co_await replica_.read_permit(api::Consistency::consistent));
   co_return Result<void>();
 }
 
