@@ -11,7 +11,7 @@
 namespace conclave::api::etcd {
 
 /// Outcomes carry these numbers between servers, so new ones go to the end.
-enum class Fault : std::uint8_t {
+enum class EtcdError : std::uint8_t {
   none,
   empty_key,
   key_not_found,
@@ -60,14 +60,14 @@ enum class Fault : std::uint8_t {
 };
 
 template <class T>
-using Checked = std::expected<T, Fault>;
+using Checked = std::expected<T, EtcdError>;
 
-GrpcStatus status_of(Fault fault);
-inline std::unexpected<GrpcStatus> fail_with(Fault fault) {
+GrpcStatus status_of(EtcdError fault);
+inline std::unexpected<GrpcStatus> fail_with(EtcdError fault) {
   return std::unexpected(status_of(fault));
 }
 
 }  // namespace conclave::api::etcd
 
 template <>
-inline constexpr std::uint64_t conclave::api::enum_end<conclave::api::etcd::Fault> = 45;
+inline constexpr std::uint64_t conclave::api::enum_end<conclave::api::etcd::EtcdError> = 45;

@@ -10,45 +10,45 @@
 namespace conclave::api::etcd {
 namespace {
 
-Fault check_put(const PutRequest& put) {
-  if (put.key.empty()) return Fault::empty_key;
-  if (put.ignore_value && !put.value.empty()) return Fault::value_provided;
-  return put.ignore_lease && put.lease != 0 ? Fault::lease_provided : Fault::none;
+EtcdError check_put(const PutRequest& put) {
+  if (put.key.empty()) return EtcdError::empty_key;
+  if (put.ignore_value && !put.value.empty()) return EtcdError::value_provided;
+  return put.ignore_lease && put.lease != 0 ? EtcdError::lease_provided : EtcdError::none;
 }
 
-Fault check_compare(const Compare& compare) {
-  if (compare.key.empty()) return Fault::empty_key;
+EtcdError check_compare(const Compare& compare) {
+  if (compare.key.empty()) return EtcdError::empty_key;
   const bool is_known =
       compare.result <= CompareResult::not_equal && compare.target <= CompareTarget::lease;
-  return is_known ? Fault::none : Fault::invalid_compare;
+  return is_known ? EtcdError::none : EtcdError::invalid_compare;
 }
 
-Fault check_shape(const TxnRequest& txn, std::size_t operations_max);
+EtcdError check_shape(const TxnRequest& txn, std::size_t operations_max);
 
-Fault check_operation(const RequestOp& op, std::size_t operations_max) {
+EtcdError check_operation(const RequestOp& op, std::size_t operations_max) {
   const std::size_t members = std::size_t{op.request_range.has_value()} +
                               op.request_put.has_value() + op.request_delete_range.has_value() +
                               op.request_txn.size();
-  if (members != 1) return Fault::key_not_found;
+  if (members != 1) return EtcdError::key_not_found;
   if (op.request_range) return check_range(*op.request_range);
   if (op.request_put) return check_put(*op.request_put);
   if (!op.request_delete_range) return check_shape(op.request_txn.front(), operations_max);
-  return op.request_delete_range->key.empty() ? Fault::empty_key : Fault::none;
+  return op.request_delete_range->key.empty() ? EtcdError::empty_key : EtcdError::none;
 }
 
-Fault check_shape(const TxnRequest& txn, std::size_t operations_max) {
+EtcdError check_shape(const TxnRequest& txn, std::size_t operations_max) {
   const std::size_t count = std::max({txn.compare.size(), txn.success.size(), txn.failure.size()});
-  if (count > operations_max) return Fault::too_many_operations;
+  if (count > operations_max) return EtcdError::too_many_operations;
   for (const Compare& compare : txn.compare) {
-    if (const Fault fault = check_compare(compare); fault != Fault::none) return fault;
+    if (const EtcdError fault = check_compare(compare); fault != EtcdError::none) return fault;
   }
   for (const auto* branch : {&txn.success, &txn.failure}) {
     for (const RequestOp& op : *branch) {
-      const Fault fault = check_operation(op, operations_max - count);
-      if (fault != Fault::none) return fault;
+      const EtcdError fault = check_operation(op, operations_max - count);
+      if (fault != EtcdError::none) return fault;
     }
   }
-  return Fault::none;
+  return EtcdError::none;
 }
 
 /// What some operations may write.
@@ -96,18 +96,19 @@ bool can_collide(std::span<const RequestOp> branch) {
 
 }  // namespace
 
-Fault check_range(const RangeRequest& range) {
-  if (range.key.empty()) return Fault::empty_key;
+EtcdError check_range(const RangeRequest& range) {
+  if (range.key.empty()) return EtcdError::empty_key;
   const bool is_known =
       range.sort_order <= SortOrder::descend && range.sort_target <= SortTarget::value;
-  return is_known ? Fault::none : Fault::invalid_sort;
+  return is_known ? EtcdError::none : EtcdError::invalid_sort;
 }
 
-Fault check_txn(const TxnRequest& txn, std::size_t operations_max) {
-  if (const Fault fault = check_shape(txn, operations_max); fault != Fault::none) return fault;
-  if (!can_collide(txn.success) && !can_collide(txn.failure)) return Fault::none;
+EtcdError check_txn(const TxnRequest& txn, std::size_t operations_max) {
+  if (const EtcdError fault = check_shape(txn, operations_max); fault != EtcdError::none)
+    return fault;
+  if (!can_collide(txn.success) && !can_collide(txn.failure)) return EtcdError::none;
   Writes all;
-  return collect_writes(txn, all) ? Fault::none : Fault::duplicate_key;
+  return collect_writes(txn, all) ? EtcdError::none : EtcdError::duplicate_key;
 }
 
 bool has_put(const TxnRequest& txn) {

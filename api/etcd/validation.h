@@ -9,9 +9,9 @@
 
 namespace conclave::api::etcd {
 
-Fault check_range(const RangeRequest& range);
+EtcdError check_range(const RangeRequest& range);
 /// A nested transaction may have as many operations as its parent has left of `operations_max`.
-Fault check_txn(const TxnRequest& txn, std::size_t operations_max);
+EtcdError check_txn(const TxnRequest& txn, std::size_t operations_max);
 
 /// Whether `test` holds for an operation in any branch, at any depth.
 template <class Test>

@@ -46,8 +46,8 @@ struct CatalogResult {
 /// The result of a command on the etcd keyspace. It has no keys or values: the server that was
 /// asked reads them from the history, so a response can be of any size.
 struct EtcdOutcome {
-  api::etcd::Fault fault = api::etcd::Fault::none;  ///< If set, nothing was changed.
-  std::int64_t revision = 0;                        ///< Of the keyspace, after the command.
+  api::etcd::EtcdError fault = api::etcd::EtcdError::none;  ///< If set, nothing was changed.
+  std::int64_t revision = 0;                                ///< Of the keyspace, after the command.
   std::string branches = {};  ///< Of a transaction (daemon/tables/etcd/txn_plan.h).
 
   friend bool operator==(const EtcdOutcome&, const EtcdOutcome&) = default;

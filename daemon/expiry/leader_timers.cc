@@ -84,7 +84,7 @@ void LeaderTimers::tick() {
 Task<void> LeaderTimers::expire(std::string id, Command command, std::uint64_t leadership) {
   while (still_leads(leadership)) {
     const auto outcome = co_await replica_.propose_as_leader(command);
-    if (outcome && outcome->etcd.fault != api::etcd::Fault::busy) {
+    if (outcome && outcome->etcd.fault != api::etcd::EtcdError::busy) {
       kind_.expired.add();
       log_debug("leases", "{} {} expired", kind_.noun, id);
       // A client may have created another object with this id since.

@@ -27,7 +27,7 @@ namespace etcd = daemon::etcd;
 void check_message(const auto&) {}
 
 void check_message(const etcd::TxnRequest& txn) {
-  if (etcd::check_txn(txn, 128) != etcd::Fault::none) return;
+  if (etcd::check_txn(txn, 128) != etcd::EtcdError::none) return;
   // Followers read it from the log.
   const daemon::Command logged{.body = daemon::EtcdCommand{daemon::EtcdTxn{txn}}};
   CONCLAVE_ASSERT(api::decode_record<daemon::Command>(api::encode_record(logged)).has_value());
@@ -43,7 +43,7 @@ void check_message(const etcd::TxnRequest& txn) {
     CONCLAVE_ASSERT(etcd::check_outcome(expected, outcome).empty());
     CONCLAVE_ASSERT(etcd::check_counters(rows).empty());
     const auto* ran = std::get_if<daemon::EtcdTxn>(&change);
-    if (ran == nullptr || expected.fault != etcd::Fault::none || expected.is_pending) return;
+    if (ran == nullptr || expected.fault != etcd::EtcdError::none || expected.is_pending) return;
     CONCLAVE_ASSERT(
         etcd::check_response(model, rows, ran->request, outcome, expected.response).empty());
   };

@@ -14,9 +14,9 @@ constexpr std::size_t sent_piece_bytes = 256 << 10;
 
 std::optional<GrpcStatus> Call::interruption() const {
   if (grpc.exchange().is_cancelled) return GrpcStatus{GrpcCode::cancelled, "context canceled"};
-  if (grpc.exchange().is_stopping) return status_of(Fault::stopped);
+  if (grpc.exchange().is_stopping) return status_of(EtcdError::stopped);
   if (needs_leader && is_cut_off(services.keyspace.context.replica))
-    return status_of(Fault::no_leader);
+    return status_of(EtcdError::no_leader);
   return std::nullopt;
 }
 

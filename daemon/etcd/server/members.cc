@@ -38,7 +38,8 @@ Task<MembersResponse> members_now(Call* call) {
 }
 
 /// Finds the server that an operator wants to act on. `missing`: the error if there is none.
-Task<GrpcResult<RaftServerView>> find_server(Call* call, std::uint64_t member_id, Fault missing) {
+Task<GrpcResult<RaftServerView>> find_server(Call* call, std::uint64_t member_id,
+                                             EtcdError missing) {
   CONCLAVE_CO_TRY(co_await authorize_cluster_operation(call->keyspace(), &call->client,
                                                        api::Resource::operator_));
   const RaftConfigurationView view = co_await call->services.cluster.raft_configuration();
@@ -60,7 +61,7 @@ Task<GrpcResult<api::Response>> ask_conclave(Call* call, api::Method method, std
   request.headers.push_back({"x-consul-token", call->client.requester.token});
   api::Response response = co_await call->services.ask_http(std::move(request));
   if (response.status == 200) co_return response;
-  if (response.status == 403) co_return fail_with(Fault::permission_denied);
+  if (response.status == 403) co_return fail_with(EtcdError::permission_denied);
   const auto* text = std::get_if<std::string>(&response.body);
   co_return api::fail_call(GrpcCode::failed_precondition,
                            text != nullptr ? *text : "the operation failed");
@@ -78,7 +79,7 @@ Task<GrpcResult<MembersResponse>> list_members(Call* call, MemberListRequest req
 
 Task<GrpcResult<MembersResponse>> remove_member(Call* call, MemberId request) {
   CONCLAVE_CO_TRY_ASSIGN(const auto server,
-                         co_await find_server(call, request.id, Fault::member_not_found));
+                         co_await find_server(call, request.id, EtcdError::member_not_found));
   CONCLAVE_CO_TRY(co_await ask_conclave(
       call, api::Method::del, "/v1/operator/raft/peer?id=" + api::percent_encode(server.id)));
   MembersResponse rest = co_await members_now(call);
@@ -88,14 +89,14 @@ Task<GrpcResult<MembersResponse>> remove_member(Call* call, MemberId request) {
 
 Task<GrpcResult<MembersResponse>> add_member(Call*, MemberAddRequest request) {
   if (request.peer_urls.empty() || !std::ranges::all_of(request.peer_urls, is_peer_url))
-    co_return fail_with(Fault::member_urls_invalid);
+    co_return fail_with(EtcdError::member_urls_invalid);
   co_return api::fail_call(
       GrpcCode::failed_precondition,
       "Conclave's servers join by themselves: start the new one with -server -retry-join ADDRESS");
 }
 
 Task<GrpcResult<MembersResponse>> update_member(Call* call, MemberId request) {
-  CONCLAVE_CO_TRY(co_await find_server(call, request.id, Fault::member_not_found));
+  CONCLAVE_CO_TRY(co_await find_server(call, request.id, EtcdError::member_not_found));
   co_return api::fail_call(
       GrpcCode::failed_precondition,
       "Conclave's servers announce their own addresses: restart this one with the new -advertise");
@@ -103,8 +104,8 @@ Task<GrpcResult<MembersResponse>> update_member(Call* call, MemberId request) {
 
 Task<GrpcResult<MembersResponse>> promote_member(Call* call, MemberId request) {
   CONCLAVE_CO_TRY_ASSIGN(const auto server,
-                         co_await find_server(call, request.id, Fault::member_not_found));
-  if (server.voter) co_return fail_with(Fault::member_not_learner);
+                         co_await find_server(call, request.id, EtcdError::member_not_found));
+  if (server.voter) co_return fail_with(EtcdError::member_not_learner);
   co_return api::fail_call(
       GrpcCode::failed_precondition,
       "autopilot promotes a server by itself once it has caught up and is stable");
@@ -112,9 +113,10 @@ Task<GrpcResult<MembersResponse>> promote_member(Call* call, MemberId request) {
 
 Task<GrpcResult<HeaderResponse>> move_leader(Call* call, MoveLeaderRequest request) {
   CONCLAVE_CO_TRY_ASSIGN(const auto server,
-                         co_await find_server(call, request.target_id, Fault::bad_transferee));
-  if (!call->keyspace()->context.replica.leader().is_leader) co_return fail_with(Fault::not_leader);
-  if (!server.voter) co_return fail_with(Fault::bad_transferee);
+                         co_await find_server(call, request.target_id, EtcdError::bad_transferee));
+  if (!call->keyspace()->context.replica.leader().is_leader)
+    co_return fail_with(EtcdError::not_leader);
+  if (!server.voter) co_return fail_with(EtcdError::bad_transferee);
   if (!server.leader) {
     CONCLAVE_CO_TRY(co_await ask_conclave(
         call, api::Method::post,

@@ -45,7 +45,7 @@ Task<GrpcResult<void>> with_request(Call* call) {
   if (!*request) co_return api::fail_call(GrpcCode::internal, "grpc: the call has no request");
   if (call->is_write &&
       std::cmp_greater(call->grpc.request_bytes(), call->keyspace()->options.request_bytes_max)) {
-    co_return fail_with(Fault::request_too_large);
+    co_return fail_with(EtcdError::request_too_large);
   }
   auto response = co_await run_handler<handler>(call, std::move(**request));
   if (!response) co_return std::unexpected(std::move(response).error());

@@ -130,7 +130,7 @@ std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
     call.client.requester.audit = call.audit.entry();
     if (admitted.refusal) return status_of(admitted.refusal->error);
   }
-  if (call.needs_leader && !is_in_contact(context.replica)) return status_of(Fault::no_leader);
+  if (call.needs_leader && !is_in_contact(context.replica)) return status_of(EtcdError::no_leader);
   return std::nullopt;
 }
 

@@ -122,13 +122,13 @@ Task<GrpcResult<void>> WatchStream::create(WatchCreateRequest request) {
   if (!caller) {
     refuse(as_go_error(caller.error()));
   } else if (request.start_revision < 0) {
-    refuse(status_of(Fault::compacted).message);
+    refuse(status_of(EtcdError::compacted).message);
   } else if (interval_of(request).is_empty()) {
     refuse("mvcc: watcher range is empty");
   } else if (request.watch_id != 0 && watches_.contains(request.watch_id)) {
     refuse("mvcc: duplicate watch ID provided on the WatchStream");
   } else if (watches_.size() == watches_max) {
-    refuse(status_of(Fault::too_many_requests).message);
+    refuse(status_of(EtcdError::too_many_requests).message);
   } else {
     begin_watch(request);
   }

@@ -14,7 +14,7 @@ namespace {
 Checked<EtcdPrivilege> privilege_of(AccessContext& context, const Requester& requester) {
   if (!context.settings->acl.enabled || is_user_token(requester.token)) return EtcdPrivilege::none;
   const auto cached = grant_now(context, requester);
-  if (!cached) return std::unexpected(Fault::invalid_token);
+  if (!cached) return std::unexpected(EtcdError::invalid_token);
   if (cached->grant->allows(api::Resource::etcd, api::Level::write)) return EtcdPrivilege::all;
   return cached->grant->allows(api::Resource::etcd, api::Level::read) ? EtcdPrivilege::read
                                                                       : EtcdPrivilege::none;
@@ -34,9 +34,10 @@ Checked<EtcdCaller> identify(Keyspace& keyspace, const Client& client, const Rea
   if (is_open && *privilege != EtcdPrivilege::all) return EtcdCaller{};
   if (*privilege != EtcdPrivilege::none) return EtcdCaller{.privilege = *privilege};
   if (acl.enabled && !is_user_token(requester.token))
-    return std::unexpected(Fault::permission_denied);
+    return std::unexpected(EtcdError::permission_denied);
   const auto claims = auth.is_enabled ? read_token(requester.token, auth.token_key) : std::nullopt;
-  if (!claims || claims->expires_at < client.began) return std::unexpected(Fault::invalid_token);
+  if (!claims || claims->expires_at < client.began)
+    return std::unexpected(EtcdError::invalid_token);
   return EtcdCaller{.user = claims->user, .password_epoch = claims->password_epoch};
 }
 
@@ -50,7 +51,7 @@ Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need
     client.requester.audit->accessor_id = "etcd:" + caller->user;
   const Checked<Rights> rights = rights_of(snapshot.rows(), *caller);
   if (!rights) return std::unexpected(rights.error());
-  if (!need(*rights, snapshot.rows())) return std::unexpected(Fault::permission_denied);
+  if (!need(*rights, snapshot.rows())) return std::unexpected(EtcdError::permission_denied);
   return caller;
 }
 
@@ -74,7 +75,7 @@ Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Cli
     if (auto current = co_await await_leader(keyspace); !current) co_return current;
     if (!check_permission(context, client->requester, resource, api::Level::write)) {
       co_return api::fail_call(GrpcCode::permission_denied,
-                               status_of(Fault::permission_denied).message +
+                               status_of(EtcdError::permission_denied).message +
                                    ": this needs a Conclave token with " +
                                    std::string(api::resource_name(resource)) + R"( = "write")");
     }

@@ -75,7 +75,7 @@ Task<Result<void>> browse_rows(Keyspace* keyspace, FunctionRef<void(const ReadRo
   const auto done = co_await render(keyspace, api::Encoding::protobuf,
                                     [&](const ReadRows& rows, ResponseWriter&) {
                                       read(rows);
-                                      return Fault::none;
+                                      return EtcdError::none;
                                     });
   if (!done) co_return fail(ErrorCode::unavailable, done.error().message);
   co_return Result<void>();

@@ -24,7 +24,7 @@ Task<GrpcResult<Events>> read_events(Keyspace* keyspace, const Client* client,
   auto response = co_await render(keyspace, client->encoding,
                                   [&](const ReadRows& rows, ResponseWriter& writer) {
                                     batch = write_events(rows, query, writer);
-                                    return Fault::none;
+                                    return EtcdError::none;
                                   });
   if (!response) co_return std::unexpected(response.error());
   subscription->advance(batch.next);

@@ -22,18 +22,18 @@ void Keyspace::publish(const ChangeSet& changes) {
 Summary Keyspace::summary() const { return read_summary(whole_state(context).rows()); }
 
 GrpcStatus status_of(const Error& error) {
-  if (error.reason == Reason::no_space) return status_of(Fault::no_space);
-  if (error.reason == Reason::token_not_found) return status_of(Fault::invalid_token);
+  if (error.reason == Reason::no_space) return status_of(EtcdError::no_space);
+  if (error.reason == Reason::token_not_found) return status_of(EtcdError::invalid_token);
   switch (error.code) {
     case ErrorCode::denied:
-      return status_of(Fault::permission_denied);
+      return status_of(EtcdError::permission_denied);
     case ErrorCode::too_large:
-      return status_of(Fault::request_too_large);
+      return status_of(EtcdError::request_too_large);
     case ErrorCode::too_many:
-      return status_of(Fault::too_many_requests);
+      return status_of(EtcdError::too_many_requests);
     case ErrorCode::no_leader:
     case ErrorCode::unknown_outcome:
-      return status_of(Fault::timed_out);
+      return status_of(EtcdError::timed_out);
     default:
       return {GrpcCode::unavailable, "etcdserver: " + error.message};
   }

@@ -57,7 +57,8 @@ void remember_count(Keyspace& keyspace, const RangeRequest& range, std::int64_t 
 
 Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
                                      const RangeRequest* range) {
-  if (const Fault fault = check_range(*range); fault != Fault::none) co_return fail_with(fault);
+  if (const EtcdError fault = check_range(*range); fault != EtcdError::none)
+    co_return fail_with(fault);
   if (!is_readable(*keyspace, range->serializable)) {
     if (auto ready = co_await await_readable(keyspace, range->serializable); !ready)
       co_return ready;
@@ -91,9 +92,9 @@ Task<GrpcResult<ListBody>> read_only_txn(Keyspace* keyspace, const Client* clien
 
 Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, TxnRequest request,
                                    bool is_single_operation) {
-  const Fault fault =
+  const EtcdError fault =
       check_txn(request, static_cast<std::size_t>(keyspace->options.txn_operations_max));
-  if (fault != Fault::none) co_return fail_with(fault);
+  if (fault != EtcdError::none) co_return fail_with(fault);
   if (is_read_only(request)) co_return co_await read_only_txn(keyspace, client, std::move(request));
   const EtcdChange change = EtcdTxn{std::move(request)};
   CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit_change(keyspace, client, &change));
@@ -131,7 +132,7 @@ Task<GrpcResult<ListBody>> hash_at(Keyspace* keyspace, const Client* client, std
           response.hash_revision = revision > 0 ? revision : summary.revision;
         }
         writer.merge(response);
-        return Fault::none;
+        return EtcdError::none;
       });
 }
 
@@ -170,7 +171,7 @@ Task<GrpcResult<ListBody>> range(Keyspace* keyspace, const Client* client, Range
         writer.merge(RangeResponse{.header = writer.header(summary.revision),
                                    .more = page.totals.more,
                                    .count = page.totals.count});
-        return Fault::none;
+        return EtcdError::none;
       });
   if (body) remember_count(*keyspace, request, revision, page);
   co_return body;
@@ -209,7 +210,7 @@ Task<GrpcResult<void>> range_in_parts(Keyspace* keyspace, const Client* client,
                                        .count = sent + page.totals.count});
           writer.close();
           bytes = writer.size();
-          return Fault::none;
+          return EtcdError::none;
         });
     if (!body) co_return std::unexpected(body.error());
     if (auto done = co_await send(std::move(*body)); !done || is_last) co_return done;
@@ -253,7 +254,8 @@ Task<GrpcResult<HeaderResponse>> compact(Keyspace* keyspace, const Client* clien
                                          CompactionRequest request) {
   const auto response = co_await commit_for_header(keyspace, client, EtcdCompact{request.revision});
   while (response && request.physical && keyspace->summary().swept.revision < request.revision) {
-    if (!co_await keyspace->changed.wait_for(sweep_wait_max)) co_return fail_with(Fault::timed_out);
+    if (!co_await keyspace->changed.wait_for(sweep_wait_max))
+      co_return fail_with(EtcdError::timed_out);
   }
   co_return response;
 }

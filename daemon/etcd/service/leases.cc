@@ -15,7 +15,7 @@ namespace conclave::daemon::etcd {
 
 Task<GrpcResult<LeaseResponse>> grant_lease(Keyspace* keyspace, const Client* client,
                                             LeaseGrantRequest request) {
-  if (request.ttl > lease_ttl_max) co_return fail_with(Fault::lease_ttl_too_large);
+  if (request.ttl > lease_ttl_max) co_return fail_with(EtcdError::lease_ttl_too_large);
   const auto id = request.id != 0 ? request.id : static_cast<std::int64_t>(random_u64() >> 1 | 1);
   const std::int64_t ttl = std::max(request.ttl, lease_ttl_min);
   const EtcdChange change = EtcdGrant{id, ttl};
@@ -40,11 +40,11 @@ Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* cl
   bool is_renewed = false;
   // During an import, no lease runs.
   if (lease && keyspace->summary().is_importing())
-    co_return api::fail_call(GrpcCode::unavailable, status_of(Fault::importing).message);
+    co_return api::fail_call(GrpcCode::unavailable, status_of(EtcdError::importing).message);
   if (lease && lease->is_long()) {
     const EtcdChange change = EtcdRenew{request.id};
     const auto outcome = co_await commit_change(keyspace, client, &change);
-    if (!outcome && outcome.error() != status_of(Fault::lease_not_found))
+    if (!outcome && outcome.error() != status_of(EtcdError::lease_not_found))
       co_return std::unexpected(outcome.error());
     is_renewed = outcome.has_value();
   } else if (lease) {
@@ -73,12 +73,12 @@ Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client
             .id = request.id,
             .ttl = lease ? std::chrono::floor<std::chrono::seconds>(**remaining).count() : -1,
             .granted_ttl = lease ? lease->ttl : 0});
-        if (!lease || !request.keys) return Fault::none;
+        if (!lease || !request.keys) return EtcdError::none;
         visit_leased_keys(rows, request.id, [&](std::string_view key) {
           writer.add(slot_of(&LeaseTimeToLiveResponse::keys), key);
           return true;
         });
-        return Fault::none;
+        return EtcdError::none;
       });
 }
 
@@ -101,7 +101,7 @@ Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client,
           writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{lease.id});
           return true;
         });
-        return Fault::none;
+        return EtcdError::none;
       });
 }
 

@@ -16,17 +16,17 @@ constexpr Nanos revision_wait_max = std::chrono::seconds(7);
 /// No client of protobuf accepts a larger message.
 constexpr std::uint64_t response_bytes_max = (std::uint64_t{1} << 31) - 1;
 
-Fault render_into(ListOutput& output, const ReadRows& rows, api::Encoding encoding,
-                  const ResponseHeader& ids, Render write) {
+EtcdError render_into(ListOutput& output, const ReadRows& rows, api::Encoding encoding,
+                      const ResponseHeader& ids, Render write) {
   ResponseWriter writer(output, encoding, ids);
-  const Fault fault = write(rows, writer);
+  const EtcdError fault = write(rows, writer);
   writer.close();
   return fault;
 }
 
 Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, api::Encoding encoding, Render write) {
   const ResponseHeader ids = keyspace->header(0);
-  Fault fault = Fault::none;
+  EtcdError fault = EtcdError::none;
   std::optional<Evaluation> result;
   Condition ended(keyspace->context.loop);
   keyspace->large_reads.submit(
@@ -46,7 +46,7 @@ Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, api::Encoding encodi
   // Even if the client is gone: the other thread uses this frame.
   while (!result) co_await ended.wait_for(std::chrono::minutes(1));
   if (result->error) co_return std::unexpected(status_of(*result->error));
-  if (fault != Fault::none) co_return fail_with(fault);
+  if (fault != EtcdError::none) co_return fail_with(fault);
   if (result->body.spooled && result->body.spooled->size() > response_bytes_max) {
     co_return api::fail_call(GrpcCode::resource_exhausted,
                              "the response exceeds 2 GiB: use a limit, or RangeStream");
@@ -69,7 +69,7 @@ Task<GrpcResult<void>> await_revision(Keyspace* keyspace, std::int64_t revision)
   const Nanos deadline = keyspace->context.clock.boot_now() + revision_wait_max;
   while (keyspace->summary().revision < revision) {
     const Nanos left = deadline - keyspace->context.clock.boot_now();
-    if (left <= Nanos::zero()) co_return fail_with(Fault::timed_out);
+    if (left <= Nanos::zero()) co_return fail_with(EtcdError::timed_out);
     co_await keyspace->changed.wait_for(left);
   }
   co_return GrpcResult<void>();
@@ -91,9 +91,9 @@ Task<GrpcResult<ListBody>> render(Keyspace* keyspace, api::Encoding encoding, Re
     const ReadSnapshot snapshot = whole_state(keyspace->context);
     ListOutput output;
     const MeteredRows rows(snapshot.rows(), output);
-    const Fault fault = render_into(output, rows, encoding, keyspace->header(0), write);
+    const EtcdError fault = render_into(output, rows, encoding, keyspace->header(0), write);
     if (!rows.are_spent()) {
-      if (fault != Fault::none) co_return fail_with(fault);
+      if (fault != EtcdError::none) co_return fail_with(fault);
       co_return *output.finish();
     }
   }

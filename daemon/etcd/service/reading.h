@@ -22,7 +22,7 @@ bool is_readable(Keyspace& keyspace, bool is_serializable);
 
 /// Writes the fields of a response. It is called on the loop, and if it reads too much there, again
 /// on the thread for large reads. It must not use the Keyspace.
-using Render = FunctionRef<Fault(const ReadRows& rows, ResponseWriter& writer)>;
+using Render = FunctionRef<EtcdError(const ReadRows& rows, ResponseWriter& writer)>;
 /// Checks no permission. Await it at once, because `write` is borrowed.
 Task<GrpcResult<ListBody>> render(Keyspace* keyspace, api::Encoding encoding, Render write);
 

@@ -160,12 +160,12 @@ bool needs_rows(const RanTxn& txn) {
   return has_reads;
 }
 
-Fault write_txn(const ReadRows& rows, const RanTxn& txn, ResponseWriter& writer) {
+EtcdError write_txn(const ReadRows& rows, const RanTxn& txn, ResponseWriter& writer) {
   const bool reads = needs_rows(txn);
   const Summary summary = reads ? read_summary(rows) : Summary{};
-  if (reads && earliest_place(txn) < summary.oldest()) return Fault::timed_out;
+  if (reads && earliest_place(txn) < summary.oldest()) return EtcdError::timed_out;
   TxnWriter(rows, summary, txn, writer).write();
-  return Fault::none;
+  return EtcdError::none;
 }
 
 EventBatch write_events(const ReadRows& rows, const EventQuery& query, ResponseWriter& writer) {

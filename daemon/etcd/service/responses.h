@@ -38,7 +38,7 @@ struct RanTxn {
 /// False if write_txn() needs no rows, and so need not wait until they have the revision.
 bool needs_rows(const RanTxn& txn);
 /// Reads the results from the history. Fails as `timed_out` if it has been compacted since.
-Fault write_txn(const ReadRows& rows, const RanTxn& txn, ResponseWriter& writer);
+EtcdError write_txn(const ReadRows& rows, const RanTxn& txn, ResponseWriter& writer);
 
 /// What one response of a watch is to cover.
 struct EventQuery {

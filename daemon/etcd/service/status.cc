@@ -42,7 +42,7 @@ Task<GrpcResult<StatusResponse>> server_status(Keyspace* keyspace, const Client*
                         .db_size_in_use = static_cast<std::int64_t>(facts.used_bytes),
                         .storage_version = std::string(api_version),
                         .db_size_quota = static_cast<std::int64_t>(facts.capacity_bytes)};
-  if (status.leader == 0) status.errors.emplace_back(status_of(Fault::no_leader).message);
+  if (status.leader == 0) status.errors.emplace_back(status_of(EtcdError::no_leader).message);
   for (const AlarmMember& active : active_alarms(*keyspace)) {
     status.errors.emplace_back(
         fmt::format("memberID:{} alarm:{}", active.member_id,

@@ -176,7 +176,7 @@ Task<std::optional<Outcome>> Upkeep::propose(EtcdChange change) {
   if (!leading_ || stopped_) co_return std::nullopt;
   auto outcome = co_await replica_.propose_as_leader(
       {.body = EtcdCommand{std::move(change)}, .request_id = {}});
-  if (!outcome || outcome->etcd.fault != Fault::none) co_return std::nullopt;
+  if (!outcome || outcome->etcd.fault != EtcdError::none) co_return std::nullopt;
   co_return std::move(*outcome);
 }
 

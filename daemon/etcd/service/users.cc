@@ -31,7 +31,7 @@ constexpr std::size_t token_key_bytes = 32;
 template <class T>
 Task<GrpcResult<T>> run_bcrypt(Keyspace* keyspace, std::function<T()> work) {
   if (keyspace->password_checks == password_checks_max)
-    co_return fail_with(Fault::too_many_requests);
+    co_return fail_with(EtcdError::too_many_requests);
   ++keyspace->password_checks;
   while (keyspace->running_password_checks == running_password_checks_max) {
     co_await keyspace->password_checked.wait_for(std::chrono::minutes(1));
@@ -84,7 +84,7 @@ Task<GrpcResult<void>> prepare_reading(Keyspace* keyspace, const Client* client,
   const auto user = find_user(whole_state(keyspace->context).rows(), caller.user);
   if ((user && is_own(*user)) || authorize_now(*keyspace, *client, needs_root))
     co_return GrpcResult<void>();
-  co_return fail_with(Fault::permission_denied);
+  co_return fail_with(EtcdError::permission_denied);
 }
 
 template <class Response, class Row>
@@ -106,14 +106,14 @@ Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Cl
                                                     PasswordRequest request) {
   CONCLAVE_CO_TRY(co_await await_leader(keyspace));
   if (!read_auth(whole_state(keyspace->context).rows()).is_enabled)
-    co_return fail_with(Fault::auth_not_enabled);
+    co_return fail_with(EtcdError::auth_not_enabled);
   api::AuditEntry* const audit = client->requester.audit;
   if (audit != nullptr) {
     audit->changes.push_back({"etcd.login", request.name});
     audit->is_refused = true;
   }
   const auto user = find_user(whole_state(keyspace->context).rows(), request.name);
-  if (!user || request.password.contains('\0')) co_return fail_with(Fault::auth_failed);
+  if (!user || request.password.contains('\0')) co_return fail_with(EtcdError::auth_failed);
   if (user->password_hash.empty()) {
     co_return api::fail_call(
         GrpcCode::unknown, "auth: authentication failed, password was given for no password user");
@@ -121,7 +121,7 @@ Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Cl
   const auto is_right = co_await run_bcrypt<bool>(
       keyspace, [&] { return is_password(request.password, user->password_hash); });
   if (!is_right) co_return std::unexpected(is_right.error());
-  if (!*is_right) co_return fail_with(Fault::auth_failed);
+  if (!*is_right) co_return fail_with(EtcdError::auth_failed);
   if (audit != nullptr) audit->is_refused = false;
   CONCLAVE_CO_TRY_ASSIGN(const auto key, co_await token_key(keyspace));
   co_return AuthenticateResponse{
@@ -190,7 +190,7 @@ Task<GrpcResult<HeaderResponse>> revoke_permission(Keyspace* keyspace, const Cli
 Task<GrpcResult<HeaderResponse>> grant_permission(Keyspace* keyspace, const Client* client,
                                                   RoleGrantPermissionRequest request) {
   if (!request.perm || request.perm->perm_type > PermissionType::read_write)
-    co_return fail_with(Fault::permission_not_given);
+    co_return fail_with(EtcdError::permission_not_given);
   co_return co_await commit_for_header(keyspace, client,
                                        EtcdAuthChange{.verb = EtcdAuthVerb::grant_permission,
                                                       .role = request.name,
@@ -217,7 +217,7 @@ Task<GrpcResult<RolesResponse>> get_user(Keyspace* keyspace, const Client* clien
       keyspace, client, [&](const UserRow& self) { return self.name == request.name; });
   if (!ready) co_return std::unexpected(ready.error());
   const auto user = find_user(whole_state(keyspace->context).rows(), request.name);
-  if (!user) co_return fail_with(Fault::user_not_found);
+  if (!user) co_return fail_with(EtcdError::user_not_found);
   co_return RolesResponse{keyspace->header(), {user->roles.begin(), user->roles.end()}};
 }
 
@@ -228,7 +228,7 @@ Task<GrpcResult<PermissionsResponse>> get_role(Keyspace* keyspace, const Client*
   });
   if (!ready) co_return std::unexpected(ready.error());
   auto role = find_role(whole_state(keyspace->context).rows(), request.role);
-  if (!role) co_return fail_with(Fault::role_not_found);
+  if (!role) co_return fail_with(EtcdError::role_not_found);
   if (role->name == root_name)
     role->permissions = {
         {.perm_type = PermissionType::read_write, .range_end = std::string(zero_byte)}};

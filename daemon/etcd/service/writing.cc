@@ -51,14 +51,15 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
         co_await commit_decided(&keyspace->context, &client->requester,
                                 {.body = EtcdCommand{*change, caller}, .request_id = {}});
     if (!outcome) co_return std::unexpected(status_of(outcome.error()));
-    if (outcome->etcd.fault == Fault::none) {
+    if (outcome->etcd.fault == EtcdError::none) {
       if (audit != nullptr && audit->revision != 0)
         audit->revision = static_cast<std::uint64_t>(outcome->etcd.revision);
       note_told(keyspace->facts, outcome->etcd.revision);
       co_return std::move(*outcome);
     }
     if (deadline == Nanos{}) deadline = keyspace->context.clock.boot_now() + busy_wait_max;
-    if (outcome->etcd.fault != Fault::busy || !co_await await_pending_delete(keyspace, deadline))
+    if (outcome->etcd.fault != EtcdError::busy ||
+        !co_await await_pending_delete(keyspace, deadline))
       co_return fail_with(outcome->etcd.fault);
   }
 }

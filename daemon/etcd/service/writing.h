@@ -7,7 +7,7 @@
 
 namespace conclave::daemon::etcd {
 
-/// Checks the client's permissions and commits. A Fault is an error. While a large delete is
+/// Checks the client's permissions and commits. A EtcdError is an error. While a large delete is
 /// pending, it waits for up to a minute. This server may not have applied the change yet.
 /// `change` must live until the task ends.
 Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client,

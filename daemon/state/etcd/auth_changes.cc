@@ -15,11 +15,11 @@ bool has_role(const UserRow& user, std::string_view role) {
   return std::ranges::binary_search(user.roles, role);
 }
 
-Fault change_switch(Writer& writer, const EtcdAuthChange& change, AuthState& auth) {
+EtcdError change_switch(Writer& writer, const EtcdAuthChange& change, AuthState& auth) {
   if (change.verb == EtcdAuthVerb::enable) {
     const auto root = find_user(writer.rows(), root_name);
-    if (!root) return Fault::root_user_missing;
-    if (!has_role(*root, root_name)) return Fault::root_role_missing;
+    if (!root) return EtcdError::root_user_missing;
+    if (!has_role(*root, root_name)) return EtcdError::root_role_missing;
     auth.is_enabled = true;
   } else if (change.verb == EtcdAuthVerb::disable) {
     auth.is_enabled = false;
@@ -27,40 +27,40 @@ Fault change_switch(Writer& writer, const EtcdAuthChange& change, AuthState& aut
   } else if (auth.token_key.empty()) {
     auth.token_key = change.secret;
   }
-  return Fault::none;
+  return EtcdError::none;
 }
 
-Fault change_user(Writer& writer, const EtcdAuthChange& change, const AuthState& auth) {
+EtcdError change_user(Writer& writer, const EtcdAuthChange& change, const AuthState& auth) {
   using enum EtcdAuthVerb;
   const bool is_needed = auth.is_enabled && change.user == root_name;
   if (is_needed &&
       (change.verb == delete_user || (change.verb == revoke_role && change.role == root_name))) {
-    return Fault::invalid_auth_management;
+    return EtcdError::invalid_auth_management;
   }
   auto user = find_user(writer.rows(), change.user);
   if (change.verb == add_user) {
-    if (change.user.empty()) return Fault::user_empty;
-    if (user) return Fault::user_exists;
+    if (change.user.empty()) return EtcdError::user_empty;
+    if (user) return EtcdError::user_exists;
     user = UserRow{.name = change.user};
   }
-  if (!user) return Fault::user_not_found;
+  if (!user) return EtcdError::user_not_found;
   if (change.verb == delete_user) {
     writer.erase_record(user_key(change.user));
-    return Fault::none;
+    return EtcdError::none;
   }
   if (change.verb == grant_role) {
     if (change.role != root_name && !find_role(writer.rows(), change.role))
-      return Fault::role_not_found;
+      return EtcdError::role_not_found;
     if (!has_role(*user, change.role))
       user->roles.insert(std::ranges::upper_bound(user->roles, change.role), change.role);
   } else if (change.verb == revoke_role) {
-    if (std::erase(user->roles, change.role) == 0) return Fault::role_not_granted;
+    if (std::erase(user->roles, change.role) == 0) return EtcdError::role_not_granted;
   } else {
     user->password_hash = change.secret;
     user->password_epoch = auth.revision;
   }
   writer.put_record(user_key(change.user), *user);
-  return Fault::none;
+  return EtcdError::none;
 }
 
 void erase_role(Writer& writer, const std::string& role) {
@@ -76,46 +76,47 @@ void erase_role(Writer& writer, const std::string& role) {
   writer.erase_record(role_key(role));
 }
 
-Fault change_role(Writer& writer, const EtcdAuthChange& change, const AuthState& auth) {
+EtcdError change_role(Writer& writer, const EtcdAuthChange& change, const AuthState& auth) {
   using enum EtcdAuthVerb;
   const RolePermission& permission = change.permission;
   if (change.verb == delete_role && auth.is_enabled && change.role == root_name)
-    return Fault::invalid_auth_management;
+    return EtcdError::invalid_auth_management;
   auto role = find_role(writer.rows(), change.role);
   if (change.verb == add_role) {
-    if (change.role.empty()) return Fault::role_empty;
-    if (role) return Fault::role_exists;
+    if (change.role.empty()) return EtcdError::role_empty;
+    if (role) return EtcdError::role_exists;
     role = RoleRow{.name = change.role};
   }
-  if (!role) return Fault::role_not_found;
+  if (!role) return EtcdError::role_not_found;
   if (change.verb == delete_role) {
     erase_role(writer, change.role);
-    return Fault::none;
+    return EtcdError::none;
   }
   auto& granted = role->permissions;
   const std::size_t replaced = std::erase_if(granted, [&](const RolePermission& one) {
     return one.key == permission.key && one.range_end == permission.range_end;
   });
-  if (change.verb == revoke_permission && replaced == 0) return Fault::permission_not_granted;
+  if (change.verb == revoke_permission && replaced == 0) return EtcdError::permission_not_granted;
   if (change.verb == grant_permission) {
     if (permission.key.empty() || interval_of(permission).is_empty())
-      return Fault::invalid_auth_management;
+      return EtcdError::invalid_auth_management;
     granted.insert(std::ranges::upper_bound(granted, permission.key, {}, &RolePermission::key),
                    permission);
   }
   writer.put_record(role_key(change.role), *role);
-  return Fault::none;
+  return EtcdError::none;
 }
 
 }  // namespace
 
-Fault apply_change(Writer& writer, const EtcdAuthChange& change, Outcome&) {
+EtcdError apply_change(Writer& writer, const EtcdAuthChange& change, Outcome&) {
   AuthState auth = read_auth(writer.rows());
   if (change.verb != EtcdAuthVerb::set_token_key) ++auth.revision;
-  const Fault fault = change.verb >= EtcdAuthVerb::add_role   ? change_role(writer, change, auth)
-                      : change.verb >= EtcdAuthVerb::add_user ? change_user(writer, change, auth)
-                                                              : change_switch(writer, change, auth);
-  if (fault == Fault::none) writer.put_record(auth_key(), auth);
+  const EtcdError fault = change.verb >= EtcdAuthVerb::add_role ? change_role(writer, change, auth)
+                          : change.verb >= EtcdAuthVerb::add_user
+                              ? change_user(writer, change, auth)
+                              : change_switch(writer, change, auth);
+  if (fault == EtcdError::none) writer.put_record(auth_key(), auth);
   return fault;
 }
 

@@ -11,25 +11,25 @@
 namespace conclave::daemon::etcd {
 namespace {
 
-Fault apply_change(Writer& writer, const EtcdAlarm& change, Outcome& outcome) {
+EtcdError apply_change(Writer& writer, const EtcdAlarm& change, Outcome& outcome) {
   std::vector<AlarmMember>& alarms = writer.summary().alarms;
   outcome.done = std::erase(alarms, change.alarm) > 0 || change.is_active;
   if (change.is_active) alarms.push_back(change.alarm);
   if (outcome.done) writer.mark_changed();
-  return Fault::none;
+  return EtcdError::none;
 }
 
-Fault apply_change(Writer& writer, const EtcdAdvertise& change, Outcome&) {
+EtcdError apply_change(Writer& writer, const EtcdAdvertise& change, Outcome&) {
   if (change.url.empty()) {
     writer.erase_record(server_url_key(change.node_id));
   } else {
     writer.put_record(server_url_key(change.node_id), ServerUrl{change.url});
   }
-  return Fault::none;
+  return EtcdError::none;
 }
 
 Outcome run_command(const ApplyTime& time, Rows& rows, ChangeSet& changes,
-                    FunctionRef<Fault(Writer&, Outcome&)> work) {
+                    FunctionRef<EtcdError(Writer&, Outcome&)> work) {
   Step step(rows, time);
   Writer writer(rows, time, step.revision(), changes);
   Outcome outcome;
@@ -43,12 +43,13 @@ Outcome run_command(const ApplyTime& time, Rows& rows, ChangeSet& changes,
   return step.finish(std::move(outcome), changes);
 }
 
-Fault apply_permitted(Writer& writer, const EtcdCommand& command, Outcome& outcome) {
+EtcdError apply_permitted(Writer& writer, const EtcdCommand& command, Outcome& outcome) {
   const Checked<Rights> rights = rights_of(writer.rows(), command.caller);
   if (!rights) return rights.error();
-  if (!permits(*rights, writer.rows(), command.change)) return Fault::permission_denied;
+  if (!permits(*rights, writer.rows(), command.change)) return EtcdError::permission_denied;
   if (!writer.summary().alarms.empty() && command.adds_to_state()) {
-    return writer.summary().has_alarm(AlarmType::no_space) ? Fault::no_space : Fault::corrupt;
+    return writer.summary().has_alarm(AlarmType::no_space) ? EtcdError::no_space
+                                                           : EtcdError::corrupt;
   }
   return std::visit([&](const auto& change) { return apply_change(writer, change, outcome); },
                     command.change);
@@ -75,7 +76,7 @@ bool permits(const Rights& rights, const ReadRows& rows, const EtcdChange& chang
 Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   return run_command(time, rows, changes, [](Writer& writer, Outcome& outcome) {
     delete_pending(writer, outcome);
-    return Fault::none;
+    return EtcdError::none;
   });
 }
 

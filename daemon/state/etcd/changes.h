@@ -24,16 +24,16 @@ Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes);
 
 // Each may set Outcome::done and EtcdOutcome::branches.
 // keys.cc
-Fault apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome);
-Fault apply_change(Writer& writer, const EtcdCompact& compact, Outcome& outcome);
-Fault apply_change(Writer& writer, const EtcdSweep& sweep, Outcome& outcome);
-Fault apply_change(Writer& writer, const EtcdGrant& grant, Outcome& outcome);
-Fault apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome);
-Fault apply_change(Writer& writer, const EtcdRenew& renew, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdCompact& compact, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdSweep& sweep, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdGrant& grant, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdRenew& renew, Outcome& outcome);
 void delete_pending(Writer& writer, Outcome& outcome);
 // auth_changes.cc
-Fault apply_change(Writer& writer, const EtcdAuthChange& change, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdAuthChange& change, Outcome& outcome);
 // import.cc
-Fault apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome);
+EtcdError apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome);
 
 }  // namespace conclave::daemon::etcd

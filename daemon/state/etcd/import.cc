@@ -66,22 +66,22 @@ void grant_unknown_leases(Writer& writer) {
 
 }  // namespace
 
-Fault apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome) {
+EtcdError apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome) {
   const ImportRequest& request = copy.request;
   Summary& summary = writer.summary();
   outcome.done = true;
-  if (summary.pending_revision != 0) return Fault::busy;
+  if (summary.pending_revision != 0) return EtcdError::busy;
   if (!summary.is_importing()) {
-    if (request.source == 0) return Fault::none;
-    if (summary.keys != 0 || summary.leases != 0) return Fault::import_not_empty;
+    if (request.source == 0) return EtcdError::none;
+    if (summary.keys != 0 || summary.leases != 0) return EtcdError::import_not_empty;
     summary.import_source = request.source;
     publish(summary, summary.revision, true);
   }
-  if (request.source != 0 && request.source != summary.import_source) return Fault::importing;
+  if (request.source != 0 && request.source != summary.import_source) return EtcdError::importing;
   summary.import_revision = std::max({summary.import_revision, request.revision, std::int64_t{1}});
   writer.mark_changed();
   outcome.done = !request.replaces || delete_unlisted(writer, request);
-  if (!outcome.done) return Fault::none;
+  if (!outcome.done) return EtcdError::none;
   for (const KeyValue& kv : request.kvs) {
     import_version(writer,
                    {kv.key, kv.create_revision, kv.mod_revision, kv.version, kv.value, kv.lease});
@@ -89,12 +89,12 @@ Fault apply_change(Writer& writer, const EtcdImport& copy, Outcome& outcome) {
   for (const ImportedLease& lease : request.leases)
     writer.start_lease(lease.id, lease.granted_ttl, lease.remaining_ttl);
   if (request.publishes) publish(summary, request.revision, request.skips_history);
-  if (!request.finishes) return Fault::none;
+  if (!request.finishes) return EtcdError::none;
   if (summary.import_revision > summary.revision) publish(summary, summary.import_revision, true);
   summary.import_revision = 0;
   grant_unknown_leases(writer);
   writer.changes().finished_etcd_import = true;
-  return Fault::none;
+  return EtcdError::none;
 }
 
 }  // namespace conclave::daemon::etcd

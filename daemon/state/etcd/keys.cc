@@ -12,9 +12,9 @@
 namespace conclave::daemon::etcd {
 namespace {
 
-Fault check_writable(const Summary& summary) {
-  if (summary.is_importing()) return Fault::importing;
-  return summary.pending_revision != 0 ? Fault::busy : Fault::none;
+EtcdError check_writable(const Summary& summary) {
+  if (summary.is_importing()) return EtcdError::importing;
+  return summary.pending_revision != 0 ? EtcdError::busy : EtcdError::none;
 }
 
 void put_version(Writer& writer, Place place, const PutRequest& put) {
@@ -84,8 +84,9 @@ void complete_revision(Writer& writer, std::vector<Deletion> deletions, bool has
 
 }  // namespace
 
-Fault apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome) {
-  if (const Fault fault = check_writable(writer.summary()); fault != Fault::none) return fault;
+EtcdError apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome) {
+  if (const EtcdError fault = check_writable(writer.summary()); fault != EtcdError::none)
+    return fault;
   Checked<std::string> branches = plan_txn(writer.rows(), writer.summary(), txn.request);
   if (!branches) return branches.error();
   // No key is both put and deleted, so the deletions may come last.
@@ -104,7 +105,7 @@ Fault apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome) {
   });
   complete_revision(writer, std::move(deletions), has_written, outcome);
   outcome.etcd.branches = std::move(*branches);
-  return Fault::none;
+  return EtcdError::none;
 }
 
 void delete_pending(Writer& writer, Outcome& outcome) {
@@ -112,23 +113,23 @@ void delete_pending(Writer& writer, Outcome& outcome) {
                     true, outcome);
 }
 
-Fault apply_change(Writer& writer, const EtcdCompact& compact, Outcome&) {
+EtcdError apply_change(Writer& writer, const EtcdCompact& compact, Outcome&) {
   Summary& summary = writer.summary();
   if (compact.revision < summary.compacted + (compact.drops_events ? 0 : 1))
-    return Fault::compacted;
-  if (compact.revision > summary.revision) return Fault::future_revision;
+    return EtcdError::compacted;
+  if (compact.revision > summary.revision) return EtcdError::future_revision;
   summary.compacted = compact.revision;
   if (compact.drops_events) summary.history_start = compact.revision + 1;
   writer.mark_changed();
-  return Fault::none;
+  return EtcdError::none;
 }
 
 /// It stops before the first revision that can still be watched from.
-Fault apply_change(Writer& writer, const EtcdSweep&, Outcome& outcome) {
+EtcdError apply_change(Writer& writer, const EtcdSweep&, Outcome& outcome) {
   Summary& summary = writer.summary();
-  if (summary.pending_revision != 0) return Fault::busy;
+  if (summary.pending_revision != 0) return EtcdError::busy;
   outcome.done = true;
-  if (summary.is_swept()) return Fault::none;
+  if (summary.is_swept()) return EtcdError::none;
   struct Swept {
     Place place;
     LogEntry entry;  ///< Without its views.
@@ -155,33 +156,34 @@ Fault apply_change(Writer& writer, const EtcdSweep&, Outcome& outcome) {
   summary.swept = end;
   writer.mark_changed();
   outcome.done = summary.is_swept();
-  return Fault::none;
+  return EtcdError::none;
 }
 
-Fault apply_change(Writer& writer, const EtcdGrant& grant, Outcome&) {
-  if (writer.summary().is_importing()) return Fault::importing;
-  if (find_lease(writer.rows(), grant.lease)) return Fault::lease_exists;
+EtcdError apply_change(Writer& writer, const EtcdGrant& grant, Outcome&) {
+  if (writer.summary().is_importing()) return EtcdError::importing;
+  if (find_lease(writer.rows(), grant.lease)) return EtcdError::lease_exists;
   writer.start_lease(grant.lease, grant.ttl, grant.ttl);
-  return Fault::none;
+  return EtcdError::none;
 }
 
-Fault apply_change(Writer& writer, const EtcdRenew& renew, Outcome&) {
+EtcdError apply_change(Writer& writer, const EtcdRenew& renew, Outcome&) {
   const auto lease = find_lease(writer.rows(), renew.lease);
-  if (!lease || lease->is_ending) return Fault::lease_not_found;
+  if (!lease || lease->is_ending) return EtcdError::lease_not_found;
   writer.start_lease(lease->id, lease->ttl, lease->ttl);
-  return Fault::none;
+  return EtcdError::none;
 }
 
-Fault apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome) {
-  if (const Fault fault = check_writable(writer.summary()); fault != Fault::none) return fault;
+EtcdError apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome) {
+  if (const EtcdError fault = check_writable(writer.summary()); fault != EtcdError::none)
+    return fault;
   auto lease = find_lease(writer.rows(), revoke.lease);
   if (!lease || (revoke.expired_since != 0 && revoke.expired_since != lease->since))
-    return Fault::lease_not_found;
+    return EtcdError::lease_not_found;
   writer.changes().etcd_leases.push_back({lease->id, 0});
   complete_revision(writer, {{.lease = lease->id}}, false, outcome);
   lease->is_ending = outcome.job != 0;
   if (lease->is_ending) writer.put_record(lease_key(lease->id), *lease);
-  return Fault::none;
+  return EtcdError::none;
 }
 
 }  // namespace conclave::daemon::etcd

@@ -35,12 +35,12 @@ Rights Rights::of_reader() { return Rights({{.range_end = std::string(zero_byte)
 Checked<Rights> Rights::of_user(const ReadRows& rows, std::string_view name,
                                 std::uint64_t password_epoch) {
   if (!read_auth(rows).is_enabled) return of_root();
-  if (name.empty()) return std::unexpected(Fault::user_empty);
+  if (name.empty()) return std::unexpected(EtcdError::user_empty);
   const auto user = find_user(rows, name);
   if (password_epoch != 0 && (!user || user->password_epoch != password_epoch)) {
-    return std::unexpected(Fault::invalid_token);
+    return std::unexpected(EtcdError::invalid_token);
   }
-  if (!user) return std::unexpected(Fault::permission_denied);
+  if (!user) return std::unexpected(EtcdError::permission_denied);
   std::vector<RolePermission> permissions;
   for (const std::string& role_name : user->roles) {
     if (role_name == root_name) return of_root();

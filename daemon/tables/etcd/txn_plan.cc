@@ -54,30 +54,30 @@ bool holds(const ReadRows& rows, const Summary& summary, const Compare& compare)
          is_result(order_of(rows, {}, compare), compare.result);
 }
 
-Fault check_against_state(const ReadRows& rows, const Summary& summary, const RequestOp& op) {
+EtcdError check_against_state(const ReadRows& rows, const Summary& summary, const RequestOp& op) {
   if (op.request_range) {
     const auto place = place_of_revision(summary, op.request_range->revision);
-    return place ? Fault::none : place.error();
+    return place ? EtcdError::none : place.error();
   }
-  if (!op.request_put) return Fault::none;
+  if (!op.request_put) return EtcdError::none;
   const PutRequest& put = *op.request_put;
-  if (put.lease != 0 && !find_lease(rows, put.lease)) return Fault::lease_not_found;
+  if (put.lease != 0 && !find_lease(rows, put.lease)) return EtcdError::lease_not_found;
   const bool needs_key = put.ignore_value || put.ignore_lease;
-  return needs_key && !rows.get(live_key(put.key)) ? Fault::key_not_found : Fault::none;
+  return needs_key && !rows.get(live_key(put.key)) ? EtcdError::key_not_found : EtcdError::none;
 }
 
-Fault plan_into(const ReadRows& rows, const Summary& summary, const TxnRequest& txn,
-                std::string& branches) {
+EtcdError plan_into(const ReadRows& rows, const Summary& summary, const TxnRequest& txn,
+                    std::string& branches) {
   const bool has_succeeded = std::ranges::all_of(
       txn.compare, [&](const Compare& one) { return holds(rows, summary, one); });
   branches += has_succeeded ? 's' : 'f';
   for (const RequestOp& op : has_succeeded ? txn.success : txn.failure) {
-    const Fault fault = op.request_txn.empty()
-                            ? check_against_state(rows, summary, op)
-                            : plan_into(rows, summary, op.request_txn.front(), branches);
-    if (fault != Fault::none) return fault;
+    const EtcdError fault = op.request_txn.empty()
+                                ? check_against_state(rows, summary, op)
+                                : plan_into(rows, summary, op.request_txn.front(), branches);
+    if (fault != EtcdError::none) return fault;
   }
-  return Fault::none;
+  return EtcdError::none;
 }
 
 void visit_branch(const TxnRequest& txn, std::string_view& branches,
@@ -95,8 +95,8 @@ void visit_branch(const TxnRequest& txn, std::string_view& branches,
 
 Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn) {
   std::string branches;
-  const Fault fault = plan_into(rows, summary, txn, branches);
-  if (fault != Fault::none) return std::unexpected(fault);
+  const EtcdError fault = plan_into(rows, summary, txn, branches);
+  if (fault != EtcdError::none) return std::unexpected(fault);
   return branches;
 }
 

@@ -149,8 +149,8 @@ void visit_versions(const ReadRows& rows, const Summary& summary, const Interval
 
 Checked<Place> place_of_revision(const Summary& summary, std::int64_t revision) {
   if (revision <= 0 || revision == summary.revision) return summary.present();
-  if (revision > summary.revision) return std::unexpected(Fault::future_revision);
-  if (revision < summary.compacted) return std::unexpected(Fault::compacted);
+  if (revision > summary.revision) return std::unexpected(EtcdError::future_revision);
+  if (revision < summary.compacted) return std::unexpected(EtcdError::compacted);
   return Place::after(revision);
 }
 

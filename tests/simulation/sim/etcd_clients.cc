@@ -21,7 +21,7 @@ void EtcdClient::change(daemon::EtcdChange change, std::function<void(bool)> the
   daemon::Command command{.body = daemon::EtcdCommand{change}, .by = std::to_string(operation)};
   write(std::move(command), [this, change, then, operation](const Told& told) {
     const bool is_answered = told.fate == Fate::done || told.fate == Fate::undone;
-    const bool has_succeeded = is_answered && told.outcome.etcd.fault == etcd::Fault::none;
+    const bool has_succeeded = is_answered && told.outcome.etcd.fault == etcd::EtcdError::none;
     then(has_succeeded);
     if (!has_succeeded || !std::holds_alternative<daemon::EtcdTxn>(change)) return;
     const auto look = [this, change, operation, outcome = told.outcome](SimReplica& server,

@@ -16,8 +16,8 @@ void require_none(const char* invariant, const std::string& problem) {
 
 void Truth::note_etcd(const daemon::Command& command, const daemon::etcd::ModelAnswer& answer) {
   const auto* etcd = daemon::body_as<daemon::EtcdCommand>(command.body);
-  if (answer.fault == api::etcd::Fault::busy) ++busy_writes;
-  if (etcd == nullptr || answer.fault != api::etcd::Fault::none) return;
+  if (answer.fault == api::etcd::EtcdError::busy) ++busy_writes;
+  if (etcd == nullptr || answer.fault != api::etcd::EtcdError::none) return;
   if (answer.is_pending) ++pending_revisions;
   if (std::holds_alternative<daemon::EtcdTxn>(etcd->change))
     etcd_responses_[operation_of(command)] = answer.response;

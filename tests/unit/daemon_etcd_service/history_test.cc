@@ -42,7 +42,7 @@ TEST(History, every_version_of_a_key_is_readable_until_it_is_compacted) {
     if (i % 21 == 0) state.run(EtcdTxn{delete_prefix("key")});
   }
   for (const std::int64_t compacted : {1, 44, 63, 64, 65, 66, 130}) {
-    ASSERT_EQ(state.run(EtcdCompact{compacted}).etcd.fault, Fault::none);
+    ASSERT_EQ(state.run(EtcdCompact{compacted}).etcd.fault, EtcdError::none);
     state.sweep();
     for (std::int64_t at = compacted - 1; at <= state.model.revision() + 1; ++at)
       state.expect_keys(at);
@@ -93,12 +93,12 @@ TEST(PendingDelete, is_invisible_until_its_last_slice_and_holds_up_writes) {
     EXPECT_EQ(state.summary().revision, 4);
     state.expect_keys();
     state.expect_events(3);
-    EXPECT_EQ(state.put("b", "").etcd.fault, Fault::busy);
-    EXPECT_EQ(state.run(EtcdGrant{lease, 10}).etcd.fault, Fault::none);
-    EXPECT_EQ(state.run(EtcdRevoke{lease}).etcd.fault, Fault::busy);
-    EXPECT_EQ(state.run(EtcdCompact{5}).etcd.fault, Fault::future_revision);
-    EXPECT_EQ(state.run(EtcdCompact{2 + lease}).etcd.fault, Fault::none);
-    EXPECT_EQ(state.run(EtcdSweep{}).etcd.fault, Fault::busy);
+    EXPECT_EQ(state.put("b", "").etcd.fault, EtcdError::busy);
+    EXPECT_EQ(state.run(EtcdGrant{lease, 10}).etcd.fault, EtcdError::none);
+    EXPECT_EQ(state.run(EtcdRevoke{lease}).etcd.fault, EtcdError::busy);
+    EXPECT_EQ(state.run(EtcdCompact{5}).etcd.fault, EtcdError::future_revision);
+    EXPECT_EQ(state.run(EtcdCompact{2 + lease}).etcd.fault, EtcdError::none);
+    EXPECT_EQ(state.run(EtcdSweep{}).etcd.fault, EtcdError::busy);
     state.continue_job();
   }
   EXPECT_EQ(check_response(state.model, state.rows, txn, outcome, expected.response), "");
@@ -112,8 +112,8 @@ TEST(PendingDelete, of_a_lease_keeps_its_id_and_refuses_renewals) {
   state.run(EtcdGrant{7, 600});
   state.put_keys("k", slice_keys_max + 1, 7);
   EXPECT_NE(state.run(EtcdRevoke{7}).job, 0U);
-  EXPECT_EQ(state.run(EtcdRenew{7}).etcd.fault, Fault::lease_not_found);
-  EXPECT_EQ(state.run(EtcdGrant{7, 600}).etcd.fault, Fault::lease_exists);
+  EXPECT_EQ(state.run(EtcdRenew{7}).etcd.fault, EtcdError::lease_not_found);
+  EXPECT_EQ(state.run(EtcdGrant{7, 600}).etcd.fault, EtcdError::lease_exists);
   state.expect_keys();
   state.continue_job();
   state.expect_events(3);

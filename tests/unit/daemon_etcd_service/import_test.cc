@@ -122,13 +122,13 @@ TEST_F(Import, deletes_what_the_source_has_lost_in_slices) {
 
 TEST_F(Import, needs_an_empty_destination_and_has_it_to_itself) {
   destination.put("key", "");
-  EXPECT_EQ(send({.revision = 5}).etcd.fault, Fault::import_not_empty);
+  EXPECT_EQ(send({.revision = 5}).etcd.fault, EtcdError::import_not_empty);
   destination.run(EtcdTxn{delete_prefix("key")});
-  EXPECT_EQ(send({.revision = 5}).etcd.fault, Fault::none);
-  EXPECT_EQ(send({.source = 78, .revision = 5}).etcd.fault, Fault::importing);
+  EXPECT_EQ(send({.revision = 5}).etcd.fault, EtcdError::none);
+  EXPECT_EQ(send({.source = 78, .revision = 5}).etcd.fault, EtcdError::importing);
   for (const EtcdChange& change :
        {EtcdChange(EtcdTxn{put_many("k", 0, 1)}), {EtcdGrant{1, 10}}, {EtcdRevoke{1}}}) {
-    EXPECT_EQ(destination.apply_to_rows(EtcdCommand{change}).etcd.fault, Fault::importing);
+    EXPECT_EQ(destination.apply_to_rows(EtcdCommand{change}).etcd.fault, EtcdError::importing);
   }
 }
 

@@ -34,7 +34,7 @@ Outcome Modelled::run(const EtcdChange& change) {
   EXPECT_EQ(outcome.done, expected.done);
   EXPECT_EQ(outcome.revision, before + (expected.has_changed ? 1 : 0));
   const auto* txn = std::get_if<EtcdTxn>(&change);
-  if (txn != nullptr && outcome.etcd.fault == Fault::none && outcome.job == 0)
+  if (txn != nullptr && outcome.etcd.fault == EtcdError::none && outcome.job == 0)
     EXPECT_EQ(check_response(model, rows, txn->request, outcome, expected.response), "");
   return outcome;
 }

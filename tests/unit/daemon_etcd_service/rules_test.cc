@@ -35,9 +35,9 @@ RequestOp txn_op(std::vector<RequestOp> success, std::vector<RequestOp> failure 
 }
 
 TEST(CheckTxn, finds_the_same_faults_in_both_branches) {
-  using enum Fault;
+  using enum EtcdError;
   const std::string endless(zero_byte);
-  const std::pair<std::vector<RequestOp>, Fault> cases[] = {
+  const std::pair<std::vector<RequestOp>, EtcdError> cases[] = {
       {{}, none},
       {{put_op("a"), put_op("b"), range_op("a"), delete_op("c")}, none},
       {{put_op("")}, empty_key},
@@ -129,7 +129,7 @@ TEST_F(UserRights, cover_a_transaction_with_all_that_it_may_read_or_end) {
   for (const auto& one : cases) {
     const EtcdCommand command{EtcdTxn{{.failure = {one.first}}}, {.user = "ann"}};
     EXPECT_EQ(state.apply_to_rows(command).etcd.fault,
-              one.second ? Fault::none : Fault::permission_denied)
+              one.second ? EtcdError::none : EtcdError::permission_denied)
         << "row " << &one - cases;
   }
 }
@@ -137,13 +137,13 @@ TEST_F(UserRights, cover_a_transaction_with_all_that_it_may_read_or_end) {
 TEST_F(UserRights, need_a_known_user_with_its_current_password) {
   const auto fault_of = [&](const char* name, std::uint64_t epoch) {
     const Checked<Rights> rights = Rights::of_user(state.rows, name, epoch);
-    return rights ? Fault::none : rights.error();
+    return rights ? EtcdError::none : rights.error();
   };
-  EXPECT_EQ(fault_of("ann", 0), Fault::none);
-  EXPECT_EQ(fault_of("ann", 4), Fault::invalid_token);
-  EXPECT_EQ(fault_of("Ann", 0), Fault::permission_denied);
-  EXPECT_EQ(fault_of("bob", 5), Fault::invalid_token);
-  EXPECT_EQ(fault_of("", 0), Fault::user_empty);
+  EXPECT_EQ(fault_of("ann", 0), EtcdError::none);
+  EXPECT_EQ(fault_of("ann", 4), EtcdError::invalid_token);
+  EXPECT_EQ(fault_of("Ann", 0), EtcdError::permission_denied);
+  EXPECT_EQ(fault_of("bob", 5), EtcdError::invalid_token);
+  EXPECT_EQ(fault_of("", 0), EtcdError::user_empty);
   EXPECT_TRUE(Rights::of_user(state.rows, "boss", 5).value().is_root());
   store(auth_key(), AuthState{});
   EXPECT_TRUE(Rights::of_user(state.rows, "", 0).value().is_root());

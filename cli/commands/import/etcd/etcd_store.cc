@@ -57,20 +57,20 @@ Result<void> EtcdStore::log_in() {
       "/etcdserverpb.Auth/Authenticate",
       api::etcd::PasswordRequest{user.substr(0, colon), user.substr(colon + 1)});
   if (login) client_->set_metadata({{"token", login->token}});
-  if (login || login.error() == status_of(api::etcd::Fault::auth_not_enabled)) return {};
+  if (login || login.error() == status_of(api::etcd::EtcdError::auth_not_enabled)) return {};
   return std::unexpected(error_of(login.error()));
 }
 
 Error EtcdStore::error_of(const api::GrpcStatus& status) const {
-  using api::etcd::Fault;
+  using api::etcd::EtcdError;
   const bool may_pass = status.code == api::GrpcCode::unavailable ||
-                        status == status_of(Fault::too_many_requests) ||
-                        status == status_of(Fault::compacted);
+                        status == status_of(EtcdError::too_many_requests) ||
+                        status == status_of(EtcdError::compacted);
   const ErrorCode code = may_pass                                      ? ErrorCode::unavailable
                          : status.code == api::GrpcCode::unimplemented ? ErrorCode::not_found
                                                                        : ErrorCode::failed;
-  const bool needs_credentials =
-      status == status_of(Fault::user_empty) || status == status_of(Fault::permission_denied);
+  const bool needs_credentials = status == status_of(EtcdError::user_empty) ||
+                                 status == status_of(EtcdError::permission_denied);
   const char* const hint = needs_credentials ? "; see -from-user, -from-token, -user and -token"
                            : status.message.contains("larger than max")
                                ? "; the destination needs a higher etcd.max_request_bytes"

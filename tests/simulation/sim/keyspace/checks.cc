@@ -55,11 +55,11 @@ std::string check_outcome(const ModelAnswer& expected, const Outcome& outcome) {
 std::string check_response(const KeyspaceModel& model, const ReadRows& rows,
                            const TxnRequest& request, const Outcome& outcome,
                            const TxnResponse& expected) {
-  Fault fault = Fault::none;
+  EtcdError fault = EtcdError::none;
   const auto response = written_message<TxnResponse>([&](ResponseWriter& writer) {
     fault = write_txn(rows, {request, false, outcome.etcd, outcome.done}, writer);
   });
-  if (fault != Fault::none) {
+  if (fault != EtcdError::none) {
     const bool is_compacted = has_operation(request, [&](const RequestOp& op) {
       const std::int64_t past = op.request_range ? op.request_range->revision : 0;
       return (past > 0 ? past : outcome.etcd.revision - 1) < model.compacted();
@@ -77,8 +77,8 @@ std::string check_read(const KeyspaceModel& model, const ReadRows& rows, const R
   const std::int64_t revision = range.revision > 0 ? range.revision : summary.revision;
   const Checked<Place> at = place_of_revision(summary, range.revision);
   if (!at) {
-    const bool is_right =
-        at.error() == Fault::compacted ? revision < model.compacted() : revision > summary.revision;
+    const bool is_right = at.error() == EtcdError::compacted ? revision < model.compacted()
+                                                             : revision > summary.revision;
     return is_right ? "" : fmt::format("revision {} cannot be read", revision);
   }
   if (revision < summary.compacted || revision > summary.revision)

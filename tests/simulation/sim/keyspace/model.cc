@@ -116,20 +116,21 @@ const std::vector<RequestOp>& KeyspaceModel::branch_of(const TxnRequest& txn) co
   return std::ranges::all_of(txn.compare, is_true) ? txn.success : txn.failure;
 }
 
-Fault KeyspaceModel::check(const TxnRequest& txn) const {
+EtcdError KeyspaceModel::check(const TxnRequest& txn) const {
   for (const RequestOp& op : branch_of(txn)) {
     if (const auto& range = op.request_range; range && range->revision > 0) {
-      if (range->revision > revision_) return Fault::future_revision;
-      if (range->revision < compacted_) return Fault::compacted;
+      if (range->revision > revision_) return EtcdError::future_revision;
+      if (range->revision < compacted_) return EtcdError::compacted;
     } else if (const auto& put = op.request_put) {
-      if (put->lease != 0 && !leases_.contains(put->lease)) return Fault::lease_not_found;
+      if (put->lease != 0 && !leases_.contains(put->lease)) return EtcdError::lease_not_found;
       if ((put->ignore_value || put->ignore_lease) && !keys_.contains(put->key))
-        return Fault::key_not_found;
+        return EtcdError::key_not_found;
     } else if (!op.request_txn.empty()) {
-      if (const Fault fault = check(op.request_txn.front()); fault != Fault::none) return fault;
+      if (const EtcdError fault = check(op.request_txn.front()); fault != EtcdError::none)
+        return fault;
     }
   }
-  return Fault::none;
+  return EtcdError::none;
 }
 
 PutResponse KeyspaceModel::run(const PutRequest& put) {
@@ -177,16 +178,16 @@ TxnResponse KeyspaceModel::run(const TxnRequest& txn) {
   return response;
 }
 
-Fault KeyspaceModel::revoke(const EtcdRevoke& revoke) {
+EtcdError KeyspaceModel::revoke(const EtcdRevoke& revoke) {
   const auto lease = leases_.find(revoke.lease);
-  if (lease == leases_.end()) return Fault::lease_not_found;
+  if (lease == leases_.end()) return EtcdError::lease_not_found;
   if (revoke.expired_since != 0 && revoke.expired_since != lease->second.since)
-    return Fault::lease_not_found;
+    return EtcdError::lease_not_found;
   for (const KeyValue& kv : keys_at(all_keys, revision_)) {
     if (kv.lease == revoke.lease) erase(kv.key);
   }
   ending_lease_ = revoke.lease;
-  return Fault::none;
+  return EtcdError::none;
 }
 
 void KeyspaceModel::write_slice(ModelAnswer& answer) {
@@ -203,46 +204,46 @@ void KeyspaceModel::write_slice(ModelAnswer& answer) {
   if (was_restored) skip_to(revision_);
 }
 
-Fault KeyspaceModel::carry_out(const EtcdChange& change, std::uint64_t global_revision,
-                               ModelAnswer& answer) {
+EtcdError KeyspaceModel::carry_out(const EtcdChange& change, std::uint64_t global_revision,
+                                   ModelAnswer& answer) {
   if (const auto* grant = std::get_if<EtcdGrant>(&change)) {
     answer.has_changed = leases_.emplace(grant->lease, Lease{grant->ttl, global_revision}).second;
-    return answer.has_changed ? Fault::none : Fault::lease_exists;
+    return answer.has_changed ? EtcdError::none : EtcdError::lease_exists;
   }
   if (const auto* renew = std::get_if<EtcdRenew>(&change)) {
     if (!leases_.contains(renew->lease) || renew->lease == ending_lease_)
-      return Fault::lease_not_found;
+      return EtcdError::lease_not_found;
     leases_[renew->lease].since = global_revision;
     answer.has_changed = true;
-    return Fault::none;
+    return EtcdError::none;
   }
   if (const auto* compact = std::get_if<EtcdCompact>(&change)) {
-    if (compact->revision <= compacted_) return Fault::compacted;
-    if (compact->revision > revision_) return Fault::future_revision;
+    if (compact->revision <= compacted_) return EtcdError::compacted;
+    if (compact->revision > revision_) return EtcdError::future_revision;
     unswept_ += events(all_keys, compacted_, compact->revision - 1).size();
     compacted_ = compact->revision;
     answer.has_changed = needs_sweep_ = true;
-    return Fault::none;
+    return EtcdError::none;
   }
-  if (pending_job_ != 0) return Fault::busy;
+  if (pending_job_ != 0) return EtcdError::busy;
   if (std::holds_alternative<EtcdSweep>(change)) {
     unswept_ -= std::min(unswept_, slice_keys_max);
     answer.has_changed = std::exchange(needs_sweep_, unswept_ > 0);
     answer.done = !needs_sweep_;
-    return Fault::none;
+    return EtcdError::none;
   }
   if (const auto* txn = std::get_if<EtcdTxn>(&change)) {
-    if (const Fault fault = check(txn->request); fault != Fault::none) return fault;
+    if (const EtcdError fault = check(txn->request); fault != EtcdError::none) return fault;
     answer.response = run(txn->request);
     answer.response.header.revision = open_revision();
   } else {
     CONCLAVE_ASSERT_WHY(std::holds_alternative<EtcdRevoke>(change), "the model knows no other");
-    if (const Fault fault = revoke(std::get<EtcdRevoke>(change)); fault != Fault::none)
+    if (const EtcdError fault = revoke(std::get<EtcdRevoke>(change)); fault != EtcdError::none)
       return fault;
   }
   pending_job_ = global_revision;
   write_slice(answer);
-  return Fault::none;
+  return EtcdError::none;
 }
 
 ModelAnswer KeyspaceModel::apply(const EtcdChange& change, std::uint64_t global_revision) {

@@ -18,7 +18,7 @@ namespace conclave::daemon::etcd {
 
 /// The expected result of a command.
 struct ModelAnswer {
-  Fault fault = Fault::none;
+  EtcdError fault = EtcdError::none;
   bool done = false;
   bool has_changed = false;  ///< Anything, so the global revision rises.
   bool is_pending = false;
@@ -54,14 +54,14 @@ class KeyspaceModel {
   std::vector<WatchEvent> events(const Interval& keys, std::int64_t first, std::int64_t last) const;
 
  private:
-  Fault carry_out(const EtcdChange& change, std::uint64_t global_revision, ModelAnswer& answer);
+  EtcdError carry_out(const EtcdChange& change, std::uint64_t global_revision, ModelAnswer& answer);
   bool holds(const Compare& compare) const;
   const std::vector<RequestOp>& branch_of(const TxnRequest& txn) const;
-  Fault check(const TxnRequest& txn) const;
+  EtcdError check(const TxnRequest& txn) const;
   TxnResponse run(const TxnRequest& txn);
   PutResponse run(const PutRequest& put);
   KeyValue erase(const std::string& key);
-  Fault revoke(const EtcdRevoke& revoke);
+  EtcdError revoke(const EtcdRevoke& revoke);
   void write_slice(ModelAnswer& answer);
   std::int64_t open_revision() const { return revision_ + (open_.empty() ? 0 : 1); }
 

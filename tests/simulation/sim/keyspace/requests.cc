@@ -96,7 +96,7 @@ TxnRequest RandomRequests::any_txn(int depth) {
 TxnRequest RandomRequests::txn() {
   for (;;) {
     TxnRequest txn = any_txn(0);
-    if (check_txn(txn, 128) == Fault::none) return txn;
+    if (check_txn(txn, 128) == EtcdError::none) return txn;
   }
 }
 
