@@ -31,7 +31,8 @@ enum class ErrorCode {
 };
 
 /// Why it failed, where a protocol has its own status or wording for that. Protocols branch on this
-/// and on ErrorCode, never on a message.
+/// and on ErrorCode, never on a message. The numbers travel between nodes, so new ones go to the
+/// end.
 enum class Reason : std::uint8_t {
   none,
   compacted,        ///< The revision is older than the history.
@@ -49,6 +50,22 @@ enum class Reason : std::uint8_t {
   overloaded,
   cut_off,  ///< This server has lost contact with the leader.
   no_such_datacenter,
+  no_leader,  ///< The server that was asked knows of no leader.
+  cancelled,  ///< The client no longer waits for the response.
+  deadline_exceeded,
+  mirrored,  ///< The object is a read-only copy from another datacenter.
+  node_name_taken,
+  node_still_alive,     ///< The node's previous incarnation still holds its lease.
+  key_not_distributed,  ///< Some agents do not have the new cluster key yet.
+  acls_disabled,
+  no_import,       ///< No import is under way.
+  queue_rejected,  ///< A queue rejected the operation.
+  connection_refused,
+  connection_closed,  ///< The peer closed the connection before it responded.
+  peer_unreachable,   ///< A call to another node failed in transit.
+  address_in_use,
+  tls_alert,  ///< The peer ended the TLS handshake with an alert.
+  tls_insufficient_security,
 };
 
 /// A code and one sentence: what was tried, on what, and what the user can do about it.

@@ -12,6 +12,11 @@
 #include "api/model/catalog.h"
 #include "api/model/field.h"
 #include "api/model/kv.h"
+#include "base/core/result.h"
+
+/// A newer leader may send a reason that this version does not know.
+template <>
+inline constexpr std::uint64_t conclave::api::enum_end<conclave::Reason> = 256;
 
 namespace conclave::daemon {
 
@@ -19,11 +24,13 @@ namespace conclave::daemon {
 struct TxnError {
   std::uint64_t op_index = 0;
   std::string what;
+  Reason reason = Reason::none;
 
   friend bool operator==(const TxnError&, const TxnError&) = default;
   static constexpr auto fields() {
     return api::FieldTable{api::field(1, "OpIndex", &TxnError::op_index),
-                           api::field(2, "What", &TxnError::what)};
+                           api::field(2, "What", &TxnError::what),
+                           api::field(3, "Reason", &TxnError::reason)};
   }
 };
 
@@ -78,6 +85,13 @@ struct Outcome {
   /// Whether `error` is a lock conflict, for example because Command::lock is not held.
   bool is_conflict = false;
   EtcdOutcome etcd = {};
+  Reason reason = Reason::none;  ///< Why the command was refused with `error`.
+
+  // Commands that grant no lock return their number in the field `fence`.
+  std::uint64_t task_number() const { return fence; }
+  std::uint64_t verification_number() const { return fence; }
+  std::uint64_t zookeeper_session() const { return fence; }
+  std::uint64_t latest_agent_write() const { return fence; }
 
   friend bool operator==(const Outcome&, const Outcome&) = default;
   static constexpr auto fields() {
@@ -92,7 +106,8 @@ struct Outcome {
                            field(8, "Created", &Outcome::created),
                            field(9, "CatalogResults", &Outcome::catalog_results),
                            field(10, "LockIsLost", &Outcome::is_conflict),
-                           field(11, "Etcd", &Outcome::etcd)};
+                           field(11, "Etcd", &Outcome::etcd),
+                           field(12, "Reason", &Outcome::reason)};
   }
 };
 

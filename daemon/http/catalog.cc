@@ -179,7 +179,8 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
   if (!outcome) co_return api::error_response(outcome.error());
   if (outcome->done) co_return api::json_response("true");
   api::Response late = api::json_response("false");
-  late.set_header(std::string(api::agent_write_header), std::to_string(outcome->fence));
+  late.set_header(std::string(api::agent_write_header),
+                  std::to_string(outcome->latest_agent_write()));
   co_return late;
 }
 

@@ -189,7 +189,7 @@ Task<api::Response> queue::put(ServerContext* context, Requester requester, api:
   if (!command.has_value()) co_return api::error_response(command.error());
   const auto outcome = co_await commit(context, &requester, std::move(*command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
-  co_return api::json_response(std::to_string(outcome->fence) + "\n");
+  co_return api::json_response(std::to_string(outcome->task_number()) + "\n");
 }
 
 Task<api::Response> queue::take(ServerContext* context, Requester requester, api::Request request,

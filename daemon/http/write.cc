@@ -10,9 +10,9 @@
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
+#include "base/core/reason_text.h"
 #include "base/core/text.h"
 #include "daemon/http/parameters.h"
-#include "daemon/request/refusals.h"
 #include "daemon/state/kv.h"
 
 namespace conclave::daemon {
@@ -117,7 +117,7 @@ Result<Command> with_time(const api::Request& request, Command command) {
 
 api::Response fenced_refusal(const Outcome& outcome) {
   const std::string& what = outcome.txn_errors.front().what;
-  const Reason reason = reason_of_refusal(what);
+  const Reason reason = reason_of_text(what);
   // The same answer as for the write without a fence.
   if (reason == Reason::index_mismatch || reason == Reason::key_not_found) {
     return api::json_response("false");

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/core/reason_text.h"
 #include "base/core/text.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
@@ -11,7 +12,6 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/key_quotas.h"
 #include "daemon/request/read.h"
-#include "daemon/request/refusals.h"
 #include "daemon/request/size_limits.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/nodes.h"
@@ -53,7 +53,7 @@ Result<Outcome> refusal_or(Result<Outcome> outcome) {
     const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
     outcome = fail(code, std::move(outcome->error));
   }
-  if (!outcome.has_value()) outcome.error().reason = reason_of_refusal(outcome.error().message);
+  if (!outcome.has_value()) outcome.error().reason = reason_of_text(outcome.error().message);
   return outcome;
 }
 

@@ -131,7 +131,7 @@ Task<void> Verifier::report_damage() {
   if (!outcome) co_return;
   has_reported_damage_ = true;
   log_warn("verify", "verification {} was requested because this server has a damaged row",
-           outcome->fence);
+           outcome->verification_number());
 }
 
 void Verifier::limit_growth() {

@@ -77,7 +77,7 @@ void Connection::join() {
     return;
   }
   std::optional<SessionRow> row;
-  host_.read([&](const ReadRows& rows) { row = find_session(rows, outcome.fence); });
+  host_.read([&](const ReadRows& rows) { row = find_session(rows, outcome.zookeeper_session()); });
   if (!row || row->connection != outcome.revision) return close();
   const std::unique_ptr<Joining> joined = std::move(joining_);
   if (joined->command.session == 0) owner_.count_session(row->id, client_.address);

@@ -4,9 +4,9 @@
 #include <boost/asio/post.hpp>
 
 #include "api/audit/entry.h"
+#include "base/core/reason_text.h"
 #include "base/run/random.h"
 #include "daemon/request/contact.h"
-#include "daemon/request/refusals.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/zookeeper/clients.h"
 
@@ -47,7 +47,7 @@ class RequestAudit final : public Audit {
 
 Task<void> await_outcome(Task<Result<Outcome>> proposal, Host::Done<Outcome> done) {
   auto outcome = co_await std::move(proposal);
-  if (!outcome) outcome.error().reason = reason_of_refusal(outcome.error().message);
+  if (!outcome) outcome.error().reason = reason_of_text(outcome.error().message);
   done(std::move(outcome));
 }
 
