@@ -66,8 +66,13 @@ void append_results(std::string& out, const Outcome& outcome) {
 api::Response txn_response(const Outcome& outcome, std::string_view more) {
   std::string body = "{\"Results\":";
   if (!outcome.txn_errors.empty()) {
-    body += "null,\"Errors\":";
-    api::write_json(body, outcome.txn_errors);
+    body += "null,\"Errors\":[";
+    for (const TxnError& error : outcome.txn_errors) {
+      body += "{\"OpIndex\":" + std::to_string(error.op_index) + ",\"What\":";
+      api::write_json(body, error.what);
+      body += "},";
+    }
+    body.back() = ']';
   } else {
     append_results(body, outcome);
     body += ",\"Errors\":null";
