@@ -13,7 +13,7 @@
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
 #include "base/run/sleep.h"
-#include "daemon/backup/maker.h"
+#include "daemon/backup/backup_runner.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -21,11 +21,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos duty_round = 1s;
-constexpr Nanos duty_call_timeout = 2s;
+constexpr Nanos assignment_period = 1s;
+constexpr Nanos assignment_call_timeout = 2s;
 /// Long enough for an election, so that shipping goes on through it.
-constexpr Nanos duty_lease = 15s;
-constexpr Nanos duty_tick = 100ms;
+constexpr Nanos assignment_lease = 15s;
+constexpr Nanos work_period = 100ms;
 constexpr Nanos last_shipment_wait = 3s;
 constexpr Nanos overdue_grace = 10min;
 constexpr Nanos lag_max = 5min;
@@ -56,7 +56,7 @@ Backups::Backups(backup::Parts parts)
     : parts_(std::move(parts)),
       reader_(parts_.store.make_reader()),
       log_(parts_.clock),
-      maker_(std::make_unique<backup::Maker>(parts_, log_)),
+      runner_(std::make_unique<backup::BackupRunner>(parts_, log_)),
       age_(parts_.metrics.gauge("conclave.backup.age_seconds",
                                 "Age of the last good snapshot, or time since backups began.")),
       interval_(parts_.metrics.gauge("conclave.backup.interval_seconds",
@@ -83,18 +83,19 @@ void Backups::start() {
 
 void Backups::stop() {
   is_stopped_ = true;
-  maker_->resign();
+  runner_->resign();
 }
 
 Task<void> Backups::ship_rest() {
-  while (maker_->ship_rest()) co_await sleep_for(parts_.main, 10ms);
+  while (runner_->ship_rest()) co_await sleep_for(parts_.main, 10ms);
   is_ready_ = false;
 }
 
 api::BackupState Backups::stored_state() const { return read_backup_state(reader_->open().rows()); }
 
-bool Backups::is_on_duty() const {
-  return duty_.maker == parts_.node_id && parts_.clock.boot_now() - duty_heard_at_ < duty_lease;
+bool Backups::is_assigned() const {
+  return assignment_.assignee == parts_.node_id &&
+         parts_.clock.boot_now() - assignment_heard_at_ < assignment_lease;
 }
 
 /// Returns the time until the next tick.
@@ -102,15 +103,15 @@ Nanos Backups::tick() {
   const api::BackupState state = stored_state();
   if (state.is_on() && !log_.is_on()) log_.begin(parts_.store.applied().index, state.purges);
   show(state);
-  if (!state.is_on() && maker_->ship_rest()) return duty_tick;
+  if (!state.is_on() && runner_->ship_rest()) return work_period;
   if (!state.is_on()) log_.end();
   const auto timing = api::backup_timing(state.schedule);
-  if (!state.is_on() || !timing || !is_on_duty()) {
-    maker_->resign();
-    return duty_round;
+  if (!state.is_on() || !timing || !is_assigned()) {
+    runner_->resign();
+    return assignment_period;
   }
-  maker_->work(state, *timing);
-  return duty_tick;
+  runner_->work(state, *timing);
+  return work_period;
 }
 
 Task<void> Backups::keep_ticking() {
@@ -125,7 +126,7 @@ Task<void> Backups::keep_leading() {
     } else {
       roster_ = {};
     }
-    co_await sleep_for(parts_.main, duty_round);
+    co_await sleep_for(parts_.main, assignment_period);
   }
 }
 
@@ -147,55 +148,56 @@ Task<void> Backups::apply_configuration() {
 }
 
 Task<void> Backups::call_servers() {
-  backup::DutyCall duty = duty_;
-  duty.term = parts_.raft.term().value;
+  backup::AssignmentCall assignment = assignment_;
+  assignment.term = parts_.raft.term().value;
   std::vector<Task<backup::Candidate>> calls;
   for (raft::Server& server : parts_.raft.configuration().servers)
-    calls.push_back(call(std::move(server), duty));
+    calls.push_back(call(std::move(server), assignment));
   const auto candidates = co_await run_together(&parts_.main, "backup duty", std::move(calls));
-  if (is_stopped_ || duty_.term != duty.term) co_return;
+  if (is_stopped_ || assignment_.term != assignment.term) co_return;
   if (!stored_state().is_on()) co_return;
-  duty.maker = roster_.choose(candidates, parts_.clock.boot_now());
-  duty.progress.running.reset();
+  assignment.assignee = roster_.choose(candidates, parts_.clock.boot_now());
+  assignment.progress.running.reset();
   for (const backup::Candidate& one : candidates) {
-    if (one.id != duty.maker || !one.reply) continue;
-    backup::Progress latest = one.reply->progress.value_or(duty.progress);
+    if (one.id != assignment.assignee || !one.reply) continue;
+    backup::Progress latest = one.reply->progress.value_or(assignment.progress);
     // A server that has not reached the destination yet knows less than the one before it.
-    if (latest.shipped == 0 && latest.since == duty.progress.since)
-      latest.restorable_until = duty.progress.restorable_until;
-    duty.progress = std::move(latest);
+    if (latest.shipped == 0 && latest.since == assignment.progress.since)
+      latest.restorable_until = assignment.progress.restorable_until;
+    assignment.progress = std::move(latest);
   }
-  answer(std::move(duty));
+  answer(std::move(assignment));
 }
 
-Task<backup::Candidate> Backups::call(raft::Server server, backup::DutyCall duty) {
+Task<backup::Candidate> Backups::call(raft::Server server, backup::AssignmentCall assignment) {
   backup::Candidate candidate{server.id.value, server.id.value == parts_.node_id};
   if (candidate.is_leader) {
-    candidate.reply = answer(std::move(duty));
+    candidate.reply = answer(std::move(assignment));
     co_return candidate;
   }
-  const auto body = co_await parts_.rpc.call(server.address, api::RpcMethod::backup_duty,
-                                             api::encode_record(duty), duty_call_timeout);
+  const auto body =
+      co_await parts_.rpc.call(server.address, api::RpcMethod::backup_duty,
+                               api::encode_record(assignment), assignment_call_timeout);
   if (!body) co_return candidate;
-  if (auto reply = api::decode_record<backup::DutyReply>(*body))
+  if (auto reply = api::decode_record<backup::AssignmentReply>(*body))
     candidate.reply = std::move(*reply);
   co_return candidate;
 }
 
-backup::DutyReply Backups::answer(backup::DutyCall duty) {
+backup::AssignmentReply Backups::answer(backup::AssignmentCall assignment) {
   if (is_stopped_) return {};
-  if (duty.term >= duty_.term) {
-    duty_ = std::move(duty);
-    duty_heard_at_ = parts_.clock.boot_now();
+  if (assignment.term >= assignment_.term) {
+    assignment_ = std::move(assignment);
+    assignment_heard_at_ = parts_.clock.boot_now();
     tick();
-    if (!is_on_duty()) log_.drop_through(duty_.progress.shipped);
+    if (!is_assigned()) log_.drop_through(assignment_.progress.shipped);
   }
-  return {.is_ready = is_ready_ && log_.is_on(), .progress = maker_->progress()};
+  return {.is_ready = is_ready_ && log_.is_on(), .progress = runner_->progress()};
 }
 
 Task<Result<std::string>> Backups::answer_encoded(std::string body) {
-  CONCLAVE_CO_TRY_ASSIGN(auto duty, api::decode_record<backup::DutyCall>(body));
-  co_return api::encode_record(answer(std::move(duty)));
+  CONCLAVE_CO_TRY_ASSIGN(auto assignment, api::decode_record<backup::AssignmentCall>(body));
+  co_return api::encode_record(answer(std::move(assignment)));
 }
 
 api::BackupReport Backups::report_of(const api::BackupState& state) const {
@@ -209,7 +211,7 @@ api::BackupReport Backups::report_of(const api::BackupState& state) const {
   report.schedule->secret_access_key.clear();
   const Nanos made = state.last ? parse_utc(state.last->time).value_or(Nanos{}) : Nanos{};
   Nanos until = made;
-  if (const backup::Progress& progress = duty_.progress; progress.since == state.since) {
+  if (const backup::Progress& progress = assignment_.progress; progress.since == state.since) {
     until = std::max(until, progress.restorable_until);
     report.server = progress.server;
     report.running = progress.running;
@@ -248,10 +250,11 @@ Task<void> Backups::await_last_shipment() {
 
 Task<void> Backups::await_last_shipment_on_main() {
   const std::vector<raft::Server> servers = parts_.raft.configuration().servers;
-  const auto maker = std::ranges::find(servers, raft::NodeId{duty_.maker}, &raft::Server::id);
+  const auto assignee =
+      std::ranges::find(servers, raft::NodeId{assignment_.assignee}, &raft::Server::id);
   const Nanos deadline = parts_.clock.boot_now() + last_shipment_wait;
-  while (maker != servers.end() && parts_.clock.boot_now() < deadline) {
-    const backup::Candidate asked = co_await call(*maker, duty_);
+  while (assignee != servers.end() && parts_.clock.boot_now() < deadline) {
+    const backup::Candidate asked = co_await call(*assignee, assignment_);
     if (!asked.reply || !asked.reply->progress) co_return;
     co_await sleep_for(parts_.main, 20ms);
   }

@@ -2,7 +2,8 @@
 
 /// Scheduled backups on one server (docs/backups.md). The schedule and the last snapshot are
 /// replicated. Every server records changes (change_log.h), the leader chooses one to make the
-/// backups (duty.h), and that one does the work (maker.h). Main thread, except where noted.
+/// backups (assignment.h), and that one does the work (backup_runner.h). Main thread, except where
+/// noted.
 
 #include <memory>
 #include <optional>
@@ -10,14 +11,14 @@
 
 #include "api/model/backup.h"
 #include "base/core/result.h"
+#include "daemon/backup/assignment.h"
 #include "daemon/backup/change_log.h"
-#include "daemon/backup/duty.h"
 #include "daemon/backup/parts.h"
 
 namespace conclave::daemon {
 
 namespace backup {
-class Maker;
+class BackupRunner;
 }
 
 class Backups {
@@ -45,14 +46,14 @@ class Backups {
 
  private:
   api::BackupState stored_state() const;
-  bool is_on_duty() const;
+  bool is_assigned() const;
   Nanos tick();
   Task<void> keep_ticking();
   Task<void> keep_leading();
   Task<void> apply_configuration();
   Task<void> call_servers();
-  Task<backup::Candidate> call(raft::Server server, backup::DutyCall duty);
-  backup::DutyReply answer(backup::DutyCall duty);
+  Task<backup::Candidate> call(raft::Server server, backup::AssignmentCall assignment);
+  backup::AssignmentReply answer(backup::AssignmentCall assignment);
   Task<Result<std::string>> answer_encoded(std::string body);
   api::BackupReport report_of(const api::BackupState& state) const;
   void show(const api::BackupState& state);
@@ -65,10 +66,10 @@ class Backups {
   api::BackupSchedule configured_;
   std::string configuration_error_;  ///< The last one logged.
   backup::ChangeLog log_;
-  const std::unique_ptr<backup::Maker> maker_;
-  backup::Roster roster_;  ///< While this server leads.
-  backup::DutyCall duty_;  ///< The leader's last word.
-  Nanos duty_heard_at_{};
+  const std::unique_ptr<backup::BackupRunner> runner_;
+  backup::Roster roster_;              ///< While this server leads.
+  backup::AssignmentCall assignment_;  ///< The leader's last word.
+  Nanos assignment_heard_at_{};
   bool is_ready_ = true;
   bool is_stopped_ = false;
 

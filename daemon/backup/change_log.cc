@@ -70,7 +70,7 @@ ChangeLog::Cut ChangeLog::cut(std::size_t bytes) const {
       break;
     }
     CONCLAVE_ASSERT_WHY(change->index > after_ && change->index <= through_,
-                        "a piece holds only changes of its own range");
+                        "an incremental backup holds only changes of its own range");
     taken += memory_of(*change);
     cut.changes.push_back(change);
     cut.until = ceil_to_ms(change->time);

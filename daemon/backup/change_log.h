@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/run/clock.h"
-#include "daemon/backup/piece.h"
+#include "daemon/backup/incremental.h"
 #include "daemon/replica/apply_observer.h"
 
 namespace conclave::daemon::backup {
@@ -43,7 +43,7 @@ class ChangeLog final : public ApplyObserver, private Rows {
     std::vector<SharedChange> changes = {};
     std::uint64_t after = 0;
     std::uint64_t through = 0;
-    Nanos until{};  ///< As in StoredPiece.
+    Nanos until{};  ///< As in StoredIncremental.
   };
   /// The oldest changes: about `bytes` of them, but always up to the last purge.
   Cut cut(std::size_t bytes) const;

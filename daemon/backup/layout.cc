@@ -96,33 +96,33 @@ std::vector<StoredSnapshot> snapshots_in(std::span<const api::StoredObject> obje
   return snapshots;
 }
 
-std::string before_pieces_at(Position position) {
+std::string before_incrementals_at(Position position) {
   return fmt::format("{}{:04}-{:020}", changes_folder, position.epoch, position.index);
 }
 
-std::string StoredPiece::name() const {
-  return fmt::format("{}-{:020}-{}-{}.gz{}", before_pieces_at(through), after, stamp_of(until),
-                     checksum, is_encrypted ? encrypted_suffix : "");
+std::string StoredIncremental::name() const {
+  return fmt::format("{}-{:020}-{}-{}.gz{}", before_incrementals_at(through), after,
+                     stamp_of(until), checksum, is_encrypted ? encrypted_suffix : "");
 }
 
 std::string checksum_of(std::string_view object) { return encode_hex(hash128(object)); }
 
-std::vector<StoredPiece> pieces_in(std::span<const api::StoredObject> objects) {
-  std::vector<StoredPiece> pieces;
+std::vector<StoredIncremental> incrementals_in(std::span<const api::StoredObject> objects) {
+  std::vector<StoredIncremental> incrementals;
   for (const api::StoredObject& object : objects) {
     if (!object.name.starts_with(changes_folder)) continue;
     NameFields fields(
         std::string_view(object.name).substr(std::string_view(changes_folder).size()));
-    StoredPiece piece{.through = {fields.number(), fields.number()},
-                      .after = fields.number(),
-                      .until = fields.time(),
-                      .checksum = std::string(fields.text().substr(0, checksum_digits)),
-                      .is_encrypted = object.name.ends_with(encrypted_suffix),
-                      .bytes = object.size};
-    if (piece.name() == object.name && piece.after <= piece.through.index)
-      pieces.push_back(std::move(piece));
+    StoredIncremental incremental{.through = {fields.number(), fields.number()},
+                                  .after = fields.number(),
+                                  .until = fields.time(),
+                                  .checksum = std::string(fields.text().substr(0, checksum_digits)),
+                                  .is_encrypted = object.name.ends_with(encrypted_suffix),
+                                  .bytes = object.size};
+    if (incremental.name() == object.name && incremental.after <= incremental.through.index)
+      incrementals.push_back(std::move(incremental));
   }
-  return pieces;
+  return incrementals;
 }
 
 }  // namespace conclave::daemon::backup

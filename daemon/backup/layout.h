@@ -52,8 +52,8 @@ std::string part_name(std::size_t number, bool is_encrypted);
 /// Oldest first. Objects with other names are ignored.
 std::vector<StoredSnapshot> snapshots_in(std::span<const api::StoredObject> objects);
 
-/// The changes of the entries after `after`, up to `through`. Pieces may overlap.
-struct StoredPiece {
+/// The changes of the entries after `after`, up to `through`. Incremental backups may overlap.
+struct StoredIncremental {
   Position through = {};
   std::uint64_t after = 0;
   Nanos until{};  ///< Every write acknowledged before this time is at or before `through`.
@@ -66,9 +66,9 @@ struct StoredPiece {
 /// The first 128 bits of the SHA-256, in hexadecimal.
 std::string checksum_of(std::string_view object);
 /// In the order of their names. Objects with other names are ignored.
-std::vector<StoredPiece> pieces_in(std::span<const api::StoredObject> objects);
-/// Sorts just before the names of all pieces that end at `position` or later.
-std::string before_pieces_at(Position position);
+std::vector<StoredIncremental> incrementals_in(std::span<const api::StoredObject> objects);
+/// Sorts just before the names of all incremental backups that end at `position` or later.
+std::string before_incrementals_at(Position position);
 
 struct ManifestPart {
   std::uint64_t bytes = 0;

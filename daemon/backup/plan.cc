@@ -13,35 +13,37 @@ namespace {
 
 /// "" if nothing in the inventory lies beyond `reach`.
 std::string gap_after(const Reach& reach, const Inventory& inventory) {
-  const auto piece =
-      std::ranges::upper_bound(inventory.pieces, reach.position, {}, &StoredPiece::through);
-  if (piece != inventory.pieces.end() && piece->through.epoch == reach.position.epoch) {
+  const auto incremental = std::ranges::upper_bound(inventory.incrementals, reach.position, {},
+                                                    &StoredIncremental::through);
+  if (incremental != inventory.incrementals.end() &&
+      incremental->through.epoch == reach.position.epoch) {
     return fmt::format("the changes of log entries {} to {} are missing (before {})",
-                       reach.position.index + 1, piece->after, piece->name());
+                       reach.position.index + 1, incremental->after, incremental->name());
   }
-  const bool goes_on =
-      piece != inventory.pieces.end() || inventory.snapshots.back().position > reach.position;
+  const bool goes_on = incremental != inventory.incrementals.end() ||
+                       inventory.snapshots.back().position > reach.position;
   if (!goes_on) return {};
   return fmt::format("the changes after log entry {} are missing", reach.position.index);
 }
 
 }  // namespace
 
-bool Reach::is_continued_by(const StoredPiece& piece) const {
-  return piece.through.epoch == position.epoch && piece.after <= position.index &&
-         piece.through.index >= position.index;
+bool Reach::is_continued_by(const StoredIncremental& incremental) const {
+  return incremental.through.epoch == position.epoch && incremental.after <= position.index &&
+         incremental.through.index >= position.index;
 }
 
-void Reach::extend(const StoredPiece& piece) {
-  CONCLAVE_ASSERT_WHY(is_continued_by(piece), "a restore applies only contiguous pieces");
-  position = piece.through;
-  until = std::max(until, piece.until);
+void Reach::extend(const StoredIncremental& incremental) {
+  CONCLAVE_ASSERT_WHY(is_continued_by(incremental),
+                      "a restore applies only contiguous incremental backups");
+  position = incremental.through;
+  until = std::max(until, incremental.until);
 }
 
-Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredPiece> pieces) {
+Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredIncremental> incrementals) {
   Reach reach = Reach::of(snapshot);
-  for (const StoredPiece& piece : pieces) {
-    if (reach.is_continued_by(piece)) reach.extend(piece);
+  for (const StoredIncremental& incremental : incrementals) {
+    if (reach.is_continued_by(incremental)) reach.extend(incremental);
   }
   return reach;
 }
@@ -67,7 +69,7 @@ std::vector<Window> windows_of(const Inventory& inventory) {
   Reach reach;
   for (const StoredSnapshot& snapshot : inventory.snapshots) {
     if (windows.empty() || snapshot.position > reach.position) {
-      reach = reach_of(snapshot, inventory.pieces);
+      reach = reach_of(snapshot, inventory.incrementals);
       windows.push_back({snapshot.time, reach.until});
     }
     windows.back().until = std::max(windows.back().until, snapshot.time);
@@ -95,9 +97,9 @@ Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention,
   return plan;
 }
 
-bool is_before(const StoredPiece& piece, const StoredSnapshot& oldest) {
-  return piece.through < oldest.position ||
-         (piece.through == oldest.position && piece.until <= oldest.time);
+bool is_before(const StoredIncremental& incremental, const StoredSnapshot& oldest) {
+  return incremental.through < oldest.position ||
+         (incremental.through == oldest.position && incremental.until <= oldest.time);
 }
 
 }  // namespace conclave::daemon::backup

@@ -17,19 +17,19 @@ namespace conclave::daemon::backup {
 /// A cluster's objects, oldest first.
 struct Inventory {
   std::vector<StoredSnapshot> snapshots = {};  ///< Complete ones.
-  std::vector<StoredPiece> pieces = {};
+  std::vector<StoredIncremental> incrementals = {};
 };
 
-/// The end of a snapshot and the pieces that follow it without a gap.
+/// The end of a snapshot and the incremental backups that follow it without a gap.
 struct Reach {
   Position position = {};
   Nanos until{};
 
   static Reach of(const StoredSnapshot& snapshot) { return {snapshot.position, snapshot.time}; }
-  bool is_continued_by(const StoredPiece& piece) const;
-  void extend(const StoredPiece& piece);
+  bool is_continued_by(const StoredIncremental& incremental) const;
+  void extend(const StoredIncremental& incremental);
 };
-Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredPiece> pieces);
+Reach reach_of(const StoredSnapshot& snapshot, std::span<const StoredIncremental> incrementals);
 
 /// Succeeds if `reach` covers `target` (nullopt = the latest state). Otherwise the error names what
 /// is missing, or `damage` if that is not "", and the last moment that can be reached.
@@ -56,7 +56,7 @@ struct Pruning {
   std::vector<StoredSnapshot> expired = {};
 };
 Pruning plan_pruning(std::vector<StoredSnapshot> snapshots, Retention retention, Nanos now);
-/// Whether the piece adds nothing to the oldest snapshot that is kept.
-bool is_before(const StoredPiece& piece, const StoredSnapshot& oldest);
+/// Whether the incremental backup adds nothing to the oldest snapshot that is kept.
+bool is_before(const StoredIncremental& incremental, const StoredSnapshot& oldest);
 
 }  // namespace conclave::daemon::backup

@@ -45,28 +45,30 @@ Result<Descriptor> fetch_snapshot(Reading& reading, const StoredSnapshot& snapsh
   return file;
 }
 
-Result<std::vector<Change>> fetch_changes(Reading& reading, const StoredPiece& piece) {
+Result<std::vector<Change>> fetch_changes(Reading& reading, const StoredIncremental& incremental) {
   Repository& repository = reading.repository;
-  CONCLAVE_TRY_ASSIGN(std::string object, repository.get_piece(piece));
+  CONCLAVE_TRY_ASSIGN(std::string object, repository.get_incremental(incremental));
   reading.fetched(object.size());
-  if (piece.is_encrypted) {
-    CONCLAVE_TRY_ASSIGN(object, repository.decrypt(piece.name(), object));
+  if (incremental.is_encrypted) {
+    CONCLAVE_TRY_ASSIGN(object, repository.decrypt(incremental.name(), object));
   }
-  auto changes = decode_piece(object);
-  if (is_damage(changes)) return repository.damaged(piece.name(), changes.error().message);
-  if (!changes) return fail(repository.path(piece.name()), changes.error());
-  const bool fits = changes->empty() || (changes->front().index > piece.after &&
-                                         changes->back().index <= piece.through.index);
-  if (!fits) return repository.damaged(piece.name(), "it holds other changes than its name says");
+  auto changes = decode_incremental(object);
+  if (is_damage(changes)) return repository.damaged(incremental.name(), changes.error().message);
+  if (!changes) return fail(repository.path(incremental.name()), changes.error());
+  const bool fits = changes->empty() || (changes->front().index > incremental.after &&
+                                         changes->back().index <= incremental.through.index);
+  if (!fits)
+    return repository.damaged(incremental.name(), "it holds other changes than its name says");
   return changes;
 }
 
-std::uint64_t bytes_up_to(const StoredSnapshot& snapshot, std::span<const StoredPiece> pieces,
+std::uint64_t bytes_up_to(const StoredSnapshot& snapshot,
+                          std::span<const StoredIncremental> incrementals,
                           std::optional<Nanos> target) {
   std::uint64_t bytes = snapshot.bytes;
-  for (const StoredPiece& piece : pieces) {
-    if (piece.through > snapshot.position) bytes += piece.bytes;
-    if (target && piece.until >= *target) break;
+  for (const StoredIncremental& incremental : incrementals) {
+    if (incremental.through > snapshot.position) bytes += incremental.bytes;
+    if (target && incremental.until >= *target) break;
   }
   return bytes;
 }
@@ -82,19 +84,19 @@ Result<void> check_not_merged(const std::vector<Change>& changes, std::optional<
                   format_utc(ceil_to_ms(changes[1].time))));
 }
 
-/// Applies the pieces that follow the snapshot. An overlapping piece may stand in for a damaged
-/// one.
+/// Applies the incremental backups that follow the snapshot. An overlapping incremental backup may
+/// stand in for a damaged one.
 Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapshot, Descriptor file,
                                  std::optional<Nanos> target) {
   StateFile state(reading.directory, std::move(file));
   BuiltState built{.file = {}, .meta = {}, .snapshot_time = snapshot.time};
   Reach reach = Reach::of(snapshot);
   std::string damage;
-  for (const StoredPiece& piece : reading.inventory.pieces) {
+  for (const StoredIncremental& incremental : reading.inventory.incrementals) {
     if (target && reach.until >= *target) break;
-    if (!reach.is_continued_by(piece)) continue;
-    if (piece.through > reach.position) {
-      const auto changes = fetch_changes(reading, piece);
+    if (!reach.is_continued_by(incremental)) continue;
+    if (incremental.through > reach.position) {
+      const auto changes = fetch_changes(reading, incremental);
       if (is_damage(changes)) {
         reading.damage.push_back(damage = changes.error().message);
         continue;
@@ -105,7 +107,8 @@ Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapsho
       for (const Change& change : *changes) {
         if (change.index <= reach.position.index) continue;
         if (target && change.time > *target) {
-          reach.until = change.time;  // The piece's own may be earlier: clocks can step back.
+          reach.until =
+              change.time;  // The incremental backup's own may be earlier: clocks can step back.
           break;
         }
         CONCLAVE_TRY(state.apply(change));
@@ -113,7 +116,7 @@ Result<BuiltState> carry_forward(Reading& reading, const StoredSnapshot& snapsho
         built.last_change_time = change.time;
       }
     }
-    reach.extend(piece);
+    reach.extend(incremental);
   }
   CONCLAVE_TRY(check_reach(reach, target, reading.inventory, damage));
   CONCLAVE_TRY_ASSIGN(built.meta, state.finish());
@@ -139,13 +142,13 @@ Result<void> check_snapshot(Reading& reading, const StoredSnapshot& snapshot) {
   return {};
 }
 
-Result<void> check_piece(Reading& reading, const StoredPiece& piece) {
-  if (!piece.is_encrypted || reading.repository.decrypts()) {
-    CONCLAVE_TRY(fetch_changes(reading, piece));
+Result<void> check_incremental(Reading& reading, const StoredIncremental& incremental) {
+  if (!incremental.is_encrypted || reading.repository.decrypts()) {
+    CONCLAVE_TRY(fetch_changes(reading, incremental));
     return {};
   }
-  CONCLAVE_TRY(reading.repository.get_piece(piece));
-  reading.fetched(piece.bytes);
+  CONCLAVE_TRY(reading.repository.get_incremental(incremental));
+  reading.fetched(incremental.bytes);
   return {};
 }
 
@@ -156,8 +159,8 @@ Result<BuiltState> build_state(Reading& reading, std::optional<Nanos> target) {
   if (inventory.snapshots.empty()) return fail(ErrorCode::not_found, "there is no snapshot");
   for (auto one = inventory.snapshots.rbegin(); one != inventory.snapshots.rend(); ++one) {
     if (target && one->time > *target) continue;
-    CONCLAVE_TRY(check_reach(reach_of(*one, inventory.pieces), target, inventory));
-    reading.expect(bytes_up_to(*one, inventory.pieces, target));
+    CONCLAVE_TRY(check_reach(reach_of(*one, inventory.incrementals), target, inventory));
+    reading.expect(bytes_up_to(*one, inventory.incrementals, target));
     auto file = fetch_snapshot(reading, *one);
     if (file) return carry_forward(reading, *one, std::move(*file), target);
     if (!is_damage(file)) return std::unexpected(file.error());
@@ -170,10 +173,10 @@ Result<BuiltState> build_state(Reading& reading, std::optional<Nanos> target) {
 }
 
 Result<void> check_objects(Reading& reading, std::span<const StoredSnapshot> snapshots,
-                           std::span<const StoredPiece> pieces) {
+                           std::span<const StoredIncremental> incrementals) {
   std::uint64_t bytes = 0;
   for (const StoredSnapshot& snapshot : snapshots) bytes += snapshot.bytes;
-  for (const StoredPiece& piece : pieces) bytes += piece.bytes;
+  for (const StoredIncremental& incremental : incrementals) bytes += incremental.bytes;
   reading.expect(bytes);
   const auto note = [&](Result<void> checked) -> Result<void> {
     if (!is_damage(checked)) return checked;
@@ -181,7 +184,8 @@ Result<void> check_objects(Reading& reading, std::span<const StoredSnapshot> sna
     return {};
   };
   for (const StoredSnapshot& one : snapshots) CONCLAVE_TRY(note(check_snapshot(reading, one)));
-  for (const StoredPiece& one : pieces) CONCLAVE_TRY(note(check_piece(reading, one)));
+  for (const StoredIncremental& one : incrementals)
+    CONCLAVE_TRY(note(check_incremental(reading, one)));
   return {};
 }
 

@@ -42,6 +42,6 @@ Result<BuiltState> build_state(Reading& reading, std::optional<Nanos> target);
 /// Checks these objects, and adds those that are damaged to Reading::damage. Of encrypted ones it
 /// compares only the checksums, unless there is a private key.
 Result<void> check_objects(Reading& reading, std::span<const StoredSnapshot> snapshots,
-                           std::span<const StoredPiece> pieces);
+                           std::span<const StoredIncremental> incrementals);
 
 }  // namespace conclave::daemon::backup

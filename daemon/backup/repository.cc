@@ -33,8 +33,8 @@ Result<std::vector<api::StoredObject>> Repository::list(const std::string& folde
 
 Result<Inventory> Repository::inventory() {
   CONCLAVE_TRY_ASSIGN(const auto snapshots, list(snapshots_folder, ""));
-  CONCLAVE_TRY_ASSIGN(const auto pieces, list(changes_folder, ""));
-  return Inventory{complete_snapshots_in(snapshots), pieces_in(pieces)};
+  CONCLAVE_TRY_ASSIGN(const auto incrementals, list(changes_folder, ""));
+  return Inventory{complete_snapshots_in(snapshots), incrementals_in(incrementals)};
 }
 
 Result<std::optional<Reach>> Repository::latest() {
@@ -44,9 +44,9 @@ Result<std::optional<Reach>> Repository::latest() {
   const Result<void> whole = check_parts(snapshots.back());
   if (!whole && whole.error().code == ErrorCode::corrupt) return std::nullopt;
   CONCLAVE_TRY(whole);
-  CONCLAVE_TRY_ASSIGN(const auto pieces,
-                      list(changes_folder, before_pieces_at(snapshots.back().position)));
-  return reach_of(snapshots.back(), pieces_in(pieces));
+  CONCLAVE_TRY_ASSIGN(const auto incrementals,
+                      list(changes_folder, before_incrementals_at(snapshots.back().position)));
+  return reach_of(snapshots.back(), incrementals_in(incrementals));
 }
 
 Result<void> Repository::check_parts(const StoredSnapshot& snapshot) {
@@ -70,11 +70,12 @@ Result<void> Repository::put_and_compare(const std::string& name, const std::str
   return damaged(name, "it reads back differently from what was written");
 }
 
-Result<void> Repository::put_piece(StoredPiece piece, std::span<const SharedChange> changes) {
-  CONCLAVE_TRY_ASSIGN(const std::string object, as_stored(encode_piece(changes)));
-  piece.checksum = checksum_of(object);
-  piece.is_encrypted = encrypts();
-  return put_and_compare(piece.name(), object);
+Result<void> Repository::put_incremental(StoredIncremental incremental,
+                                         std::span<const SharedChange> changes) {
+  CONCLAVE_TRY_ASSIGN(const std::string object, as_stored(encode_incremental(changes)));
+  incremental.checksum = checksum_of(object);
+  incremental.is_encrypted = encrypts();
+  return put_and_compare(incremental.name(), object);
 }
 
 Result<void> Repository::put_part(const StoredSnapshot& snapshot, std::string plain,
@@ -107,9 +108,10 @@ Result<void> Repository::prune(Retention retention, Nanos now) {
   for (const StoredSnapshot& snapshot : plan.expired) {
     for (const std::string& name : snapshot.objects) CONCLAVE_TRY(store_->remove(path(name)));
   }
-  CONCLAVE_TRY_ASSIGN(const auto pieces, list(changes_folder, ""));
-  for (const StoredPiece& piece : pieces_in(pieces)) {
-    if (is_before(piece, plan.kept.front())) CONCLAVE_TRY(store_->remove(path(piece.name())));
+  CONCLAVE_TRY_ASSIGN(const auto incrementals, list(changes_folder, ""));
+  for (const StoredIncremental& incremental : incrementals_in(incrementals)) {
+    if (is_before(incremental, plan.kept.front()))
+      CONCLAVE_TRY(store_->remove(path(incremental.name())));
   }
   return {};
 }
@@ -125,9 +127,10 @@ Result<std::string> Repository::get(const std::string& name) {
   return object;
 }
 
-Result<std::string> Repository::get_piece(const StoredPiece& piece) {
-  CONCLAVE_TRY_ASSIGN(std::string object, get(piece.name()));
-  if (checksum_of(object) != piece.checksum) return damaged(piece.name(), "wrong checksum");
+Result<std::string> Repository::get_incremental(const StoredIncremental& incremental) {
+  CONCLAVE_TRY_ASSIGN(std::string object, get(incremental.name()));
+  if (checksum_of(object) != incremental.checksum)
+    return damaged(incremental.name(), "wrong checksum");
   return object;
 }
 

@@ -16,8 +16,8 @@
 
 #include "api/cloud/object_store/object_store.h"
 #include "base/core/result.h"
+#include "daemon/backup/incremental.h"
 #include "daemon/backup/layout.h"
-#include "daemon/backup/piece.h"
 #include "daemon/backup/plan.h"
 
 namespace conclave::daemon::backup {
@@ -44,8 +44,9 @@ class Repository {
   /// Whether the listing had all parts that the manifest names. It does not read them.
   Result<void> check_parts(const StoredSnapshot& snapshot);
 
-  /// Sets the piece's checksum.
-  Result<void> put_piece(StoredPiece piece, std::span<const SharedChange> changes);
+  /// Sets the incremental backup's checksum.
+  Result<void> put_incremental(StoredIncremental incremental,
+                               std::span<const SharedChange> changes);
   /// Stores the next part, reads it back, and adds it to `manifest`.
   Result<void> put_part(const StoredSnapshot& snapshot, std::string plain, Manifest& manifest);
   Result<void> put_manifest(const StoredSnapshot& snapshot, Manifest manifest);
@@ -54,7 +55,7 @@ class Repository {
   Result<void> prune(Retention retention, Nanos now);
 
   /// These return objects as stored, after comparing their checksums.
-  Result<std::string> get_piece(const StoredPiece& piece);
+  Result<std::string> get_incremental(const StoredIncremental& incremental);
   Result<Manifest> get_manifest(const StoredSnapshot& snapshot);
   /// A part that cannot be read although its folder can be listed counts as damaged.
   Result<std::string> get_part(const StoredSnapshot& snapshot, const Manifest& manifest,

@@ -11,7 +11,7 @@
 #include "api/formats/archive/meta.h"
 #include "base/core/result.h"
 #include "base/run/file.h"
-#include "daemon/backup/piece.h"
+#include "daemon/backup/incremental.h"
 #include "daemon/snapshot/snapshot_reader.h"
 
 namespace conclave::daemon::backup {
@@ -28,7 +28,7 @@ class StateFile {
         file_(std::move(file)),
         memory_bytes_max_(memory_bytes_max) {}
 
-  /// `change` came from decode_piece().
+  /// `change` came from decode_incremental().
   Result<void> apply(const Change& change);
   /// Merges the remaining writes, and checks that this version can restore every row.
   Result<api::ArchiveMeta> finish();

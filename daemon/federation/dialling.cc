@@ -22,13 +22,13 @@ void Federation::accept(std::shared_ptr<FramedStream> stream, Hello hello) {
 }
 
 Task<void> Federation::receive(std::shared_ptr<FramedStream> stream, Hello hello) {
-  const auto greeted = co_await receive_link(&parts_, stream, std::move(hello));
+  const auto handshake = co_await receive_link(&parts_, stream, std::move(hello));
   const Result<void> admitted =
-      greeted ? co_await admit(*greeted) : std::unexpected(greeted.error());
+      handshake ? co_await admit(*handshake) : std::unexpected(handshake.error());
   Result<LinkHello> answer = self();
   if (admitted) {
     const auto& keys = parts_.stored.keys;
-    const auto key = std::ranges::find(keys, greeted->key_id, &api::LinkKey::id);
+    const auto key = std::ranges::find(keys, handshake->key_id, &api::LinkKey::id);
     answer->shares_tokens = key != keys.end() && key->shares_tokens;
   } else {
     const Error& error = admitted.error();
@@ -38,20 +38,22 @@ Task<void> Federation::receive(std::shared_ptr<FramedStream> stream, Hello hello
       log_warn("wan", "refused a link from {}: {}", stream->peer(), error.message);
     }
   }
-  if (co_await answer_link(stream, std::move(answer))) links_.add(*greeted, greeted->peer.is_trial);
+  if (co_await answer_link(stream, std::move(answer)))
+    links_.add(*handshake, handshake->peer.is_trial);
 }
 
-Task<Result<void>> Federation::admit(Greeted greeted) {
+Task<Result<void>> Federation::admit(HandshakeResult handshake) {
   if (parts_.stopped || parts_.cluster().id.empty()) {
     co_return fail(ErrorCode::unavailable, parts_.options.server.name + " is starting or stopping");
   }
   const auto check = [&](const api::Federation& federation) {
-    return check_link(federation, self(), greeted.peer, greeted.key_id, parts_.clock.wall_now());
+    return check_link(federation, self(), handshake.peer, handshake.key_id,
+                      parts_.clock.wall_now());
   };
-  if (!greeted.peer.is_join) co_return check(parts_.stored);
+  if (!handshake.peer.is_join) co_return check(parts_.stored);
   co_return co_await change([&](api::Federation& federation) -> Result<void> {
     CONCLAVE_TRY(check(federation));
-    note_join(federation, self(), greeted.peer, greeted.key_id);
+    note_join(federation, self(), handshake.peer, handshake.key_id);
     follow_members(federation);
     return {};
   });
@@ -62,16 +64,16 @@ Task<Result<void>> Federation::connect(std::string address, std::optional<RawLin
   LinkHello hello = self();
   if (hello.cluster_id.empty()) co_return fail(ErrorCode::no_leader, "No cluster leader");
   hello.is_join = is_join;
-  CONCLAVE_CO_TRY_ASSIGN(auto greeted,
+  CONCLAVE_CO_TRY_ASSIGN(auto handshake,
                          co_await dial_link(&parts_, address, std::move(hello), std::move(key)));
-  greeted.peer.is_join = is_join;
-  greeted.peer.is_trial = false;
-  if (const auto admitted = co_await admit(greeted); !admitted) {
-    greeted.stream->close();
+  handshake.peer.is_join = is_join;
+  handshake.peer.is_trial = false;
+  if (const auto admitted = co_await admit(handshake); !admitted) {
+    handshake.stream->close();
     co_return fail(address, admitted.error());
   }
-  links_.add(greeted, false);
-  co_return is_join ? co_await await_entry(greeted.peer.datacenter) : Result<void>();
+  links_.add(handshake, false);
+  co_return is_join ? co_await await_entry(handshake.peer.datacenter) : Result<void>();
 }
 
 void Federation::dial_missing() {

@@ -113,7 +113,7 @@ void Federation::refresh() {
   if (row == stored_row_) return;
   stored_row_ = row;
   parts_.stored = decode_row<api::Federation>(row);
-  judge_links();
+  authorize_links();
   publish();
   poke();
 }
@@ -220,7 +220,7 @@ Task<void> Federation::store_news() {
   is_storing_ = false;
 }
 
-void Federation::judge_links() {
+void Federation::authorize_links() {
   const LinkHello own = self();
   for (const auto& link : links_.all()) {
     if (link->is_trial || !link->is_allowed) continue;

@@ -76,19 +76,19 @@ class Federation {
   void follow_news(api::Federation& federation) const;
   void follow_members(api::Federation& federation) const;
   Task<void> store_news();
-  void judge_links();
+  void authorize_links();
   void publish();
   LinkGauges& gauges_of(const std::string& datacenter);
 
   // dialling.cc
   Task<void> receive(std::shared_ptr<FramedStream> stream, Hello hello);
-  Task<Result<void>> admit(Greeted greeted);
+  Task<Result<void>> admit(HandshakeResult handshake);
   Task<Result<void>> connect(std::string address, std::optional<RawLinkKey> key, bool is_join);
   void dial_missing();
   Task<void> dial_server(std::string datacenter, api::WanServer server);
   Task<void> keep_joining();
 
-  Task<Result<Greeted>> dial_any(LinkToken token, LinkHello hello);
+  Task<Result<HandshakeResult>> dial_any(LinkToken token, LinkHello hello);
   Task<Result<api::LinkPlan>> plan_link(LinkToken token, bool is_independent);
   Task<Result<void>> await_entry(std::string datacenter);
 

@@ -15,10 +15,11 @@ namespace {
 constexpr Nanos handshake_max = std::chrono::seconds(8);
 
 /// With verify_server_hostname, the peer must have the certificate of a server of its datacenter.
-Result<void> check_link_certificate(const FederationParts& parts, const Greeted& greeted) {
+Result<void> check_link_certificate(const FederationParts& parts,
+                                    const HandshakeResult& handshake) {
   const std::string name =
-      fmt::format("server.{}.{}", greeted.peer.datacenter, parts.options.domain);
-  if (greeted.stream->peer_may_serve() || greeted.stream->tls()->peer_is(name)) return {};
+      fmt::format("server.{}.{}", handshake.peer.datacenter, parts.options.domain);
+  if (handshake.stream->peer_may_serve() || handshake.stream->tls()->peer_is(name)) return {};
   return fail(ErrorCode::denied, "the peer's certificate is not valid for " + name);
 }
 
@@ -46,10 +47,11 @@ Task<Result<HelloAnswer>> greet_with_key(std::shared_ptr<FramedStream> stream, s
   co_return decode_answer(*answer);
 }
 
-Result<Greeted> read_peer(const FederationParts& parts, Greeted greeted, std::string_view hello) {
-  CONCLAVE_TRY_ASSIGN(greeted.peer, api::decode_body<LinkHello>(hello));
-  CONCLAVE_TRY(check_link_certificate(parts, greeted));
-  return greeted;
+Result<HandshakeResult> read_peer(const FederationParts& parts, HandshakeResult handshake,
+                                  std::string_view hello) {
+  CONCLAVE_TRY_ASSIGN(handshake.peer, api::decode_body<LinkHello>(hello));
+  CONCLAVE_TRY(check_link_certificate(parts, handshake));
+  return handshake;
 }
 
 }  // namespace
@@ -61,8 +63,8 @@ Result<RawLinkKey> unseal_key(const FederationParts& parts, const api::LinkKey& 
               parts.options.server.name + " cannot decrypt the link's key: seal.key lacks its key");
 }
 
-Task<Result<Greeted>> dial_link(const FederationParts* parts, std::string address, LinkHello self,
-                                std::optional<RawLinkKey> key) {
+Task<Result<HandshakeResult>> dial_link(const FederationParts* parts, std::string address,
+                                        LinkHello self, std::optional<RawLinkKey> key) {
   const std::string hello = api::to_json(self);
   DialOptions options{
       .address = address,
@@ -78,16 +80,16 @@ Task<Result<Greeted>> dial_link(const FederationParts* parts, std::string addres
     const bool is_own = answer->refusal->code == RefusalCode::wrong_receiver;
     answer = fail(is_own ? ErrorCode::exists : ErrorCode::denied, answer->refusal->sentence);
   }
-  Result<Greeted> greeted = Greeted{dialled.stream, {}, key ? key->id : "", true};
-  greeted = answer ? read_peer(*parts, std::move(*greeted), answer->details)
-                   : std::unexpected(answer.error());
-  if (greeted) co_return greeted;
+  Result<HandshakeResult> handshake = HandshakeResult{dialled.stream, {}, key ? key->id : "", true};
+  handshake = answer ? read_peer(*parts, std::move(*handshake), answer->details)
+                     : std::unexpected(answer.error());
+  if (handshake) co_return handshake;
   dialled.stream->close();
-  co_return fail(address, greeted.error());
+  co_return fail(address, handshake.error());
 }
 
-Task<Result<Greeted>> receive_link(const FederationParts* parts,
-                                   std::shared_ptr<FramedStream> stream, Hello hello) {
+Task<Result<HandshakeResult>> receive_link(const FederationParts* parts,
+                                           std::shared_ptr<FramedStream> stream, Hello hello) {
   if (hello.purpose == Purpose::link) {
     co_return read_peer(*parts, {stream, {}, "", false}, hello.details);
   }

@@ -23,7 +23,7 @@ struct RawLinkKey {
 };
 
 /// A connection whose peer has been authenticated.
-struct Greeted {
+struct HandshakeResult {
   std::shared_ptr<FramedStream> stream;
   LinkHello peer;
   std::string key_id;  ///< "" = none.
@@ -31,12 +31,12 @@ struct Greeted {
 };
 
 /// Returns once the peer has accepted `self`. ErrorCode::exists: it is a server of this cluster.
-Task<Result<Greeted>> dial_link(const FederationParts* parts, std::string address, LinkHello self,
-                                std::optional<RawLinkKey> key);
+Task<Result<HandshakeResult>> dial_link(const FederationParts* parts, std::string address,
+                                        LinkHello self, std::optional<RawLinkKey> key);
 
 /// Reads the hello of a caller, which then waits for answer_link().
-Task<Result<Greeted>> receive_link(const FederationParts* parts,
-                                   std::shared_ptr<FramedStream> stream, Hello hello);
+Task<Result<HandshakeResult>> receive_link(const FederationParts* parts,
+                                           std::shared_ptr<FramedStream> stream, Hello hello);
 
 /// Accepts the caller, or tells it the error and closes. Returns whether the link is open.
 Task<bool> answer_link(std::shared_ptr<FramedStream> stream, Result<LinkHello> self);

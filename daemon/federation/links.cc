@@ -67,8 +67,8 @@ Links::Links(FederationParts& parts, std::function<void()> changed)
                                                  parts.metrics, "link")),
       linked_(parts.main) {}
 
-std::shared_ptr<Link> Links::add(const Greeted& greeted, bool is_trial) {
-  const auto link = std::make_shared<Link>(parts_.main, greeted);
+std::shared_ptr<Link> Links::add(const HandshakeResult& handshake, bool is_trial) {
+  const auto link = std::make_shared<Link>(parts_.main, handshake);
   const std::weak_ptr weak = link;
   api::RpcHandlerTable handlers;
   handlers[api::RpcMethod::link_ping] = [this, weak](const api::RpcPeer&, std::string body,
@@ -83,13 +83,13 @@ std::shared_ptr<Link> Links::add(const Greeted& greeted, bool is_trial) {
   const api::RpcIdentity identity{.node_id = peer.server_id,
                                   .name = peer.server_name + "." + peer.datacenter,
                                   .datacenter = peer.datacenter};
-  link->calls = std::make_shared<api::Duplex>(setting_, std::move(handlers), greeted.stream,
-                                              identity, greeted.has_dialled);
+  link->calls = std::make_shared<api::Duplex>(setting_, std::move(handlers), handshake.stream,
+                                              identity, handshake.has_dialled);
   link->is_trial = is_trial;
-  greeted.stream->set_silence_max(2 * link_silence_max);
+  handshake.stream->set_silence_max(2 * link_silence_max);
   links_.push_back(link);
   parts_.main.spawn("link", run(link));
-  parts_.main.spawn("link pings", keep_pinging(link));
+  parts_.main.spawn("link pings", ping_until_closed(link));
   return link;
 }
 
@@ -109,7 +109,7 @@ Task<void> Links::run(std::shared_ptr<Link> link) {
   changed_();
 }
 
-Task<void> Links::keep_pinging(std::shared_ptr<Link> link) {
+Task<void> Links::ping_until_closed(std::shared_ptr<Link> link) {
   std::uint64_t told_news = 0;
   std::uint64_t told_directory = 0;
   while (link->calls->stream().is_open()) {

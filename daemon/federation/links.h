@@ -26,8 +26,11 @@ inline constexpr std::string_view replica_header = "x-conclave-replica";
 Error unreachable_error();
 
 struct Link {
-  Link(Loop& main, const Greeted& greeted)
-      : peer(greeted.peer), key_id(greeted.key_id), has_dialled(greeted.has_dialled), wake(main) {}
+  Link(Loop& main, const HandshakeResult& handshake)
+      : peer(handshake.peer),
+        key_id(handshake.key_id),
+        has_dialled(handshake.has_dialled),
+        wake(main) {}
 
   const LinkHello peer;
   const std::string key_id;
@@ -58,7 +61,7 @@ class Links {
 
   /// Before the first add().
   void serve_with(Serve serve) { serve_ = std::move(serve); }
-  std::shared_ptr<Link> add(const Greeted& greeted, bool is_trial);
+  std::shared_ptr<Link> add(const HandshakeResult& handshake, bool is_trial);
   const std::list<std::shared_ptr<Link>>& all() const { return links_; }
   void count_refusal() { setting_->refused.add(); }
   /// Why the last link to that datacenter ended or could not be opened.
@@ -84,7 +87,7 @@ class Links {
 
  private:
   Task<void> run(std::shared_ptr<Link> link);
-  Task<void> keep_pinging(std::shared_ptr<Link> link);
+  Task<void> ping_until_closed(std::shared_ptr<Link> link);
   Task<Result<api::RpcReply>> on_ping(std::shared_ptr<Link> link, std::string body);
   Task<Result<api::RpcReply>> on_request(std::shared_ptr<Link> link, std::string body,
                                          std::shared_ptr<api::CallEnd> end);

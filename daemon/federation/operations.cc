@@ -114,14 +114,14 @@ Task<Result<api::NewJoinToken>> Federation::create_link_token(api::LinkTokenRequ
   co_return made;
 }
 
-Task<Result<Greeted>> Federation::dial_any(LinkToken token, LinkHello hello) {
+Task<Result<HandshakeResult>> Federation::dial_any(LinkToken token, LinkHello hello) {
   std::optional<Error> failure;
   const std::optional key = RawLinkKey{token.key_id, token.key.data};
   for (const std::string& address : token.addresses) {
-    auto greeted = co_await dial_link(&parts_, address, hello, key);
-    if (greeted) co_return greeted;
-    const bool is_refusal = greeted.error().code != ErrorCode::io;
-    if (!failure || (is_refusal && failure->code == ErrorCode::io)) failure = greeted.error();
+    auto handshake = co_await dial_link(&parts_, address, hello, key);
+    if (handshake) co_return handshake;
+    const bool is_refusal = handshake.error().code != ErrorCode::io;
+    if (!failure || (is_refusal && failure->code == ErrorCode::io)) failure = handshake.error();
   }
   co_return fail(ErrorCode::failed, "cannot link to " + token.datacenter + ": " + failure->message);
 }
@@ -129,10 +129,10 @@ Task<Result<Greeted>> Federation::dial_any(LinkToken token, LinkHello hello) {
 Task<Result<api::LinkPlan>> Federation::plan_link(LinkToken token, bool is_independent) {
   LinkHello hello = self();
   hello.is_trial = true;
-  CONCLAVE_CO_TRY_ASSIGN(auto greeted, co_await dial_any(token, hello));
-  LinkHello& peer = greeted.peer;
+  CONCLAVE_CO_TRY_ASSIGN(auto handshake, co_await dial_any(token, hello));
+  LinkHello& peer = handshake.peer;
   peer.is_trial = true;
-  const auto trial = links_.add(greeted, true);
+  const auto trial = links_.add(handshake, true);
   api::Federation with_key = parts_.stored;
   add_link_key(with_key, token, {}, peer);
   Result<void> done = check_link(with_key, hello, peer, token.key_id, parts_.clock.wall_now());
@@ -176,8 +176,8 @@ Task<Result<api::LinkPlan>> Federation::link(api::LinkRequest request, bool is_p
   LinkHello hello = self();
   hello.is_join = true;
   hello.shares_tokens = !request.is_independent;
-  CONCLAVE_CO_TRY_ASSIGN(auto greeted, co_await dial_any(token, hello));
-  LinkHello& peer = greeted.peer;
+  CONCLAVE_CO_TRY_ASSIGN(auto handshake, co_await dial_any(token, hello));
+  LinkHello& peer = handshake.peer;
   peer.is_join = true;
   peer.shares_tokens = peer.shares_tokens && hello.shares_tokens;
   Result<void> done = co_await change([&](api::Federation& federation) -> Result<void> {
@@ -189,10 +189,10 @@ Task<Result<api::LinkPlan>> Federation::link(api::LinkRequest request, bool is_p
     return {};
   });
   if (done) {
-    links_.add(greeted, false);
+    links_.add(handshake, false);
     done = co_await await_entry(peer.datacenter);
   } else {
-    greeted.stream->close();
+    handshake.stream->close();
   }
   if (!done) co_return std::unexpected(done.error());
   co_return plan;

@@ -17,7 +17,7 @@ StoredSnapshot snapshot_at(int index, bool fills_gap = false, bool is_complete =
   return {{0, static_cast<std::uint64_t>(index)}, seconds(index), fills_gap, is_complete};
 }
 
-StoredPiece piece_of(std::uint64_t after, int through) {
+StoredIncremental incremental_of(std::uint64_t after, int through) {
   return {{0, static_cast<std::uint64_t>(through)}, after, seconds(through), checksum_of("")};
 }
 
@@ -30,28 +30,28 @@ std::vector<std::uint64_t> indexes_of(const std::vector<StoredSnapshot>& snapsho
 
 std::string why_not(const Inventory& inventory, std::optional<Nanos> target) {
   const auto checked =
-      check_reach(reach_of(inventory.snapshots.front(), inventory.pieces), target, inventory);
+      check_reach(reach_of(inventory.snapshots.front(), inventory.incrementals), target, inventory);
   return checked ? "" : checked.error().message;
 }
 
 TEST(Layout, names_are_the_documented_ones_and_read_back) {
   const StoredSnapshot snapshot{{1, 42}, Nanos(1'798'341'240'007'000'000), true};
-  const StoredPiece piece{{1, 50}, 42, snapshot.time, checksum_of("abc"), true};
+  const StoredIncremental incremental{{1, 50}, 42, snapshot.time, checksum_of("abc"), true};
   EXPECT_EQ(snapshot.folder(), "snapshots/0001-00000000000000000042-20261227T031400.007Z-gap/");
-  EXPECT_EQ(piece.name(),
+  EXPECT_EQ(incremental.name(),
             "changes/0001-00000000000000000050-00000000000000000042-20261227T031400.007Z-"
             "ba7816bf8f01cfea414140de5dae2223.gz.cms");
-  const std::vector<api::StoredObject> objects = {{piece.name(), 1},
-                                                  {piece.name() + ".bak", 1},
+  const std::vector<api::StoredObject> objects = {{incremental.name(), 1},
+                                                  {incremental.name() + ".bak", 1},
                                                   {"changes/", 0},
                                                   {"changes/notes.txt", 1},
                                                   {snapshot.folder() + manifest_name, 2},
                                                   {snapshot.folder() + "notes.txt", 100},
                                                   {snapshot.folder() + part_name(0, true), 3},
                                                   {"snapshots/1-2-3/manifest.json", 1}};
-  const auto pieces = pieces_in(objects);
-  ASSERT_EQ(pieces.size(), 1U);
-  EXPECT_EQ(pieces[0].name(), piece.name());
+  const auto incrementals = incrementals_in(objects);
+  ASSERT_EQ(incrementals.size(), 1U);
+  EXPECT_EQ(incrementals[0].name(), incremental.name());
   const auto snapshots = snapshots_in(objects);
   ASSERT_EQ(snapshots.size(), 1U);
   EXPECT_EQ(snapshots[0].folder(), snapshot.folder());
@@ -59,9 +59,10 @@ TEST(Layout, names_are_the_documented_ones_and_read_back) {
   EXPECT_EQ(snapshots[0].bytes, 5U);
 }
 
-TEST(Plan, pieces_may_overlap_each_other_and_the_snapshot) {
+TEST(Plan, incrementals_may_overlap_each_other_and_the_snapshot) {
   const Inventory inventory{{snapshot_at(10)},
-                            {piece_of(2, 5), piece_of(5, 12), piece_of(14, 16), piece_of(11, 20)}};
+                            {incremental_of(2, 5), incremental_of(5, 12), incremental_of(14, 16),
+                             incremental_of(11, 20)}};
   EXPECT_EQ(why_not(inventory, std::nullopt), "");
   EXPECT_EQ(windows_of(inventory), (std::vector{Window{seconds(10), seconds(20)}}));
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "the backups end before",
@@ -69,8 +70,9 @@ TEST(Plan, pieces_may_overlap_each_other_and_the_snapshot) {
 }
 
 TEST(Plan, a_gap_is_named_with_the_moments_around_it) {
-  const Inventory inventory{{snapshot_at(10), snapshot_at(30), snapshot_at(35)},
-                            {piece_of(10, 15), piece_of(20, 25), piece_of(30, 40)}};
+  const Inventory inventory{
+      {snapshot_at(10), snapshot_at(30), snapshot_at(35)},
+      {incremental_of(10, 15), incremental_of(20, 25), incremental_of(30, 40)}};
   EXPECT_EQ(why_not(inventory, seconds(15)), "");
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "log entries 16 to 20 are missing",
                       why_not(inventory, std::nullopt));
@@ -81,9 +83,9 @@ TEST(Plan, a_gap_is_named_with_the_moments_around_it) {
             (std::vector{Window{seconds(10), seconds(15)}, Window{seconds(30), seconds(40)}}));
 }
 
-TEST(Plan, pieces_of_another_epoch_do_not_continue_a_snapshot) {
-  Inventory inventory{{snapshot_at(10)}, {piece_of(10, 15)}};
-  inventory.pieces[0].through.epoch = 1;
+TEST(Plan, incrementals_of_another_epoch_do_not_continue_a_snapshot) {
+  Inventory inventory{{snapshot_at(10)}, {incremental_of(10, 15)}};
+  inventory.incrementals[0].through.epoch = 1;
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "after log entry 10 are missing",
                       why_not(inventory, std::nullopt));
 }
@@ -110,12 +112,12 @@ TEST(Retention, snapshots_for_gaps_do_not_push_out_scheduled_ones) {
   EXPECT_EQ(indexes_of(plan.kept), (Indexes{2, 3, 5, 6}));
 }
 
-TEST(Retention, keeps_the_pieces_that_add_changes_or_time) {
-  StoredPiece idle = piece_of(10, 10);
+TEST(Retention, keeps_the_incrementals_that_add_changes_or_time) {
+  StoredIncremental idle = incremental_of(10, 10);
   EXPECT_TRUE(is_before(idle, snapshot_at(10)));
   idle.until = seconds(70);
   EXPECT_FALSE(is_before(idle, snapshot_at(10)));
-  EXPECT_FALSE(is_before(piece_of(5, 11), snapshot_at(10)));
+  EXPECT_FALSE(is_before(incremental_of(5, 11), snapshot_at(10)));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// From the state machine through the change log and pieces to a rebuilt snapshot file.
+// From the state machine through the change log and incremental backups to a rebuilt snapshot file.
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -70,10 +70,10 @@ struct ReplayTest : testing::Test {
     return file;
   }
 
-  static RowMap replayed(const RowMap& base, const std::vector<std::string>& pieces) {
+  static RowMap replayed(const RowMap& base, const std::vector<std::string>& incrementals) {
     StateFile state(testing::TempDir(), file_of(base), 4096);
-    for (const std::string& piece : pieces) {
-      const auto changes = decode_piece(piece).value();
+    for (const std::string& incremental : incrementals) {
+      const auto changes = decode_incremental(incremental).value();
       for (const Change& change : changes) EXPECT_TRUE(state.apply(change));
     }
     EXPECT_TRUE(state.finish());
@@ -86,7 +86,7 @@ struct ReplayTest : testing::Test {
   std::string ship(std::size_t bytes) {
     const ChangeLog::Cut cut = log.cut(bytes);
     log.drop_through(cut.through);
-    return encode_piece(cut.changes);
+    return encode_incremental(cut.changes);
   }
 
   MemoryRows rows;
@@ -94,10 +94,10 @@ struct ReplayTest : testing::Test {
   std::uint64_t index = 0;
 };
 
-TEST_F(ReplayTest, a_snapshot_with_its_pieces_equals_a_later_snapshot) {
+TEST_F(ReplayTest, a_snapshot_with_its_incrementals_equals_a_later_snapshot) {
   Rng rng(39);
   const RowMap base = backup_of_state();
-  std::vector<std::string> pieces;
+  std::vector<std::string> incrementals;
   for (int round = 0; round < 10; ++round) {
     for (int i = 0; i < 30; ++i) {
       const std::string key = "k/" + std::to_string(rng.below(40));
@@ -105,24 +105,24 @@ TEST_F(ReplayTest, a_snapshot_with_its_pieces_equals_a_later_snapshot) {
       if (rng.below(40) == 0) run(PurgeHistory{key, false});
     }
     write(KvVerb::set, "round", std::to_string(round));
-    while (log.after() < log.through()) pieces.push_back(ship(1000));
+    while (log.after() < log.through()) incrementals.push_back(ship(1000));
   }
-  EXPECT_GT(pieces.size(), 20U);
-  EXPECT_EQ(replayed(base, pieces), backup_of_state());
+  EXPECT_GT(incrementals.size(), 20U);
+  EXPECT_EQ(replayed(base, incrementals), backup_of_state());
 }
 
-TEST_F(ReplayTest, a_value_that_was_purged_before_it_was_shipped_is_in_no_piece) {
+TEST_F(ReplayTest, a_value_that_was_purged_before_it_was_shipped_is_in_no_incremental) {
   const RowMap base = backup_of_state();
   write(KvVerb::set, "first", "kept");
   write(KvVerb::set, "password", "hunter2");
   write(KvVerb::set, "password", "rotated");
   run(PurgeHistory{"password", false});
-  const std::string piece = ship(1);
-  const auto changes = decode_piece(piece).value();
+  const std::string incremental = ship(1);
+  const auto changes = decode_incremental(incremental).value();
   ASSERT_EQ(changes.size(), 2U);
   EXPECT_EQ(changes[0].rows, "");
   EXPECT_FALSE(changes[1].rows.contains("hunter2"));
-  EXPECT_EQ(replayed(base, {piece}), backup_of_state());
+  EXPECT_EQ(replayed(base, {incremental}), backup_of_state());
 }
 
 TEST_F(ReplayTest, a_purge_is_announced_while_it_is_applied) {
@@ -155,20 +155,20 @@ TEST_F(ReplayTest, a_full_log_drops_its_oldest_changes_and_says_so) {
   EXPECT_EQ(log.cut(1).changes.front()->index, log.after() + 1);
 }
 
-TEST_F(ReplayTest, a_damaged_piece_is_refused_or_read_without_harm) {
+TEST_F(ReplayTest, a_damaged_incremental_is_refused_or_read_without_harm) {
   write(KvVerb::set, "a", "1");
   write(KvVerb::remove, "a");
-  const std::string piece = ship(1 << 20);
-  for (std::size_t size = 0; size < piece.size(); ++size)
-    EXPECT_FALSE(decode_piece(piece.substr(0, size))) << size;
-  EXPECT_FALSE(decode_piece(piece + "x"));
+  const std::string incremental = ship(1 << 20);
+  for (std::size_t size = 0; size < incremental.size(); ++size)
+    EXPECT_FALSE(decode_incremental(incremental.substr(0, size))) << size;
+  EXPECT_FALSE(decode_incremental(incremental + "x"));
 
-  std::string_view packed = piece;
+  std::string_view packed = incremental;
   const std::string plain = api::GzipReader().read(packed, 1 << 20).value_or("");
   for (std::size_t at = 0; at < plain.size(); ++at) {
     std::string changed = plain;
     changed[at] = static_cast<char>(~changed[at]);
-    const auto read = decode_piece(api::gzip(changed));
+    const auto read = decode_incremental(api::gzip(changed));
     const bool is_in_format_number = at >= 8 && at < 12;
     EXPECT_TRUE(at >= 12 || !read) << at;
     if (!read) {

@@ -2,8 +2,9 @@
 
 /// Which server makes backups. Once a second the leader tells all servers its choice and that
 /// server's progress, and learns the next progress from the replies (RpcMethod::backup_duty). None
-/// of this is in the log, so an idle cluster writes nothing. Two servers on duty at once do no
-/// harm: objects are never overwritten with other contents, and pieces may overlap. Pure.
+/// of this is in the log, so an idle cluster writes nothing. Two servers assigned at once do no
+/// harm: objects are never overwritten with other contents, and incremental backups may overlap.
+/// Pure.
 
 #include <cstdint>
 #include <map>
@@ -38,43 +39,45 @@ struct Progress {
   }
 };
 
-struct DutyCall {
+struct AssignmentCall {
   std::uint64_t term = 0;
-  std::string maker = {};  ///< A node id; "" = none.
+  std::string assignee = {};  ///< A node id; "" = none.
   Progress progress = {};
 
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Term", &DutyCall::term), field(2, "Maker", &DutyCall::maker),
-                           field(3, "Progress", &DutyCall::progress)};
+    return api::FieldTable{field(1, "Term", &AssignmentCall::term),
+                           field(2, "Maker", &AssignmentCall::assignee),
+                           field(3, "Progress", &AssignmentCall::progress)};
   }
 };
 
-struct DutyReply {
+struct AssignmentReply {
   bool is_ready = false;                  ///< It records changes, and is not stopping.
-  std::optional<Progress> progress = {};  ///< If it is on duty.
+  std::optional<Progress> progress = {};  ///< If it is assigned.
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Ready", &DutyReply::is_ready),
-                           api::field(2, "Progress", &DutyReply::progress)};
+    return api::FieldTable{api::field(1, "Ready", &AssignmentReply::is_ready),
+                           api::field(2, "Progress", &AssignmentReply::progress)};
   }
 };
 
 struct Candidate {
   std::string id;
   bool is_leader = false;
-  std::optional<DutyReply> reply = {};  ///< nullopt: it did not answer.
+  std::optional<AssignmentReply> reply = {};  ///< nullopt: it did not answer.
 };
 
 /// The leader's choice. It prefers servers that have not failed lately, then followers, and does
 /// not interrupt a snapshot under way.
 class Roster {
  public:
-  /// Returns the maker's id after a round of calls; "" if no server is ready. `now`: boot time.
+  /// Returns the assigned server's id after a round of calls; "" if no server is ready. `now`: boot
+  /// time.
   const std::string& choose(std::span<const Candidate> candidates, Nanos now);
 
  private:
-  std::string maker_;
+  std::string assignee_;
   Nanos heard_at_{};
   std::optional<Nanos> failing_since_;
   std::map<std::string, Nanos> failed_at_;

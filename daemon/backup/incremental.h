@@ -1,8 +1,8 @@
 #pragma once
 
-/// The contents of a piece: the rows that a run of log entries changed. Rows are shipped instead of
-/// commands, so the filter of snapshots (daemon/snapshot/backup_rows.h) applies to them, and a
-/// restore needs no state machine. Pure.
+/// The contents of an incremental backup: the rows that a run of log entries changed. Rows are
+/// shipped instead of commands, so the filter of snapshots (daemon/snapshot/backup_rows.h) applies
+/// to them, and a restore needs no state machine. Pure.
 
 #include <cstdint>
 #include <map>
@@ -39,8 +39,8 @@ using Writes = std::map<std::string, std::optional<std::string>, std::less<>>;
 
 /// Compressed. The changes up to the last purge become one, with only the last write of each key.
 /// A change without rows before it has the index and the time of the first of them.
-std::string encode_piece(std::span<const SharedChange> changes);
-/// Errors: `corrupt`, or `failed` for a piece of a later version.
-Result<std::vector<Change>> decode_piece(std::string_view piece);
+std::string encode_incremental(std::span<const SharedChange> changes);
+/// Errors: `corrupt`, or `failed` for an incremental backup of a later version.
+Result<std::vector<Change>> decode_incremental(std::string_view incremental);
 
 }  // namespace conclave::daemon::backup

@@ -1,6 +1,6 @@
 #pragma once
 
-/// The work of the server on duty: it ships changes and makes snapshots, each on a thread of its
+/// The work of the assigned server: it ships changes and makes snapshots, each on a thread of its
 /// own. It begins by asking the destination how far the backups reach, so it needs nothing from the
 /// server before it. If its change log does not go back that far, there is a gap, and a snapshot is
 /// due. Main thread.
@@ -12,8 +12,8 @@
 #include <string>
 
 #include "api/model/backup.h"
+#include "daemon/backup/assignment.h"
 #include "daemon/backup/change_log.h"
-#include "daemon/backup/duty.h"
 #include "daemon/backup/parts.h"
 #include "daemon/backup/repository.h"
 #include "daemon/backup/snapshot_job.h"
@@ -21,16 +21,16 @@
 
 namespace conclave::daemon::backup {
 
-class Maker {
+class BackupRunner {
  public:
-  Maker(const Parts& parts, ChangeLog& log);
-  ~Maker() { resign(); }
+  BackupRunner(const Parts& parts, ChangeLog& log);
+  ~BackupRunner() { resign(); }
 
-  /// Begins whatever is due. Called several times a second while this server is on duty.
+  /// Begins whatever is due. Called several times a second while this server is assigned.
   void work(const api::BackupState& state, const api::BackupTiming& timing);
   /// Abandons what is under way.
   void resign();
-  /// nullopt while it is not on duty.
+  /// nullopt while it is not assigned.
   std::optional<Progress> progress() const;
   /// Ships the last changes before backups or this server stop. Call it until it returns false,
   /// which it does after two seconds at the latest.
@@ -44,8 +44,8 @@ class Maker {
     Nanos delay{};
     std::string error = {};
   };
-  /// One turn of duty for one destination. Tasks of an earlier turn change only their own.
-  struct Turn {
+  /// One assignment for one destination. Tasks of an earlier assignment change only their own.
+  struct Assignment {
     api::BackupState state;
     api::BackupTiming timing;
     std::shared_ptr<std::atomic<bool>> has_ended = std::make_shared<std::atomic<bool>>(false);
@@ -64,27 +64,27 @@ class Maker {
     std::optional<std::uint64_t> ends_at;  ///< The index up to which ship_rest() ships.
     Nanos ends_by{};
   };
-  using SharedTurn = std::shared_ptr<Turn>;
-  using Attempt = Task<Result<void>> (Maker::*)(SharedTurn);
+  using SharedAssignment = std::shared_ptr<Assignment>;
+  using Attempt = Task<Result<void>> (BackupRunner::*)(SharedAssignment);
 
   /// Abandons what is under way without waiting for the next work(): it may hold a purged value.
-  void restart_turn();
+  void restart_assignment();
   void follow(const api::BackupState& state);
-  bool is_snapshot_scheduled(const Turn& turn) const;
+  bool is_snapshot_scheduled(const Assignment& assignment) const;
   void begin_what_is_due();
-  Task<void> attempt(SharedTurn turn, Attempts Turn::* kind, Attempt run);
-  Result<std::shared_ptr<Repository>> open(const Turn& turn) const;
-  Task<Result<void>> look_up(SharedTurn turn);
-  Task<Result<void>> refuse_other_history(SharedTurn turn);
-  void open_gap(Turn& turn);
-  Task<Result<void>> put(SharedTurn turn, ChangeLog::Cut cut);
-  Task<Result<void>> ship(SharedTurn turn);
-  Task<Result<void>> make_snapshot(SharedTurn turn);
+  Task<void> attempt(SharedAssignment assignment, Attempts Assignment::* kind, Attempt run);
+  Result<std::shared_ptr<Repository>> open(const Assignment& assignment) const;
+  Task<Result<void>> look_up(SharedAssignment assignment);
+  Task<Result<void>> refuse_other_history(SharedAssignment assignment);
+  void open_gap(Assignment& assignment);
+  Task<Result<void>> put(SharedAssignment assignment, ChangeLog::Cut cut);
+  Task<Result<void>> ship(SharedAssignment assignment);
+  Task<Result<void>> make_snapshot(SharedAssignment assignment);
 
   const Parts& parts_;
   ChangeLog& log_;
   Counter& failures_;
-  SharedTurn turn_;
+  SharedAssignment assignment_;
   Worker shipper_;
   Worker snapshotter_;
 };

@@ -1,4 +1,4 @@
-#include "daemon/backup/duty.h"
+#include "daemon/backup/assignment.h"
 
 #include <gtest/gtest.h>
 
@@ -13,11 +13,14 @@ using namespace std::chrono_literals;
 
 /// Three ready servers, of which "a" leads.
 struct RosterTest : testing::Test {
-  DutyReply& reply(std::size_t server) { return servers[server].reply.emplace(DutyReply{true}); }
+  AssignmentReply& reply(std::size_t server) {
+    return servers[server].reply.emplace(AssignmentReply{true});
+  }
   std::string after(Nanos time) { return roster.choose(servers, now += time); }
 
-  std::vector<Candidate> servers = {
-      {"a", true, DutyReply{true}}, {"b", false, DutyReply{true}}, {"c", false, DutyReply{true}}};
+  std::vector<Candidate> servers = {{"a", true, AssignmentReply{true}},
+                                    {"b", false, AssignmentReply{true}},
+                                    {"c", false, AssignmentReply{true}}};
   Roster roster;
   Nanos now = 1h;
 };
@@ -40,7 +43,7 @@ TEST_F(RosterTest, takes_the_leader_only_while_no_follower_is_ready) {
   EXPECT_EQ(after(1s), "c");
 }
 
-TEST_F(RosterTest, a_new_leader_keeps_the_server_on_duty) {
+TEST_F(RosterTest, a_new_leader_keeps_the_server_assigned) {
   reply(2).progress = Progress{};
   EXPECT_EQ(after(1s), "c");
 }

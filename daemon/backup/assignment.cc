@@ -1,4 +1,4 @@
-#include "daemon/backup/duty.h"
+#include "daemon/backup/assignment.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,8 +7,8 @@
 namespace conclave::daemon::backup {
 namespace {
 
-constexpr Nanos maker_silence_max = std::chrono::seconds(3);
-constexpr Nanos maker_failing_max = std::chrono::seconds(30);
+constexpr Nanos assignee_silence_max = std::chrono::seconds(3);
+constexpr Nanos assignee_failing_max = std::chrono::seconds(30);
 constexpr Nanos failure_remembered = std::chrono::hours(1);
 
 }  // namespace
@@ -17,23 +17,23 @@ const std::string& Roster::choose(std::span<const Candidate> candidates, Nanos n
   std::erase_if(failed_at_, [&](const auto& one) { return now - one.second > failure_remembered; });
   const auto current = std::ranges::find_if(candidates, [&](const Candidate& one) {
     // A new leader takes over the choice of the one before.
-    return maker_.empty() ? one.reply && one.reply->progress : one.id == maker_;
+    return assignee_.empty() ? one.reply && one.reply->progress : one.id == assignee_;
   });
   if (current != candidates.end() && !current->reply) {
-    if (now - heard_at_ < maker_silence_max) return maker_;
+    if (now - heard_at_ < assignee_silence_max) return assignee_;
   } else if (current != candidates.end() && current->reply->is_ready) {
     const Progress progress = current->reply->progress.value_or(Progress{});
-    maker_ = current->id;
+    assignee_ = current->id;
     heard_at_ = now;
     failing_since_ =
         progress.error.empty() ? std::nullopt : std::optional(failing_since_.value_or(now));
-    if (progress.running) return maker_;
-    if (failing_since_ && now - *failing_since_ >= maker_failing_max) {
-      failed_at_[maker_] = now;
+    if (progress.running) return assignee_;
+    if (failing_since_ && now - *failing_since_ >= assignee_failing_max) {
+      failed_at_[assignee_] = now;
     } else if (!failing_since_) {
-      failed_at_.erase(maker_);
+      failed_at_.erase(assignee_);
     } else {
-      return maker_;
+      return assignee_;
     }
   }
 
@@ -41,14 +41,14 @@ const std::string& Roster::choose(std::span<const Candidate> candidates, Nanos n
     const auto failed = failed_at_.find(one.id);
     return std::tuple(!one.reply || !one.reply->is_ready,
                       failed == failed_at_.end() ? Nanos::min() : failed->second, one.is_leader,
-                      one.id != maker_);
+                      one.id != assignee_);
   };
   const auto best = std::ranges::min_element(candidates, {}, rank);
   const bool has_best = best != candidates.end() && !std::get<0>(rank(*best));
-  maker_ = has_best ? best->id : "";
+  assignee_ = has_best ? best->id : "";
   heard_at_ = now;
   failing_since_.reset();
-  return maker_;
+  return assignee_;
 }
 
 }  // namespace conclave::daemon::backup

@@ -1,4 +1,4 @@
-#include "daemon/backup/piece.h"
+#include "daemon/backup/incremental.h"
 
 #include <algorithm>
 #include <utility>
@@ -12,10 +12,10 @@
 namespace conclave::daemon::backup {
 namespace {
 
-constexpr std::string_view piece_magic = "CNCLCHNG";
-constexpr std::uint32_t piece_format = 1;
+constexpr std::string_view incremental_magic = "CNCLCHNG";
+constexpr std::uint32_t incremental_format = 1;
 /// Twice what a server buffers.
-constexpr std::size_t unpacked_piece_bytes_max = 128 << 20;
+constexpr std::size_t unpacked_incremental_bytes_max = 128 << 20;
 
 /// Appends the rows as a backup has them.
 void append_change(std::string& out, const Change& change) {
@@ -39,17 +39,17 @@ Change merged(std::span<const SharedChange> changes) {
   return one;
 }
 
-std::optional<std::string> unpacked(std::string_view piece) {
+std::optional<std::string> unpacked(std::string_view incremental) {
   api::GzipReader gzip;
   std::string plain;
   while (!gzip.has_ended()) {
-    const std::size_t left = piece.size();
-    const auto more = gzip.read(piece, 1 << 20);
-    if (!more || plain.size() > unpacked_piece_bytes_max) return std::nullopt;
-    if (more->empty() && piece.size() == left && !gzip.has_ended()) return std::nullopt;
+    const std::size_t left = incremental.size();
+    const auto more = gzip.read(incremental, 1 << 20);
+    if (!more || plain.size() > unpacked_incremental_bytes_max) return std::nullopt;
+    if (more->empty() && incremental.size() == left && !gzip.has_ended()) return std::nullopt;
     plain += *more;
   }
-  if (!piece.empty()) return std::nullopt;
+  if (!incremental.empty()) return std::nullopt;
   return plain;
 }
 
@@ -73,9 +73,9 @@ bool visit_writes(std::string_view rows, WriteVisitor visit) {
   return true;
 }
 
-std::string encode_piece(std::span<const SharedChange> changes) {
-  std::string plain(piece_magic);
-  append_u32_le(plain, piece_format);
+std::string encode_incremental(std::span<const SharedChange> changes) {
+  std::string plain(incremental_magic);
+  append_u32_le(plain, incremental_format);
   const auto purge =
       std::find_if(changes.rbegin(), changes.rend(), [](const auto& one) { return one->purges; });
   const auto purged = static_cast<std::size_t>(changes.rend() - purge);
@@ -85,12 +85,12 @@ std::string encode_piece(std::span<const SharedChange> changes) {
   return api::gzip(plain);
 }
 
-Result<std::vector<Change>> decode_piece(std::string_view piece) {
-  const auto plain = unpacked(piece);
-  if (!plain || !plain->starts_with(piece_magic))
+Result<std::vector<Change>> decode_incremental(std::string_view incremental) {
+  const auto plain = unpacked(incremental);
+  if (!plain || !plain->starts_with(incremental_magic))
     return fail(ErrorCode::corrupt, "it is not a compressed list of changes");
-  ByteReader reader(std::string_view(*plain).substr(piece_magic.size()));
-  if (const std::uint32_t format = reader.u32_le(); format > piece_format)
+  ByteReader reader(std::string_view(*plain).substr(incremental_magic.size()));
+  if (const std::uint32_t format = reader.u32_le(); format > incremental_format)
     return fail_later_version("it has format " + std::to_string(format));
   std::vector<Change> changes;
   while (reader.ok() && !reader.rest().empty()) {
