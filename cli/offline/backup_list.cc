@@ -80,9 +80,9 @@ ListedCluster listed(ClusterBackups backups) {
   ListedCluster cluster{.id = backups.id,
                         .datacenter = backups.datacenter,
                         .title = backups.title(),
-                        .pieces = backups.inventory.pieces.size(),
+                        .pieces = backups.inventory.incrementals.size(),
                         .problem = backups.shortfall};
-  daemon::backup::Inventory usable{.pieces = std::move(backups.inventory.pieces)};
+  daemon::backup::Inventory usable{.incrementals = std::move(backups.inventory.incrementals)};
   for (const auto& one : backups.inventory.snapshots) {
     const Result<void> whole = backups.repository.check_parts(one);
     if (whole) usable.snapshots.push_back(one);
@@ -90,14 +90,14 @@ ListedCluster listed(ClusterBackups backups) {
                                  one.position.index, one.bytes, one.is_encrypted,
                                  whole ? "" : whole.error().message});
   }
-  for (const auto& piece : usable.pieces) cluster.piece_bytes += piece.bytes;
+  for (const auto& piece : usable.incrementals) cluster.piece_bytes += piece.bytes;
   for (const auto& window : windows_of(usable))
     cluster.restorable.push_back({format_utc(window.from), format_utc(window.until)});
   if (usable.snapshots.empty()) {
     cluster.problem = "no snapshot can be restored";
     return cluster;
   }
-  const auto reach = reach_of(usable.snapshots.back(), usable.pieces);
+  const auto reach = reach_of(usable.snapshots.back(), usable.incrementals);
   if (const auto latest = check_reach(reach, std::nullopt, usable); !latest)
     cluster.problem = latest.error().message;
   return cluster;

@@ -142,12 +142,13 @@ Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
   const backup::Inventory& inventory = backups.inventory;
   const backup::StoredSnapshot& newest = inventory.snapshots.back();
   std::span snapshots(inventory.snapshots);
-  std::span pieces(inventory.pieces);
+  std::span pieces(inventory.incrementals);
   const bool checks_all = command.flags->is_on("all");
   if (!checks_all) {
     snapshots = snapshots.last(1);
-    pieces = {std::ranges::upper_bound(pieces, newest.position, {}, &backup::StoredPiece::through),
-              pieces.end()};
+    pieces = {
+        std::ranges::upper_bound(pieces, newest.position, {}, &backup::StoredIncremental::through),
+        pieces.end()};
   }
   const auto is_encrypted = [](const auto& one) { return one.is_encrypted; };
   const bool can_build =
@@ -168,7 +169,7 @@ Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
     CONCLAVE_TRY_ASSIGN(const auto state, read_backups(terminal, backups, has_damage, build));
     terminal.out << "Built " << describe(backups, state) << "\n";
   } else {
-    const backup::Reach reach = reach_of(newest, inventory.pieces);
+    const backup::Reach reach = reach_of(newest, inventory.incrementals);
     CONCLAVE_TRY(check_reach(reach, std::nullopt, inventory));
     terminal.out << "They reach until " << format_utc(reach.until) << "\n";
   }

@@ -34,7 +34,7 @@ Result<daemon::backup::Keys> read_private_keys(const ParsedFlags& flags) {
 std::string shortfall_of(const daemon::backup::Inventory& inventory,
                          const api::BackupReport& report) {
   Nanos end = inventory.snapshots.back().time;
-  for (const auto& piece : inventory.pieces) end = std::max(end, piece.until);
+  for (const auto& piece : inventory.incrementals) end = std::max(end, piece.until);
   if (end >= parse_utc(report.restorable_until).value_or(Nanos{})) return {};
   return fmt::format(
       "these backups end at {}, but {} has stored some until {}. If the destination is a "
