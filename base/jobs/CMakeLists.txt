@@ -1,0 +1,1 @@
+conclave_library(DEPS base_core base_run)
