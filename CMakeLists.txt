@@ -15,7 +15,7 @@ set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 # program they hold.
 foreach(folder
     cmake
-    base/core base/run base/net
+    base/core base/run base/jobs base/net
     raft/core raft/wal raft/net raft/host
     api/model api/etcd api/zookeeper api/codec api/formats/msgpack api/query api/formats/hcl api/acl
     api/http

@@ -1,7 +1,7 @@
 conclave_library(ALONE acl/acl_settings.cc
-  DEPS base_core base_run base_net api_acl api_formats_archive api_model api_rest api_codec
-       api_formats_hcl api_http api_etcd api_grpc api_zookeeper cli_agent_config ZLIB::ZLIB
-       CLI11::CLI11 PkgConfig::RE2 fmt::fmt)
+  DEPS base_core base_run base_jobs base_net api_acl api_formats_archive api_model api_rest
+       api_codec api_formats_hcl api_http api_etcd api_grpc api_zookeeper cli_agent_config
+       ZLIB::ZLIB CLI11::CLI11 PkgConfig::RE2 fmt::fmt)
 
 # Looked up at every build: a new commit changes no file that the build knows of.
 set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/commit.cc")
