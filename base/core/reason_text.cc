@@ -20,10 +20,14 @@ constexpr RefusalText refusal_texts[] = {
     {"No path to datacenter", "", "", Reason::no_such_datacenter},
     {"queue ", "", "", Reason::queue_rejected},
     {"", "No cluster leader", "", Reason::no_leader},
+    {"", "No known Consul servers", "", Reason::no_leader},
+    {"", "is reserved by node", "", Reason::node_name_taken},
+    {"", "still counts as alive", "", Reason::node_still_alive},
     {"", "ACL not found", "", Reason::token_not_found},
     {"", "ACL support disabled", "", Reason::acls_disabled},
     {"", "not all agents have the key", "", Reason::key_not_distributed},
     {"", "no import is under way", "", Reason::no_import},
+    {"", "rpc error calling", "", Reason::peer_unreachable},
 };
 
 }  // namespace
