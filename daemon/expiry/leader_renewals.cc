@@ -21,9 +21,10 @@ Result<RenewAnswers> read_answers(const Result<std::string>& reply, std::size_t 
 
 }  // namespace
 
-LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics, api::RpcMethod method)
+LeaderRenewals::LeaderRenewals(Loop& main, Metrics& metrics, api::Rpc* rpc, api::RpcMethod method)
     : main_(main),
       method_(method),
+      rpc_(rpc),
       calls_(metrics.counter("conclave.leases.renew_calls",
                              "RPCs that forwarded session renewals to the leader")),
       sessions_(metrics.counter("conclave.leases.forwarded",

@@ -68,10 +68,7 @@ struct RenewAnswers {
 
 class LeaderRenewals {
  public:
-  LeaderRenewals(Loop& main, Metrics& metrics, api::RpcMethod method);
-
-  void connect(api::Rpc& rpc) { rpc_ = &rpc; }
-  bool is_connected() const { return rpc_ != nullptr; }
+  LeaderRenewals(Loop& main, Metrics& metrics, api::Rpc* rpc, api::RpcMethod method);
 
   /// As the leader at `address` answers. Its errors, those of Rpc::call(), and too_many when too
   /// many wait already.
@@ -93,7 +90,7 @@ class LeaderRenewals {
 
   Loop& main_;
   const api::RpcMethod method_;
-  api::Rpc* rpc_ = nullptr;
+  api::Rpc* const rpc_;
   Counter& calls_;
   Counter& sessions_;
   std::shared_ptr<Batch> forming_;

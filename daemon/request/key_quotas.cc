@@ -16,17 +16,16 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos count_interval = std::chrono::seconds(1);
 /// Pause between two chunks of a count, so that other work on the loop can run.
-constexpr Nanos piece_interval = std::chrono::milliseconds(1);
-constexpr std::size_t piece_rows = 512;
+constexpr Nanos chunk_interval = std::chrono::milliseconds(1);
+constexpr std::size_t chunk_rows = 512;
 
 std::uint64_t bytes_of(std::string_view key, std::string_view value) {
   return key.size() + value.size();
 }
 
 /// Counts one chunk of the keys after `after`, and advances `after`. Returns false at the end.
-bool count_piece(const ReadRows& rows, const std::string& prefix, const api::Grant* writer,
+bool count_chunk(const ReadRows& rows, const std::string& prefix, const api::Grant* writer,
                  std::string& after, KeyUsage& found) {
   std::size_t seen = 0;
   visit_kv(
@@ -36,30 +35,12 @@ bool count_piece(const ReadRows& rows, const std::string& prefix, const api::Gra
           ++found.keys;
           found.bytes += bytes_of(entry.key, entry.value);
         }
-        if (++seen < piece_rows) return true;
+        if (++seen < chunk_rows) return true;
         after = entry.key;
         return false;
       },
       after);
-  return seen == piece_rows;
-}
-
-/// Returns false if the quotas no longer exist.
-Task<bool> count_all(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted) {
-  if (counted == nullptr) co_return false;
-  for (std::size_t n = 0; n < counted->quotas().size(); ++n) {
-    counted->begin_count(n);
-    KeyUsage found;
-    const QuotaArea area = counted->area_of(n, reader->open().rows(), system_clock().wall_now());
-    for (const std::string& prefix : area.prefixes) {
-      std::string after;
-      while (count_piece(reader->open().rows(), prefix, area.writer.get(), after, found)) {
-        co_await sleep_for(*main, piece_interval);
-      }
-    }
-    counted->end_count(n, found);
-  }
-  co_return true;
+  return seen == chunk_rows;
 }
 
 Result<void> check_usage(const api::KeyQuota& quota, const KeyUsage& used, const KeyUsage& more) {
@@ -153,9 +134,18 @@ void KeyQuotas::end_count(std::size_t n, KeyUsage found) {
   used_[n] = {.keys = found.keys + grown_[n].keys, .bytes = found.bytes + grown_[n].bytes};
 }
 
-Task<void> keep_counting(Loop* main, Reader* reader, std::weak_ptr<KeyQuotas> quotas) {
-  while (co_await count_all(main, reader, quotas.lock())) {
-    co_await sleep_for(*main, count_interval);
+Task<void> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted) {
+  for (std::size_t n = 0; n < counted->quotas().size(); ++n) {
+    counted->begin_count(n);
+    KeyUsage found;
+    const QuotaArea area = counted->area_of(n, reader->open().rows(), system_clock().wall_now());
+    for (const std::string& prefix : area.prefixes) {
+      std::string after;
+      while (count_chunk(reader->open().rows(), prefix, area.writer.get(), after, found)) {
+        co_await sleep_for(*main, chunk_interval);
+      }
+    }
+    counted->end_count(n, found);
   }
 }
 

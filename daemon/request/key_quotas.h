@@ -73,8 +73,8 @@ class KeyQuotas {
   std::vector<KeyUsage> grown_;  ///< Writes admitted since the current count began.
 };
 
-/// Recounts every second until the quotas are destroyed. Runs on `main` in small chunks to avoid
-/// blocking the loop. `reader` belongs to `main`, and both must outlive the task.
-Task<void> keep_counting(Loop* main, Reader* reader, std::weak_ptr<KeyQuotas> quotas);
+/// Recounts all quotas, in small chunks to avoid blocking `main`. `reader` belongs to `main`, and
+/// both must outlive the task.
+Task<void> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted);
 
 }  // namespace conclave::daemon

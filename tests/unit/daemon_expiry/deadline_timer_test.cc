@@ -1,27 +1,29 @@
 // The leader expires lock holds on time, and proposes nothing else.
 
-#include "daemon/expiry/deadline_timer.h"
+#include "daemon/expiry/replica_jobs.h"
 
 #include <gtest/gtest.h>
 
-#include "daemon/tables/deadlines.h"
 #include "daemon/tables/locks.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
 namespace conclave::daemon {
 namespace {
 
-class DeadlineTimerTest : public testing::Test {
+class DeadlineTimerTest : public testing::Test, public Clock {
  protected:
   DeadlineTimerTest() {
-    ends.start();
+    add_deadline_job(follow_replica({jobs, replica, replica}));
+    jobs.start();
     replica.lead(true);
     loop.run_ready();
   }
   ~DeadlineTimerTest() override {
-    ends.stop();
+    jobs.stop();
     loop.run_ready();
   }
+  Nanos boot_now() const override { return std::chrono::milliseconds(replica.now_ms); }
+  Nanos wall_now() const override { return boot_now(); }
   std::uint64_t take(std::uint64_t ttl_ms) {
     const std::string name = "l" + std::to_string(++taken);
     const Outcome outcome =
@@ -32,16 +34,15 @@ class DeadlineTimerTest : public testing::Test {
   bool holds(std::uint64_t fence) { return find_lock_request(replica.rows, fence).has_value(); }
   void pass(std::uint64_t ms) {
     replica.now_ms += ms;
-    ends.look();
+    jobs.run_due();
     loop.run_ready();
   }
   std::size_t proposals() { return replica.proposed_of<EndOverdue>().size(); }
 
   Loop loop{"main"};
   FakeReplica replica{loop};
-  DeadlineTimer ends{loop, replica, [this]() -> std::optional<std::uint64_t> {
-                       return next_deadline_ms(replica.rows);
-                     }};
+  Metrics metrics;
+  JobRunner jobs{loop, *this, metrics, JobRunner::Timing::manual};
   int taken = 0;
 };
 

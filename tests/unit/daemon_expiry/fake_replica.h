@@ -13,10 +13,11 @@
 #include "daemon/replica/replica.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/memory_rows.h"
+#include "tests/support/rows_snapshot.h"
 
 namespace conclave::daemon {
 
-class FakeReplica final : public Replica {
+class FakeReplica final : public Replica, public Reader {
  public:
   explicit FakeReplica(Loop& loop) : released_(loop) { initialise_state(rows); }
 
@@ -32,6 +33,12 @@ class FakeReplica final : public Replica {
     for (const auto& listener : changes_listeners_) listener(changes);
     return outcome;
   }
+  void announce_restore() {
+    auto changes = std::make_shared<ChangeSet>();
+    changes->topics.push_back({TopicKind::restore, ""});
+    for (const auto& listener : changes_listeners_) listener(changes);
+  }
+  ReadSnapshot open() override { return snapshot_of_rows(rows); }
   void release() {
     held = false;
     released_.notify_all();

@@ -3,7 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "api/model/record.h"
-#include "daemon/expiry/leases.h"
+#include "daemon/expiry/timer_kinds.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/state/session.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
@@ -45,14 +46,14 @@ class ForwardedRenewal : public testing::Test {
  protected:
   ForwardedRenewal() {
     leader_replica.apply_now({.body = Register{.node = {.node = "n", .address = "a"}}});
-    leader.connect(to_nobody, to_leader);
-    follower.connect(to_leader, to_nobody);
+    leader_jobs.start();
+    follower_jobs.start();
     leader_replica.lead(true);
     follower_replica.known_leader = {.leader_id = "l", .leader_address = "leader:8300"};
   }
   ~ForwardedRenewal() override {
-    leader.stop();
-    follower.stop();
+    leader_jobs.stop();
+    follower_jobs.stop();
     loop.run_ready();
   }
   void create(const std::string& id) {
@@ -72,8 +73,8 @@ class ForwardedRenewal : public testing::Test {
   void wait(Nanos time) {
     for (Nanos waited{}; waited < time; waited += milliseconds(100)) {
       clock.now += milliseconds(100);
-      leader.tick();
-      follower.tick();
+      leader_jobs.run_due();
+      follower_jobs.run_due();
       loop.run_ready();
     }
   }
@@ -91,8 +92,12 @@ class ForwardedRenewal : public testing::Test {
   FakeReplica follower_replica{loop};
   Way to_leader;
   Way to_nobody;
-  Leases leader{loop, leader_replica, clock, metrics, [] { return LeaseBasis{}; }};
-  Leases follower{loop, follower_replica, clock, metrics, [] { return LeaseBasis{}; }};
+  JobRunner leader_jobs{loop, clock, metrics, JobRunner::Timing::manual};
+  JobRunner follower_jobs{loop, clock, metrics, JobRunner::Timing::manual};
+  SessionExpiry leader{
+      follow_replica({leader_jobs, leader_replica, leader_replica, &to_nobody, &to_leader})};
+  SessionExpiry follower{
+      follow_replica({follower_jobs, follower_replica, follower_replica, &to_leader, &to_nobody})};
 };
 
 TEST_F(ForwardedRenewal, the_leader_gives_the_full_time_again) {
@@ -130,6 +135,7 @@ TEST_F(ForwardedRenewal, one_that_is_held_keeps_nobody_waiting) {
   EXPECT_EQ(**other, true);
   EXPECT_FALSE(*held);
   leader_replica.release();
+  loop.run_ready();
   wait(milliseconds(100));
   ASSERT_TRUE(*held);
   EXPECT_EQ(**held, false);
@@ -165,7 +171,8 @@ TEST_F(ForwardedRenewal, without_a_leader_it_waits_seven_seconds) {
   EXPECT_FALSE(*renewed);
   wait(milliseconds(400));
   ASSERT_TRUE(*renewed);
-  EXPECT_EQ((*renewed)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ((*renewed)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
   EXPECT_TRUE(to_leader.bodies.empty());
 }
 
@@ -186,6 +193,26 @@ TEST_F(ForwardedRenewal, other_errors_are_passed_on_at_once) {
   loop.run_ready();
   ASSERT_TRUE(*renewed);
   EXPECT_EQ((*renewed)->error(), *to_leader.refuses);
+}
+
+TEST(LeaderRetry, a_call_that_may_have_had_an_effect_is_repeated_only_if_it_is_idempotent) {
+  for (const bool is_idempotent : {false, true}) {
+    const LeaderRetry retry{.is_idempotent = is_idempotent};
+    EXPECT_TRUE(retry.repeats({ErrorCode::no_leader, ""}));
+    EXPECT_TRUE(retry.repeats({ErrorCode::io, ""}));
+    EXPECT_EQ(retry.repeats({ErrorCode::unknown_outcome, ""}), is_idempotent);
+    EXPECT_FALSE(retry.repeats({ErrorCode::denied, ""}));
+  }
+}
+
+TEST_F(ForwardedRenewal, a_stop_ends_the_wait_for_a_leader) {
+  follower_replica.known_leader = {};
+  const Answer renewed = renew("s");
+  wait(seconds(1));
+  follower_jobs.stop();
+  loop.run_ready();
+  ASSERT_TRUE(*renewed);
+  EXPECT_EQ((*renewed)->error().reason, Reason::no_leader);
 }
 
 TEST_F(ForwardedRenewal, what_is_no_call_is_refused) {

@@ -1,9 +1,10 @@
 // The leader's timers at work: expiry by proposal, renewals held meanwhile, reaping.
 
-#include "daemon/expiry/leases.h"
+#include "daemon/expiry/timer_kinds.h"
 
 #include <gtest/gtest.h>
 
+#include "daemon/replica/call_leader.h"
 #include "daemon/state/session.h"
 #include "tests/unit/daemon_expiry/fake_replica.h"
 
@@ -21,9 +22,13 @@ struct FakeClock final : Clock {
 
 class LeasesTest : public testing::Test {
  protected:
-  LeasesTest() { replica.apply_now({.body = Register{.node = {.node = "n", .address = "a"}}}); }
+  LeasesTest() {
+    add_reaping_jobs(parts);
+    jobs.start();
+    replica.apply_now({.body = Register{.node = {.node = "n", .address = "a"}}});
+  }
   ~LeasesTest() override {
-    leases.stop();
+    jobs.stop();
     loop.run_ready();
   }
   void create(const std::string& id, const std::string& ttl) {
@@ -36,7 +41,8 @@ class LeasesTest : public testing::Test {
     return false;
   }
   void look() {
-    leases.tick();
+    leases.job().wake();
+    jobs.run_due();
     loop.run_ready();
   }
   /// Begins a renewal; its answer is in `answer` once there is one.
@@ -51,9 +57,9 @@ class LeasesTest : public testing::Test {
   Metrics metrics;
   FakeClock clock;
   FakeReplica replica{loop};
-  Leases leases{loop, replica, clock, metrics, [this] {
-                  return LeaseBasis{stored_revision(replica.rows), live_sessions(replica.rows)};
-                }};
+  JobRunner jobs{loop, clock, metrics, JobRunner::Timing::manual};
+  ReplicaJobParts parts = follow_replica({jobs, replica, replica});
+  SessionExpiry leases{parts};
   std::optional<Result<bool>> answer;
 };
 
@@ -118,6 +124,8 @@ TEST_F(LeasesTest, renewal_while_the_end_is_under_way_is_held_and_then_unknown) 
   EXPECT_FALSE(answer.has_value());
   replica.release();
   loop.run_ready();
+  clock.now += LeaderRetry::pause;
+  look();
   ASSERT_TRUE(answer.has_value());
   EXPECT_EQ(*answer, false);
 }
@@ -131,6 +139,8 @@ TEST_F(LeasesTest, renewal_that_is_held_when_leadership_ends_is_an_error) {
   renew("s");
   replica.lead(false);
   loop.run_ready();
+  clock.now += LeaderRetry::pause;
+  look();
   ASSERT_TRUE(answer.has_value());
   EXPECT_EQ(answer->error().code, ErrorCode::no_leader);
 }
@@ -165,6 +175,36 @@ TEST_F(LeasesTest, end_that_could_not_be_proposed_is_not_forgotten) {
   // It may still be applied: a renewal must not be acknowledged.
   renew("s");
   EXPECT_FALSE(answer.has_value());
+}
+
+TEST_F(LeasesTest, a_restore_gives_every_session_its_full_time) {
+  replica.lead(true);
+  create("s", "10s");
+  clock.now += seconds(19);
+  replica.announce_restore();
+  clock.now += seconds(19);
+  look();
+  EXPECT_TRUE(lives("s"));
+  clock.now += seconds(1);
+  look();
+  EXPECT_FALSE(lives("s"));
+}
+
+TEST_F(LeasesTest, a_failed_expiry_is_reported_and_not_retried_in_a_later_term) {
+  replica.lead(true);
+  create("s", "10s");
+  clock.now += seconds(20);
+  replica.failure = Error{ErrorCode::too_many, "busy"};
+  look();
+  look();
+  EXPECT_EQ(leases.job().status().last_error, replica.failure);
+  replica.failure.reset();
+  replica.lead(false);
+  replica.lead(true);
+  clock.now += seconds(19);
+  look();
+  EXPECT_TRUE(lives("s"));
+  EXPECT_EQ(leases.job().status().consecutive_failures, 0u);
 }
 
 TEST_F(LeasesTest, tombstones_are_reaped_a_quarter_of_an_hour_after_the_removal) {
