@@ -99,6 +99,7 @@ void BackupRunner::work(const api::BackupState& state, const api::BackupTiming& 
 }
 
 void BackupRunner::begin_what_is_due() {
+  CONCLAVE_ASSERT_WHY(assignment_ && !*assignment_->has_ended, "only the assigned server works");
   Assignment& assignment = *assignment_;
   const Nanos now = parts_.clock.boot_now();
   const auto begin = [&](Attempts Assignment::* kind, Attempt run) {
@@ -121,6 +122,7 @@ Task<void> BackupRunner::attempt(SharedAssignment assignment, Attempts Assignmen
   const Nanos began = parts_.clock.boot_now();
   const Result<void> done = co_await (this->*run)(assignment);
   Attempts& attempts = (*assignment).*kind;
+  CONCLAVE_ASSERT_WHY(attempts.began.has_value(), "attempts of one kind do not overlap");
   attempts.began.reset();
   if (*assignment->has_ended) co_return;
   if (done) {
@@ -219,6 +221,8 @@ Task<Result<void>> BackupRunner::put(SharedAssignment assignment, ChangeLog::Cut
       });
   if (!stored || *assignment->has_ended) co_return stored;
   assignment->shipped = incremental.through.index;
+  CONCLAVE_ASSERT_WHY(incremental.until >= assignment->shipped_until,
+                      "shipped time never decreases");
   assignment->shipped_until = incremental.until;
   if (!assignment->gap)
     assignment->restorable_until = std::max(assignment->restorable_until, incremental.until);
@@ -286,6 +290,7 @@ Task<Result<void>> BackupRunner::make_snapshot(SharedAssignment assignment) {
           .datacenter = parts_.datacenter,
           .server = parts_.node_name,
           .estimated_bytes = usage.data_bytes});
+  CONCLAVE_ASSERT_WHY(assignment->job == nullptr, "an assignment makes one snapshot at a time");
   assignment->job = job;
   auto running = snapshotter_.run<Result<std::uint64_t>>(
       [job, to = repository,

@@ -9,11 +9,11 @@
 #include "api/cloud/object_store/object_store.h"
 #include "api/model/record.h"
 #include "base/core/utc.h"
-#include "base/run/log.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
 #include "base/run/sleep.h"
 #include "daemon/backup/backup_runner.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/single_rows.h"
 
 namespace conclave::daemon {
@@ -71,20 +71,24 @@ Backups::Backups(backup::Parts parts)
   parts_.handlers.add(api::RpcMethod::backup_duty, [this](const api::RpcPeer&, std::string body) {
     return answer_encoded(std::move(body));
   });
+  // The first tick turns the change log on before the Raft log is replayed.
+  parts_.jobs.add({.name = "backups",
+                   .begin = [this] { tick(); },
+                   .end = [this] { runner_->resign(); },
+                   .run = [this] { return tick(); }});
+  parts_.jobs.add({.name = "backup_configuration",
+                   .scope = JobScope::term,
+                   .period = assignment_period,
+                   .log_as = "backup",
+                   .run = [this](JobRun) { return apply_configuration(); }});
+  parts_.jobs.add({.name = "backup_assignment",
+                   .scope = JobScope::term,
+                   .period = assignment_period,
+                   .end = [this] { roster_ = {}; },
+                   .run = [this](JobRun run) { return assign(run); }});
 }
 
 Backups::~Backups() = default;
-
-void Backups::start() {
-  tick();
-  parts_.main.spawn("backups", keep_ticking());
-  parts_.main.spawn("backup duty", keep_leading());
-}
-
-void Backups::stop() {
-  is_stopped_ = true;
-  runner_->resign();
-}
 
 Task<void> Backups::ship_rest() {
   while (runner_->ship_rest()) co_await sleep_for(parts_.main, 10ms);
@@ -114,48 +118,33 @@ Nanos Backups::tick() {
   return work_period;
 }
 
-Task<void> Backups::keep_ticking() {
-  while (!is_stopped_) co_await sleep_for(parts_.main, tick());
-}
-
-Task<void> Backups::keep_leading() {
-  while (!is_stopped_) {
-    if (parts_.replica.leader().is_leader) co_await apply_configuration();
-    if (parts_.replica.leader().is_leader && log_.is_on()) {
-      co_await call_servers();
-    } else {
-      roster_ = {};
-    }
-    co_await sleep_for(parts_.main, assignment_period);
-  }
-}
-
-Task<void> Backups::apply_configuration() {
+Task<JobResult> Backups::apply_configuration() {
   if (configured_.destination.empty() ||
       configured_ == with_plain_secret(stored_state().schedule, parts_.seal)) {
-    co_return;
+    co_return JobResult();
   }
+  constexpr std::string_view complaint = "cannot apply the configured schedule yet";
   const auto schedule = with_sealed_secret(configured_, parts_.seal);
-  std::string error = schedule ? "" : schedule.error().message;
-  if (schedule) {
-    Command command{.body = ChangeBackups{.schedule = *schedule}, .request_id = {}};
-    const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
-    if (!outcome) error = outcome.error().message;
-  }
-  if (!error.empty() && error != configuration_error_ && !is_stopped_)
-    log_warn("backup", "cannot apply the configured schedule yet: {}", error);
-  configuration_error_ = std::move(error);
+  if (!schedule) co_return fail(complaint, schedule.error());
+  Command command{.body = ChangeBackups{.schedule = *schedule}, .request_id = {}};
+  const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
+  co_return outcome ? JobResult() : fail(complaint, outcome.error());
 }
 
-Task<void> Backups::call_servers() {
+Task<JobResult> Backups::assign(JobRun run) {
+  if (!log_.is_on()) {
+    roster_ = {};
+    co_return JobResult();
+  }
   backup::AssignmentCall assignment = assignment_;
   assignment.term = parts_.raft.term().value;
   std::vector<Task<backup::Candidate>> calls;
   for (raft::Server& server : parts_.raft.configuration().servers)
     calls.push_back(call(std::move(server), assignment));
-  const auto candidates = co_await run_together(&parts_.main, "backup duty", std::move(calls));
-  if (is_stopped_ || assignment_.term != assignment.term) co_return;
-  if (!stored_state().is_on()) co_return;
+  const auto candidates =
+      co_await run_together(&parts_.main, "backup assignment", std::move(calls));
+  if (run.is_cancelled() || assignment_.term != assignment.term || !stored_state().is_on())
+    co_return JobResult();
   assignment.assignee = roster_.choose(candidates, parts_.clock.boot_now());
   assignment.progress.running.reset();
   for (const backup::Candidate& one : candidates) {
@@ -167,6 +156,7 @@ Task<void> Backups::call_servers() {
     assignment.progress = std::move(latest);
   }
   answer(std::move(assignment));
+  co_return JobResult();
 }
 
 Task<backup::Candidate> Backups::call(raft::Server server, backup::AssignmentCall assignment) {
@@ -175,17 +165,15 @@ Task<backup::Candidate> Backups::call(raft::Server server, backup::AssignmentCal
     candidate.reply = answer(std::move(assignment));
     co_return candidate;
   }
-  const auto body =
-      co_await parts_.rpc.call(server.address, api::RpcMethod::backup_duty,
-                               api::encode_record(assignment), assignment_call_timeout);
-  if (!body) co_return candidate;
-  if (auto reply = api::decode_record<backup::AssignmentReply>(*body))
-    candidate.reply = std::move(*reply);
+  auto reply = co_await call_node<backup::AssignmentReply>(
+      &parts_.rpc, server.address, api::RpcMethod::backup_duty, std::move(assignment),
+      assignment_call_timeout);
+  if (reply) candidate.reply = std::move(*reply);
   co_return candidate;
 }
 
 backup::AssignmentReply Backups::answer(backup::AssignmentCall assignment) {
-  if (is_stopped_) return {};
+  if (parts_.jobs.is_stopped()) return {};
   if (assignment.term >= assignment_.term) {
     assignment_ = std::move(assignment);
     assignment_heard_at_ = parts_.clock.boot_now();

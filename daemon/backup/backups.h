@@ -30,11 +30,8 @@ class Backups {
   /// The schedule of this server's configuration, which it sets while it leads; no destination =
   /// none.
   void configure(api::BackupSchedule schedule) { configured_ = std::move(schedule); }
-  /// Before the log is replayed.
-  void start();
   /// Before a stop: ships the last changes, for two seconds at most.
   Task<void> ship_rest();
-  void stop();
 
   // Any loop. The caller has checked the requester's permission.
   Task<api::BackupReport> report();
@@ -48,10 +45,8 @@ class Backups {
   api::BackupState stored_state() const;
   bool is_assigned() const;
   Nanos tick();
-  Task<void> keep_ticking();
-  Task<void> keep_leading();
-  Task<void> apply_configuration();
-  Task<void> call_servers();
+  Task<JobResult> apply_configuration();
+  Task<JobResult> assign(JobRun run);
   Task<backup::Candidate> call(raft::Server server, backup::AssignmentCall assignment);
   backup::AssignmentReply answer(backup::AssignmentCall assignment);
   Task<Result<std::string>> answer_encoded(std::string body);
@@ -64,14 +59,12 @@ class Backups {
   const backup::Parts parts_;
   const std::unique_ptr<Reader> reader_;
   api::BackupSchedule configured_;
-  std::string configuration_error_;  ///< The last one logged.
   backup::ChangeLog log_;
   const std::unique_ptr<backup::BackupRunner> runner_;
   backup::Roster roster_;              ///< While this server leads.
   backup::AssignmentCall assignment_;  ///< The leader's last word.
   Nanos assignment_heard_at_{};
   bool is_ready_ = true;
-  bool is_stopped_ = false;
 
   Gauge& age_;
   Gauge& interval_;

@@ -53,6 +53,7 @@ void ChangeLog::restart_at(std::uint64_t index) {
 
 void ChangeLog::drop_through(std::uint64_t index) {
   if (before_restore_ && index >= before_restore_->through) before_restore_.reset();
+  CONCLAVE_ASSERT_WHY(after_ <= through_, "the log does not end before it begins");
   after_ = std::clamp(index, after_, through_);
   while (!changes_.empty() && changes_.front()->index <= after_) {
     bytes_ -= memory_of(*changes_.front());

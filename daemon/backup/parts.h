@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
@@ -19,9 +20,7 @@
 namespace conclave::daemon::backup {
 
 struct Parts {
-  Loop& main;
-  const Clock& clock;
-  Metrics& metrics;
+  JobRunner& jobs;
   GenerationStore& store;
   Snapshots& snapshots;
   Replica& replica;
@@ -35,6 +34,9 @@ struct Parts {
   std::uint64_t free_space_min_bytes = 0;
   std::function<std::string()> cluster_id;
   std::function<std::uint64_t()> epoch;
+  Loop& main = jobs.loop();
+  const Clock& clock = jobs.clock();
+  Metrics& metrics = jobs.metrics();
 };
 
 }  // namespace conclave::daemon::backup

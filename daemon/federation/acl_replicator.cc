@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "api/http/target.h"
+#include "base/core/assert.h"
 #include "base/run/log.h"
-#include "base/run/sleep.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/meta.h"
 
@@ -12,6 +12,8 @@ namespace conclave::daemon {
 namespace {
 
 constexpr std::size_t acl_export_bytes_max = 256 << 20;
+constexpr Nanos acl_retry_pause = std::chrono::milliseconds(500);
+constexpr Nanos acl_repair_period = std::chrono::seconds(1);
 constexpr int copy_rounds_max = 8;
 constexpr Nanos acl_pause_min = std::chrono::milliseconds(20);
 /// The pause after each copy grows with its size, because both sides read all objects for it.
@@ -24,22 +26,32 @@ AclReplicator::AclReplicator(FederationParts& parts, Links& links)
       links_(links),
       failing_(parts.metrics.gauge(
           "conclave.acl.replication.failing",
-          "1 on a leader that cannot copy the ACL objects of the primary datacenter")) {}
+          "1 on a leader that cannot copy the ACL objects of the primary datacenter")),
+      fetch_job_(parts.jobs.add({.name = "acl_replication",
+                                 .scope = JobScope::term,
+                                 .backoff_max = acl_retry_pause,
+                                 .end = [this] { cancel_fetch(); },
+                                 .run = [this](JobRun run) { return fetch_latest(run); }})),
+      copy_job_(parts.jobs.add({.name = "acl_copy",
+                                .scope = JobScope::term,
+                                .period = acl_repair_period,
+                                .end = [this] { follow_primary(); },
+                                .run = [this](JobRun) { return copy_latest(); }})) {}
 
-bool AclReplicator::follows(const std::string& primary) const {
-  return parts_.leading && !parts_.stopped && parts_.is_secondary() && parts_.primary() == primary;
+void AclReplicator::follow_primary() {
+  const std::string primary =
+      parts_.jobs.is_leading() && parts_.is_secondary() ? parts_.primary() : "";
+  if (std::exchange(followed_, primary) == primary) return;
+  CONCLAVE_ASSERT_WHY(primary != parts_.options.datacenter, "no datacenter copies from itself");
+  latest_ = copied_ = nullptr;
+  status_.is_failing = false;
+  failing_.set(0);
+  fetch_job_.restart();
 }
 
-void AclReplicator::tick() {
-  if (followed_.empty() && follows(parts_.primary())) {
-    followed_ = parts_.primary();
-    parts_.main.spawn("acl replication", follow(followed_));
-  } else if (!follows(followed_)) {
-    latest_ = nullptr;
-    if (cancel_ != nullptr) std::exchange(cancel_, nullptr)->cancel();
-  } else {
-    parts_.main.spawn("acl repair", copy_latest());
-  }
+void AclReplicator::cancel_fetch() {
+  fetched_index_ = "0";
+  if (cancel_ != nullptr) std::exchange(cancel_, nullptr)->cancel();
 }
 
 Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string* index) {
@@ -66,45 +78,39 @@ Task<Result<AclExport>> AclReplicator::fetch(std::string datacenter, std::string
                                         body.error().message + hint);
 }
 
-Task<void> AclReplicator::follow(std::string primary) {
-  std::string index = "0";
-  while (follows(primary)) {
-    auto source = co_await fetch(primary, &index);
-    if (!follows(primary)) break;
-    if (source && !source->is_primary) {
-      source = fail(ErrorCode::failed, primary + " is not the primary datacenter");
-    }
-    if (!source) {
-      note(std::unexpected(source.error()));
-      index = "0";
-      co_await sleep_for(parts_.main, std::chrono::milliseconds(500));
-      continue;
-    }
-    const Nanos pause = acl_pause_min + acl_pause_per_token * source->tokens.size();
-    latest_ = std::make_shared<const AclExport>(std::move(*source));
-    co_await copy_latest();
-    co_await sleep_for(parts_.main, pause);
+Task<JobResult> AclReplicator::fetch_latest(JobRun run) {
+  if (followed_.empty()) co_return JobResult();
+  std::string index = std::exchange(fetched_index_, "0");
+  auto source = co_await fetch(followed_, &index);
+  follow_primary();
+  if (run.is_cancelled()) co_return JobResult();
+  if (source && !source->is_primary)
+    source = fail(ErrorCode::failed, followed_ + " is not the primary datacenter");
+  if (!source) {
+    note(std::unexpected(source.error()));
+    co_return std::unexpected(source.error());
   }
-  latest_ = copied_ = nullptr;
-  followed_.clear();
-  status_.is_failing = false;
-  failing_.set(0);
+  fetched_index_ = std::move(index);
+  latest_ = std::make_shared<const AclExport>(std::move(*source));
+  copy_job_.wake();
+  co_return acl_pause_min + acl_pause_per_token* std::ssize(latest_->tokens);
 }
 
-Task<void> AclReplicator::copy_latest() {
+Task<JobResult> AclReplicator::copy_latest() {
+  follow_primary();
   const auto local_index = [this] { return read_meta(parts_.reader.open().rows()).acl_index; };
-  while (!is_copying_ && latest_ != nullptr &&
-         (copied_ != latest_ || local_index_ != local_index())) {
-    const auto source = latest_;
-    is_copying_ = true;
-    const Result<void> done = co_await copy(source);
-    is_copying_ = false;
-    if (!done || copied_ != source) note(done);
-    if (!done) break;
-    copied_ = source;
-    local_index_ = local_index();
-    status_.index = source->index;
-  }
+  const auto source = latest_;
+  if (source == nullptr || (copied_ == source && local_index_ == local_index()))
+    co_return JobResult();
+  CONCLAVE_ASSERT_WHY(source->is_primary, "only the objects of a primary are replicated");
+  const Result<void> done = co_await copy(source);
+  if (latest_ == nullptr) co_return JobResult();  // This server no longer follows that primary.
+  if (!done || copied_ != source) note(done);
+  if (!done) co_return done;
+  copied_ = source;
+  local_index_ = local_index();
+  status_.index = source->index;
+  co_return JobResult();
 }
 
 AclCopyPlan AclReplicator::plan(const AclExport& source) const {

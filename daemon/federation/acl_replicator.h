@@ -24,8 +24,8 @@ class AclReplicator {
  public:
   AclReplicator(FederationParts& parts, Links& links);
 
-  /// Starts and stops copying as needed. Called once a second.
-  void tick();
+  /// Starts over if this server must now copy from another datacenter, or from none.
+  void follow_primary();
   const AclReplication& status() const { return status_; }
 
   /// Reads the objects of that datacenter, whether it is the primary or not. With `index`, waits
@@ -39,22 +39,24 @@ class AclReplicator {
   Task<Result<void>> disown();
 
  private:
-  bool follows(const std::string& primary) const;
-  Task<void> follow(std::string primary);
-  Task<void> copy_latest();
+  void cancel_fetch();
+  Task<JobResult> fetch_latest(JobRun run);
+  Task<JobResult> copy_latest();
   void note(const Result<void>& result);
 
   FederationParts& parts_;
   Links& links_;
   Gauge& failing_;
-  std::string followed_;  ///< The primary that follow() runs for; "" = it does not run.
+  std::string followed_;  ///< The primary that this server copies from; "" = none.
+  std::string fetched_index_ = "0";
   std::shared_ptr<api::CallCancel> cancel_;
   std::shared_ptr<const AclExport> latest_;  ///< Kept, to repair the copies after a restore.
   std::shared_ptr<const AclExport> copied_;
   std::uint64_t local_index_ = 0;  ///< Meta::acl_index when `copied_` was compared.
-  bool is_copying_ = false;
   AclReplication status_;
   Repeats logged_;
+  Job& fetch_job_;
+  Job& copy_job_;
 };
 
 }  // namespace conclave::daemon

@@ -5,7 +5,6 @@
 
 #include "base/core/host_port.h"
 #include "base/run/log.h"
-#include "base/run/sleep.h"
 #include "daemon/federation/directory.h"
 #include "daemon/federation/federation.h"
 
@@ -43,7 +42,7 @@ Task<void> Federation::receive(std::shared_ptr<FramedStream> stream, Hello hello
 }
 
 Task<Result<void>> Federation::admit(HandshakeResult handshake) {
-  if (parts_.stopped || parts_.cluster().id.empty()) {
+  if (parts_.jobs.is_stopped() || parts_.cluster().id.empty()) {
     co_return fail(ErrorCode::unavailable, parts_.options.server.name + " is starting or stopping");
   }
   const auto check = [&](const api::Federation& federation) {
@@ -113,7 +112,7 @@ Task<void> Federation::dial_server(std::string datacenter, api::WanServer server
   Dialling& dialling = dialling_[server.id];
   dialling.next_at =
       parts_.clock.boot_now() + std::min(redial_min * ++dialling.failures, redial_max);
-  if (done || parts_.stopped) co_return;
+  if (done || parts_.jobs.is_stopped()) co_return;
   std::string& problem = links_.problem_of(datacenter);
   // Of the two ports' errors, a refusal says more than a timeout.
   const bool is_better = problem.empty() || uses_wan_port || server.wan_port == 0 ||
@@ -124,40 +123,39 @@ Task<void> Federation::dial_server(std::string datacenter, api::WanServer server
   }
 }
 
+void Federation::add_join_job() {
+  joining_.pause = redial_min;
+  parts_.jobs.add({.name = "retry_join_wan", .run = [this](JobRun) { return join_configured(); }});
+}
+
 /// Tries the configured addresses until one is of another datacenter, and again whenever this
 /// server has no link at all: every stored address may be out of date.
-Task<void> Federation::keep_joining() {
+Task<JobResult> Federation::join_configured() {
   const FederationOptions& options = parts_.options;
-  bool has_joined = false;
-  Nanos pause = redial_min;
-  for (std::int64_t failures = 0; !parts_.stopped; co_await sleep_for(parts_.main, pause)) {
-    const api::Datacenter* own = find_datacenter(parts_.stored, options.datacenter);
-    const bool is_unlinked = own != nullptr && own->is_removed;
-    if (!had_leader_ || is_unlinked || (has_joined && !links_.all().empty())) continue;
-    FoundServers found = options.look_up ? co_await options.look_up() : FoundServers{};
-    found.addresses.insert(found.addresses.begin(), options.join.begin(), options.join.end());
-    bool is_linked = false;
-    for (const std::string& address : found.addresses) {
-      const auto done = co_await connect(address, std::nullopt, false);
-      is_linked = is_linked || done;
-      if (!done && done.error().code != ErrorCode::exists) {
-        found.failures.push_back(done.error().message);
-      }
-    }
-    has_joined = is_linked || found.failures.empty();
-    const bool is_full_pause = pause >= options.retry_interval;
-    pause = std::min(2 * pause, options.retry_interval);
-    if (has_joined) continue;
-    if (logged_.is_new(found.failures.front(), parts_.clock.boot_now())) {
-      log_warn("wan", "Join WAN failed, will retry: {}", found.failures.front());
-    }
-    if (is_full_pause && ++failures == options.retry_max) {
-      log_error("wan",
-                "giving up on retry_join_wan after {} attempts; this datacenter goes on serving",
-                failures);
-      break;
-    }
+  auto& [pause, failures, has_joined] = joining_;
+  const api::Datacenter* own = find_datacenter(parts_.stored, options.datacenter);
+  const bool is_unlinked = own != nullptr && own->is_removed;
+  if (!had_leader_ || is_unlinked || (has_joined && !links_.all().empty())) co_return pause;
+  FoundServers found = options.look_up ? co_await options.look_up() : FoundServers{};
+  found.addresses.insert(found.addresses.begin(), options.join.begin(), options.join.end());
+  bool is_linked = false;
+  for (const std::string& address : found.addresses) {
+    const auto done = co_await connect(address, std::nullopt, false);
+    is_linked = is_linked || done;
+    if (!done && done.error().code != ErrorCode::exists)
+      found.failures.push_back(done.error().message);
   }
+  has_joined = is_linked || found.failures.empty();
+  const bool is_full_pause = pause >= options.retry_interval;
+  pause = std::min(2 * pause, options.retry_interval);
+  if (has_joined) co_return pause;
+  if (logged_.is_new(found.failures.front(), parts_.clock.boot_now()))
+    log_warn("wan", "Join WAN failed, will retry: {}", found.failures.front());
+  if (!is_full_pause || ++failures != options.retry_max)
+    co_return JobResult(fail(ErrorCode::io, found.failures.front()), pause);
+  log_error("wan", "giving up on retry_join_wan after {} attempts; this datacenter goes on serving",
+            failures);
+  co_return when_woken;
 }
 
 }  // namespace conclave::daemon

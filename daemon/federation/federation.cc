@@ -4,7 +4,6 @@
 
 #include "api/http/body_stream.h"
 #include "api/rest/respond.h"
-#include "base/run/log.h"
 #include "base/run/run_on.h"
 #include "base/run/sleep.h"
 #include "daemon/federation/directory.h"
@@ -15,15 +14,15 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos upkeep_period = std::chrono::seconds(1);
+constexpr Nanos update_period = std::chrono::seconds(1);
 /// Changes that come together are published together.
-constexpr Nanos upkeep_pause = std::chrono::milliseconds(20);
+constexpr Nanos update_pause = std::chrono::milliseconds(20);
 /// Long enough for the leader to raise the feature level.
 constexpr Nanos federation_change_max = std::chrono::seconds(5);
 
 /// The reply to the request that ends a link may still have to use it.
 Task<void> close_soon(Loop* main, std::shared_ptr<Link> link, std::string reason) {
-  co_await sleep_for(*main, upkeep_period);
+  co_await sleep_for(*main, update_period);
   link->calls->close(reason);
 }
 
@@ -34,28 +33,24 @@ Federation::Federation(FederationParts parts)
       links_(parts_, [this] { poke(); }),
       replicator_(parts_, links_),
       mirrors_(parts_, links_),
-      wake_(parts_.main) {
+      update_job_(parts_.jobs.add({.name = "federation",
+                                   .period = update_period,
+                                   .end = [this] { close_links(); },
+                                   .run = [this] { return update(); }})),
+      news_job_(parts_.jobs.add({.name = "federation_table",
+                                 .log_as = "wan",
+                                 .run = [this](JobRun) { return store_news(); }})) {
+  if (!parts_.options.join.empty() || parts_.options.look_up) add_join_job();
   gauges_of(parts_.options.datacenter);
   parts_.replica.on_changes([this](const std::shared_ptr<const ChangeSet>& changes) {
     if (changes->changed_federation) refresh();
   });
-  parts_.replica.on_leadership([this](bool leading) {
-    parts_.leading = leading;
-    poke();
-  });
+  parts_.replica.on_leadership([this](bool) { poke(); });
   refresh();
   publish();
 }
 
-void Federation::start() {
-  parts_.main.spawn("federation", keep_up());
-  if (!parts_.options.join.empty() || parts_.options.look_up) {
-    parts_.main.spawn("wan join", keep_joining());
-  }
-}
-
-void Federation::stop() {
-  parts_.stopped = true;
+void Federation::close_links() {
   for (const auto& link : links_.all()) link->calls->close("this node is stopping");
 }
 
@@ -104,7 +99,7 @@ LinkHello Federation::self() const {
 
 void Federation::poke() {
   is_changed_ = true;
-  wake_.notify_all();
+  update_job_.wake(update_pause);
 }
 
 void Federation::refresh() {
@@ -128,32 +123,27 @@ Task<Result<void>> Federation::change(Edit edit) {
         co_await parts_.replica.propose({.body = SetFederation{std::move(next)}, .request_id = {}});
     refresh();
     if (outcome && outcome->done) co_return Result<void>();
-    const bool is_last = parts_.clock.boot_now() >= deadline || parts_.stopped;
+    const bool is_last = parts_.clock.boot_now() >= deadline || parts_.jobs.is_stopped();
     if (!outcome && (is_last || outcome.error().code != ErrorCode::failed)) {
       co_return std::unexpected(outcome.error());
     }
     if (is_last) co_return fail(ErrorCode::unavailable, "the table of datacenters keeps changing");
-    co_await sleep_for(parts_.main, upkeep_pause);
+    co_await sleep_for(parts_.main, update_pause);
   }
 }
 
-Task<void> Federation::keep_up() {
-  while (!parts_.stopped) {
-    refresh();
-    const bool has_leader = !parts_.replica.leader().leader_address.empty();
-    is_changed_ |= std::exchange(had_leader_, has_leader) != has_leader ||
-                   is_secondary() != parts_.is_secondary();
-    // Round-trip times change without notice.
-    if (std::exchange(is_changed_, false) || !links_.all().empty()) publish();
-    if (!stored_row_.empty() || !links_.all().empty()) {
-      if (has_leader && !is_storing_) parts_.main.spawn("federation news", store_news());
-      dial_missing();
-    }
-    replicator_.tick();
-    mirrors_.tick();
-    if (!is_changed_) co_await wake_.wait_for(upkeep_period);
-    if (is_changed_) co_await sleep_for(parts_.main, upkeep_pause);
-  }
+JobResult Federation::update() {
+  refresh();
+  const bool has_leader = !parts_.replica.leader().leader_address.empty();
+  is_changed_ |= std::exchange(had_leader_, has_leader) != has_leader ||
+                 is_secondary() != parts_.is_secondary();
+  // Round-trip times change without notice.
+  if (std::exchange(is_changed_, false) || !links_.all().empty()) publish();
+  news_job_.wake();
+  dial_missing();
+  replicator_.follow_primary();
+  mirrors_.update();
+  return {};
 }
 
 void Federation::follow_news(api::Federation& federation) const {
@@ -181,7 +171,7 @@ void Federation::follow_members(api::Federation& federation) const {
     own.servers.push_back(std::move(me));
     std::ranges::sort(own.servers, {}, &api::WanServer::name);
   }
-  if (parts_.leading) {
+  if (parts_.jobs.is_leading()) {
     std::erase_if(own.servers, [&](const api::WanServer& one) {
       return member_status(one) == api::MemberStatus::none;
     });
@@ -195,8 +185,8 @@ void Federation::follow_members(api::Federation& federation) const {
   if (own.servers != before) own.version = std::max(own.version + 1, seconds);
 }
 
-Task<void> Federation::store_news() {
-  is_storing_ = true;
+Task<JobResult> Federation::store_news() {
+  if (!had_leader_ || (stored_row_.empty() && links_.all().empty())) co_return JobResult();
   std::vector<std::pair<std::shared_ptr<Link>, std::vector<api::Datacenter>>> heard;
   for (const auto& link : links_.all()) {
     if (link->is_usable() && !link->heard.datacenters.empty()) {
@@ -214,10 +204,7 @@ Task<void> Federation::store_news() {
   for (const auto& [link, entries] : heard) {
     if (done && link->heard.datacenters == entries) link->heard.datacenters.clear();
   }
-  if (!done && logged_.is_new(done.error().message, parts_.clock.boot_now())) {
-    log_warn("wan", "cannot update the table of datacenters yet: {}", done.error().message);
-  }
-  is_storing_ = false;
+  co_return done ? done : fail("cannot update the table of datacenters yet", done.error());
 }
 
 void Federation::authorize_links() {
@@ -263,7 +250,7 @@ void Federation::publish() {
     gauges.down.set(other != nullptr && !other->is_up ? 1 : 0);
     gauges.rtt.set(other != nullptr ? other->rtt_ms / 1000 : 0);
   }
-  LinkNews news{.is_leader = parts_.leading,
+  LinkNews news{.is_leader = parts_.jobs.is_leading(),
                 .has_leader = had_leader_,
                 .feature_level = supported_feature_level,
                 .primary = parts_.has_acl() ? parts_.primary() : "",
@@ -281,7 +268,7 @@ Task<void> Federation::leave() {
     follow_members(federation);
     return Result<void>();
   });
-  co_await sleep_for(parts_.main, upkeep_period);  // For the news to get there.
+  co_await sleep_for(parts_.main, update_period);  // For the news to get there.
 }
 
 }  // namespace conclave::daemon

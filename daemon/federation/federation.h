@@ -24,11 +24,8 @@ class Federation {
 
   FederationParts& parts() { return parts_; }
   Links& links() { return links_; }
-  AclReplicator& replicator() { return replicator_; }
   MirrorFollower& mirrors() { return mirrors_; }
 
-  void start();
-  void stop();
   /// Takes a connection whose purpose is a link.
   void accept(std::shared_ptr<FramedStream> stream, Hello hello);
   /// Closes the links that are protected like the cluster's own connections, which have changed.
@@ -61,6 +58,12 @@ class Federation {
     Nanos next_at{};
     unsigned failures = 0;
   };
+  /// The attempts to reach the configured addresses.
+  struct Joining {
+    Nanos pause{};
+    std::int64_t failures = 0;  ///< Counts the attempts since the pause has reached its maximum.
+    bool has_joined = false;
+  };
   struct LinkGauges {
     Gauge& down;
     Gauge& rtt;
@@ -72,10 +75,11 @@ class Federation {
   /// Commits an edit of the stored table. It is called again if another server changes it first.
   Task<Result<void>> change(Edit edit);
   void poke();
-  Task<void> keep_up();
+  void close_links();
+  JobResult update();
   void follow_news(api::Federation& federation) const;
   void follow_members(api::Federation& federation) const;
-  Task<void> store_news();
+  Task<JobResult> store_news();
   void authorize_links();
   void publish();
   LinkGauges& gauges_of(const std::string& datacenter);
@@ -86,7 +90,8 @@ class Federation {
   Task<Result<void>> connect(std::string address, std::optional<RawLinkKey> key, bool is_join);
   void dial_missing();
   Task<void> dial_server(std::string datacenter, api::WanServer server);
-  Task<void> keep_joining();
+  void add_join_job();
+  Task<JobResult> join_configured();
 
   Task<Result<HandshakeResult>> dial_any(LinkToken token, LinkHello hello);
   Task<Result<api::LinkPlan>> plan_link(LinkToken token, bool is_independent);
@@ -96,13 +101,14 @@ class Federation {
   Links links_;
   AclReplicator replicator_;
   MirrorFollower mirrors_;
-  Condition wake_;
+  Job& update_job_;
+  Job& news_job_;
+  Joining joining_;
   std::string stored_row_;
   std::map<std::string, Dialling> dialling_;  ///< By server ID.
   std::map<std::string, LinkGauges> gauges_;
   Repeats logged_;
   bool is_changed_ = true;  ///< The view and the news are out of date.
-  bool is_storing_ = false;
   bool is_leaving_ = false;
   bool had_leader_ = false;
   std::atomic<bool> is_secondary_ = false;

@@ -96,13 +96,14 @@ std::shared_ptr<Link> Links::add(const HandshakeResult& handshake, bool is_trial
 Task<void> Links::run(std::shared_ptr<Link> link) {
   const LinkHello& peer = link->peer;
   if (!link->is_trial) log_info("wan", "linked to {}.{}", peer.server_name, peer.datacenter);
-  if (parts_.stopped) link->calls->close("this node is stopping");
+  if (parts_.jobs.is_stopped()) link->calls->close("this node is stopping");
   linked_.notify_all();
   changed_();
   const Error ended = co_await api::Duplex::run(link->calls);
-  links_.remove(link);
+  const std::size_t removed = links_.remove(link);
+  CONCLAVE_ASSERT_WHY(removed == 1, "a link is listed once, until its connection ends");
   link->wake.notify_all();
-  if (link->is_trial || parts_.stopped) co_return;
+  if (link->is_trial || parts_.jobs.is_stopped()) co_return;
   log_warn("wan", "lost the link to {}.{}: {}", peer.server_name, peer.datacenter, ended.message);
   problems_[peer.datacenter] = peer.server_name + ": " + ended.message;
   patient_until_[peer.datacenter] = {};

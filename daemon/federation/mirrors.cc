@@ -3,7 +3,6 @@
 #include "api/http/target.h"
 #include "base/core/assert.h"
 #include "base/run/log.h"
-#include "base/run/sleep.h"
 #include "daemon/tables/federation.h"
 
 namespace conclave::daemon {
@@ -12,6 +11,7 @@ namespace {
 constexpr std::size_t feed_bytes_max = 256 << 20;
 /// How often an idle mirror is confirmed.
 constexpr const char* feed_wait = "2s";
+constexpr Nanos mirror_idle_period = std::chrono::seconds(1);
 constexpr int redefine_tries = 100;
 
 }  // namespace
@@ -33,14 +33,19 @@ MirrorFollower::Gauges& MirrorFollower::gauges_of(const std::string& datacenter)
   return gauges_.emplace(datacenter, gauges).first->second;
 }
 
-void MirrorFollower::tick() {
+void MirrorFollower::update() {
   std::map<std::string, api::MirrorStatus> statuses;
   for (const api::Mirror& mirror : read_mirrors(parts_.reader.open().rows())) {
     statuses[mirror.datacenter] = status_of(mirror, parts_.clock.wall_now());
     gauges_of(mirror.datacenter);
-    if (parts_.leading && !mirror.needs_resync && followed_.try_emplace(mirror.datacenter).second) {
-      parts_.main.spawn("mirror", follow(mirror.datacenter));
-    }
+    Followed& followed = followed_[mirror.datacenter];
+    if (followed.job != nullptr) continue;
+    followed.job = &parts_.jobs.add(
+        {.name = "mirror_" + mirror.datacenter,
+         .scope = JobScope::term,
+         .period = mirror_idle_period,
+         .end = [&followed] { followed.cancel->cancel(); },
+         .run = [this, from = mirror.datacenter](JobRun run) { return follow(run, from); }});
   }
   for (auto& [datacenter, gauges] : gauges_) {
     gauges.age.set(static_cast<double>(statuses[datacenter].age_ms) / 1000);
@@ -48,28 +53,24 @@ void MirrorFollower::tick() {
   }
 }
 
-Task<void> MirrorFollower::follow(std::string datacenter) {
-  while (parts_.leading && !parts_.stopped) {
-    auto mirror = find_mirror(parts_.reader.open().rows(), datacenter);
-    if (!mirror || mirror->needs_resync) break;
-    const auto cancel = followed_[datacenter] = std::make_shared<api::CallCancel>();
-    const Result<void> done = co_await advance(*mirror);
-    if (done || cancel->is_cancelled()) continue;
-    const ErrorCode code = done.error().code;
-    // An outage is no problem of the mirror's: it goes on by itself, and its age tells of it.
-    const bool stops =
-        code == ErrorCode::denied || code == ErrorCode::conflict || code == ErrorCode::too_large;
-    if (stops && mirror->problem != done.error().message) {
-      log_error("mirror", "the mirror of {} has stopped, and keeps its data: {}", datacenter,
-                done.error().message);
-      mirror->problem = done.error().message;
-      mirror->needs_resync = code != ErrorCode::denied;
-      co_await commit({.mirror = std::move(*mirror)});
-    }
-    co_await sleep_for(parts_.main, std::chrono::milliseconds(stops ? 2000 : 250));
+Task<JobResult> MirrorFollower::follow(JobRun run, std::string datacenter) {
+  auto mirror = find_mirror(parts_.reader.open().rows(), datacenter);
+  if (!mirror || mirror->needs_resync) co_return JobResult();
+  followed_.at(datacenter).cancel = std::make_shared<api::CallCancel>();
+  const Result<void> done = co_await advance(*mirror);
+  if (done || run.is_cancelled()) co_return Nanos{};
+  const ErrorCode code = done.error().code;
+  // An outage is no problem of the mirror's: it goes on by itself, and its age tells of it.
+  const bool stops =
+      code == ErrorCode::denied || code == ErrorCode::conflict || code == ErrorCode::too_large;
+  if (stops && mirror->problem != done.error().message) {
+    log_error("mirror", "the mirror of {} has stopped, and keeps its data: {}", datacenter,
+              done.error().message);
+    mirror->problem = done.error().message;
+    mirror->needs_resync = code != ErrorCode::denied;
+    co_await commit({.mirror = std::move(*mirror)});
   }
-  CONCLAVE_ASSERT_WHY(followed_.contains(datacenter), "only one task follows a mirror");
-  followed_.erase(datacenter);
+  co_return JobResult(done, std::chrono::milliseconds(stops ? 2000 : 250));
 }
 
 Task<Result<std::string>> MirrorFollower::ask_source(api::Mirror mirror, bool is_probe) {
@@ -94,7 +95,7 @@ Task<Result<std::string>> MirrorFollower::ask_source(api::Mirror mirror, bool is
     }
     request.set_header("x-consul-token", std::move(*token));
   }
-  auto cancel = is_probe ? nullptr : followed_[mirror.datacenter];
+  auto cancel = is_probe ? nullptr : followed_.at(mirror.datacenter).cancel;
   co_return co_await body_of(co_await links_.call(mirror.datacenter, std::move(request),
                                                   parts_.options.server.name, std::move(cancel)),
                              feed_bytes_max);
@@ -118,6 +119,8 @@ Task<Result<void>> MirrorFollower::advance(api::Mirror mirror) {
     std::vector<ChangeMirror> commands =
         plan_mirror_step(parts_.reader.open().rows(), mirror, std::move(step), received_at);
     CONCLAVE_ASSERT_WHY(!commands.empty(), "every step records its position");
+    CONCLAVE_ASSERT_WHY(commands.back().mirror.datacenter == mirror.datacenter,
+                        "a step changes only its own mirror");
     mirror = commands.back().mirror;
     ++mirror.version;
     for (ChangeMirror& command : commands) {
@@ -144,8 +147,8 @@ Task<Result<void>> MirrorFollower::redefine(
     const Result<void> done = co_await commit({.mirror = std::move(mirror)});
     if (!done && done.error().code == ErrorCode::exists && tries < redefine_tries) continue;
     const auto followed = followed_.find(datacenter);
-    if (followed != followed_.end() && followed->second != nullptr) followed->second->cancel();
-    tick();
+    if (followed != followed_.end()) followed->second.job->restart();
+    update();
     co_return done;
   }
 }

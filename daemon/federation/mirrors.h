@@ -15,21 +15,26 @@ class MirrorFollower {
  public:
   MirrorFollower(FederationParts& parts, Links& links);
 
-  /// Starts following what is not followed, and sets the gauges. Called once a second.
-  void tick();
+  /// Adds a job for each new mirror, and sets the gauges. Called once a second.
+  void update();
 
   /// Fails unless the source lets the mirror's token read the subjects.
   Task<Result<void>> add(std::string datacenter, api::MirrorRequest request);
   Task<Result<void>> remove(std::string datacenter, std::vector<std::string> subjects);
 
  private:
+  struct Followed {
+    Job* job = nullptr;
+    /// Cancels the request that waits at the source.
+    std::shared_ptr<api::CallCancel> cancel = std::make_shared<api::CallCancel>();
+  };
   struct Gauges {
     Gauge& age;
     Gauge& stopped;
   };
 
   Gauges& gauges_of(const std::string& datacenter);
-  Task<void> follow(std::string datacenter);
+  Task<JobResult> follow(JobRun run, std::string datacenter);
   Task<Result<void>> advance(api::Mirror mirror);
   Task<Result<std::string>> ask_source(api::Mirror mirror, bool is_probe);
   /// ErrorCode::exists if another command has changed the mirror since it was read.
@@ -39,8 +44,7 @@ class MirrorFollower {
 
   FederationParts& parts_;
   Links& links_;
-  /// By datacenter, for those that are followed: cancels the request that waits there.
-  std::map<std::string, std::shared_ptr<api::CallCancel>> followed_;
+  std::map<std::string, Followed> followed_;  ///< By datacenter. A removed mirror keeps its job.
   std::map<std::string, Gauges> gauges_;
 };
 

@@ -57,7 +57,7 @@ void add_link_key(api::Federation& federation, const LinkToken& token, std::stri
 
 Task<Result<void>> Federation::await_entry(std::string datacenter) {
   const Nanos deadline = parts_.clock.boot_now() + entry_wait_max;
-  while (parts_.clock.boot_now() < deadline && !parts_.stopped) {
+  while (parts_.clock.boot_now() < deadline && !parts_.jobs.is_stopped()) {
     const auto now = view();
     const api::DatacenterStatus* other = now->find(datacenter);
     if (other != nullptr && other->servers_up > 0) co_return Result<void>();

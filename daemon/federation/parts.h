@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/jobs/runner.h"
 #include "base/net/tls/node_tls.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -37,9 +38,7 @@ struct ClusterIdentity {
 
 /// All references outlive this object.
 struct FederationParts {
-  Loop& main;
-  const Clock& clock;
-  Metrics& metrics;
+  JobRunner& jobs;
   Replica& replica;
   Reader& reader;
   std::shared_ptr<Seal> seal;
@@ -49,8 +48,9 @@ struct FederationParts {
   std::function<bool()> has_acl;
   std::function<std::string()> replication_token = [] { return std::string(); };
   api::Federation stored = {};  ///< As applied on this server.
-  bool leading = false;
-  bool stopped = false;
+  Loop& main = jobs.loop();
+  const Clock& clock = jobs.clock();
+  Metrics& metrics = jobs.metrics();
 
   const std::string& primary() const {
     if (!stored.primary.empty()) return stored.primary;

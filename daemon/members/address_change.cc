@@ -74,7 +74,8 @@ Task<void> Discovery::look_for_twin() {
   addresses.erase(std::ranges::unique(addresses).begin(), addresses.end());
   const Round round = co_await introduce_all(std::move(addresses));
   seeking_ = false;
-  if (!round.twin.empty() && may_have_twin() && !parts_.stopped) refuse_for_good(round.twin);
+  if (!round.twin.empty() && may_have_twin() && !parts_.jobs.is_stopped())
+    refuse_for_good(round.twin);
 }
 
 /// Persists the refusal, because the original server may be unreachable at the next start.

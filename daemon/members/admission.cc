@@ -10,6 +10,7 @@
 #include "base/run/log.h"
 #include "base/run/sleep.h"
 #include "daemon/members/leader_duties.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
 #include "raft/core/configuration.h"
 
@@ -33,7 +34,7 @@ raft::Server server_of(const NodeInfo& card) {
 }  // namespace
 
 Task<Result<void>> LeaderDuties::admit(JoinRequest request) {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   // Agents change nothing that servers wait for, and there are many of them.
   if (!request.card.server) {
     leases_.renew(request.card.node.id, parts_.clock.boot_now());
@@ -124,7 +125,7 @@ Task<std::optional<NodeInfo>> LeaderDuties::who_answers_at(std::string address) 
 }
 
 Task<Result<void>> LeaderDuties::let_go(LeaveRequest request) {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   const auto member = find_member(parts_.reader.open().rows(), request.name);
   if (member && !is_server(*member)) co_return co_await let_go_in_turn(std::move(request));
   auto turn = co_await turns_.take();
@@ -222,7 +223,7 @@ bool LeaderDuties::has_yet_to_hear() const {
 }
 
 Task<Result<void>> LeaderDuties::remove_peer(std::string id, std::string address) {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   auto turn = co_await turns_.take();
   if (!turn) co_return std::unexpected(turn.error());
   for (const raft::Server& server : parts_.raft.configuration().servers) {
@@ -238,7 +239,7 @@ Task<Result<void>> LeaderDuties::remove_peer(std::string id, std::string address
 }
 
 Task<Result<void>> LeaderDuties::transfer_leadership(std::string id) {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   if (auto begun = parts_.raft.transfer_leadership({id}); !begun) {
     co_return fail(ErrorCode::failed, begun.error().message);
   }

@@ -10,8 +10,8 @@
 #include "api/rpc/lasting_calls.h"
 #include "base/core/host_port.h"
 #include "base/run/log.h"
-#include "base/run/sleep.h"
 #include "daemon/members/join_rules.h"
+#include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon {
 namespace {
@@ -24,11 +24,10 @@ constexpr Nanos look_period = std::chrono::milliseconds(250);
 
 }  // namespace
 
-AgentMembership::AgentMembership(Loop& main, const Clock& clock, api::Rpc& rpc,
-                                 api::RpcHandlers& handlers, AgentMembershipOptions options,
-                                 AgentMembershipCallbacks callbacks)
-    : main_(main),
-      clock_(clock),
+AgentMembership::AgentMembership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers,
+                                 AgentMembershipOptions options, AgentMembershipCallbacks callbacks)
+    : jobs_(jobs),
+      clock_(jobs.clock()),
       rpc_(rpc),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)) {
@@ -39,8 +38,12 @@ AgentMembership::AgentMembership(Loop& main, const Clock& clock, api::Rpc& rpc,
 Result<void> AgentMembership::start() {
   CONCLAVE_TRY_ASSIGN(start_join_.addresses, parsed(options_.start_join));
   CONCLAVE_TRY_ASSIGN(retry_join_.addresses, parsed(options_.retry_join));
-  start_join_.done = start_join_.addresses.empty();
-  main_.spawn("joining", keep_joining());
+  if (!start_join_.addresses.empty())
+    jobs_.add({.name = "join", .run = [this](JobRun) { return run_list(&start_join_, true); }});
+  if (!retry_join_.addresses.empty() || options_.look_up)
+    jobs_.add({.name = "retry_join", .period = look_period, .run = [this](JobRun) {
+                 return run_list(&retry_join_, false);
+               }});
   return {};
 }
 
@@ -61,67 +64,49 @@ void AgentMembership::met(const api::RpcIdentity& other) {
 }
 
 /// A list is asked at the start and whenever no server is reached.
-Task<void> AgentMembership::keep_joining() {
-  while (!stopped_) {
-    const Nanos now = clock_.boot_now();
-    if (!start_join_.done && !start_join_.running) {
-      start_join_.running = true;
-      main_.spawn("join", run_list(&start_join_, true));
-    }
-    const bool wanted =
-        (!retry_join_.addresses.empty() || options_.look_up) && !callbacks_.connected();
-    if (wanted && !retry_join_.running && now >= retry_join_.next_at) {
-      retry_join_.running = true;
-      main_.spawn("retry join", run_list(&retry_join_, false));
-    }
-    co_await sleep_for(main_, look_period);
-  }
-}
-
-Task<void> AgentMembership::run_list(JoinList* list, bool once) {
+Task<JobResult> AgentMembership::run_list(JoinList* list, bool once) {
+  if (!once && callbacks_.connected()) co_return JobResult();
   log_info("agent", "{}", once ? "Joining cluster..." : "Joining cluster...: cluster=LAN");
   FoundServers found;
   if (!once && options_.look_up) found = co_await options_.look_up();
-  if (stopped_) co_return;
+  if (jobs_.is_stopped()) co_return JobResult();
   auto& [addresses, failures] = found;
   addresses.insert(addresses.begin(), list->addresses.begin(), list->addresses.end());
   log_info("agent", "(LAN) joining: lan_addresses=[{}]", fmt::join(addresses, ", "));
   std::size_t reached = 0;
   for (const std::string& address : addresses) {
     const auto said = co_await greet(address);
-    if (stopped_) co_return;
+    if (jobs_.is_stopped()) co_return JobResult();
     if (said) {
       ++reached;
     } else {
       failures.push_back(said.error().message);
     }
   }
-  list->running = false;
-  list->next_at = clock_.boot_now() + options_.retry_interval;
+  const Nanos pause = once ? when_woken : std::max(options_.retry_interval, look_period);
   if (reached > 0) {
     list->done = true;
     list->failures = 0;
     log_info("agent",
              "Join cluster completed. Synced with initial agents: cluster=LAN num_agents={}",
              reached);
-    co_return;
+    co_return pause;
   }
   const std::string why = fmt::format("{}", fmt::join(failures, "; "));
   if (once) {
-    list->done = true;
     log_error("agent", "Error joining the cluster: {}", why);
     callbacks_.give_up("Error joining the cluster: " + why);
-    co_return;
+    co_return when_woken;
   }
   ++list->failures;
   if (!list->done && options_.retry_max > 0 && list->failures > options_.retry_max) {
     log_error("agent", "max join retry exhausted, exiting: {}", why);
     callbacks_.give_up("max join retry exhausted, exiting: " + why);
-    stopped_ = true;
-    co_return;
+    co_return when_woken;
   }
   log_warn("agent", "Join cluster failed, will retry: cluster=LAN retry_interval={} error={}",
            format_duration(options_.retry_interval), why);
+  co_return JobResult(fail(ErrorCode::io, why), pause);
 }
 
 Introduction AgentMembership::own_introduction() const {
@@ -146,10 +131,8 @@ Result<void> AgentMembership::note(const Introduction& said) {
 }
 
 Task<Result<Introduction>> AgentMembership::greet(std::string address) {
-  const std::string request = api::encode_record(own_introduction());
-  auto reply = co_await rpc_.call(address, api::RpcMethod::introduce, request, introduce_timeout);
-  if (!reply) co_return fail(address, reply.error());
-  auto said = api::decode_record<Introduction>(*reply);
+  auto said = co_await call_node<Introduction>(&rpc_, address, api::RpcMethod::introduce,
+                                               own_introduction(), introduce_timeout);
   if (!said) co_return fail(address, said.error());
   if (auto noted = note(*said); !noted) co_return fail(address, noted.error());
   co_return std::move(*said);
@@ -168,10 +151,7 @@ Task<Result<std::string>> AgentMembership::on_introduce(std::string body) {
 
 Task<Result<LeaseReply>> AgentMembership::renew(std::string address) {
   const LeaseRenewal renewal{.id = options_.card.node.id, .name = options_.card.node.node};
-  auto reply = co_await rpc_.call(std::move(address), api::renew_node, api::encode_record(renewal),
-                                  renew_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::decode_record<LeaseReply>(*reply);
+  return call_node<LeaseReply>(&rpc_, std::move(address), api::renew_node, renewal, renew_timeout);
 }
 
 Task<Result<void>> AgentMembership::ask_leader(std::string address, api::RpcMethod method,

@@ -11,6 +11,7 @@
 #include "api/rpc/identity.h"
 #include "api/rpc/rpc.h"
 #include "base/core/result.h"
+#include "base/jobs/runner.h"
 #include "base/net/repeats.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -39,12 +40,11 @@ struct AgentMembershipCallbacks {
 
 class AgentMembership {
  public:
-  AgentMembership(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHandlers& handlers,
+  AgentMembership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers,
                   AgentMembershipOptions options, AgentMembershipCallbacks callbacks);
 
   /// Errors are start-up errors: join lists that cannot be read.
   Result<void> start();
-  void stop() { stopped_ = true; }
   /// The cluster of the servers that were met, for introductions.
   void met(const api::RpcIdentity& other);
 
@@ -66,21 +66,18 @@ class AgentMembership {
  private:
   struct JoinList {
     std::vector<std::string> addresses;
-    bool running = false;
     bool done = false;
     std::int64_t failures = 0;
-    Nanos next_at{};
   };
 
   Result<std::vector<std::string>> parsed(const std::vector<std::string>& written) const;
-  Task<void> keep_joining();
-  Task<void> run_list(JoinList* list, bool once);
+  Task<JobResult> run_list(JoinList* list, bool once);
   Task<Result<std::string>> on_introduce(std::string body);
   Introduction own_introduction() const;
   Result<void> note(const Introduction& said);
   Task<Result<void>> ask_leader(std::string address, api::RpcMethod method, std::string body);
 
-  Loop& main_;
+  JobRunner& jobs_;
   const Clock& clock_;
   api::Rpc& rpc_;
   AgentMembershipOptions options_;
@@ -89,7 +86,6 @@ class AgentMembership {
   JoinList retry_join_;
   Repeats said_;
   std::vector<std::string> servers_;  ///< Learnt last; Introduction::servers_max.
-  bool stopped_ = false;
 };
 
 }  // namespace conclave::daemon

@@ -49,7 +49,7 @@ bool Discovery::knows_leader() const {
 }
 
 void Discovery::tick() {
-  if (paused_ || parts_.stopped) return;
+  if (paused_ || parts_.jobs.is_stopped()) return;
   if (may_have_twin()) return keep_looking_for_twin();
   const Nanos now = parts_.clock.boot_now();
   for (JoinList* list : {&start_join_, &retry_join_}) {
@@ -82,7 +82,7 @@ Task<void> Discovery::seek() {
   const Round round = co_await introduce_all(addresses_to_try());
   seeking_ = false;
   if (round.reached > 0 || parts_.card().expect > 1) co_await settle();
-  if (!knows_leader() && !parts_.stopped) tell_search(round);
+  if (!knows_leader() && !parts_.jobs.is_stopped()) tell_search(round);
 }
 
 /// When it changes, and once a minute.
@@ -113,7 +113,7 @@ void Discovery::tell_search(const Round& round) {
 
 /// With what is known now: a log if there is none, then before the leader with it.
 Task<void> Discovery::settle() {
-  if (settling_ || paused_ || dormant_ || may_have_twin() || parts_.stopped) co_return;
+  if (settling_ || paused_ || dormant_ || may_have_twin() || parts_.jobs.is_stopped()) co_return;
   settling_ = true;
   if (parts_.card().server && !parts_.card().is_initialised()) co_await find_cluster();
   if (parts_.card().is_initialised() || !parts_.card().server) {
@@ -241,7 +241,7 @@ Task<Result<void>> Discovery::await_listing(std::string address) {
     const auto said = co_await introduce(address);
     if (!said) co_return std::unexpected(said.error());
     if (said->lists_you_alive) co_return Result<void>();
-    if (parts_.clock.boot_now() >= deadline || parts_.stopped) break;
+    if (parts_.clock.boot_now() >= deadline || parts_.jobs.is_stopped()) break;
     co_await sleep_for(parts_.main, listing_period);
   }
   const auto why = said_.find("presenting");

@@ -88,7 +88,7 @@ Task<void> Discovery::found(BootstrapProposal proposal) {
   }
   log_info("server", "found expected number of peers, attempting bootstrap: peers={}",
            member_names(proposal));
-  if (parts_.stopped || parts_.card().is_initialised()) co_return;
+  if (parts_.jobs.is_stopped() || parts_.card().is_initialised()) co_return;
   if (!become_member(log_of(proposal))) co_return;
   request.commit = true;
   const std::string commit = api::encode_record(request);

@@ -43,7 +43,7 @@ Result<void> take_name(const NodeInfo& card, const ClusterFacts& cluster, JoinDe
     if (!has_name_of(card, member)) continue;
     const bool is_replaced = is_at_place_of(card, member) && cluster.is_where_it_says;
     if (!is_gone(member) && !is_replaced) {
-      return fail(ErrorCode::exists,
+      return fail(ErrorCode::exists, Reason::node_name_taken,
                   fmt::format("Node name {} is reserved by node {} with name {} ({}), which is "
                               "alive: node {} ({}) must use a different name",
                               card.node.node, member.id, member.name, member.address, card.node.id,

@@ -9,6 +9,7 @@
 
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/single_rows.h"
 #include "raft/core/configuration.h"
@@ -16,6 +17,7 @@
 namespace conclave::daemon {
 namespace {
 
+constexpr Nanos reconciliation_period = std::chrono::seconds(1);
 constexpr Nanos change_max = std::chrono::seconds(10);
 constexpr Nanos look_again = std::chrono::milliseconds(20);
 /// Heartbeats are answered many times a second. Who is silent for longer may be dead, and is not
@@ -29,49 +31,47 @@ using Status = api::MemberStatus;
 LeaderDuties::LeaderDuties(MembershipParts& parts)
     : parts_(parts),
       turns_(parts.main, parts.clock, turns_max, turn_patience),
-      leases_(parts.options.leases) {}
+      leases_(parts.options.leases) {
+  parts.jobs.add({.name = "member_reconciliation",
+                  .scope = JobScope::term,
+                  .period = reconciliation_period,
+                  .backoff_max = reconciliation_period,
+                  .log_as = "server",
+                  .begin = [this] { leases_.begin(parts_.clock.boot_now()); },
+                  .end = [this] { end_term(); },
+                  .run = [this](JobRun run) { return round(run); }});
+}
 
-void LeaderDuties::set_leading(bool leading) {
-  leading_ = leading;
+void LeaderDuties::end_term() {
   established_ = false;
   stability_.clear();
   blocked_.clear();
-  ++leadership_;
-  if (leading) {
-    leases_.begin(parts_.clock.boot_now());
-  } else {
-    index_ = MemberIndex();
-  }
+  index_ = MemberIndex();
 }
 
-Task<void> LeaderDuties::round() {
-  if (!leading_ || in_round_ || parts_.stopped) co_return;
-  in_round_ = true;
-  if (!established_) co_await establish();
-  if (established_) {
-    stability_.note(autopilot_facts(), parts_.clock.wall_now());
-    co_await keep_up();
-    co_await run_autopilot();
+Task<JobResult> LeaderDuties::round(JobRun run) {
+  if (!established_) {
+    const auto done = co_await establish();
+    if (!done) co_return fail("cannot register this server yet", done.error());
+    if (run.is_cancelled()) co_return JobResult();
+    established_ = true;
   }
-  in_round_ = false;
+  stability_.note(autopilot_facts(), parts_.clock.wall_now());
+  co_await reconcile_members(run);
+  co_await run_autopilot(run);
+  co_return JobResult();
 }
 
 /// This server's own registration, and what a new cluster begins with.
-Task<void> LeaderDuties::establish() {
-  const std::uint64_t leadership = leadership_;
-  const NodeInfo& card = parts_.card();
-  JoinRequest self{.card = card};
-  auto done = co_await admit(std::move(self));
-  if (done && !read_autopilot(parts_.reader.open().rows())) {
-    done = co_await write(SetAutopilot{.config = parts_.options.autopilot, .cas = true});
-  }
-  if (leadership != leadership_) co_return;
-  established_ = done.has_value();
-  if (!done) log_warn("server", "cannot register this server yet: {}", done.error().message);
+Task<Result<void>> LeaderDuties::establish() {
+  JoinRequest self{.card = parts_.card()};
+  CONCLAVE_CO_TRY(co_await admit(std::move(self)));
+  if (read_autopilot(parts_.reader.open().rows())) co_return Result<void>();
+  co_return co_await write(SetAutopilot{.config = parts_.options.autopilot, .cas = true});
 }
 
-Task<void> LeaderDuties::run_autopilot() {
-  if (!leading_ || !is_settled()) co_return;
+Task<void> LeaderDuties::run_autopilot(JobRun run) {
+  if (run.is_cancelled() || !is_settled()) co_return;
   AutopilotPlan plan = autopilot_plan(autopilot_facts());
   if (plan.blocked != blocked_ && !plan.blocked.empty()) {
     log_warn("autopilot", "{}", plan.blocked);
@@ -83,7 +83,7 @@ Task<void> LeaderDuties::run_autopilot() {
   }
   if (plan.changes.empty()) co_return;
   auto turn = co_await turns_.take();
-  if (!turn || !leading_ || !is_settled()) co_return;
+  if (!turn || run.is_cancelled() || !is_settled()) co_return;
   // The previous mutex holder may have changed the plan's inputs: a readmitted server is a
   // learner whose member is no longer marked as left.
   plan = autopilot_plan(autopilot_facts());
@@ -123,9 +123,9 @@ Task<Result<void>> LeaderDuties::change(Changes changes) {
   });
   bool asked = false;
   Error last{ErrorCode::unavailable, "it has not been contacted yet"};
-  while (parts_.clock.boot_now() < deadline && !parts_.stopped) {
+  while (parts_.clock.boot_now() < deadline && !parts_.jobs.is_stopped()) {
     if (!asked && !parts_.raft.is_leader()) {
-      co_return fail(ErrorCode::no_leader, "No cluster leader");
+      co_return fail_without_leader();
     }
     if (!asked) {
       const auto begun = parts_.raft.change_membership(changes);

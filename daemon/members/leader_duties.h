@@ -27,12 +27,6 @@ class LeaderDuties {
  public:
   explicit LeaderDuties(MembershipParts& parts);
 
-  /// This server has become a leader that has applied its no-op, or ceased to be one.
-  void set_leading(bool leading);
-  /// Once a second: statuses, catalog, autopilot. Returns when the round is done; a second one at
-  /// the same time returns at once.
-  Task<void> round();
-
   // --- for this server and for calls of others; ErrorCode::no_leader when it does not lead
   Task<Result<void>> admit(JoinRequest request);
   Task<Result<void>> let_go(LeaveRequest request);
@@ -69,11 +63,14 @@ class LeaderDuties {
   Task<Result<void>> change(Changes changes);
   bool is_settled() const;
   Task<Result<void>> write(CommandBody body);
-  Task<void> establish();
-  Task<void> keep_up();
-  Task<void> keep_up(MemberFacts facts);
+  void end_term();
+  /// Once a second: statuses, catalog, autopilot.
+  Task<JobResult> round(JobRun run);
+  Task<Result<void>> establish();
+  Task<void> reconcile_members(JobRun run);
+  Task<void> reconcile_member(JobRun run, MemberFacts facts);
   void guard_leases();
-  Task<void> run_autopilot();
+  Task<void> run_autopilot(JobRun run);
 
   /// Brought up to the present state.
   const MemberIndex& members();
@@ -92,10 +89,7 @@ class LeaderDuties {
   NodeLeases leases_;
   MemberIndex index_;
   std::string looked_at_;  ///< The last key of the index whose turn it was.
-  bool leading_ = false;
   bool established_ = false;
-  bool in_round_ = false;
-  std::uint64_t leadership_ = 0;
   std::set<std::string> departing_;  ///< Ids whose leave is being carried out.
   std::string blocked_;              ///< Said last about dead servers that stay.
   Repeats said_;

@@ -6,11 +6,13 @@
 #include "api/rpc/lasting_calls.h"
 #include "daemon/members/join_rules.h"
 #include "daemon/members/records.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
 
 namespace conclave::daemon {
 namespace {
 
+constexpr Nanos pass_check_period = std::chrono::milliseconds(250);
 constexpr Nanos pass_period = std::chrono::seconds(1);
 constexpr Nanos pass_timeout = std::chrono::seconds(2);
 /// How long agents stay with a server that does not reach the leader. Elections are shorter.
@@ -19,6 +21,14 @@ constexpr Nanos cut_off_after = std::chrono::seconds(4);
 constexpr Nanos count_period = std::chrono::seconds(10);
 
 }  // namespace
+
+LeasePassing::LeasePassing(MembershipParts& parts, NodeLeases& leases)
+    : parts_(parts), leases_(leases) {
+  parts.jobs.add({.name = "agent_lease_forwarding",
+                  .period = pass_check_period,
+                  .backoff_max = pass_check_period,
+                  .run = [this](JobRun) { return pass(); }});
+}
 
 Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string body) {
   auto renewal = api::decode_record<LeaseRenewal>(body);
@@ -56,7 +66,7 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
 Task<Result<std::string>> LeasePassing::on_pass(std::string body) {
   auto pass = api::decode_record<LeasePass>(body);
   if (!pass) co_return std::unexpected(pass.error());
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   const Nanos now = parts_.clock.boot_now();
   for (const std::string& id : pass->ids) leases_.renew(id, now);
   co_return std::string();
@@ -67,36 +77,30 @@ bool LeasePassing::is_cut_off(Nanos now) const {
   return failing_since_ != Nanos{} && now - failing_since_ > cut_off_after;
 }
 
-void LeasePassing::tick() {
+Task<JobResult> LeasePassing::pass() {
   const Nanos now = parts_.clock.boot_now();
-  if (passing_ || now < next_pass_) return;
+  if (now < next_pass_) co_return JobResult();
   if (parts_.raft.is_leader()) {
     for (const std::string& id : std::exchange(waiting_, {})) leases_.renew(id, now);
     failing_since_ = Nanos{};
-    return;
   }
-  if (waiting_.empty()) return;
+  if (waiting_.empty()) co_return JobResult();
   next_pass_ = now + pass_period;
-  parts_.main.spawn("lease passing", pass());
-}
-
-Task<void> LeasePassing::pass() {
-  passing_ = true;
   // What does not arrive is not kept: whoever lives renews again, and the others have died since.
   LeasePass batch;
   for (const std::string& id : std::exchange(waiting_, {})) batch.ids.push_back(id);
   const std::string leader = parts_.replica.leader().leader_address;
-  Result<std::string> done = fail(ErrorCode::no_leader, "No cluster leader");
+  Result<std::string> done = fail_without_leader();
   if (!leader.empty()) {
     done =
         co_await parts_.rpc.call(leader, api::pass_leases, api::encode_record(batch), pass_timeout);
   }
-  passing_ = false;
   if (done) {
     failing_since_ = Nanos{};
   } else if (failing_since_ == Nanos{}) {
     failing_since_ = parts_.clock.boot_now();
   }
+  co_return done ? JobResult() : std::unexpected(done.error());
 }
 
 }  // namespace conclave::daemon

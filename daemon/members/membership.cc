@@ -7,8 +7,8 @@
 #include "base/run/file.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
-#include "base/run/sleep.h"
 #include "daemon/members/join_rules.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
 #include "raft/core/configuration.h"
 
@@ -16,18 +16,16 @@ namespace conclave::daemon {
 namespace {
 
 constexpr Nanos tick_period = std::chrono::milliseconds(250);
-constexpr Nanos round_period = std::chrono::seconds(1);
 /// How long a leave waits for a leader: long enough for a transfer of leadership and an election.
 constexpr Nanos leave_max = std::chrono::seconds(30);
-constexpr Nanos leader_wait_max = std::chrono::seconds(7);
-constexpr Nanos look_for_cluster_again = std::chrono::milliseconds(100);
+constexpr int leave_hops_max = 3;
 
 }  // namespace
 
-Membership::Membership(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHandlers& handlers,
-                       Replica& replica, RaftControl& raft, Reader& reader,
-                       MembershipOptions options, MembershipCallbacks callbacks)
-    : parts_{main, clock, rpc, replica, raft, reader, std::move(options), std::move(callbacks)},
+Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers, Replica& replica,
+                       RaftControl& raft, Reader& reader, MembershipOptions options,
+                       MembershipCallbacks callbacks)
+    : parts_{jobs, rpc, replica, raft, reader, std::move(options), std::move(callbacks)},
       discovery_(parts_),
       duties_(parts_),
       passing_(parts_, duties_.leases()) {
@@ -51,27 +49,17 @@ Membership::Membership(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHa
     return passing_.on_pass(std::move(body));
   });
   handlers.add(api::list_members, [this](api::RpcPeer, const std::string&) { return on_list(); });
-  replica.on_leadership([this](bool leading) {
-    duties_.set_leading(leading);
-    if (leading) parts_.main.spawn("member upkeep", duties_.round());
-    parts_.security->set_leading(leading);
-  });
+  jobs.add({.name = "discovery", .period = tick_period, .run = [this] {
+              tell_leader();
+              discovery_.tick();
+              return JobResult();
+            }});
 }
 
 Result<void> Membership::start() {
   CONCLAVE_TRY(discovery_.start());
   CONCLAVE_ASSERT(parts_.security != nullptr);
-  parts_.main.spawn("membership timer", keep_ticking());
   return {};
-}
-
-void Membership::stop() { parts_.stopped = true; }
-
-Task<void> Membership::keep_ticking() {
-  while (!parts_.stopped) {
-    tick();
-    co_await sleep_for(parts_.main, tick_period);
-  }
 }
 
 /// Once for each change of leader; the leader itself says so in words of its own.
@@ -82,18 +70,6 @@ void Membership::tell_leader() {
   if (leader.is_leader) return;
   log_info("server", "New leader elected: payload={} id={} address={}", name_of(leader.leader_id),
            leader.leader_id, leader.leader_address);
-}
-
-void Membership::tick() {
-  tell_leader();
-  discovery_.tick();
-  passing_.tick();
-  parts_.security->tick();
-  const Nanos now = parts_.clock.boot_now();
-  if (parts_.stopped || now < next_round_) return;
-  next_round_ = now + round_period;
-  parts_.main.spawn("member upkeep", duties_.round());
-  parts_.security->start_round();
 }
 
 template <class T>
@@ -182,7 +158,7 @@ Task<Result<std::string>> Membership::pass_on(api::RpcMethod method, std::string
   if (!answer) co_return answer;
   const auto reply = api::decode_record<LeaderReply>(*answer);
   if (reply && !reply->leader_address.empty()) {
-    co_return fail(ErrorCode::no_leader, "No cluster leader");
+    co_return fail_without_leader();
   }
   co_return answer;
 }
@@ -216,7 +192,7 @@ Task<Result<void>> Membership::leave_on_main() {
   Result<void> done;
   if (belongs) {
     LeaveRequest request{.name = card.node.node, .id = card.node.id};
-    done = co_await leave_cluster(std::move(request));
+    done = co_await at_leader(std::move(request));
   }
   if (done && belongs && !stays && !parts_.options.left_path.empty()) {
     done = write_file_atomically(parts_.options.left_path, "left\n");
@@ -225,51 +201,32 @@ Task<Result<void>> Membership::leave_on_main() {
   co_return done;
 }
 
-/// A leader hands over before it goes; whoever leads then takes this server out.
-Task<Result<void>> Membership::leave_cluster(LeaveRequest request) {
-  const Nanos deadline = parts_.clock.boot_now() + leave_max;
-  Result<void> done = fail(ErrorCode::no_leader, "No cluster leader");
-  while (parts_.clock.boot_now() < deadline && !parts_.stopped) {
-    if (parts_.raft.is_leader() && is_only_voter()) co_return co_await duties_.let_go(request);
-    if (parts_.raft.is_leader()) {
-      log_info("server", "transferring leadership before leaving");
-      done = co_await duties_.transfer_leadership({});
-      if (!done) co_return done;
-    }
-    done = co_await at_leader(request);
-    const bool again =
-        !done && (done.error().code == ErrorCode::no_leader || done.error().code == ErrorCode::io ||
-                  done.error().code == ErrorCode::unknown_outcome);
-    if (!again) co_return done;
-    co_await sleep_for(parts_.main, look_for_cluster_again);
-  }
-  co_return done;
+/// A leader hands over before it goes; the next attempt then finds its successor.
+Task<Result<void>> Membership::leave_as_leader(LeaveRequest request) {
+  if (is_only_voter()) co_return co_await duties_.let_go(std::move(request));
+  log_info("server", "transferring leadership before leaving");
+  CONCLAVE_CO_TRY(co_await duties_.transfer_leadership({}));
+  co_return fail_without_leader();
 }
 
 Task<Result<void>> Membership::at_leader(LeaveRequest request) {
-  const Nanos deadline = parts_.clock.boot_now() + leader_wait_max;
-  std::string address;
-  while (true) {
-    if (parts_.raft.is_leader()) co_return co_await let_go(std::move(request));
-    if (address.empty()) address = leader_elsewhere();
-    if (!address.empty()) {
-      const auto answer = co_await parts_.rpc.call(
-          address, api::RpcMethod::leave, api::encode_record(request), 2 * membership_call_timeout);
-      if (!answer && answer.error().code != ErrorCode::no_leader) {
-        co_return std::unexpected(answer.error());
-      }
-      address.clear();
-      if (answer) {
-        const auto reply = api::decode_record<LeaderReply>(*answer);
-        if (!reply) co_return std::unexpected(reply.error());
-        if (reply->leader_address.empty()) co_return Result<void>();
-        address = reply->leader_address;
-      }
-    }
-    if (parts_.clock.boot_now() >= deadline || parts_.stopped) break;
-    co_await sleep_for(parts_.main, look_for_cluster_again);
+  const LeaderRetry own_leave{.patience = leave_max, .is_idempotent = true};
+  co_return co_await call_leader(
+      parts_.jobs, parts_.replica, request.forced ? LeaderRetry{} : own_leave,
+      [&] { return request.forced ? let_go(request) : leave_as_leader(request); },
+      [&](std::string leader, Nanos) { return send_leave(std::move(leader), request); });
+}
+
+/// Follows redirects, because a server that has been removed does not learn of a new leader.
+Task<Result<void>> Membership::send_leave(std::string address, LeaveRequest request) {
+  for (int hop = 0; hop < leave_hops_max; ++hop) {
+    CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await call_node<LeaderReply>(
+                                                 &parts_.rpc, address, api::RpcMethod::leave,
+                                                 request, 2 * membership_call_timeout));
+    if (reply.leader_address.empty()) co_return Result<void>();
+    address = reply.leader_address;
   }
-  co_return fail(ErrorCode::no_leader, "No cluster leader");
+  co_return fail_without_leader();
 }
 
 }  // namespace conclave::daemon

@@ -18,7 +18,7 @@
 ///     incarnation} and first_entry(*first), or no entry), then the host, and starts the replica.
 ///     It may be called from within start() (-bootstrap) or any time later; once at most;
 ///   - callbacks.give_up: ends the process with code 1.
-/// Then start() on main before it runs, stop() before the replica's. Raft's own
+/// Then start() on main before it runs. Raft's own
 /// Options::automatic_promotion is to be off: autopilot promotes, after ServerStabilizationTime.
 
 #include <cstdint>
@@ -38,17 +38,14 @@ namespace conclave::daemon {
 class Membership final : public ClusterOperations {
  public:
   /// References outlive this object; `reader` is main's.
-  Membership(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHandlers& handlers,
-             Replica& replica, RaftControl& raft, Reader& reader, MembershipOptions options,
+  Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers, Replica& replica,
+             RaftControl& raft, Reader& reader, MembershipOptions options,
              MembershipCallbacks callbacks);
 
-  /// An error is for the person who started this process. Begins to tick.
+  /// An error is for the person who started this process.
   Result<void> start();
-  void stop();
   /// It may be switched on and off while the cluster lives.
   void set_access_control(bool is_on) { parts_.options.access.enabled = is_on; }
-  /// The timer's work, public for tests: what is due by the clock.
-  void tick();
 
   // Any loop may call these and is resumed.
   /// Joins the node at an address; returns when that one shows this one as alive.
@@ -76,7 +73,6 @@ class Membership final : public ClusterOperations {
  private:
   template <class T>
   Task<T> on_main(Task<T> task);
-  Task<void> keep_ticking();
   Task<Result<std::string>> on_join(api::RpcPeer peer, std::string body);
   Task<Result<std::string>> on_leave(api::RpcPeer peer, std::string body);
   Result<void> check_leave(const api::RpcPeer& peer, const LeaveRequest& request);
@@ -84,8 +80,9 @@ class Membership final : public ClusterOperations {
   Task<Result<std::string>> on_list();
   Task<Result<std::string>> pass_on(api::RpcMethod method, std::string leader, std::string body);
   Task<Result<void>> leave_on_main();
-  Task<Result<void>> leave_cluster(LeaveRequest request);
+  Task<Result<void>> leave_as_leader(LeaveRequest request);
   Task<Result<void>> at_leader(LeaveRequest request);
+  Task<Result<void>> send_leave(std::string address, LeaveRequest request);
   bool is_only_voter() const;
   Task<RaftConfigurationView> view_on_main();
   Task<Result<AutopilotReport>> report_on_main();
@@ -96,7 +93,6 @@ class Membership final : public ClusterOperations {
   Discovery discovery_;
   LeaderDuties duties_;
   LeasePassing passing_;
-  Nanos next_round_{};
   std::string leader_told_;  ///< Id.
 };
 

@@ -3,6 +3,7 @@
 /// What the parts of Membership share. Main thread.
 
 #include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "daemon/members/node_names.h"
@@ -15,15 +16,15 @@
 namespace conclave::daemon {
 
 struct MembershipParts {
-  Loop& main;
-  const Clock& clock;
+  JobRunner& jobs;
   api::Rpc& rpc;
   Replica& replica;
   RaftControl& raft;
   Reader& reader;
   MembershipOptions options;
   MembershipCallbacks callbacks;
-  bool stopped = false;
+  Loop& main = jobs.loop();
+  const Clock& clock = jobs.clock();
   NodeNames names{reader};
   SecurityPort* security = nullptr;  ///< Set before Membership::start().
 

@@ -5,6 +5,7 @@
 
 #include "base/run/run_on.h"
 #include "daemon/members/membership.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
 
 namespace conclave::daemon {
@@ -83,7 +84,7 @@ Task<RaftConfigurationView> Membership::view_on_main() {
 }
 
 Task<Result<AutopilotReport>> Membership::report_on_main() {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   const AutopilotFacts facts = duties_.autopilot_facts();
   AutopilotReport report{.healthy = true, .failure_tolerance = failure_tolerance(facts)};
   for (const ServerFacts& server : facts.servers) {

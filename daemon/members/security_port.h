@@ -14,13 +14,6 @@ class SecurityPort {
  public:
   virtual ~SecurityPort() = default;
 
-  /// Called when this server gains or loses leadership.
-  virtual void set_leading(bool leading) = 0;
-  /// Called several times a second.
-  virtual void tick() = 0;
-  /// Called once a second: starts the leader's periodic work.
-  virtual void start_round() = 0;
-
   /// The value of LeaseReply::security for a node that renews its lease with this server.
   virtual std::uint64_t version_for(const std::string& node_id) = 0;
   /// Whether revoke() would keep the node out of the cluster.

@@ -84,24 +84,24 @@ std::vector<std::string> LeaderDuties::members_to_look_at() {
   return {names.begin(), names.end()};
 }
 
-Task<void> LeaderDuties::keep_up() {
+Task<void> LeaderDuties::reconcile_members(JobRun run) {
   guard_leases();
   const std::vector<std::string> names = members_to_look_at();
   for (std::size_t begin = 0; begin < names.size(); begin += slice) {
     if (begin > 0) co_await yield_turn(parts_.main);
     const std::size_t count = std::min(slice, names.size() - begin);
     for (MemberFacts& facts : read_facts(std::span(names).subspan(begin, count))) {
-      if (!leading_) co_return;
-      co_await keep_up(std::move(facts));
+      if (run.is_cancelled()) co_return;
+      co_await reconcile_member(run, std::move(facts));
     }
   }
 }
 
-Task<void> LeaderDuties::keep_up(MemberFacts facts) {
+Task<void> LeaderDuties::reconcile_member(JobRun run, MemberFacts facts) {
   const Status status = status_of(facts, parts_.options.upkeep);
   if (status != static_cast<Status>(facts.member.status)) tell(facts.member, status);
   for (CommandBody& command : upkeep_of(facts, parts_.options.upkeep)) {
-    if (!leading_) co_return;
+    if (run.is_cancelled()) co_return;
     const auto written = co_await write(std::move(command));
     if (!written) {
       const std::string& why = written.error().message;

@@ -66,10 +66,9 @@ bool is_there(const ReadRows& rows, const api::AclObject& object) {
 
 }  // namespace
 
-void AclReconciler::set_leading(bool leading) {
-  leading_ = leading;
+void AclReconciler::begin_term() {
   server_keys_.clear();
-  may_have_orphans_ = leading;
+  may_have_orphans_ = true;
 }
 
 bool AclReconciler::uses_access_control() {
@@ -81,39 +80,29 @@ bool AclReconciler::is_needed() {
          read_meta(parts_.reader.open().rows()).feature_level >= release_0_3_level;
 }
 
-Task<void> AclReconciler::round() {
-  if (in_round_ || !leading_ || parts_.stopped || !is_needed()) co_return;
-  in_round_ = true;
-  co_await reconcile();
-  in_round_ = false;
-}
-
-Task<void> AclReconciler::reconcile() {
-  if (const auto ensured = parts_.options.access.seal->ensure_key(); !ensured) {
-    log_failure("cannot store the key that encrypts token secrets", ensured.error());
-    co_return;
-  }
+Task<JobResult> AclReconciler::reconcile(JobRun run) {
+  if (!is_needed()) co_return JobResult();
+  if (const auto ensured = parts_.options.access.seal->ensure_key(); !ensured)
+    co_return fail("cannot store the key that encrypts token secrets", ensured.error());
   const std::uint64_t level = read_meta(parts_.reader.open().rows()).feature_level;
   const bool is_new = level < access_control_level;
-  if (is_new && !co_await share_keys()) co_return;
+  if (is_new && !co_await share_keys()) co_return JobResult();
   if (!parts_.options.access.enabled) {
     co_await share_keys();
-    co_return;
+    co_return JobResult();
   }
   using Duty = Task<Result<void>> (AclReconciler::*)();
   constexpr Duty duties[] = {&AclReconciler::raise_level, &AclReconciler::take_over_consul_records,
                              &AclReconciler::write_what_is_missing, &AclReconciler::remove_expired,
                              &AclReconciler::remove_orphans};
   for (const Duty duty : duties) {
-    if (!leading_ || parts_.stopped) co_return;
+    if (run.is_cancelled()) co_return JobResult();
     const auto done = co_await (this->*duty)();
-    if (!done) {
-      log_failure("cannot update ACL objects yet", done.error());
-      co_return;
-    }
+    if (!done) co_return fail("cannot update ACL objects yet", done.error());
   }
   // This comes last, because an unreachable server delays it.
   if (!is_new) co_await share_keys();
+  co_return JobResult();
 }
 
 Task<Result<void>> AclReconciler::prepare(api::SecurityStep step) {

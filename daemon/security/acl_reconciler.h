@@ -26,9 +26,8 @@ class AclReconciler {
  public:
   explicit AclReconciler(MembershipParts& parts) : parts_(parts), node_tokens_(parts) {}
 
-  void set_leading(bool leading);
-  /// Runs one round; called once a second. Returns immediately if a round is already running.
-  Task<void> round();
+  void begin_term();
+  Task<JobResult> reconcile(JobRun run);
   /// Establishes the preconditions of a security step. An error says what blocks the step.
   Task<Result<void>> prepare(api::SecurityStep step);
   NodeTokens& node_tokens() { return node_tokens_; }
@@ -41,7 +40,6 @@ class AclReconciler {
   /// From release_0_3_level on, every server needs the seal's keys: it may seal the secret of a
   /// link, a mirror or a backup at any time, and that secret must outlive it.
   bool is_needed();
-  Task<void> reconcile();
   /// Fails if a server does not respond or does not support access control.
   Task<Result<void>> share_keys();
   Task<Result<void>> raise_level();
@@ -56,8 +54,6 @@ class AclReconciler {
   NodeTokens node_tokens_;
   /// The seal keys that each server is known to have, by server id. Reset when leadership changes.
   std::map<std::string, std::vector<std::string>> server_keys_;
-  bool leading_ = false;
-  bool in_round_ = false;
   bool may_have_orphans_ = false;
   Repeats logged_;
 };

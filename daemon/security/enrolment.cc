@@ -12,6 +12,7 @@
 #include "base/net/hello.h"
 #include "base/run/log.h"
 #include "daemon/members/reconcile.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/security/certification.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/members.h"
@@ -83,7 +84,8 @@ Result<void> check_place(const ReadRows& rows, const EnrolCall& call) {
     const bool is_itself = has_id && (is_same_host || call.pass.empty());
     if (!is_alive || !(has_name || has_id) || is_itself) return true;
     if (is_same_host) {
-      free = fail(ErrorCode::unavailable, std::string(former_self_is_alive));
+      free =
+          fail(ErrorCode::unavailable, Reason::node_still_alive, std::string(former_self_is_alive));
     } else if (has_id) {
       free = fail(ErrorCode::denied,
                   fmt::format("node {} is alive at {}, so this is a copy of it: start it with an "
@@ -128,16 +130,18 @@ Task<Result<std::string>> Enrolment::on_unauthenticated(std::string details, std
 
 Task<Result<std::string>> Enrolment::on_forwarded(std::string body) {
   CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<EnrolCall>(body));
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   co_return co_await enrol_as_leader(std::move(call));
 }
 
 Task<Result<std::string>> Enrolment::enrol(EnrolCall call) {
-  if (parts_.raft.is_leader()) co_return co_await enrol_as_leader(std::move(call));
-  std::string leader = parts_.replica.leader().leader_address;
-  if (leader.empty()) co_return fail(ErrorCode::no_leader, "No cluster leader");
-  co_return co_await parts_.rpc.call(std::move(leader), api::RpcMethod::enrol,
-                                     api::encode_record(call), membership_call_timeout);
+  // The node retries by itself, and must not occupy one of the few places meanwhile.
+  co_return co_await call_leader(
+      parts_.jobs, parts_.replica, {.patience = {}}, [&] { return enrol_as_leader(call); },
+      [&](std::string leader, Nanos) {
+        return parts_.rpc.call(std::move(leader), api::RpcMethod::enrol, api::encode_record(call),
+                               membership_call_timeout);
+      });
 }
 
 /// With `auto_encrypt`, any agent that may register its node gets a certificate, unless a live node

@@ -10,6 +10,7 @@
 #include "base/core/utc.h"
 #include "base/net/tls/certificates.h"
 #include "base/run/random.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/security/join_token.h"
 #include "daemon/security/security_controller.h"
 
@@ -24,7 +25,7 @@ constexpr std::size_t secret_bytes = 32;
 
 Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
     api::JoinTokenRequest request) {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   api::ClusterSecurity security = read();
   if (security.step == api::SecurityStep::open) {
     co_return fail(
@@ -59,7 +60,7 @@ Task<Result<api::NewJoinToken>> SecurityController::create_join_token_on_main(
 }
 
 Task<Result<void>> SecurityController::remove_join_token_on_main(std::string id) {
-  if (!parts_.raft.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   api::ClusterSecurity security = read();
   if (std::erase_if(security.join_tokens, [&](const auto& record) { return record.id == id; }) ==
       0) {

@@ -10,7 +10,7 @@
 #include "base/run/log.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
-#include "base/run/sleep.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/tables/members.h"
 
 namespace conclave::daemon {
@@ -23,12 +23,11 @@ constexpr Nanos turn_patience = std::chrono::seconds(20);
 
 }  // namespace
 
-KeyringChanges::KeyringChanges(Loop& main, const Clock& clock, api::Rpc& rpc,
-                               api::RpcHandlers& handlers, Replica& replica, RaftControl& raft,
-                               Reader& reader, std::shared_ptr<api::ClusterKeyring> keyring,
-                               std::string self_id)
-    : main_(main),
-      clock_(clock),
+KeyringChanges::KeyringChanges(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers,
+                               Replica& replica, RaftControl& raft, Reader& reader,
+                               std::shared_ptr<api::ClusterKeyring> keyring, std::string self_id)
+    : main_(jobs.loop()),
+      clock_(jobs.clock()),
       rpc_(rpc),
       replica_(replica),
       raft_(raft),
@@ -36,8 +35,11 @@ KeyringChanges::KeyringChanges(Loop& main, const Clock& clock, api::Rpc& rpc,
       names_(reader),
       keyring_(std::move(keyring)),
       self_id_(std::move(self_id)),
-      turns_(main, clock, turns_max, turn_patience),
-      adopted_at_(clock.boot_now()) {
+      turns_(main_, clock_, turns_max, turn_patience),
+      adopted_at_(clock_.boot_now()) {
+  jobs.add({.name = "keyring", .period = exchange_period, .run = [this](JobRun) {
+              return ask_leader();
+            }});
   handlers.add(api::exchange_keyring, [this](const api::RpcPeer&, std::string body) {
     return on_exchange(std::move(body));
   });
@@ -50,23 +52,15 @@ Task<Result<std::string>> KeyringChanges::on_exchange(std::string body) {
   co_return answer;
 }
 
-void KeyringChanges::start() { main_.spawn("keyring", keep_asking()); }
-
-Task<void> KeyringChanges::keep_asking() {
-  while (!stopped_) {
-    const LeaderInfo leader = replica_.leader();
-    if (!leader.is_leader && !leader.leader_address.empty()) {
-      const auto heard = co_await exchange(leader.leader_address);
-      if (heard) {
-        if (auto done = adopt(*heard); !done) {
-          log_error("agent", "cannot adopt the cluster's keyring: {}", done.error().message);
-        }
-      }
-    }
-    // Until a leader is known it is looked for sooner.
-    co_await sleep_for(main_,
-                       leader.leader_address.empty() ? exchange_period / 10 : exchange_period);
-  }
+Task<JobResult> KeyringChanges::ask_leader() {
+  const LeaderInfo leader = replica_.leader();
+  // Until a leader is known it is looked for sooner.
+  if (leader.leader_address.empty()) co_return exchange_period / 10;
+  if (leader.is_leader) co_return JobResult();
+  CONCLAVE_CO_TRY_ASSIGN(const auto heard, co_await exchange(leader.leader_address));
+  const auto done = adopt(heard);
+  if (!done) log_error("agent", "cannot adopt the cluster's keyring: {}", done.error().message);
+  co_return done;
 }
 
 Result<void> KeyringChanges::adopt(const api::KeyringRecord& record) {
@@ -76,10 +70,8 @@ Result<void> KeyringChanges::adopt(const api::KeyringRecord& record) {
 }
 
 Task<Result<api::KeyringRecord>> KeyringChanges::exchange(std::string address) {
-  auto reply = co_await rpc_.call(std::move(address), api::exchange_keyring,
-                                  api::encode_record(keyring_->record()), exchange_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::decode_record<api::KeyringRecord>(*reply);
+  return call_node<api::KeyringRecord>(&rpc_, std::move(address), api::exchange_keyring,
+                                       keyring_->record(), exchange_timeout);
 }
 
 /// What the other servers of the configuration have.
@@ -133,7 +125,7 @@ Task<Result<void>> KeyringChanges::change(KeyringWish wish, std::string key) {
   }
   // This leader was the one that had not heard.
   if (keyring_->record() != before) answers = co_await exchange_all();
-  if (!raft_.is_leader()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!raft_.is_leader()) co_return fail_without_leader();
   auto next =
       next_keyring(keyring_->record(), wish, key, holders_among(answers), raft_.term().value);
   if (!next) co_return std::unexpected(next.error());

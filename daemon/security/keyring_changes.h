@@ -11,6 +11,7 @@
 
 #include "api/rpc/cluster_keyring.h"
 #include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "daemon/members/async_mutex.h"
@@ -29,12 +30,9 @@ class KeyringChanges final : public KeyringOperations {
   static constexpr Nanos exchange_period = std::chrono::seconds(10);
 
   /// References outlive this object; `reader` is main's. Answers api::exchange_keyring.
-  KeyringChanges(Loop& main, const Clock& clock, api::Rpc& rpc, api::RpcHandlers& handlers,
-                 Replica& replica, RaftControl& raft, Reader& reader,
-                 std::shared_ptr<api::ClusterKeyring> keyring, std::string self_id);
-
-  void start();
-  void stop() { stopped_ = true; }
+  KeyringChanges(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handlers, Replica& replica,
+                 RaftControl& raft, Reader& reader, std::shared_ptr<api::ClusterKeyring> keyring,
+                 std::string self_id);
 
   Task<KeyringReport> list_keys() override;
   Task<Result<void>> install_key(std::string key) override;
@@ -48,7 +46,7 @@ class KeyringChanges final : public KeyringOperations {
   };
   template <class T>
   Task<T> on_main(Task<T> task);
-  Task<void> keep_asking();
+  Task<JobResult> ask_leader();
   Task<Result<std::string>> on_exchange(std::string body);
   Task<Result<api::KeyringRecord>> exchange(std::string address);
   Task<std::vector<Answer>> exchange_all();
@@ -69,7 +67,6 @@ class KeyringChanges final : public KeyringOperations {
   const std::string self_id_;
   AsyncMutex turns_;
   Nanos adopted_at_;  ///< When this server has taken what is in force, or started.
-  bool stopped_ = false;
 };
 
 }  // namespace conclave::daemon

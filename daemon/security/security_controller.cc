@@ -14,6 +14,7 @@
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
 #include "daemon/members/reconcile.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/security/certification.h"
 #include "daemon/security/rotation.h"
 #include "daemon/state/state_machine.h"
@@ -36,8 +37,6 @@ constexpr Nanos certificate_ttl_min = std::chrono::seconds(5);
 /// Maximum number of tracked nodes, well above the number of agents on one server.
 constexpr std::size_t heard_max = 131'072;
 constexpr std::size_t nodes_named_max = 10;
-
-std::unexpected<Error> no_leader() { return fail(ErrorCode::no_leader, "No cluster leader"); }
 
 bool needs_token(api::SecurityStep step) { return step >= api::SecurityStep::known; }
 
@@ -87,7 +86,7 @@ api::ClusterSecurity SecurityController::read() {
 
 // --- nodes
 
-void SecurityController::tick() {
+JobResult SecurityController::refresh() {
   number_ = read().modify_index;
   // A certificate contains the member's recorded address, which may change after it is issued.
   const auto own = find_member(parts_.reader.open().rows(), parts_.card().node.node);
@@ -97,13 +96,14 @@ void SecurityController::tick() {
   if (const auto self = heard_.find(parts_.card().node.id); self != heard_.end()) {
     self->second.at = now;
   }
-  if (now < next_cleaning_) return;
+  if (now < next_cleaning_) return {};
   next_cleaning_ = now + cleaning_period;
   const std::string key = parts_.raft.is_leader() ? read().sealed_key.data : "";
   if (!key.empty() && !parts_.options.access.seal->reveal(key) && logged_.is_new("seal.key", now)) {
     log_error("server", "seal.key cannot decrypt the CA key: restore that file from a backup");
   }
   std::erase_if(heard_, [&](const auto& entry) { return now - entry.second.at > forget_after; });
+  return {};
 }
 
 std::uint64_t SecurityController::version_for(const std::string& id) {
@@ -177,26 +177,24 @@ Task<Result<SecurityReply>> SecurityController::tell(SecurityCall call) {
   }
   // A node that was removed and has rejoined may still hold a token that was deleted.
   if (call.has_token && access_.node_tokens().has(call.name)) co_return reply;
-  if (!parts_.raft.is_leader()) {
-    auto forwarded = co_await forward_to_leader(std::move(call));
-    if (forwarded) co_return forwarded;
-    // Return the certificate anyway, since it does not depend on a leader.
-    reply->security = {};
-    reply->ask_again = std::chrono::seconds(1);
-    co_return reply;
-  }
-  CONCLAVE_CO_TRY_ASSIGN(auto token, co_await access_.node_tokens().secret_of(call.name));
-  reply->security.token = std::move(token);
+  auto complete = co_await call_leader(
+      parts_.jobs, parts_.replica, {.patience = {}}, [&] { return with_token(*reply, call.name); },
+      [&](std::string leader, Nanos) {
+        return call_node<SecurityReply>(&parts_.rpc, std::move(leader),
+                                        api::RpcMethod::pass_security, call,
+                                        membership_call_timeout);
+      });
+  if (complete || parts_.raft.is_leader()) co_return complete;
+  // Return the certificate without waiting, since it does not depend on a leader.
+  reply->security = {};
+  reply->ask_again = std::chrono::seconds(1);
   co_return reply;
 }
 
-Task<Result<SecurityReply>> SecurityController::forward_to_leader(SecurityCall call) {
-  std::string leader = parts_.replica.leader().leader_address;
-  if (leader.empty()) co_return no_leader();
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await parts_.rpc.call(
-                                               std::move(leader), api::RpcMethod::pass_security,
-                                               api::encode_record(call), membership_call_timeout));
-  co_return api::decode_record<SecurityReply>(reply);
+Task<Result<SecurityReply>> SecurityController::with_token(SecurityReply reply, std::string node) {
+  CONCLAVE_CO_TRY_ASSIGN(reply.security.token,
+                         co_await access_.node_tokens().secret_of(std::move(node)));
+  co_return reply;
 }
 
 Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::string body) {
@@ -222,23 +220,17 @@ Task<Result<std::string>> SecurityController::on_tell(api::RpcPeer peer, std::st
 
 Task<Result<std::string>> SecurityController::on_forwarded(std::string body) {
   CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_record<SecurityCall>(body));
-  if (!parts_.raft.is_leader()) co_return no_leader();
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await tell(std::move(call)));
   co_return api::encode_record(reply);
 }
 
 // --- the leader
 
-Task<void> SecurityController::round() {
-  const bool is_due = parts_.options.certifies_agents && parts_.raft.is_leader() && !in_round_;
-  if (!is_due || !read().ca_bundle.empty()) co_return;
-  in_round_ = true;
-  if (auto done = co_await create_ca(); !done) {
-    if (logged_.is_new(done.error().message, parts_.clock.boot_now())) {
-      log_warn("server", "agents cannot get certificates yet: {}", done.error().message);
-    }
-  }
-  in_round_ = false;
+Task<JobResult> SecurityController::ensure_ca() {
+  if (!read().ca_bundle.empty()) co_return JobResult();
+  const auto done = co_await create_ca();
+  co_return done ? done : fail("agents cannot get certificates yet", done.error());
 }
 
 Task<Result<void>> SecurityController::create_ca() {
@@ -343,7 +335,7 @@ api::SecurityReport SecurityController::report_of(
 }
 
 Task<Result<api::SecurityReport>> SecurityController::report_on_main() {
-  if (!parts_.raft.is_leader()) co_return no_leader();
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   const auto statuses = co_await ask_servers();
   co_return report_of(statuses);
 }
@@ -366,7 +358,7 @@ Task<Result<void>> SecurityController::write(api::ClusterSecurity security) {
 }
 
 Task<Result<void>> SecurityController::change_on_main(api::SecurityChange request) {
-  if (!parts_.raft.is_leader()) co_return no_leader();
+  if (!parts_.raft.is_leader()) co_return fail_without_leader();
   if (!request.rotation.empty()) {
     if (request.step.empty() && request.certificate_ttl.empty())
       co_return co_await rotate(request.rotation);

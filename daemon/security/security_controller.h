@@ -29,8 +29,8 @@ class SecurityController final : public SecurityOperations {
   SecurityController(MembershipParts& parts, AclReconciler& access)
       : parts_(parts), access_(access) {}
 
-  /// Called several times a second.
-  void tick();
+  /// Rereads the security state, and forgets the nodes that have moved to another server.
+  JobResult refresh();
   /// The value of LeaseReply::security for a node that renews its lease with this server.
   std::uint64_t version_for(const std::string& id);
 
@@ -41,8 +41,8 @@ class SecurityController final : public SecurityOperations {
   Task<Result<std::string>> on_list();
 
   // --- leader only
-  /// Called once a second: creates the CA that `auto_encrypt` needs.
-  Task<void> round();
+  /// Creates the CA that `auto_encrypt` needs, unless it exists.
+  Task<JobResult> ensure_ca();
   /// Revokes the node's certificates and its token.
   Task<Result<void>> revoke(std::string node);
   /// Whether revoke() would keep a node out of the cluster.
@@ -71,7 +71,7 @@ class SecurityController final : public SecurityOperations {
   Task<T> on_main(Task<T> task);
   void note(const SecurityCall& call);
   Result<SecurityReply> answer(const SecurityCall& call);
-  Task<Result<SecurityReply>> forward_to_leader(SecurityCall call);
+  Task<Result<SecurityReply>> with_token(SecurityReply reply, std::string node);
 
   Task<Result<void>> create_ca();
 
@@ -93,7 +93,6 @@ class SecurityController final : public SecurityOperations {
   std::string own_address_;   ///< This server's address in the member table at the last tick.
   std::map<std::string, Heard> heard_;  ///< The latest report of each node, by node id.
   Nanos next_cleaning_{};
-  bool in_round_ = false;
   Repeats logged_;
 };
 

@@ -1,5 +1,6 @@
 #include "daemon/security/server_security.h"
 
+#include <chrono>
 #include <utility>
 
 #include "daemon/members/seal_exchange.h"
@@ -7,7 +8,7 @@
 namespace conclave::daemon {
 
 ServerSecurity::ServerSecurity(MembershipParts& parts, api::RpcHandlers& handlers)
-    : main_(parts.main), acl_(parts), controller_(parts, acl_), enrolment_(parts, controller_) {
+    : acl_(parts), controller_(parts, acl_), enrolment_(parts, controller_) {
   using api::RpcMethod;
   parts.security = this;
   handlers.add(exchange_seal, [this](api::RpcPeer peer, std::string body) {
@@ -24,16 +25,24 @@ ServerSecurity::ServerSecurity(MembershipParts& parts, api::RpcHandlers& handler
   handlers.add(RpcMethod::enrol, [this](const api::RpcPeer&, std::string body) {
     return enrolment_.on_forwarded(std::move(body));
   });
-}
-
-void ServerSecurity::set_leading(bool leading) {
-  acl_.set_leading(leading);
-  if (leading) main_.spawn("acl reconciler", acl_.round());
-}
-
-void ServerSecurity::start_round() {
-  main_.spawn("acl reconciler", acl_.round());
-  main_.spawn("security controller", controller_.round());
+  using namespace std::chrono_literals;
+  parts.jobs.add({.name = "acl_reconciliation",
+                  .scope = JobScope::term,
+                  .period = 1s,
+                  .backoff_max = 1s,
+                  .log_as = "acl",
+                  .begin = [this] { acl_.begin_term(); },
+                  .run = [this](JobRun run) { return acl_.reconcile(run); }});
+  parts.jobs.add({.name = "security_status", .period = 250ms, .run = [this] {
+                    return controller_.refresh();
+                  }});
+  if (!parts.options.certifies_agents) return;
+  parts.jobs.add({.name = "auto_encrypt_ca",
+                  .scope = JobScope::term,
+                  .period = 1s,
+                  .backoff_max = 1s,
+                  .log_as = "server",
+                  .run = [this](JobRun) { return controller_.ensure_ca(); }});
 }
 
 }  // namespace conclave::daemon

@@ -19,9 +19,6 @@ class ServerSecurity final : public SecurityPort {
   Enrolment& enrolment() { return enrolment_; }
 
  private:
-  void set_leading(bool leading) override;
-  void tick() override { controller_.tick(); }
-  void start_round() override;
   std::uint64_t version_for(const std::string& node_id) override {
     return controller_.version_for(node_id);
   }
@@ -30,7 +27,6 @@ class ServerSecurity final : public SecurityPort {
     return controller_.revoke(std::move(node));
   }
 
-  Loop& main_;
   AclReconciler acl_;
   SecurityController controller_;
   Enrolment enrolment_;

@@ -9,7 +9,7 @@
 #include "base/core/text.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
-#include "base/run/sleep.h"
+#include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon {
 namespace {
@@ -25,36 +25,37 @@ std::uint64_t nearest_interval_end(std::uint64_t time) {
   return (time + sample_interval_s / 2) / sample_interval_s * sample_interval_s;
 }
 
+Nanos rest_of_interval(const Clock& clock) {
+  constexpr Nanos interval = std::chrono::seconds(sample_interval_s);
+  return interval - clock.wall_now() % interval;
+}
+
 }  // namespace
 
-Trends::Trends(Loop& main, const Clock& clock, const Metrics& metrics, Replica& replica,
-               api::Rpc& rpc, api::RpcHandlers& handlers, std::string node_name)
-    : main_(main),
-      clock_(clock),
+Trends::Trends(JobRunner& jobs, Replica& replica, api::Rpc& rpc, api::RpcHandlers& handlers,
+               std::string node_name)
+    : jobs_(jobs),
+      clock_(jobs.clock()),
       replica_(replica),
       rpc_(rpc),
       node_name_(std::move(node_name)),
-      sampler_(metrics) {
+      sampler_(jobs.metrics()) {
+  jobs.add({.name = "trends", .delay = rest_of_interval(clock_), .run = [this](JobRun) {
+              return sample_and_exchange();
+            }});
   handlers.add(api::RpcMethod::recent_metrics,
                [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
 }
-
-void Trends::start() { main_.spawn("trends", sample_until_stopped()); }
 
 std::uint64_t Trends::unix_now() const {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::seconds>(clock_.wall_now()).count());
 }
 
-Task<void> Trends::sample_until_stopped() {
-  constexpr Nanos interval = std::chrono::seconds(sample_interval_s);
-  while (!stopped_) {
-    co_await sleep_for(main_, interval - clock_.wall_now() % interval);
-    if (stopped_) break;
-    take_sample();
-    co_await sleep_for(main_, std::chrono::seconds(settling_s));
-    if (!stopped_) co_await exchange_with_leader();
-  }
+Task<JobResult> Trends::sample_and_exchange() {
+  take_sample();
+  if (co_await jobs_.sleep(std::chrono::seconds(settling_s))) co_await exchange_with_leader();
+  co_return rest_of_interval(clock_);
 }
 
 void Trends::take_sample() {
@@ -98,17 +99,16 @@ Task<Result<void>> Trends::exchange(std::string address) {
     request.after = last->second - std::min(last->second, overlap_s);
   }
   request.servers = samples_.after(request.after);
-  CONCLAVE_CO_TRY_ASSIGN(const auto body,
-                         co_await rpc_.call(address, api::RpcMethod::recent_metrics,
-                                            api::encode_record(request), exchange_timeout));
-  CONCLAVE_CO_TRY_ASSIGN(const auto reply, api::decode_record<SampleExchange>(body));
+  CONCLAVE_CO_TRY_ASSIGN(const auto reply, co_await call_node<SampleExchange>(
+                                               &rpc_, address, api::RpcMethod::recent_metrics,
+                                               std::move(request), exchange_timeout));
   samples_.add(reply.servers, unix_now());
   if (exchanged_term_ == term) exchanged_at_[address] = began;
   co_return Result<void>{};
 }
 
 Task<api::RecentMetrics> Trends::collect(std::vector<Server> servers) {
-  return run_on(main_, collect_on_main(std::move(servers)));
+  return run_on(jobs_.loop(), collect_on_main(std::move(servers)));
 }
 
 Task<api::RecentMetrics> Trends::collect_on_main(std::vector<Server> servers) {
@@ -121,7 +121,7 @@ Task<api::RecentMetrics> Trends::collect_on_main(std::vector<Server> servers) {
   std::vector<Task<Result<void>>> calls;
   calls.reserve(servers.size());
   for (const Server& server : servers) calls.push_back(exchange(server.address));
-  const auto results = co_await run_together(&main_, "trends", std::move(calls));
+  const auto results = co_await run_together(&jobs_.loop(), "trends", std::move(calls));
   for (std::size_t n = 0; n < servers.size(); ++n) {
     if (results[n]) continue;
     const Error& error = results[n].error();

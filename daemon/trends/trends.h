@@ -11,6 +11,7 @@
 
 #include "api/model/trends.h"
 #include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
@@ -28,13 +29,10 @@ class Trends {
   };
 
   /// All references outlive this object.
-  Trends(Loop& main, const Clock& clock, const Metrics& metrics, Replica& replica, api::Rpc& rpc,
-         api::RpcHandlers& handlers, std::string node_name);
+  Trends(JobRunner& jobs, Replica& replica, api::Rpc& rpc, api::RpcHandlers& handlers,
+         std::string node_name);
 
-  /// Calls take_sample() and exchange_with_leader() in every interval.
-  void start();
-  void stop() { stopped_ = true; }
-
+  // The job calls these two in every interval.
   void take_sample();
   Task<void> exchange_with_leader();
 
@@ -42,13 +40,13 @@ class Trends {
   Task<api::RecentMetrics> collect(std::vector<Server> servers);
 
  private:
-  Task<void> sample_until_stopped();
+  Task<JobResult> sample_and_exchange();
   Task<Result<std::string>> answer(std::string body);
   Task<Result<void>> exchange(std::string address);
   Task<api::RecentMetrics> collect_on_main(std::vector<Server> servers);
   std::uint64_t unix_now() const;
 
-  Loop& main_;
+  JobRunner& jobs_;
   const Clock& clock_;
   Replica& replica_;
   api::Rpc& rpc_;
@@ -60,7 +58,6 @@ class Trends {
   std::map<std::string, std::uint64_t> exchanged_at_;
   std::uint64_t exchanged_term_ = 0;
   std::uint64_t unsupported_term_ = 0;  ///< Its leader is of release 0.2.0.
-  bool stopped_ = false;
 };
 
 }  // namespace conclave::daemon

@@ -1,3 +1,3 @@
 conclave_library(
-  DEPS base_core base_run api_model api_rpc raft_core daemon_command daemon_store daemon_tables
-       daemon_state daemon_replica daemon_members)
+  DEPS base_core base_run base_jobs api_model api_rpc raft_core daemon_command daemon_store
+       daemon_tables daemon_state daemon_replica daemon_members)

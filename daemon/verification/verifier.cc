@@ -19,7 +19,7 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos verifier_watch_period = std::chrono::seconds(1);
+constexpr Nanos verifier_period = std::chrono::seconds(1);
 /// Writes cannot reuse the pages of the frozen state. Hashing is given up when the state file has
 /// grown by this much, or by half of the disk's free space.
 constexpr std::uint64_t hashing_growth_bytes_max = std::uint64_t{8} << 30;
@@ -33,7 +33,6 @@ bool is_disagreement(const api::VerificationState& state) {
 Verifier::Verifier(Parts parts)
     : parts_(std::move(parts)),
       reader_(parts_.store.make_reader()),
-      changed_(parts_.main),
       age_(parts_.metrics.gauge("conclave.verification.age_seconds",
                                 "Time since all servers passed a verification, or since the "
                                 "cluster could first verify")),
@@ -43,9 +42,19 @@ Verifier::Verifier(Parts parts)
       disagreement_(parts_.metrics.gauge(
           "conclave.verification.disagreement",
           "1 if the last verification found differences or damage, and no agreeing majority")),
-      differing_(parts_.metrics.gauge(
-          "conclave.verification.differing_servers",
-          "Servers that differed from the majority in the last verification")) {
+      differing_(
+          parts_.metrics.gauge("conclave.verification.differing_servers",
+                               "Servers that differed from the majority in the last verification")),
+      watch_job_(parts_.jobs.add({.name = "verification",
+                                  .delay = verifier_period,
+                                  .period = verifier_period,
+                                  .begin = [this] { refresh(); },
+                                  .end = [this] { hasher_.stop(); },
+                                  .run = [this](JobRun) { return watch(); }})),
+      lead_job_(parts_.jobs.add({.name = "verification_schedule",
+                                 .scope = JobScope::term,
+                                 .period = verifier_period,
+                                 .run = [this](JobRun run) { return lead(run); }})) {
   parts_.replica.on_verification([this] { on_applied(); });
   parts_.handlers.add(api::RpcMethod::replica_digest,
                       [this](const api::RpcPeer& peer, std::string body) {
@@ -53,28 +62,19 @@ Verifier::Verifier(Parts parts)
                       });
 }
 
-void Verifier::start() {
-  const api::VerificationState state = read_state();
+api::VerificationState Verifier::refresh() {
+  api::VerificationState state = read_state();
   note_verdict(state);
   show(state);
-  parts_.main.spawn("verification", keep_watch());
-  parts_.main.spawn("verification schedule", keep_leading());
-}
-
-void Verifier::stop() {
-  stopped_ = true;
-  changed_.notify_all();
-  hasher_.stop();
+  return state;
 }
 
 api::VerificationState Verifier::read_state() { return read_verification(reader_->open().rows()); }
 
 /// Also while the log is replayed, so a server that restarts soon enough still takes part.
 void Verifier::on_applied() {
-  if (stopped_) return;
-  const api::VerificationState state = read_state();
-  note_verdict(state);
-  show(state);
+  if (watch_job_.is_stopped()) return;
+  const api::VerificationState state = refresh();
   if (!state.is_running()) {
     hasher_.discard();
   } else if (std::exchange(hashed_number_, state.number) != state.number) {
@@ -83,7 +83,8 @@ void Verifier::on_applied() {
     hasher_.begin(parts_.store.freeze());
     file_bytes_at_mark_ = parts_.store.usage().file_bytes;
   }
-  changed_.notify_all();
+  watch_job_.wake();
+  lead_job_.wake();
 }
 
 void Verifier::note_verdict(const api::VerificationState& state) {
@@ -100,38 +101,33 @@ void Verifier::note_verdict(const api::VerificationState& state) {
   if (self != nullptr) quarantine_reason_ = quarantine_reason(*state.last, *self);
 }
 
-Task<void> Verifier::keep_watch() {
-  for (;;) {
-    co_await changed_.wait_for(verifier_watch_period);
-    if (stopped_) co_return;
-    // A verdict may also be in the state at the start, or arrive in a snapshot.
-    const api::VerificationState state = read_state();
-    note_verdict(state);
-    show(state);
-    if (!state.is_running() || state.number != hashed_number_) hasher_.discard();
-    limit_growth();
-    if (!leads()) percent_ = hasher_.percent();
-    // Servers may have been removed since the verdict.
-    const auto is_other = [this](const raft::NodeId& id) { return id.value != parts_.node_id; };
-    if (!quarantine_reason_.empty() && raft::has_quorum(parts_.raft.configuration(), is_other)) {
-      parts_.quarantine(quarantine_reason_);
-      co_return;
-    }
-    if (SkipDamagedRows::has_skipped() && !has_reported_damage_ && !state.is_running()) {
-      co_await report_damage();
-    }
+Task<JobResult> Verifier::watch() {
+  // A verdict may also be in the state at the start, or arrive in a snapshot.
+  const api::VerificationState state = refresh();
+  if (!state.is_running() || state.number != hashed_number_) hasher_.discard();
+  limit_growth();
+  if (!parts_.jobs.is_leading()) percent_ = hasher_.percent();
+  // Servers may have been removed since the verdict.
+  const auto is_other = [this](const raft::NodeId& id) { return id.value != parts_.node_id; };
+  if (!quarantine_reason_.empty() && raft::has_quorum(parts_.raft.configuration(), is_other)) {
+    watch_job_.stop();
+    parts_.quarantine(quarantine_reason_);
+  } else if (SkipDamagedRows::has_skipped() && !has_reported_damage_ && !state.is_running()) {
+    co_return co_await report_damage();
   }
+  co_return JobResult();
 }
 
 /// Background work has met a damaged row. A verification decides what follows from that.
-Task<void> Verifier::report_damage() {
-  if (feature_level(reader_->open().rows()) < release_0_3_level) co_return;
+Task<JobResult> Verifier::report_damage() {
+  if (feature_level(reader_->open().rows()) < release_0_3_level) co_return JobResult();
   Command command{.body = ChangeVerification{.verb = VerificationVerb::begin}};
   const auto outcome = co_await parts_.replica.propose(std::move(command));
-  if (!outcome) co_return;
+  if (!outcome) co_return std::unexpected(outcome.error());
   has_reported_damage_ = true;
   log_warn("verify", "verification {} was requested because this server has a damaged row",
            outcome->verification_number());
+  co_return JobResult();
 }
 
 void Verifier::limit_growth() {

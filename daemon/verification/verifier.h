@@ -15,8 +15,8 @@
 
 #include "api/model/verification.h"
 #include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
-#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "daemon/members/raft_control.h"
@@ -31,9 +31,7 @@ class Verifier {
  public:
   /// The references outlive the verifier.
   struct Parts {
-    Loop& main;
-    const Clock& clock;
-    Metrics& metrics;
+    JobRunner& jobs;
     GenerationStore& store;
     RaftReplica& replica;  ///< Not started yet.
     RaftControl& raft;
@@ -45,11 +43,11 @@ class Verifier {
     /// Stops this server and replaces its state (cli/agent/process/server/rejoin.h). Called at most
     /// once.
     std::function<void(const std::string& reason)> quarantine;
+    Loop& main = jobs.loop();
+    const Clock& clock = jobs.clock();
+    Metrics& metrics = jobs.metrics();
   };
   explicit Verifier(Parts parts);
-
-  void start();
-  void stop();
 
   Nanos interval() const { return parts_.interval; }
   /// Of the running verification: see api::RunningVerification.
@@ -58,40 +56,42 @@ class Verifier {
  private:
   // Every server.
   void on_applied();
+  /// Reads the state, notes its verdict and sets the gauges.
+  api::VerificationState refresh();
   void note_verdict(const api::VerificationState& state);
-  Task<void> keep_watch();
-  Task<void> report_damage();
+  Task<JobResult> watch();
+  Task<JobResult> report_damage();
   void limit_growth();
   void show(const api::VerificationState& state);
   Task<Result<std::string>> answer_call(bool may_serve, std::string body);
   DigestAnswer own_answer(std::uint64_t number);
   // The leader (verifier_leader.cc).
-  Task<void> keep_leading();
+  Task<JobResult> lead(JobRun run);
   void hand_over_if_damaged(const api::Verdict& verdict);
-  Task<void> conclude(std::uint64_t number);
+  Task<JobResult> conclude(JobRun run, std::uint64_t number);
   Task<Result<DigestAnswer>> ask(raft::Server server, std::uint64_t number);
-  bool leads() const { return !stopped_ && parts_.raft.is_leader(); }
 
   api::VerificationState read_state();
 
   const Parts parts_;
   const std::unique_ptr<Reader> reader_;
-  Condition changed_;
   StateHasher hasher_;
   std::uint64_t hashed_number_ = 0;  ///< The verification that `hasher_` works for.
   std::uint64_t file_bytes_at_mark_ = 0;
   std::string abandoned_;  ///< Why hashing was given up; "" = it was not.
   std::string quarantine_reason_;
   std::uint64_t noted_number_ = 0;  ///< Of the last verdict that was looked at.
+  const Nanos started_at_ = parts_.clock.boot_now();
   Nanos next_hand_over_{};
   std::atomic<std::uint64_t> percent_ = 0;
-  bool stopped_ = false;
   bool has_reported_damage_ = false;  ///< A verdict has it, or a verification was requested.
 
   Gauge& age_;
   Gauge& interval_;
   Gauge& disagreement_;
   Gauge& differing_;
+  Job& watch_job_;
+  Job& lead_job_;
 };
 
 }  // namespace conclave::daemon

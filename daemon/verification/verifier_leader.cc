@@ -6,11 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "api/model/record.h"
 #include "base/run/log.h"
 #include "base/run/run_together.h"
-#include "base/run/sleep.h"
 #include "daemon/members/node_names.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/state/verification.h"
 #include "daemon/verification/report.h"
@@ -20,7 +19,6 @@
 namespace conclave::daemon {
 namespace {
 
-constexpr Nanos verifier_lead_period = std::chrono::seconds(1);
 /// How long a server runs before it begins the schedule or a scheduled verification, unless the
 /// interval is shorter. After an outage the other servers are back by then.
 constexpr Nanos verifier_warm_up = std::chrono::minutes(1);
@@ -46,28 +44,26 @@ void log_verdict(const api::Verdict& verdict) {
 
 }  // namespace
 
-Task<void> Verifier::keep_leading() {
-  const Nanos warm_at = parts_.clock.boot_now() + std::min(parts_.interval, verifier_warm_up);
-  while (!stopped_) {
-    co_await changed_.wait_for(verifier_lead_period);
-    // A command would raise a lower level, and rule out a downgrade.
-    if (!leads() || feature_level(reader_->open().rows()) < release_0_3_level) continue;
-    api::VerificationState state = read_state();
-    if (parts_.interval > Nanos{} && parts_.clock.boot_now() >= warm_at) {
-      const Nanos now = parts_.clock.wall_now();
-      const auto due = next_verification(state, parts_.interval, now);
-      const bool is_due = due && *due <= now;
-      if (is_due || state.scheduled_at == Nanos{}) {
-        Command command =
-            verification_command(is_due ? VerificationVerb::begin : VerificationVerb::schedule);
-        const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
-        if (!outcome || !leads()) continue;
-        state = read_state();
-      }
+Task<JobResult> Verifier::lead(JobRun run) {
+  // A command would raise a lower level, and rule out a downgrade.
+  if (feature_level(reader_->open().rows()) < release_0_3_level) co_return JobResult();
+  api::VerificationState state = read_state();
+  const Nanos warm_at = started_at_ + std::min(parts_.interval, verifier_warm_up);
+  if (parts_.interval > Nanos{} && parts_.clock.boot_now() >= warm_at) {
+    const Nanos now = parts_.clock.wall_now();
+    const auto due = next_verification(state, parts_.interval, now);
+    const bool is_due = due && *due <= now;
+    if (is_due || state.scheduled_at == Nanos{}) {
+      Command command =
+          verification_command(is_due ? VerificationVerb::begin : VerificationVerb::schedule);
+      CONCLAVE_CO_TRY(co_await parts_.replica.propose_as_leader(std::move(command)));
+      if (run.is_cancelled()) co_return JobResult();
+      state = read_state();
     }
-    if (state.last) hand_over_if_damaged(*state.last);
-    if (state.is_running()) co_await conclude(state.number);
   }
+  if (state.last) hand_over_if_damaged(*state.last);
+  if (!state.is_running()) co_return JobResult();
+  co_return co_await conclude(run, state.number);
 }
 
 void Verifier::hand_over_if_damaged(const api::Verdict& verdict) {
@@ -87,9 +83,7 @@ void Verifier::hand_over_if_damaged(const api::Verdict& verdict) {
   }
 }
 
-/// Returns early when leadership is lost.
-Task<void> Verifier::conclude(std::uint64_t number) {
-  const raft::Term term = parts_.raft.term();
+Task<JobResult> Verifier::conclude(JobRun run, std::uint64_t number) {
   NodeNames names(*reader_);
   std::map<std::string, DigestWait> waits;
   for (Nanos pause = digest_poll_min;; pause = std::min(2 * pause, digest_poll_max)) {
@@ -113,8 +107,8 @@ Task<void> Verifier::conclude(std::uint64_t number) {
     }
     percent_ = slowest;
     const bool is_over = std::ranges::all_of(asked, &DigestWait::is_over);
-    if (!is_over) co_await sleep_for(parts_.main, pause);
-    if (!leads() || parts_.raft.term() != term) co_return;
+    if (!is_over) co_await parts_.jobs.sleep(pause);
+    if (run.is_cancelled()) co_return JobResult();
     if (is_over) break;
   }
   std::vector<ServerDigest> digests;
@@ -123,17 +117,16 @@ Task<void> Verifier::conclude(std::uint64_t number) {
   const api::Verdict verdict = judge_digests(number, parts_.raft.configuration(), digests);
   Command command = verification_command(VerificationVerb::end, verdict);
   const auto outcome = co_await parts_.replica.propose_as_leader(std::move(command));
-  if (outcome && outcome->done) log_verdict(verdict);
+  if (!outcome) co_return std::unexpected(outcome.error());
+  if (outcome->done) log_verdict(verdict);
+  co_return JobResult();
 }
 
 Task<Result<DigestAnswer>> Verifier::ask(raft::Server server, std::uint64_t number) {
-  if (stopped_) co_return std::unexpected(not_leading());
   if (server.id.value == parts_.node_id) co_return own_answer(number);
-  std::string call = api::encode_record(DigestCall{number});
-  CONCLAVE_CO_TRY_ASSIGN(const auto body,
-                         co_await parts_.rpc.call(server.address, api::RpcMethod::replica_digest,
-                                                  std::move(call), digest_call_timeout));
-  co_return api::decode_record<DigestAnswer>(body);
+  co_return co_await call_node<DigestAnswer>(&parts_.rpc, server.address,
+                                             api::RpcMethod::replica_digest, DigestCall{number},
+                                             digest_call_timeout);
 }
 
 }  // namespace conclave::daemon

@@ -87,7 +87,7 @@ class KeyringTest : public TestCluster {
     auto opened = api::ClusterKeyring::open(configured, path(n));
     ASSERT_TRUE(opened) << opened.error().message;
     keyrings[n] = *opened;
-    changes[n] = std::make_unique<KeyringChanges>(loop, clock, node, node, node, node, node,
+    changes[n] = std::make_unique<KeyringChanges>(node.jobs, node, node, node, node, node,
                                                   keyrings[n], node.id());
   }
   std::string path(int n) const { return (directory / ("keyring" + std::to_string(n))).string(); }
@@ -122,11 +122,9 @@ TEST_F(KeyringTest, who_was_away_learns_of_the_key_and_holds_up_its_use_until_th
   EXPECT_EQ(finish(changes[1]->list_keys()).messages.size(), 1u);
   EXPECT_EQ(keys(3), (std::vector{old_key}));
   nodes[2]->handlers[api::exchange_keyring] = away;
-  changes[3]->start();
-  run(seconds(1));
+  run(KeyringChanges::exchange_period);
   EXPECT_EQ(keys(3), (std::vector{old_key, new_key})) << "it asks the leader by itself";
   EXPECT_EQ(told(finish(changes[1]->use_key(new_key))), "");
-  changes[3]->stop();
 }
 
 TEST_F(KeyringTest, a_leader_that_was_away_takes_over_what_the_others_have) {

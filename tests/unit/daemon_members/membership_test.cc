@@ -350,7 +350,7 @@ TEST_F(MembershipTest, start_refuses_addresses_that_are_none) {
   auto cloud = options(1);
   cloud.retry_join = {"provider=aws tag_key=a"};
   TestNode node(*this, cloud);
-  Membership membership(loop, clock, node, node, node, node, node, cloud, {});
+  Membership membership(node.jobs, node, node, node, node, node, cloud, {});
   EXPECT_FALSE(membership.start());
 }
 

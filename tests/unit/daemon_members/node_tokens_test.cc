@@ -26,7 +26,7 @@ class NodeTokensTest : public MembershipTest {
     start(std::move(alone));
     run(seconds(2));
     TestNode& leader = node(1);
-    parts.emplace(loop, clock, leader, leader, leader, leader, leader.options,
+    parts.emplace(leader.jobs, leader, leader, leader, leader, leader.options,
                   MembershipCallbacks{});
     upkeep.emplace(*parts);
     ASSERT_TRUE(finish(upkeep->prepare(api::SecurityStep::certified)).has_value());

@@ -95,7 +95,7 @@ TEST_F(MembershipTest, copy_of_a_data_directory_is_refused_permanently) {
   stop(original);
   TestNode again(*this, copied);
   copied.recorded = configuration;
-  Membership membership(loop, clock, again, again, again, again, again, copied, {});
+  Membership membership(again.jobs, again, again, again, again, again, copied, {});
   const auto started = membership.start();
   ASSERT_FALSE(started);
   EXPECT_TRUE(started.error().message.contains("two processes run")) << started.error().message;

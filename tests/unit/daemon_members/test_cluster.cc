@@ -20,7 +20,9 @@ class Snapshot final : public ReadSnapshot::Impl {
 }  // namespace
 
 TestNode::TestNode(TestCluster& cluster, MembershipOptions given)
-    : world(cluster), options(std::move(given)) {}
+    : world(cluster),
+      jobs(cluster.loop, cluster.clock, metrics, JobRunner::Timing::manual),
+      options(std::move(given)) {}
 
 Task<Result<std::string>> TestNode::call(std::string address, api::RpcMethod method,
                                          std::string body, Nanos timeout) {
@@ -126,9 +128,7 @@ TestCluster::TestCluster() {
 }
 
 TestCluster::~TestCluster() {
-  for (const auto& node : nodes) {
-    if (node->membership) node->membership->stop();
-  }
+  for (const auto& node : nodes) node->jobs.stop();
   loop.run_ready();
   std::filesystem::remove_all(directory);
 }
@@ -175,9 +175,11 @@ TestNode& TestCluster::start(MembershipOptions given, raft::Configuration log) {
     return fail(ErrorCode::denied, "not an operator");
   };
   callbacks.give_up = [at = &node](const std::string& why) { at->gave_up = why; };
-  node.membership = std::make_unique<Membership>(loop, clock, node, node, node, node, node,
+  node.membership = std::make_unique<Membership>(node.jobs, node, node, node, node, node,
                                                  node.options, std::move(callbacks));
   node.security = std::make_unique<ServerSecurity>(node.membership->parts(), node);
+  node.on_leadership([&node](bool leading) { node.jobs.set_leading(leading); });
+  node.jobs.start();
   const auto started = node.membership->start();
   EXPECT_TRUE(started) << started.error().message;
   loop.run_ready();
@@ -187,7 +189,7 @@ TestNode& TestCluster::start(MembershipOptions given, raft::Configuration log) {
 void TestCluster::stop(TestNode& node) {
   node.up = false;
   node.down_since = clock.now;
-  node.membership->stop();
+  node.jobs.stop();
   if (node.shared != nullptr && node.shared->leader == node.id()) {
     node.shared->leader.clear();
     for (const auto& listener : node.leadership) listener(false);
@@ -247,7 +249,7 @@ TestNode* TestCluster::find_id(const std::string& id) {
 
 void TestCluster::tick() {
   for (std::size_t n = 0; n < nodes.size(); ++n) {
-    if (nodes[n]->up) nodes[n]->membership->tick();
+    if (nodes[n]->up) nodes[n]->jobs.run_due();
     loop.run_ready();
   }
 }

@@ -95,6 +95,8 @@ class TestNode final : public api::Rpc,
   std::string status() const;
 
   TestCluster& world;
+  Metrics metrics;
+  JobRunner jobs;
   MembershipOptions options;
   SharedState* shared = nullptr;
   MemoryRows no_rows;

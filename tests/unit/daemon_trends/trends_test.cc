@@ -20,7 +20,9 @@ class TrendsTest : public testing::Test, public Clock, public api::Rpc {
  protected:
   struct Node final : api::RpcHandlers {
     Node(TrendsTest& test, std::string name)
-        : replica(test.loop), trends(test.loop, test, metrics, replica, test, *this, name) {}
+        : replica(test.loop),
+          jobs(test.loop, test, metrics),
+          trends(jobs, replica, test, *this, name) {}
     void add(api::RpcMethod, api::RpcHandler added) override { handler = std::move(added); }
 
     api::RpcHandler handler;  ///< Empty: release 0.2.0.
@@ -28,6 +30,7 @@ class TrendsTest : public testing::Test, public Clock, public api::Rpc {
     Counter& applied = metrics.counter("consul.raft.apply", "");
     Histogram& commits = metrics.histogram("consul.raft.commitTime", "");
     FakeReplica replica;
+    JobRunner jobs;
     Trends trends;
   };
 
