@@ -1,2 +1,3 @@
 conclave_library(
-  DEPS base_core base_run base_net api_model api_codec api_http api_http2 agent_rules agent_local)
+  DEPS base_core base_run base_jobs base_net api_model api_codec api_http api_http2 agent_rules
+       agent_local)

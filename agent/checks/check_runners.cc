@@ -62,7 +62,7 @@ CheckRunners::~CheckRunners() {
 }
 
 void CheckRunners::stop() {
-  *stopped_ = true;
+  stopped_ = true;
   for (auto& [id, entry] : entries_) stop(entry);
   entries_.clear();
   counts_.clear();
@@ -214,7 +214,7 @@ void CheckRunners::start_periodic(Entry& entry, Probe probe, Nanos interval) {
 
 Result<void> CheckRunners::report(const std::string& id, CheckStatus status, std::string output) {
   // A 404 would tell the client that its check is gone.
-  if (*stopped_) return fail(ErrorCode::unavailable, "this agent is stopping");
+  if (stopped_) return fail(ErrorCode::unavailable, "this agent is stopping");
   const auto entry = entries_.find(id);
   if (entry == entries_.end()) return unknown_check(id);
   auto* runner = std::get_if<std::shared_ptr<TtlRunner>>(&entry->second.runner);
@@ -230,16 +230,14 @@ Result<void> CheckRunners::report(const std::string& id, CheckStatus status, std
   return {};
 }
 
-void CheckRunners::start_reaper() { loop_.spawn("reaper", run_reaper(this, stopped_)); }
-
-Task<void> CheckRunners::run_reaper(CheckRunners* self, std::shared_ptr<bool> stopped) {
-  Loop& loop = self->loop_;
-  while (!*stopped) {
-    self->reap();
-    if (self->agent_tls_) self->tls_contexts_.clear();
-    self->local_.mark_alive();
-    co_await sleep_for(loop, reap_interval);
-  }
+JobSpec CheckRunners::reaper_job() {
+  const auto run = [this] {
+    reap();
+    if (agent_tls_) tls_contexts_.clear();
+    local_.mark_alive();
+    return JobResult();
+  };
+  return {.name = "service_reaping", .period = reap_interval, .run = run};
 }
 
 void CheckRunners::reap() {

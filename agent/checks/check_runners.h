@@ -15,6 +15,7 @@
 #include "agent/local/local_state.h"
 #include "agent/rules/definitions.h"
 #include "base/core/rng.h"
+#include "base/jobs/job.h"
 #include "base/net/tls/tls_context.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -45,7 +46,7 @@ class CheckRunners final : public CheckObserver {
   void use_tls(std::optional<AgentTls> tls);
 
   /// Calls reap() every 30 s, and rereads the files of AgentTls as often.
-  void start_reaper();
+  JobSpec reaper_job();
   /// Deregisters each service with a check that has been critical for longer than its
   /// DeregisterCriticalServiceAfter.
   void reap();
@@ -78,7 +79,6 @@ class CheckRunners final : public CheckObserver {
   /// A client must offer HTTP/2 in the TLS handshake.
   std::shared_ptr<TlsContext> tls_of(const api::CheckDefinition& check, bool http2);
   Definition with_server_name(Definition check) const;
-  static Task<void> run_reaper(CheckRunners* self, std::shared_ptr<bool> stopped);
   static void stop(Entry& entry);
 
   Loop& loop_;
@@ -91,8 +91,7 @@ class CheckRunners final : public CheckObserver {
   std::map<std::pair<bool, bool>, std::shared_ptr<TlsContext>> tls_contexts_;
   std::map<std::string, Entry> entries_;
   std::map<CheckType, std::size_t> counts_;  ///< Number of entries of each type.
-  /// The reaper keeps it when this object is gone.
-  std::shared_ptr<bool> stopped_ = std::make_shared<bool>(false);
+  bool stopped_ = false;
 };
 
 }  // namespace conclave::agent

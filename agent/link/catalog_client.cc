@@ -10,6 +10,7 @@
 #include "api/codec/writer.h"
 #include "api/http/target.h"
 #include "base/core/percent.h"
+#include "base/core/reason_text.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -47,19 +48,17 @@ std::string body_of(api::Response& response) {
   return {};
 }
 
-ErrorCode code_of(int status, std::string_view text) {
+ErrorCode code_of(int status, Reason reason) {
   if (status == 403) return ErrorCode::denied;
-  if (text.contains("No cluster leader") || text.contains("No known Consul servers")) {
-    return ErrorCode::no_leader;
-  }
-  return ErrorCode::failed;
+  return reason == Reason::no_leader ? ErrorCode::no_leader : ErrorCode::failed;
 }
 
 Result<std::string> text_of(api::Response& response, const std::string& path) {
   std::string text = body_of(response);
   if (response.status == 200) return text;
   if (text.empty()) text = path + " was answered with status " + std::to_string(response.status);
-  return fail(code_of(response.status, text), text);
+  const Reason reason = reason_of_text(text);
+  return fail(code_of(response.status, reason), reason, text);
 }
 
 /// nullopt: the write did not come too late.

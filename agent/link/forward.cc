@@ -112,7 +112,7 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
       is_carried ? std::nullopt : api::wait_of(request, options_.waits);
   const bool repeats = api::may_be_repeated(request);
   std::optional<Nanos> failing_since;
-  while (!stopped_) {
+  while (!job_.is_stopped()) {
     const Nanos now = clock_.boot_now();
     if (server_.empty()) {
       const Nanos left =
@@ -123,7 +123,7 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
     // Until the leader has admitted it, this process may be a copy of another, with the same id.
     if (!presented_ && !paused_ && !request.header(api::agent_write_header).empty()) {
       if (!presenting_) co_await present(server_);
-      while (presenting_ && !stopped_) co_await looked_.wait_for(answer_max);
+      while (presenting_ && !job_.is_stopped()) co_await looked_.wait_for(answer_max);
       if (!presented_) co_return text_response(500, refusal_);
       continue;
     }
@@ -140,7 +140,7 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
                                {.moves = repeats, .blocks = wait.has_value(), .cancel = cancel});
     if (answer) {
       if (!is_leaderless(*answer)) co_return std::move(*answer);
-      answer = fail(ErrorCode::io, std::string(api::no_cluster_leader));
+      answer = fail(ErrorCode::io, Reason::no_leader, std::string(api::no_cluster_leader));
     }
     const Error& error = answer.error();
     if ((cancel != nullptr && cancel->is_cancelled()) || !is_of_the_link(error)) {
@@ -154,12 +154,12 @@ Task<api::Response> Link::forward(api::Request request, std::shared_ptr<api::Cal
     const Nanos failed_at = clock_.boot_now();
     const bool was_blocked = wait && failed_at - now > options_.hold;
     if (!failing_since || was_blocked) failing_since = was_blocked ? failed_at : now;
-    const bool has_answered = error.message == api::no_cluster_leader;
+    const bool has_answered = error.reason == Reason::no_leader;
     const Nanos longest = options_.hold + (has_answered ? Nanos{} : look_max);
     if (failed_at - *failing_since >= longest) co_return failed_response(error);
     repeated_.add();
     // Wait until it is known whether that server is alive.
-    while (looks_ == seen && server_ == server && !stopped_) {
+    while (looks_ == seen && server_ == server && !job_.is_stopped()) {
       if (!co_await looked_.wait_for(look_max)) break;
     }
   }

@@ -38,73 +38,56 @@ Nanos with_spread(Nanos time, Rng& rng) { return time / 2 + up_to(time / 2, rng)
 
 }  // namespace
 
-Link::Link(Loop& main, const Clock& clock, api::LastingRpc& rpc, ServerCalls& calls,
-           ServerList& servers, LinkOptions options, Rng rng, Metrics& metrics)
-    : main_(main),
-      clock_(clock),
+Link::Link(JobRunner& jobs, api::LastingRpc& rpc, ServerCalls& calls, ServerList& servers,
+           LinkOptions options, Rng rng)
+    : main_(jobs.loop()),
+      clock_(jobs.clock()),
       rpc_(rpc),
       calls_(calls),
       servers_(servers),
       options_(std::move(options)),
       rng_(rng),
-      moves_(metrics.counter("consul.client.moves", "Times the agent switched servers")),
-      repeated_(metrics.counter("consul.client.repeated",
-                                "Requests retried after losing the server connection")),
-      under_way_(metrics.gauge("consul.client.requests", "Requests in flight to servers")),
-      wake_(main),
-      looked_(main) {}
-
-void Link::start() {
-  down_since_ = clock_.boot_now();
-  main_.spawn("link", keep_linked());
-}
-
-void Link::stop() {
-  stopped_ = true;
-  wake_.notify_all();
-  looked_.notify_all();
-}
+      moves_(jobs.metrics().counter("consul.client.moves", "Times the agent switched servers")),
+      repeated_(jobs.metrics().counter("consul.client.repeated",
+                                       "Requests retried after losing the server connection")),
+      under_way_(jobs.metrics().gauge("consul.client.requests", "Requests in flight to servers")),
+      looked_(main_),
+      job_(jobs.add({.name = "server_link",
+                     .begin = [this] { down_since_ = clock_.boot_now(); },
+                     .end = [this] { looked_.notify_all(); },
+                     .run = [this](JobRun) { return connect_or_renew(); }})) {}
 
 void Link::resume() {
   paused_ = false;
   look_now();
 }
 
-void Link::look_now() {
-  poked_ = true;
-  wake_.notify_all();
-}
-
-Task<void> Link::keep_linked() {
-  while (!stopped_) {
-    if (server_.empty()) {
-      co_await connect();
-      continue;
-    }
-    if (!poked_) co_await wake_.wait_for(with_spread(options_.renew_period, rng_));
-    poked_ = false;
-    if (stopped_ || paused_) continue;
+Task<JobResult> Link::connect_or_renew() {
+  if (server_.empty()) co_return co_await connect();
+  if (!paused_) {
     co_await renew();
-    if (!server_.empty() && clock_.boot_now() >= next_rebalance_) co_await rebalance();
+    if (server_.empty()) co_return JobResult(fail(ErrorCode::io, why_), Nanos{});
+    if (clock_.boot_now() >= next_rebalance_) co_await rebalance();
   }
+  co_return with_spread(options_.renew_period, rng_);
 }
 
 /// One round over all servers; when none answers, a pause that grows.
-Task<void> Link::connect() {
-  poked_ = false;
+Task<JobResult> Link::connect() {
   // The last round accepts a server that does not reach the leader, too: it can answer reads.
   for (const bool choosy : {true, false}) {
     std::set<std::string> tried;
     for (std::string address; !(address = next(servers_, lost_, rng_, tried)).empty();) {
-      if (stopped_) co_return;
-      if (co_await try_server(address, choosy)) co_return;
+      if (job_.is_stopped()) co_return JobResult();
+      if (co_await try_server(address, choosy)) co_return with_spread(options_.renew_period, rng_);
     }
     if (servers_.addresses().size() < 2) break;
   }
   if (servers_.addresses().empty()) why_.clear();
   const Nanos longest = std::min(back_off_max, back_off_min * (1 << std::min(failures_, 5u)));
   ++failures_;
-  if (!poked_) co_await wake_.wait_for(with_spread(longest, rng_));
+  co_return JobResult(fail(ErrorCode::io, why_.empty() ? "no servers are known" : why_),
+                      with_spread(longest, rng_));
 }
 
 /// True if the agent uses that server from now on.
@@ -124,7 +107,7 @@ Task<bool> Link::try_server(std::string address, bool choosy) {
     why_ = address + " cannot reach the leader";
     co_return false;
   }
-  if (stopped_) co_return false;
+  if (job_.is_stopped()) co_return false;
   settle_on(address, *standing);
   co_return true;
 }
@@ -172,7 +155,7 @@ Task<void> Link::renew() {
 Task<void> Link::find_better() {
   const std::string left = server_;
   for (const std::string& address : servers_.shuffled(left, rng_)) {
-    if (address == left || stopped_) co_return;
+    if (address == left || job_.is_stopped()) co_return;
     if (!co_await try_server(address, true)) continue;
     log_info("agent", "disconnected from a server that cannot reach the leader: address={}", left);
     give_up_calls(left);
@@ -205,7 +188,7 @@ Task<void> Link::present(std::string address) {
   refusal_ = done ? "" : done.error().message;
   is_duplicate_ = !done && done.error().code == ErrorCode::exists;
   looked_.notify_all();
-  if (stopped_) co_return;
+  if (job_.is_stopped()) co_return;
   if (!done) {
     if (said_.is_new(done.error().message, clock_.boot_now())) {
       log_warn("agent", "this node is not in the member table yet: {}", done.error().message);
@@ -238,7 +221,7 @@ void Link::note_contact(const ServerCalls::HoldState& standing) {
 
 Task<bool> Link::wait_for_server(Nanos timeout) {
   const Nanos deadline = clock_.boot_now() + timeout;
-  while (server_.empty() && !stopped_) {
+  while (server_.empty() && !job_.is_stopped()) {
     const Nanos left = deadline - clock_.boot_now();
     if (left <= Nanos{}) break;
     co_await looked_.wait_for(left);

@@ -21,6 +21,7 @@
 #include "api/rpc/upstream.h"
 #include "base/core/result.h"
 #include "base/core/rng.h"
+#include "base/jobs/runner.h"
 #include "base/net/repeats.h"
 #include "base/run/clock.h"
 #include "base/run/condition.h"
@@ -63,16 +64,14 @@ struct LinkOptions {
 class Link final : public api::Upstream {
  public:
   /// All references outlive this object.
-  Link(Loop& main, const Clock& clock, api::LastingRpc& rpc, ServerCalls& calls,
-       ServerList& servers, LinkOptions options, Rng rng, Metrics& metrics);
+  Link(JobRunner& jobs, api::LastingRpc& rpc, ServerCalls& calls, ServerList& servers,
+       LinkOptions options, Rng rng);
 
-  void start();
-  void stop();
   /// Stops renewing the lease, because this node leaves; resume() if that failed.
   void pause() { paused_ = true; }
   void resume();
   /// Tries the servers now instead of after a pause, because new ones are known.
-  void look_now();
+  void look_now() { job_.wake(); }
   /// Called whenever a server is reached, and when this node has been listed.
   void on_reached(std::function<void()> listener) { reached_ = std::move(listener); }
   /// Called whenever the agent has moved. Calls at the previous server go on there.
@@ -104,8 +103,8 @@ class Link final : public api::Upstream {
  private:
   class StallDetector;
 
-  Task<void> keep_linked();
-  Task<void> connect();
+  Task<JobResult> connect_or_renew();
+  Task<JobResult> connect();
   Task<bool> try_server(std::string address, bool choosy);
   Task<void> renew();
   Task<void> rebalance();
@@ -160,11 +159,9 @@ class Link final : public api::Upstream {
   bool listed_ = false;
   bool translates_ = false;
   bool paused_ = false;
-  bool poked_ = false;
-  bool stopped_ = false;
   Repeats said_;
-  Condition wake_;    ///< keep_linked() has something to do.
   Condition looked_;  ///< looks_ has changed, or a server is in use.
+  Job& job_;
 };
 
 }  // namespace conclave::agent

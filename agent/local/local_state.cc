@@ -39,7 +39,6 @@ LocalState::LocalState(Loop& loop, const Clock& clock, LocalOptions options, Rng
       files_(options_.data_dir),
       rng_(rng),
       loop_(loop),
-      changes_(loop),
       status_changes_(metrics) {
   image_.node = options_.node;
 }
@@ -52,7 +51,7 @@ void LocalState::set_options(LocalOptions options) {
   // The data directory is where it was at start-up.
   options.data_dir = options_.data_dir;
   options_ = std::move(options);
-  changes_.notify_all();
+  on_change_();
 }
 
 Result<void> LocalState::register_service(api::ServiceDefinition service, Origin origin,
@@ -325,7 +324,7 @@ Condition& LocalState::changes_of(const std::string& service_id) {
 
 /// A check of the node says something about all that runs on it.
 void LocalState::tell_of(const std::string& service_id) {
-  changes_.notify_all();
+  on_change_();
   if (service_id.empty()) {
     for (auto& [id, waiter] : changes_of_) waiter.notify_all();
   } else if (const auto waiter = changes_of_.find(service_id); waiter != changes_of_.end()) {

@@ -112,8 +112,8 @@ class LocalState {
   /// Ids of the services of that name.
   std::vector<std::string> services_named(const std::string& name) const;
 
-  /// Woken at every change of anything above.
-  Condition& changes() { return changes_; }
+  /// Sets the one listener that is called at every change of anything above.
+  void on_change(std::function<void()> listener) { on_change_ = std::move(listener); }
   /// Woken when that service, one of its checks or one of the node's may have changed; "" = the
   /// node's alone. For those of whom there may be one for each service.
   Condition& changes_of(const std::string& service_id);
@@ -160,7 +160,7 @@ class LocalState {
   AgentFiles files_;
   Rng rng_;
   Loop& loop_;
-  Condition changes_;
+  std::function<void()> on_change_ = [] {};
   std::map<std::string, Condition> changes_of_;  ///< By service; those that somebody waited for.
   StatusChanges status_changes_;
   CheckObserver* observer_ = nullptr;

@@ -19,55 +19,52 @@ constexpr Nanos refusal_pause = std::chrono::minutes(1);
 constexpr std::size_t blocked_named_max = 10;
 /// After so many failed attempts in a row, the failure is reported as a problem.
 constexpr unsigned lasting_failures = 2;
-/// Part of the servers' error when a live node already has the name.
-constexpr std::string_view name_refusal = "is reserved by node";
 
 }  // namespace
 
-Syncer::Syncer(Loop& loop, const Clock& clock, LocalState& local, CatalogClient& catalog,
-               SyncOptions options, Rng rng)
-    : loop_(loop),
-      clock_(clock),
+Syncer::Syncer(JobRunner& jobs, LocalState& local, CatalogClient& catalog, SyncOptions options,
+               Rng rng)
+    : loop_(jobs.loop()),
+      clock_(jobs.clock()),
       local_(local),
       catalog_(catalog),
       options_(std::move(options)),
       rng_(rng),
-      turns_(loop) {}
+      turns_(loop_),
+      job_(jobs.add({.name = "anti_entropy",
+                     .begin = [this] { local_.on_change([this] { wake(); }); },
+                     .run = [this](JobRun run) { return sync_due(run); }})) {}
 
-void Syncer::start() {
-  next_full_ = clock_.boot_now();
-  loop_.spawn("sync", run(this, stopped_));
-}
-
-void Syncer::stop() {
-  if (std::exchange(*stopped_, true)) return;
-  local_.changes().notify_all();
+void Syncer::wake() {
+  is_woken_ = true;
+  job_.wake();
 }
 
 void Syncer::sync_soon() {
   const bool told = nodes_ > 0 && failures_ == 0;
   const Nanos delay = told ? reached_delay(nodes_, rng_.next()) : Nanos{};
   next_full_ = std::min(next_full_, clock_.boot_now() + delay);
-  local_.changes().notify_all();
+  wake();
 }
 
-Task<void> Syncer::run(Syncer* self, std::shared_ptr<bool> stopped) {
-  bool woken = false;
-  while (!*stopped) {
-    const std::optional<Nanos> output_due = self->local_.release_due_outputs();
-    if (self->clock_.boot_now() >= self->next_full_) {
-      co_await self->full_sync();
-      continue;
-    }
+Task<JobResult> Syncer::sync_due(JobRun run) {
+  std::optional<Nanos> output_due;
+  for (; !run.is_cancelled(); is_woken_ = false) {
+    output_due = local_.release_due_outputs();
     // After a failure the next full sync retries everything, but a new change is sent at once.
-    if ((self->failures_ == 0 || woken) && !self->local_.image().in_sync()) {
-      woken = false;
-      co_await self->push();
-      continue;
+    if (clock_.boot_now() >= next_full_) {
+      co_await full_sync();
+    } else if ((failures_ == 0 || is_woken_) && !local_.image().in_sync()) {
+      co_await push();
+    } else {
+      break;
     }
-    const Nanos until = std::min(self->next_full_, output_due.value_or(self->next_full_));
-    woken = co_await self->local_.changes().wait_for(until - self->clock_.boot_now());
   }
+  const Nanos pause = std::min(next_full_, output_due.value_or(next_full_)) - clock_.boot_now();
+  if (failures_ == 0) co_return pause;
+  co_return JobResult(
+      fail(ErrorCode::failed, last_failure_.empty() ? "no leader can be reached" : last_failure_),
+      pause);
 }
 
 Task<void> Syncer::take_turn() {
@@ -170,7 +167,7 @@ Task<bool> Syncer::pass() {
 Task<Syncer::Verdict> Syncer::carry_out_all(std::vector<SyncOperation> operations) {
   Verdict verdict = Verdict::done;
   for (const SyncOperation& operation : operations) {
-    if (*stopped_) co_return Verdict::hopeless;
+    if (job_.is_stopped()) co_return Verdict::hopeless;
     const Result<void> done = co_await carry_out(operation);
     if (done) continue;
     verdict = Verdict::refused;
@@ -288,7 +285,7 @@ Task<Result<void>> Syncer::send(CatalogRegistration body, std::string token) {
   const bool with_node = !body.skip_node_update;
   Result<void> done = co_await add(std::move(body), std::move(token));
   if (!done && done.error().code != ErrorCode::denied) {
-    if (done.error().message.contains(name_refusal)) local_.name_refused();
+    if (done.error().reason == Reason::node_name_taken) local_.name_refused();
     co_return done;
   }
   const std::string what = service          ? "service=" + service->id

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +17,7 @@
 #include "agent/rules/sync_plan.h"
 #include "base/core/duration.h"
 #include "base/core/rng.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/condition.h"
 #include "base/run/loop.h"
@@ -36,15 +36,13 @@ struct SyncOptions {
 
 class Syncer {
  public:
-  Syncer(Loop& loop, const Clock& clock, LocalState& local, CatalogClient& catalog,
-         SyncOptions options, Rng rng);
-  ~Syncer() { stop(); }
+  /// The job begins with a full sync.
+  Syncer(JobRunner& jobs, LocalState& local, CatalogClient& catalog, SyncOptions options, Rng rng);
   Syncer(const Syncer&) = delete;
   Syncer& operator=(const Syncer&) = delete;
 
-  /// Begins with a full sync.
-  void start();
-  void stop();
+  /// Sends nothing more, although the other jobs go on.
+  void stop() { job_.stop(); }
 
   /// Call when a server or a leader is reachable again. Starts a full sync: now if there is
   /// something to send, otherwise within seconds.
@@ -60,7 +58,8 @@ class Syncer {
   /// `hopeless`: the remaining operations were not tried, because they would have failed, too.
   enum class Verdict { done, refused, hopeless };
 
-  static Task<void> run(Syncer* self, std::shared_ptr<bool> stopped);
+  void wake();
+  Task<JobResult> sync_due(JobRun run);
   Task<void> take_turn();
   void end_turn(std::uint64_t covers);
   Task<bool> pass();
@@ -100,7 +99,8 @@ class Syncer {
   std::string last_failure_;
   std::string reported_problem_;
   std::size_t nodes_ = 0;  ///< In the cluster, at the last successful full sync; 0 = never.
-  std::shared_ptr<bool> stopped_ = std::make_shared<bool>(false);
+  bool is_woken_ = false;  ///< Something has changed since the job last sent anything.
+  Job& job_;
 };
 
 }  // namespace conclave::agent

@@ -91,25 +91,25 @@ FleetAgent::FleetAgent(Loop& loop, Metrics& metrics, const FleetPlan& plan, std:
       rpc_(
           loop, {}, [this] { return rpc_identity(); },
           [this](const api::RpcIdentity& other) { met(other); }, nullptr, metrics),
-      membership_(loop, system_clock(), rpc_, handlers_, {.card = card_},
+      jobs_(loop, system_clock(), metrics),
+      sync_jobs_(loop, system_clock(), metrics),
+      membership_(jobs_, rpc_, handlers_, {.card = card_},
                   {.learnt = [this](const std::vector<std::string>& addresses,
                                     bool all) { servers_.learn(addresses, all); },
                    .connected = [this] { return link_.is_connected(); },
                    .give_up = [](const std::string&) {}}),
-      link_(loop, system_clock(), rpc_, *this, servers_, link_options(card_), Rng(random_u64()),
-            metrics),
+      link_(jobs_, rpc_, *this, servers_, link_options(card_), Rng(random_u64())),
       local_(loop, system_clock(), local_options(card_), Rng(random_u64())),
       catalog_(link_),
-      syncer_(loop, system_clock(), local_, catalog_,
-              {.cluster_size = [this] { return count_members(); }}, Rng(random_u64())) {
+      syncer_(sync_jobs_, local_, catalog_, {.cluster_size = [this] { return count_members(); }},
+              Rng(random_u64())) {
   servers_.learn(plan.servers, true);
 }
 
 void FleetAgent::stop() {
   if (std::exchange(stopped_, true)) return;
-  syncer_.stop();
-  membership_.stop();
-  link_.stop();
+  sync_jobs_.stop();
+  jobs_.stop();
   rpc_.stop();
 }
 
@@ -154,7 +154,7 @@ void FleetAgent::register_services() {
     CONCLAVE_ASSERT_WHY(done.has_value(), "the fleet's own definitions are valid");
   }
   link_.on_reached([this] { syncer_.sync_soon(); });
-  syncer_.start();
+  sync_jobs_.start();
 }
 
 std::size_t FleetAgent::unsynced() const {

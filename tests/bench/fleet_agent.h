@@ -45,7 +45,7 @@ class FleetAgent final : private agent::ServerCalls {
   FleetAgent(const FleetAgent&) = delete;
   FleetAgent& operator=(const FleetAgent&) = delete;
 
-  void start() { link_.start(); }
+  void start() { jobs_.start(); }
   void stop();
   /// Stops renewing its lease: to the servers it has failed.
   void pause() { link_.pause(); }
@@ -88,6 +88,8 @@ class FleetAgent final : private agent::ServerCalls {
   NoHandlers handlers_;
   agent::ServerList servers_;
   api::RpcClient rpc_;
+  JobRunner jobs_;
+  JobRunner sync_jobs_;  ///< Starts when the services are registered.
   daemon::AgentMembership membership_;
   agent::Link link_;
   agent::LocalState local_;

@@ -112,12 +112,12 @@ class Asking : public testing::Test {
                                        ViewLimits{.found_max = 3, .idle_max = 10min}, metrics);
     views->set_options(options);
     fake.set("/v1/internal/dns/service/web", crowd(2));
-    link.start();
+    jobs.start();
     EXPECT_TRUE(run_until([this] { return link.is_connected(); }));
   }
   ~Asking() override {
     directory.stop();
-    link.stop();
+    jobs.stop();
     run_for(20ms);
   }
 
@@ -168,7 +168,8 @@ class Asking : public testing::Test {
   AheadClock clock;
   FakeServers fake{loop};
   agent::ServerList servers{""};
-  agent::Link link{loop, clock, fake, fake, servers, link_options(), Rng(7), metrics};
+  JobRunner jobs{loop, clock, metrics};
+  agent::Link link{jobs, fake, fake, servers, link_options(), Rng(7)};
   LinkDirectory directory{loop, loop, clock, link, directory_options(), Rng(3)};
   DnsOptions options;
   std::unique_ptr<DnsCache> views;

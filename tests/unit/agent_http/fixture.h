@@ -106,7 +106,9 @@ class AgentHttp : public testing::Test {
   CatalogClient catalog{fake};
   Metrics metrics;
   CheckRunners checks{loop, clock, local, {}, Rng(2)};
-  Syncer syncer{loop, clock, local, catalog, {}, Rng(3)};
+  Metrics job_metrics;
+  JobRunner jobs{loop, clock, job_metrics};
+  Syncer syncer{jobs, local, catalog, {}, Rng(3)};
   FakeHost host;
   AgentContext context{loop,  clock, local, checks, syncer, host, metrics, {.debug_enabled = true},
                        Rng(4)};

@@ -109,7 +109,7 @@ class LinkTest : public testing::Test {
  protected:
   LinkTest() { servers.learn({"a", "b"}, true); }
   ~LinkTest() override {
-    link.stop();
+    jobs.stop();
     run_for(20ms);
   }
 
@@ -131,7 +131,7 @@ class LinkTest : public testing::Test {
     return holds();
   }
   void connect() {
-    link.start();
+    jobs.start();
     ASSERT_TRUE(run_until([this] { return link.is_connected() && link.is_listed(); }));
   }
   static Task<void> keep(Link* over, api::Request request, std::optional<api::Response>* out) {
@@ -156,7 +156,8 @@ class LinkTest : public testing::Test {
   FakeServers fake{loop};
   ServerList servers{""};
   ShiftedClock clock;
-  Link link{loop, clock, fake, fake, servers, options(), Rng(7), metrics};
+  JobRunner jobs{loop, clock, metrics};
+  Link link{jobs, fake, fake, servers, options(), Rng(7)};
   std::optional<api::Response> answer;
 };
 

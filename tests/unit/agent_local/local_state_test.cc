@@ -307,15 +307,11 @@ TEST_F(Local, node_information_that_changes_is_to_be_sent) {
 
 TEST_F(Local, every_change_wakes_those_who_wait_for_one) {
   int woken = 0;
+  state.on_change([&woken] { ++woken; });
   const auto expect_wake = [&](auto change) {
-    loop.spawn("wait", [](LocalState* local, int* count) -> Task<void> {
-      *count += co_await local->changes().wait_for(1h) ? 1 : 0;
-    }(&state, &woken));
-    loop.run_ready();
     const int before = woken;
     change();
-    loop.run_ready();
-    EXPECT_EQ(woken, before + 1);
+    EXPECT_GT(woken, before);
   };
   expect_wake([&] { register_web({ttl_definition()}); });
   expect_wake([&] { state.update_check("service:web", CheckStatus::passing, ""); });

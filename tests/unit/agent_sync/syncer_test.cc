@@ -38,7 +38,9 @@ class Sync : public testing::Test {
   LocalState local{loop, clock, local_options(), Rng(1)};
   FakeCatalog fake{loop};
   CatalogClient catalog{fake};
-  Syncer syncer{loop, clock, local, catalog, {}, Rng(2)};
+  Metrics metrics;
+  JobRunner jobs{loop, clock, metrics, JobRunner::Timing::manual};
+  Syncer syncer{jobs, local, catalog, {}, Rng(2)};
 };
 
 TEST_F(Sync, a_push_brings_service_checks_and_node_in_one_call) {
@@ -267,7 +269,8 @@ class SyncWithTokens : public Sync {
   void push_with_tokens() { result_of(loop, push_once(&with_tokens)); }
 
   OwnTokens tokens{access(), ""};
-  Syncer with_tokens{loop, clock, local, catalog, {.tokens = &tokens}, Rng(2)};
+  JobRunner other_jobs{loop, clock, metrics};
+  Syncer with_tokens{other_jobs, local, catalog, {.tokens = &tokens}, Rng(2)};
 };
 
 TEST_F(SyncWithTokens, the_node_comes_first_and_each_is_written_with_its_own) {
@@ -334,7 +337,7 @@ TEST_F(Sync, passes_do_not_overlap_and_waiting_pushes_share_one) {
 
 TEST_F(Sync, the_loop_syncs_at_start_and_at_every_change) {
   register_web();
-  syncer.start();
+  jobs.start();
   ASSERT_TRUE(turn_until(loop, [&] { return fake.rows.services.contains("web"); }));
   local.update_check("service:web", CheckStatus::passing, "ok");
   ASSERT_TRUE(
@@ -346,12 +349,12 @@ TEST_F(Sync, the_loop_syncs_at_start_and_at_every_change) {
 
 TEST_F(Sync, the_loop_compares_again_after_its_interval) {
   register_web();
-  syncer.start();
+  jobs.start();
   ASSERT_TRUE(turn_until(loop, [&] { return count("GET /v1/health/node/n1") == 1; }));
   ASSERT_TRUE(turn_until(loop, [&] { return fake.rows.services.contains("web"); }));
   fake.rows.services.clear();
   clock.advance(68s);
-  local.changes().notify_all();
+  jobs.run_due();
   ASSERT_TRUE(turn_until(loop, [&] { return fake.rows.services.contains("web"); }));
   syncer.stop();
 }
@@ -359,7 +362,7 @@ TEST_F(Sync, the_loop_compares_again_after_its_interval) {
 TEST_F(Sync, the_loop_tries_again_after_a_failure) {
   register_web();
   fake.refusals["/v1/catalog/node-services/n1"] = {500, "No cluster leader"};
-  syncer.start();
+  jobs.start();
   ASSERT_TRUE(turn_until(loop, [&] { return fake.calls.size() == 1; }));
   fake.refusals.clear();
   syncer.sync_soon();
@@ -369,26 +372,26 @@ TEST_F(Sync, the_loop_tries_again_after_a_failure) {
 
 TEST_F(Sync, who_has_told_everything_looks_again_seconds_after_a_server_is_back) {
   register_web();
-  syncer.start();
+  jobs.start();
   ASSERT_TRUE(turn_until(loop, [&] { return count("GET /v1/health/node/n1") == 1; }));
   ASSERT_TRUE(turn_until(loop, [&] { return fake.rows.services.contains("web"); }));
   fake.rows.services.clear();
   syncer.sync_soon();
   clock.advance(3s);
-  local.changes().notify_all();
+  jobs.run_due();
   ASSERT_TRUE(turn_until(loop, [&] { return fake.rows.services.contains("web"); }));
   syncer.stop();
 }
 
 TEST_F(Sync, the_loop_sends_a_deferred_output_when_it_is_due) {
   register_web();
-  syncer.start();
+  jobs.start();
   ASSERT_TRUE(turn_until(loop, [&] { return all_in_sync(); }));
   local.update_check("service:web", CheckStatus::critical, "later");
   loop.run_ready();
   EXPECT_EQ(fake.rows.checks.at("service:web").output, "");
   clock.advance(451s);
-  local.changes().notify_all();
+  jobs.run_due();
   ASSERT_TRUE(
       turn_until(loop, [&] { return fake.rows.checks.at("service:web").output == "later"; }));
   syncer.stop();
