@@ -9,7 +9,6 @@
 #include "base/run/random.h"
 #include "base/run/run_apart.h"
 #include "base/run/run_on.h"
-#include "base/run/sleep.h"
 #include "cli/agent/config/read_files.h"
 #include "cli/agent/process/options.h"
 
@@ -31,6 +30,7 @@ AgentPart::AgentPart(const AgentConfig& config, const Identity& identity, Loop& 
       cluster_(cluster),
       tokens_(tokens),
       callbacks_(std::move(callbacks)),
+      jobs_(loop_, clock, metrics),
       local_(loop_, clock, local_options(config, identity), Rng(random_u64()), &metrics),
       catalog_(upstream),
       grants_(loop_, clock, upstream, tokens, grant_options(config)),
@@ -40,10 +40,15 @@ AgentPart::AgentPart(const AgentConfig& config, const Identity& identity, Loop& 
             return look_up_node(std::move(node), std::move(token));
           },
           Rng(random_u64())),
-      syncer_(loop_, clock, local_, catalog_, sync_options(), Rng(random_u64())),
+      syncer_(jobs_, local_, catalog_, sync_options(), Rng(random_u64())),
       context_{loop_, clock,   local_,         checks_,           syncer_,
                *this, metrics, http_options(), Rng(random_u64()), &grants_},
-      watches_(loop_, own_api(config)) {}
+      watches_(loop_, own_api(config)) {
+  jobs_.add(checks_.reaper_job());
+  jobs_.add({.name = "auto_reload", .period = config_poll_period, .run = [this](JobRun) {
+               return reload_on_change();
+             }});
+}
 
 AgentPart::~AgentPart() { join(); }
 
@@ -65,10 +70,8 @@ void AgentPart::add_routes(api::Router& router) {
 
 void AgentPart::start() {
   loop_.post([this] {
-    checks_.start_reaper();
-    syncer_.start();
+    jobs_.start();
     watches_.follow(config_.watches);
-    loop_.spawn("auto reload", reload_on_change());
   });
   thread_ = run_on_own_thread(loop_);
 }
@@ -80,8 +83,7 @@ void AgentPart::sync_soon() {
 Task<void> AgentPart::stop() { co_await run_on(loop_, stop_on_loop()); }
 
 Task<void> AgentPart::stop_on_loop() {
-  stopped_ = true;
-  syncer_.stop();
+  jobs_.stop();
   checks_.stop();
   co_await watches_.stop();
 }
@@ -163,20 +165,17 @@ Task<Result<void>> AgentPart::reload_now() {
 
 /// Polls, because inotify misses the swapped links of a Kubernetes volume. Reloads once the files
 /// have stayed the same for one period, so that it does not read half of a change.
-Task<void> AgentPart::reload_on_change() {
-  std::string previous;
-  std::string refused = config_.config_stamp;
-  while (!stopped_) {
-    co_await sleep_for(loop_, config_poll_period);
-    if (!config_.auto_reload_config || stopped_) continue;
-    const std::string stamp = stamp_of(config_.config_paths);
-    const bool is_settled = std::exchange(previous, stamp) == stamp;
-    if (!is_settled || stamp == config_.config_stamp || stamp == refused) continue;
-    log_info("agent", "auto-reload config triggered");
-    const auto done = co_await reload();
-    if (!done) log_error("agent", "Failed to reload: {}", done.error().message);
-    refused = done ? config_.config_stamp : stamp;
-  }
+Task<JobResult> AgentPart::reload_on_change() {
+  if (!config_.auto_reload_config) co_return JobResult();
+  const std::string stamp = stamp_of(config_.config_paths);
+  const bool is_settled = std::exchange(polled_stamp_, stamp) == stamp;
+  if (!is_settled || stamp == config_.config_stamp || stamp == refused_stamp_)
+    co_return JobResult();
+  log_info("agent", "auto-reload config triggered");
+  const auto done = co_await reload();
+  if (!done) log_error("agent", "Failed to reload: {}", done.error().message);
+  refused_stamp_ = done ? config_.config_stamp : stamp;
+  co_return done;
 }
 
 Task<Result<void>> AgentPart::check_ready() {

@@ -18,6 +18,7 @@
 #include "agent/sync/syncer.h"
 #include "api/rest/router.h"
 #include "api/rpc/upstream.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/condition.h"
 #include "base/run/loop.h"
@@ -86,7 +87,7 @@ class AgentPart final : public agent::AgentHost {
 
   Task<void> stop_on_loop();
   Task<Result<void>> reload_now();
-  Task<void> reload_on_change();
+  Task<JobResult> reload_on_change();
   void configure_check_tls();
   agent::AgentHttpOptions http_options() const;
 
@@ -97,6 +98,7 @@ class AgentPart final : public agent::AgentHost {
   agent::OwnTokens& tokens_;
   const Callbacks callbacks_;
   Loop loop_{"agent"};
+  JobRunner jobs_;
   agent::LocalState local_;
   agent::CatalogClient catalog_;
   agent::Grants grants_;
@@ -107,7 +109,8 @@ class AgentPart final : public agent::AgentHost {
   Watches watches_;
   Condition reloaded_{loop_};
   bool reloading_ = false;
-  bool stopped_ = false;
+  std::string polled_stamp_;  ///< The stamp of the configuration files at the last poll.
+  std::string refused_stamp_ = config_.config_stamp;
   std::thread thread_;
 };
 

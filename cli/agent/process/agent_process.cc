@@ -74,7 +74,8 @@ class AgentProcess {
   void give_up(const std::string& sentence);
   Task<void> shut_down(bool graceful);
   Task<void> force_end();
-  Task<void> end_metric_intervals();
+  void add_metric_jobs();
+  Task<JobResult> end_metric_interval();
   std::vector<Loop*> all_loops();
   Result<AgentConfig> load_checked();
   Result<void> open_late_https(const AgentConfig& config);
@@ -96,6 +97,9 @@ class AgentProcess {
   bool is_late_https_served_ = false;    ///< Main.
   std::optional<PidFile> pid_file_;
   Loop main_{"main"};
+  JobRunner jobs_{main_, clock_, metrics_};
+  std::vector<StatsdSink> statsd_;
+  Nanos interval_end_{};  ///< Boot time at which the present interval of the metrics ends.
   boost::asio::signal_set signals_;
   std::unique_ptr<TlsPart> tls_;
   std::unique_ptr<Role> role_;
@@ -139,7 +143,7 @@ Result<void> check_not_consuls(const AgentConfig& config) {
 Result<void> AgentProcess::build() {
   CONCLAVE_TRY_ASSIGN(api::RouterOptions routes, router_options(config_));
   CONCLAVE_TRY_ASSIGN(const std::string address, advertised_address(config_));
-  CONCLAVE_TRY_ASSIGN(tls_, TlsPart::open(config_, main_, clock_, metrics_));
+  CONCLAVE_TRY_ASSIGN(tls_, TlsPart::open(config_, jobs_));
   // Ports first: if another process has them, nothing on disk may be touched.
   CONCLAVE_TRY_ASSIGN(Listeners listeners,
                       Listeners::open(config_, tls_->https(), tls_->etcd(), tls_->zookeeper()));
@@ -162,6 +166,7 @@ Result<void> AgentProcess::build() {
                   .ports = std::move(ports),
                   .dns_sockets = std::move(dns_sockets),
                   .tls = *tls_,
+                  .jobs = jobs_,
                   .main = main_,
                   .clock = clock_,
                   .metrics = metrics_,
@@ -195,9 +200,9 @@ Result<void> AgentProcess::begin() {
   main_.post([this, sockets = std::move(sockets)] {
     role_->serve(sockets);
     agent_->start();
-    tls_->start();
-    main_.spawn("metrics", end_metric_intervals());
-    main_.spawn("watchdog", feed_watchdog(main_, all_loops(), watchdog_limit(), &ending_));
+    add_metric_jobs();
+    if (const Nanos limit = watchdog_limit(); limit > Nanos{})
+      jobs_.add(watchdog_job(all_loops(), limit));
     notify_systemd("READY=1");
   });
   return {};
@@ -224,7 +229,7 @@ std::vector<Loop*> AgentProcess::all_loops() {
   return loops;
 }
 
-Task<void> AgentProcess::end_metric_intervals() {
+void AgentProcess::add_metric_jobs() {
   metrics_
       .gauge("consul.version", "Always 1; the labels contain the compatible version of Consul",
              {{"version", std::string(compatible_version)}, {"pre_release", ""}})
@@ -237,23 +242,30 @@ Task<void> AgentProcess::end_metric_intervals() {
                                "Free space on the file system of the data directory");
   Gauge& size =
       metrics_.gauge("conclave.disk.size_bytes", "Size of the file system of the data directory");
-  std::vector<StatsdSink> sinks;
   for (const StatsdOptions& options : config_.statsd) {
-    sinks.emplace_back(options, config_.metrics_without_host ? "" : agent::host_name());
+    statsd_.emplace_back(options, config_.metrics_without_host ? "" : agent::host_name());
   }
-  for (Nanos end = clock_.boot_now(); !ending_;) {
-    std::error_code unknown;
-    const auto disk = std::filesystem::space(identity_.data_dir, unknown);
-    if (!unknown) {
-      free.set(static_cast<double>(disk.available));
-      size.set(static_cast<double>(disk.capacity));
-    }
-    const Nanos now = clock_.boot_now();
-    end = std::max(end + Metrics::interval, now + Metrics::interval / 2);
-    co_await sleep_for(main_, end - now);
-    metrics_.end_interval();
-    for (StatsdSink& sink : sinks) co_await sink.send(&main_, &metrics_);
-  }
+  const auto measure_disk = [this, &free, &size]() -> JobResult {
+    std::error_code error;
+    const auto disk = std::filesystem::space(identity_.data_dir, error);
+    if (error) return fail(ErrorCode::io, identity_.data_dir + ": " + error.message());
+    free.set(static_cast<double>(disk.available));
+    size.set(static_cast<double>(disk.capacity));
+    return {};
+  };
+  jobs_.add({.name = "disk_space", .period = Metrics::interval, .run = measure_disk});
+  interval_end_ = clock_.boot_now() + Metrics::interval;
+  jobs_.add({.name = "metric_intervals", .delay = Metrics::interval, .run = [this](JobRun) {
+               return end_metric_interval();
+             }});
+}
+
+Task<JobResult> AgentProcess::end_metric_interval() {
+  metrics_.end_interval();
+  for (StatsdSink& sink : statsd_) co_await sink.send(&main_, &metrics_);
+  const Nanos now = clock_.boot_now();
+  interval_end_ = std::max(interval_end_ + Metrics::interval, now + Metrics::interval / 2);
+  co_return interval_end_ - now;
 }
 
 void AgentProcess::wait_for_signal() {
@@ -329,7 +341,6 @@ Task<void> AgentProcess::shut_down(bool graceful) {
   if (!must_restart_) notify_systemd("STOPPING=1");
   log_info("agent", "Requesting shutdown");
   exit_code_ = graceful ? 0 : 1;
-  tls_->stop();
   co_await agent_->stop();
   co_await role_->stop_fronts(config_.leave_drain_time);
   role_->stop();

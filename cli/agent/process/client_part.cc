@@ -6,21 +6,19 @@
 
 #include "api/codec/reader.h"
 #include "api/http/target.h"
-#include "api/model/record.h"
 #include "base/core/host_port.h"
 #include "base/core/version.h"
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/agent/process/security/enrol.h"
+#include "daemon/replica/call_leader.h"
 #include "daemon/security/keyring_changes.h"
 
 namespace conclave::cli {
 namespace {
 
-/// How long joining and leaving wait for a server and its leader.
-constexpr Nanos server_wait_max = std::chrono::seconds(7);
-constexpr Nanos leave_max = std::chrono::seconds(7);
+/// How long joining waits for a server and its leader.
 constexpr Nanos listing_max = std::chrono::seconds(10);
 constexpr Nanos exchange_timeout = std::chrono::seconds(3);
 constexpr Nanos poll_interval = std::chrono::milliseconds(100);
@@ -58,11 +56,6 @@ Task<Result<std::string>> answer_keyring(std::shared_ptr<api::ClusterKeyring> ke
 
 std::unexpected<Error> no_server() { return fail(ErrorCode::no_leader, "No known Consul servers"); }
 
-bool may_ask_again(const Error& error) {
-  return error.code == ErrorCode::no_leader || error.code == ErrorCode::io ||
-         error.code == ErrorCode::unknown_outcome;
-}
-
 }  // namespace
 
 daemon::NodeInfo node_info(const AgentConfig& config, const Identity& identity) {
@@ -83,24 +76,23 @@ std::string keyring_path(const AgentConfig& config) {
 }
 
 ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports,
-                       Loop& main, const Clock& clock, Metrics& metrics, agent::ServerList servers,
+                       JobRunner& jobs, agent::ServerList servers,
                        std::shared_ptr<api::ClusterKeyring> keyring, TlsPart& tls,
                        std::function<void(const std::string&)> give_up)
     : config_(config),
       identity_(identity),
-      main_(main),
-      clock_(clock),
+      jobs_(jobs),
       ports_(std::move(ports)),
       keyring_(std::move(keyring)),
       certificates_(tls.nodes()),
       servers_(std::move(servers)),
       rpc_client_(
-          main, {}, [this] { return rpc_identity(); },
-          [this](const api::RpcIdentity& other) { met(other); }, node_tls(), metrics),
+          main_, {}, [this] { return rpc_identity(); },
+          [this](const api::RpcIdentity& other) { met(other); }, node_tls(), jobs.metrics()),
       rpc_server_(
-          main, {}, [this] { return rpc_identity(); },
-          [this](const api::RpcIdentity& other) { met(other); }, metrics),
-      membership_(main, clock, rpc_client_, rpc_server_, membership_options(config, identity, main),
+          main_, {}, [this] { return rpc_identity(); },
+          [this](const api::RpcIdentity& other) { met(other); }, jobs.metrics()),
+      membership_(jobs, rpc_client_, rpc_server_, membership_options(config, identity, main_),
                   {.learnt =
                        [this](const std::vector<std::string>& addresses, bool all) {
                          servers_.learn(addresses, all);
@@ -108,23 +100,25 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
                        },
                    .connected = [this] { return link_.is_connected(); },
                    .give_up = std::move(give_up)}),
-      security_(main, clock, tls, identity, config.node_name,
+      security_(jobs, tls, identity, config.node_name,
                 [this](std::string server, daemon::SecurityCall call) {
                   return tell(std::move(server), std::move(call));
                 }),
-      link_(main, clock, rpc_client_, *this, servers_, link_options(config), Rng(random_u64()),
-            metrics),
+      link_(jobs, rpc_client_, *this, servers_, link_options(config), Rng(random_u64())),
       listener_(
-          main, listener_limits(config), node_tls(),
+          main_, listener_limits(config), node_tls(),
           [this](std::shared_ptr<FramedStream> stream, const Hello& hello) {
             accept(std::move(stream), hello);
           },
-          metrics) {
+          jobs.metrics()) {
   certificates_->on_tightened([this] { rpc_client_.renew_connections(); });
   security_.set_expiry_handler([this] {
     return renew_expired_certificate(main_, config_, identity_, servers_.addresses());
   });
   if (keyring_ == nullptr) return;
+  jobs.add({.name = "keyring",
+            .period = daemon::KeyringChanges::exchange_period,
+            .run = [this](JobRun) { return fetch_keys(); }});
   rpc_server_.add(api::exchange_keyring,
                   [this](api::RpcPeer, std::string body) -> Task<Result<std::string>> {
                     return answer_keyring(keyring_, std::move(body));
@@ -135,35 +129,24 @@ Result<void> ClientPart::start() {
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
   CONCLAVE_TRY(security_.start(config_.against_cluster));
   CONCLAVE_TRY(membership_.start());
-  link_.start();
-  if (keyring_ != nullptr) main_.spawn("keyring", keep_keys());
+  jobs_.start();
   return {};
 }
 
 /// Gets new keys from the server, because they may change while agents run.
-Task<void> ClientPart::keep_keys() {
-  while (!stopped_) {
-    if (link_.is_connected()) {
-      const auto reply =
-          co_await rpc_client_.call(link_.server(), api::exchange_keyring,
-                                    api::encode_record(keyring_->record()), exchange_timeout);
-      const auto record = reply ? api::decode_record<api::KeyringRecord>(*reply)
-                                : Result<api::KeyringRecord>(std::unexpected(reply.error()));
-      if (record) {
-        if (const auto done = keyring_->adopt(*record); !done) {
-          log_error("agent", "cannot adopt the cluster's keyring: {}", done.error().message);
-        }
-      }
-    }
-    co_await sleep_for(main_, daemon::KeyringChanges::exchange_period);
-  }
+Task<JobResult> ClientPart::fetch_keys() {
+  if (!link_.is_connected()) co_return JobResult();
+  CONCLAVE_CO_TRY_ASSIGN(const auto record, co_await daemon::call_node<api::KeyringRecord>(
+                                                &rpc_client_, link_.server(), api::exchange_keyring,
+                                                keyring_->record(), exchange_timeout));
+  const auto done = keyring_->adopt(record);
+  if (done) co_return JobResult();
+  log_error("agent", "cannot adopt the cluster's keyring: {}", done.error().message);
+  co_return std::unexpected(done.error());
 }
 
 void ClientPart::stop() {
-  stopped_ = true;
-  security_.stop();
-  membership_.stop();
-  link_.stop();
+  jobs_.stop();
   listener_.stop();
   rpc_client_.stop();
   rpc_server_.stop();
@@ -200,10 +183,9 @@ Task<Result<void>> ClientPart::greet(std::string address) {
 Task<Result<daemon::SecurityReply>> ClientPart::tell(std::string server,
                                                      daemon::SecurityCall call) {
   call.more = requested_names(config_);
-  const auto reply = co_await rpc_client_.call(std::move(server), api::RpcMethod::tell_security,
-                                               api::encode_record(call), exchange_timeout);
-  if (!reply) co_return std::unexpected(reply.error());
-  co_return api::decode_record<daemon::SecurityReply>(*reply);
+  return daemon::call_node<daemon::SecurityReply>(&rpc_client_, std::move(server),
+                                                  api::RpcMethod::tell_security, std::move(call),
+                                                  exchange_timeout);
 }
 
 Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string address) {
@@ -249,7 +231,7 @@ Task<Result<void>> ClientPart::check_ready() {
     co_return fail(ErrorCode::unavailable, "this node is not in the servers' member list yet");
   }
   const bool has_contact = clock_.boot_now() - link_.last_contact() < config_.node_lease_ttl;
-  if (!has_contact) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!has_contact) co_return daemon::fail_without_leader();
   co_return Result<void>();
 }
 
@@ -271,35 +253,27 @@ Task<Result<void>> ClientPart::leave() {
   // A copy would make the original leave.
   if (servers_.addresses().empty() || link_.is_duplicate()) co_return Result<void>();
   link_.pause();
-  auto left = co_await leave_by(clock_.boot_now() + leave_max);
+  auto left =
+      co_await ask_leader([this](std::string at) { return membership_.leave(std::move(at)); });
+  // A node that the server does not know has already left.
+  if (!left && left.error().code == ErrorCode::not_found) co_return Result<void>();
   if (!left) link_.resume();
   co_return left;
 }
 
-Task<Result<void>> ClientPart::leave_by(Nanos deadline) {
-  Result<void> done = no_server();
-  while (clock_.boot_now() < deadline) {
-    if (co_await link_.wait_for_server(deadline - clock_.boot_now())) {
-      done = co_await membership_.leave(link_.server());
-      // A node that the server does not know has already left.
-      if (!done && done.error().code == ErrorCode::not_found) co_return Result<void>();
-      if (done || !may_ask_again(done.error())) co_return done;
-    }
-    co_await sleep_for(main_, poll_interval);
-  }
-  co_return done;
+Task<Result<void>> ClientPart::force_leave(std::string name, bool prune, std::string token) {
+  co_return co_await ask_leader(
+      [&](std::string at) { return membership_.force_leave(std::move(at), name, prune, token); });
 }
 
-Task<Result<void>> ClientPart::force_leave(std::string name, bool prune, std::string token) {
-  const Nanos deadline = clock_.boot_now() + server_wait_max;
-  Result<void> done = no_server();
-  while (clock_.boot_now() < deadline) {
-    if (!co_await link_.wait_for_server(deadline - clock_.boot_now())) break;
-    done = co_await membership_.force_leave(link_.server(), name, prune, token);
-    if (done || !may_ask_again(done.error())) break;
-    co_await sleep_for(main_, poll_interval);
-  }
-  co_return done;
+Task<Result<void>> ClientPart::ask_leader(ServerCall call) {
+  co_return co_await daemon::retry_for_leader(&jobs_, {.is_idempotent = true},
+                                              [&](Nanos left) { return ask_server(call, left); });
+}
+
+Task<Result<void>> ClientPart::ask_server(ServerCall call, Nanos patience) {
+  if (!co_await link_.wait_for_server(patience)) co_return no_server();
+  co_return co_await call(link_.server());
 }
 
 }  // namespace conclave::cli

@@ -16,6 +16,7 @@
 #include "api/rpc/rpc_client.h"
 #include "api/rpc/rpc_server.h"
 #include "base/core/result.h"
+#include "base/jobs/runner.h"
 #include "base/net/listener.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -31,8 +32,8 @@ namespace conclave::cli {
 
 class ClientPart final : public agent::Cluster, private agent::ServerCalls {
  public:
-  ClientPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports, Loop& main,
-             const Clock& clock, Metrics& metrics, agent::ServerList servers,
+  ClientPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports,
+             JobRunner& jobs, agent::ServerList servers,
              std::shared_ptr<api::ClusterKeyring> keyring, TlsPart& tls,
              std::function<void(const std::string&)> give_up);
 
@@ -60,15 +61,19 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   api::RpcIdentity rpc_identity() const;
   void met(const api::RpcIdentity& other);
   void accept(std::shared_ptr<FramedStream> stream, const Hello& hello);
-  Task<Result<void>> leave_by(Nanos deadline);
+  using ServerCall = std::function<Task<Result<void>>(std::string server)>;
+  /// Asks the leader by way of whichever server this agent uses at each attempt.
+  Task<Result<void>> ask_leader(ServerCall call);
+  Task<Result<void>> ask_server(ServerCall call, Nanos patience);
   Task<Result<daemon::SecurityReply>> tell(std::string server, daemon::SecurityCall call);
   NodeTls node_tls() const { return {keyring_ ? keyring_->tls() : nullptr, certificates_}; }
-  Task<void> keep_keys();
+  Task<JobResult> fetch_keys();
 
   const AgentConfig config_;
   const Identity identity_;
-  Loop& main_;
-  const Clock& clock_;
+  JobRunner& jobs_;
+  Loop& main_ = jobs_.loop();
+  const Clock& clock_ = jobs_.clock();
   ClusterPorts ports_;
   const std::shared_ptr<api::ClusterKeyring> keyring_;  ///< nullptr without `encrypt`.
   const std::shared_ptr<NodeCertificates> certificates_;
@@ -79,7 +84,6 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   CertificateRenewer security_;
   agent::Link link_;
   Listener listener_;
-  bool stopped_ = false;
   std::vector<api::Member> seen_;  ///< The last known member table.
 };
 

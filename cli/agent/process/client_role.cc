@@ -63,8 +63,8 @@ class ClientRole final : public Role {
 ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
                        std::shared_ptr<api::ClusterKeyring> keyring)
     : main_(parts.main),
-      client_(parts.config, parts.identity, std::move(parts.ports), parts.main, parts.clock,
-              parts.metrics, std::move(servers), std::move(keyring), parts.tls, parts.give_up),
+      client_(parts.config, parts.identity, std::move(parts.ports), parts.jobs, std::move(servers),
+              std::move(keyring), parts.tls, parts.give_up),
       queries_(parts.main, client_.link(), parts.metrics),
       views_(parts.main, parts.clock, client_.link(), {}, parts.metrics),
       forwarding_{client_.link(),

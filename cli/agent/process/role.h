@@ -13,6 +13,7 @@
 #include "api/rest/router.h"
 #include "api/rpc/upstream.h"
 #include "base/core/result.h"
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
@@ -65,6 +66,7 @@ struct RoleParts {
   ClusterPorts ports;
   DnsSockets dns_sockets;
   TlsPart& tls;
+  JobRunner& jobs;  ///< Runs on main. The role starts and stops it.
   Loop& main;
   const Clock& clock;
   Metrics& metrics;

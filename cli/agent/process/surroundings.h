@@ -10,6 +10,7 @@
 
 #include "base/core/duration.h"
 #include "base/core/result.h"
+#include "base/jobs/job.h"
 #include "base/run/loop.h"
 #include "cli/agent/config/agent_config.h"
 #include "cli/agent/process/options.h"
@@ -24,10 +25,9 @@ void notify_systemd(const char* state);
 
 /// How long systemd's watchdog (WatchdogSec) waits for a sign of life; zero if there is none.
 Nanos watchdog_limit();
-/// Sends four signs of life per `limit` until `*ending`, but only while all `loops` run, so that
-/// systemd restarts a process that hangs. Returns at once if `limit` is zero. Runs on `main`; all
-/// arguments must outlive it.
-Task<void> feed_watchdog(Loop& main, std::vector<Loop*> loops, Nanos limit, const bool* ending);
+/// Sends four signs of life per `limit`, but only while all `loops` run, so that systemd restarts a
+/// process that hangs. The loops must outlive the job.
+JobSpec watchdog_job(std::vector<Loop*> loops, Nanos limit);
 
 enum class Protocol : std::uint8_t { http, etcd, zookeeper };
 

@@ -1,14 +1,14 @@
 #include "cli/agent/process/surroundings.h"
 
+#include <fmt/format.h>
+
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <utility>
 #if defined(CONCLAVE_HAS_SYSTEMD)
 #include <systemd/sd-daemon.h>
 #endif
-
-#include "base/run/log.h"
-#include "base/run/sleep.h"
 
 namespace conclave::cli {
 
@@ -27,20 +27,26 @@ Nanos watchdog_limit() {
   return std::chrono::microseconds(micros);
 }
 
-Task<void> feed_watchdog(Loop& main, std::vector<Loop*> loops, Nanos limit, const bool* ending) {
-  if (limit <= Nanos::zero()) co_return;
-  while (!*ending) {
-    const auto turned = std::make_shared<std::atomic<std::size_t>>(0);
+JobSpec watchdog_job(std::vector<Loop*> loops, Nanos limit) {
+  auto run = [loops = std::move(loops),
+              turned = std::shared_ptr<std::atomic<std::size_t>>()]() mutable -> JobResult {
+    const std::size_t silent = turned ? loops.size() - *turned : 0;
+    if (turned && silent == 0) notify_systemd("WATCHDOG=1");
+    turned = std::make_shared<std::atomic<std::size_t>>(0);
     for (Loop* loop : loops) loop->post([turned] { ++*turned; });
-    co_await sleep_for(main, limit / signs_in_limit);
-    if (*turned == loops.size()) {
-      notify_systemd("WATCHDOG=1");
-    } else {
-      log_warn("agent",
-               "Event loops are unresponsive, so no watchdog heartbeat is sent: loops={} of={}",
-               loops.size() - *turned, loops.size());
-    }
-  }
+    if (silent == 0) return {};
+    return fail(
+        ErrorCode::unavailable,
+        fmt::format(
+            "Event loops are unresponsive, so no watchdog heartbeat is sent: loops={} of={}",
+            silent, loops.size()));
+  };
+  const Nanos period = limit / signs_in_limit;
+  return {.name = "watchdog",
+          .period = period,
+          .backoff_max = period,
+          .log_as = "agent",
+          .run = std::move(run)};
 }
 
 }  // namespace conclave::cli

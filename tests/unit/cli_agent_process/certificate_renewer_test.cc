@@ -26,21 +26,22 @@ class CertificateRenewerTest : public testing::Test {
     AgentConfig config;
     config.data_dir = scratch_.string();
     config.https_tls.verify = false;
-    tls_ = TlsPart::open(config, loop_, system_clock(), metrics_).value();
+    tls_ = TlsPart::open(config, jobs_).value();
     renewer_ = std::make_unique<CertificateRenewer>(
-        loop_, system_clock(), *tls_, Identity{"id", "127.0.0.1", scratch_.string()}, "name",
+        jobs_, *tls_, Identity{"id", "127.0.0.1", scratch_.string()}, "name",
         [this](const std::string& server, daemon::SecurityCall call) {
           servers_.push_back(server);
           calls_.push_back(std::move(call));
           return reply_with(reply_);
         });
+    jobs_.start();
     renewer_->connect([this] {
       ++followed_;
       return finish_with(obstacle_.empty() ? Result<void>() : refuse(obstacle_));
     });
   }
   ~CertificateRenewerTest() override {
-    renewer_->stop();
+    jobs_.stop();
     loop_.run_ready();
     fs::remove_all(scratch_);
   }
@@ -53,6 +54,7 @@ class CertificateRenewerTest : public testing::Test {
   const fs::path scratch_;
   Metrics metrics_;
   Loop loop_{"keeper"};
+  JobRunner jobs_{loop_, system_clock(), metrics_};
   std::unique_ptr<TlsPart> tls_;
   daemon::SecurityReply reply_{.security = {}, .certificate = {}, .ca_bundle = {}, .ask_again = 1h};
   std::vector<std::string> servers_;

@@ -220,11 +220,11 @@ struct Agent {
                  sizeof socket_buffer_bytes);
     port = port_of(*descriptor);
     http.serve(*descriptor);
-    link.start();
+    jobs.start();
     thread = run_on_own_thread(main);
   }
   ~Agent() {
-    main.post([this] { link.stop(); });
+    main.post([this] { jobs.stop(); });
     main.stop();
     thread.join();
   }
@@ -235,7 +235,8 @@ struct Agent {
   agent::ServerList servers{""};
   api::RpcClient rpc{main,    api::RpcOptions{}, [] { return node("agent", false); },
                      nullptr, nullptr,           metrics};
-  agent::Link link{main, system_clock(), rpc, leases, servers, {.node = "agent"}, Rng(1), metrics};
+  JobRunner jobs{main, system_clock(), metrics};
+  agent::Link link{jobs, rpc, leases, servers, {.node = "agent"}, Rng(1)};
   agent::SharedQueries queries{main, link, metrics};
   agent::ReadCache views{main, system_clock(), link, {}, metrics};
   agent::ForwardContext context{link, queries, views};

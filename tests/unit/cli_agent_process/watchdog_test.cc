@@ -1,5 +1,6 @@
 // The protocol is sd_notify(3): datagrams to the socket that the environment names.
 
+#include "base/jobs/runner.h"
 #include "cli/agent/process/surroundings.h"
 
 #include <gtest/gtest.h>
@@ -63,8 +64,10 @@ TEST(Watchdog, is_fed_while_all_loops_turn_and_not_when_one_hangs) {
   const Listener listener;
   Loop main("main");
   Loop other("other");
-  bool ending = false;
-  main.spawn("watchdog", feed_watchdog(main, {&main, &other}, 40ms, &ending));
+  Metrics metrics;
+  JobRunner jobs(main, system_clock(), metrics);
+  jobs.add(watchdog_job({&main, &other}, 40ms));
+  jobs.start();
   const auto turn = [&](bool other_too) {
     for (int round = 0; round < 10; ++round) {
       main.run_ready();
@@ -76,7 +79,7 @@ TEST(Watchdog, is_fed_while_all_loops_turn_and_not_when_one_hangs) {
   EXPECT_EQ(listener.next(), "");
   turn(true);
   EXPECT_EQ(listener.next(), "WATCHDOG=1");
-  ending = true;
+  jobs.stop();
   turn(true);
 }
 

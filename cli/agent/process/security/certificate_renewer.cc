@@ -21,17 +21,15 @@ constexpr Nanos expired_retry_period = std::chrono::seconds(10);
 
 }  // namespace
 
-CertificateRenewer::CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls,
-                                       const Identity& identity, std::string name,
-                                       SendReport send_report)
-    : main_(main),
-      clock_(clock),
+CertificateRenewer::CertificateRenewer(JobRunner& jobs, TlsPart& tls, const Identity& identity,
+                                       std::string name, SendReport send_report)
+    : clock_(jobs.clock()),
       tls_(tls),
       data_dir_(identity.data_dir),
       id_(identity.node_id),
       name_(std::move(name)),
       send_report_(std::move(send_report)),
-      wake_(main) {}
+      job_(jobs.add({.name = "certificate_renewal", .run = [this](JobRun) { return run(); }})) {}
 
 Result<void> CertificateRenewer::read() {
   CONCLAVE_TRY_ASSIGN(stored_, load_node_security(data_dir_));
@@ -50,13 +48,7 @@ Result<void> CertificateRenewer::start(const TextList& conflicts) {
     next_apply_ = clock_.boot_now() + apply_retry_period;
   }
   next_report_ = clock_.boot_now() + report_period_max;
-  main_.spawn("security", run());
   return {};
-}
-
-void CertificateRenewer::stop() {
-  stopped_ = true;
-  wake_.notify_all();
 }
 
 void CertificateRenewer::heard(const std::string& server, std::uint64_t number) {
@@ -68,13 +60,13 @@ void CertificateRenewer::heard(const std::string& server, std::uint64_t number) 
   const bool has_report = stored_.number != 0 || !sync_problem_.empty() ||
                           clock_.boot_now() >= rest_until_ + remind_period;
   if (number == 0 && has_report) reported_to_.reset();
-  if (needs_sync() && clock_.boot_now() >= rest_until_) wake_.notify_all();
+  if (needs_sync() && clock_.boot_now() >= rest_until_) job_.wake();
 }
 
 void CertificateRenewer::set_sync_problem(const std::string& problem) {
   sync_problem_ = problem.empty() ? "" : std::string(daemon::sync_problem_prefix) + problem;
   reported_to_.reset();
-  wake_.notify_all();
+  job_.wake(rest_until_ - clock_.boot_now());
 }
 
 Nanos CertificateRenewer::time_left() const {
@@ -84,37 +76,34 @@ Nanos CertificateRenewer::time_left() const {
                                                              : report_period_max;
 }
 
-Task<void> CertificateRenewer::run() {
-  while (!stopped_) {
-    const Nanos due = std::max(needs_sync() ? Nanos{} : next_report_, rest_until_);
-    const Nanos now = clock_.boot_now();
-    if (time_left() <= Nanos{}) {
-      co_await renew_expired();
-    } else if (now >= due && server_) {
-      co_await sync_with_server();
-    } else {
-      const Nanos wait = std::min(server_ ? due - now : report_period_max, time_left());
-      co_await wake_.wait_for(std::clamp(wait, report_period_min, report_period_max));
-    }
-  }
+Task<JobResult> CertificateRenewer::run() {
+  if (time_left() <= Nanos{}) co_return co_await renew_expired();
+  const auto until_due = [this] {
+    if (!server_) return report_period_max;
+    return std::max(needs_sync() ? Nanos{} : next_report_, rest_until_) - clock_.boot_now();
+  };
+  Result<void> done;
+  if (until_due() <= Nanos{}) done = co_await sync_with_server();
+  co_return JobResult(
+      done, std::clamp(std::min(until_due(), time_left()), report_period_min, report_period_max));
 }
 
-Task<void> CertificateRenewer::renew_expired() {
+Task<JobResult> CertificateRenewer::renew_expired() {
   const auto done = co_await renew_expired_();
-  if (stopped_) co_return;
+  if (job_.is_stopped()) co_return JobResult();
   if (const auto result = done ? read() : done; !result) {
     if (logged_.is_new(result.error().message, clock_.boot_now())) {
       log_error("agent", "This node's certificate has expired and could not be renewed yet: {}",
                 result.error().message);
     }
-    co_await wake_.wait_for(expired_retry_period);
-    co_return;
+    co_return JobResult(result, expired_retry_period);
   }
   log_info("agent", "Renewed this node's expired certificate");
   tls_.reload_if_changed();
+  co_return Nanos{};
 }
 
-Task<void> CertificateRenewer::sync_with_server() {
+Task<Result<void>> CertificateRenewer::sync_with_server() {
   const std::string server = *server_;
   const std::string sync_problem = sync_problem_;
   auto call = make_call();
@@ -127,16 +116,17 @@ Task<void> CertificateRenewer::sync_with_server() {
   next_report_ = now + (reply ? reply->ask_again : report_period_max);
   const bool is_behind = !reply || reply->security.number < std::max(number_, stored_.number);
   rest_until_ = now + (is_behind ? report_retry_period : report_period_min);
-  if (is_old || stopped_) co_return;
+  if (is_old || job_.is_stopped()) co_return Result<void>();
   if (reply && is_behind) next_report_ = std::min(next_report_, rest_until_);
   const auto done =
       reply ? co_await take(std::move(*reply)) : Result<void>(std::unexpected(reply.error()));
   if (step_ != stored_.step) next_report_ = std::min(next_report_, next_apply_);
-  if (done) co_return;
+  if (done) co_return done;
   next_report_ = rest_until_ = clock_.boot_now() + report_retry_period;
   if (logged_.is_new(done.error().message, clock_.boot_now())) {
     log_warn("agent", "cannot sync the cluster's security settings yet: {}", done.error().message);
   }
+  co_return done;
 }
 
 Result<daemon::SecurityCall> CertificateRenewer::make_call() {

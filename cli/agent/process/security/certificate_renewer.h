@@ -10,9 +10,9 @@
 #include <string>
 
 #include "base/core/result.h"
+#include "base/jobs/runner.h"
 #include "base/net/repeats.h"
 #include "base/run/clock.h"
-#include "base/run/condition.h"
 #include "base/run/loop.h"
 #include "cli/agent/process/options.h"
 #include "cli/agent/process/security/node_security.h"
@@ -29,8 +29,8 @@ class CertificateRenewer {
   /// Reconfigures the node from the stored security state. On failure, the error gives the reason.
   using Action = std::function<Task<Result<void>>()>;
 
-  CertificateRenewer(Loop& main, const Clock& clock, TlsPart& tls, const Identity& identity,
-                     std::string name, SendReport send_report);
+  CertificateRenewer(JobRunner& jobs, TlsPart& tls, const Identity& identity, std::string name,
+                     SendReport send_report);
 
   /// Sets the callback that reconfigures the node. Call it before start().
   void connect(Action apply) { apply_ = std::move(apply); }
@@ -41,7 +41,6 @@ class CertificateRenewer {
   /// `conflicts` lists the operator settings that contradict the cluster's step
   /// (AgentConfig::against_cluster). Errors are shown to the operator.
   Result<void> start(const TextList& conflicts);
-  void stop();
   /// Records the number of the current security decision as reported by `server`; 0 if it reported
   /// none. Call it regularly. On servers, `server` is "" for the node itself.
   void heard(const std::string& server, std::uint64_t number);
@@ -53,13 +52,13 @@ class CertificateRenewer {
   void set_sync_problem(const std::string& problem);
 
  private:
-  Task<void> run();
-  Task<void> sync_with_server();
+  Task<JobResult> run();
+  Task<Result<void>> sync_with_server();
   Result<daemon::SecurityCall> make_call();
   Result<void> take_credentials(daemon::SecurityReply& reply);
   Task<Result<void>> take(daemon::SecurityReply reply);
   Task<void> apply_step();
-  Task<void> renew_expired();
+  Task<JobResult> renew_expired();
   Result<void> read();
   /// Returns the certificate's remaining lifetime, or the maximum poll interval if expiry needs no
   /// handling.
@@ -67,7 +66,6 @@ class CertificateRenewer {
   /// Whether the current server lacks this node's report, or has a newer decision.
   bool needs_sync() const { return reported_to_ != server_ || number_ > stored_.number; }
 
-  Loop& main_;
   const Clock& clock_;
   TlsPart& tls_;
   const std::string data_dir_;
@@ -88,8 +86,7 @@ class CertificateRenewer {
   Nanos rest_until_{};   ///< No report is sent before this time.
   Nanos next_apply_{};   ///< When to retry a step that failed to apply.
   Nanos expires_at_{};   ///< Certificate expiry as Unix time; 0 if there is none.
-  bool stopped_ = false;
-  Condition wake_;
+  Job& job_;
   Repeats logged_;
 };
 

@@ -13,6 +13,7 @@
 #include "api/model/record.h"
 #include "api/rpc/cluster_keyring.h"
 #include "base/core/host_port.h"
+#include "base/core/reason_text.h"
 #include "base/core/text.h"
 #include "base/net/dial.h"
 #include "base/net/repeats.h"
@@ -116,7 +117,9 @@ Task<Result<daemon::EnrolReply>> request_certificate(Loop* loop, Enrollee self,
   if (!dialled) co_return std::unexpected(dialled.error());
   dialled->stream->close();
   if (dialled->answer.refusal) {
-    co_return fail(ErrorCode::denied, address + ": " + dialled->answer.refusal->sentence);
+    // The refusal of a handshake carries only a sentence.
+    const std::string& sentence = dialled->answer.refusal->sentence;
+    co_return fail(ErrorCode::denied, reason_of_text(sentence), address + ": " + sentence);
   }
   co_return api::decode_record<daemon::EnrolReply>(dialled->answer.details);
 }
@@ -169,9 +172,9 @@ Task<void> enrol_into(Loop* loop, Enrollee self, EnrolRequest request,
   for (;;) {
     Result<void> done = co_await enrol(loop, self, request, servers);
     // The node's previous instance may also have been the leader, so wait out an election too.
-    const std::string why = done ? "" : done.error().message;
-    const bool must_wait = why.ends_with(daemon::former_self_is_alive) ||
-                           why.contains("rpc error calling") || why.contains("No cluster leader");
+    const Reason why = done ? Reason::none : done.error().reason;
+    const bool must_wait = why == Reason::node_still_alive || why == Reason::peer_unreachable ||
+                           why == Reason::no_leader;
     *out = std::move(done);
     if (!must_wait || system_clock().boot_now() >= give_up) break;
     co_await sleep_for(*loop, retry_period);

@@ -10,7 +10,6 @@
 
 #include "base/core/duration.h"
 #include "base/run/log.h"
-#include "base/run/sleep.h"
 
 namespace conclave::cli {
 namespace {
@@ -64,9 +63,8 @@ Result<void> check_tls(const AgentConfig& config) {
   return {};
 }
 
-Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& main,
-                                               const Clock& clock, Metrics& metrics) {
-  std::unique_ptr<TlsPart> part(new TlsPart(main, clock, metrics));
+Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, JobRunner& jobs) {
+  std::unique_ptr<TlsPart> part(new TlsPart(jobs));
   part->has_https_ = config.ports.https > 0;
   part->https_options_ = config.https_tls;
   part->etcd_options_ = config.etcd_tls;
@@ -86,6 +84,9 @@ Result<std::unique_ptr<TlsPart>> TlsPart::open(const AgentConfig& config, Loop& 
                         ListenerTls::open(part->with_revoked(config.zookeeper_tls)));
   }
   CONCLAVE_TRY_ASSIGN(part->nodes_, NodeCertificates::open(part->nodes_now()));
+  jobs.add({.name = "certificate_files",
+            .begin = [self = part.get()] { self->check_https(self->has_https_); },
+            .run = [self = part.get()] { return self->poll_files(); }});
   return part;
 }
 
@@ -109,11 +110,6 @@ void TlsPart::revoke(const NodeSecurity& security) {
   }
 }
 
-void TlsPart::start() {
-  check_https(has_https_);
-  main_.spawn("certificates", watch_files());
-}
-
 void TlsPart::check_https(bool is_on) const {
   if (!is_on || https_->validity()) return;
   log_warn("agent",
@@ -121,24 +117,22 @@ void TlsPart::check_https(bool is_on) const {
            "and key_file");
 }
 
-Task<void> TlsPart::watch_files() {
-  while (!stopped_) {
-    reload_if_changed();
-    if (has_https_) check_expiry("HTTPS", *https_);
-    if (etcd_ != nullptr) check_expiry("etcd", *etcd_);
-    if (zookeeper_ != nullptr) check_expiry("zookeeper", *zookeeper_);
-    check_expiry("internal_rpc", nodes_->listener());
-    const auto valid = nodes_->listener().validity();
-    const Nanos left =
-        valid ? valid->until - clock_.wall_now() : file_poll_period * polls_before_expiry;
-    co_await sleep_for(
-        main_, std::clamp(left / polls_before_expiry, file_poll_period_min, file_poll_period));
-  }
+JobResult TlsPart::poll_files() {
+  reload_if_changed();
+  if (has_https_) check_expiry("HTTPS", *https_);
+  if (etcd_ != nullptr) check_expiry("etcd", *etcd_);
+  if (zookeeper_ != nullptr) check_expiry("zookeeper", *zookeeper_);
+  check_expiry("internal_rpc", nodes_->listener());
+  const auto valid = nodes_->listener().validity();
+  const Nanos left =
+      valid ? valid->until - clock_.wall_now() : file_poll_period * polls_before_expiry;
+  return {reload_error_.empty() ? Result<void>() : fail(ErrorCode::failed, reload_error_),
+          std::clamp(left / polls_before_expiry, file_poll_period_min, file_poll_period)};
 }
 
 void TlsPart::reload_if_changed() {
   std::string now = files();
-  if (now == seen_) return;
+  if (now == seen_) return reload_error_.clear();
   const Result<void> done = reload();
   if (done) {
     log_info("agent", "Reloaded changed certificates; new connections use them");

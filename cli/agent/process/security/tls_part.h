@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/jobs/runner.h"
 #include "base/net/tls/listener_tls.h"
 #include "base/net/tls/node_tls.h"
 #include "base/run/clock.h"
-#include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "cli/agent/config/agent_config.h"
 #include "cli/agent/process/security/node_security.h"
@@ -25,8 +25,7 @@ Result<void> check_tls(const AgentConfig& config);
 class TlsPart {
  public:
   /// Fails with the same errors as check_tls().
-  static Result<std::unique_ptr<TlsPart>> open(const AgentConfig& config, Loop& main,
-                                               const Clock& clock, Metrics& metrics);
+  static Result<std::unique_ptr<TlsPart>> open(const AgentConfig& config, JobRunner& jobs);
 
   // The HTTPS and RPC TLS objects exist even without certificates, because a reload may add some.
   const std::shared_ptr<ListenerTls>& https() const { return https_; }
@@ -36,9 +35,6 @@ class TlsPart {
   const std::shared_ptr<ListenerTls>& zookeeper() const { return zookeeper_; }
   const std::shared_ptr<NodeCertificates>& nodes() const { return nodes_; }
 
-  /// Starts polling the certificate files.
-  void start();
-  void stop() { stopped_ = true; }
   /// Reloads changed files immediately instead of at the next poll, which is within 5 s.
   void reload_if_changed();
   /// Starts rejecting the certificates that the cluster has revoked.
@@ -47,12 +43,11 @@ class TlsPart {
   void reconfigure(const AgentConfig& config);
 
  private:
-  TlsPart(Loop& main, const Clock& clock, Metrics& metrics)
-      : main_(main), clock_(clock), metrics_(metrics) {}
+  explicit TlsPart(JobRunner& jobs) : clock_(jobs.clock()), metrics_(jobs.metrics()) {}
 
   void check_https(bool is_on) const;
 
-  Task<void> watch_files();
+  JobResult poll_files();
   /// Returns a fingerprint of the files: their paths, inodes, sizes and modification times.
   std::string files() const;
   Result<void> reload();
@@ -61,7 +56,6 @@ class TlsPart {
   NodeTlsOptions nodes_now() const;
   void check_expiry(std::string_view what, const ListenerTls& tls);
 
-  Loop& main_;
   const Clock& clock_;
   Metrics& metrics_;
   bool has_https_ = false;  ///< An HTTPS port is configured.
@@ -78,7 +72,6 @@ class TlsPart {
   std::string reload_error_;                ///< Error of the last reload; "" = none.
   std::map<std::string, Gauge*> expiries_;  ///< Per listener, once it has had a certificate.
   Nanos warned_at_{};
-  bool stopped_ = false;
 };
 
 }  // namespace conclave::cli

@@ -86,9 +86,10 @@ Result<ServerPart::Files> ServerPart::open_files(const AgentConfig& config,
 }
 
 Result<std::unique_ptr<ServerPart>> ServerPart::open(
-    const AgentConfig& config, const Identity& identity, ClusterPorts ports, Loop& main,
-    const Clock& clock, Metrics& metrics, TlsPart& tls,
-    std::function<void(const std::string&)> give_up) {
+    const AgentConfig& config, const Identity& identity, ClusterPorts ports, JobRunner& jobs,
+    TlsPart& tls, std::function<void(const std::string&)> give_up) {
+  Loop& main = jobs.loop();
+  Metrics& metrics = jobs.metrics();
   if (rebuild_was_interrupted(identity.data_dir)) {
     return fail(ErrorCode::exists,
                 fmt::format("a recovery of {} was interrupted: run `conclave operator recover "
@@ -111,9 +112,8 @@ Result<std::unique_ptr<ServerPart>> ServerPart::open(
   CONCLAVE_TRY_ASSIGN(files->rejoin, rejoin_addresses(identity.data_dir));
   files->keyring = keyring;
   CONCLAVE_TRY_ASSIGN(files->seal, Seal::open(identity.data_dir + "/seal.key"));
-  return std::unique_ptr<ServerPart>(new ServerPart(config, identity, std::move(ports), main, clock,
-                                                    metrics, tls, std::move(*files),
-                                                    std::move(give_up)));
+  return std::unique_ptr<ServerPart>(new ServerPart(config, identity, std::move(ports), jobs, tls,
+                                                    std::move(*files), std::move(give_up)));
 }
 
 /// This server's first log: from now on it belongs to that cluster.

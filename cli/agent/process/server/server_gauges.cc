@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/core/printable.h"
-#include "base/run/sleep.h"
 #include "daemon/store/damage.h"
 #include "daemon/tables/changes.h"
 #include "daemon/tables/meta.h"
@@ -21,40 +20,39 @@ constexpr double unknown = std::numeric_limits<double>::quiet_NaN();
 
 }  // namespace
 
-ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Subjects subjects,
-                           const AgentConfig& config)
-    : main_(main),
-      clock_(clock),
-      metrics_(metrics),
+ServerGauges::ServerGauges(JobRunner& jobs, Subjects subjects, const AgentConfig& config)
+    : main_(jobs.loop()),
+      clock_(jobs.clock()),
+      metrics_(jobs.metrics()),
       subjects_(subjects),
       healthy_(
-          metrics.gauge("consul.autopilot.healthy",
-                        "1 if all servers are healthy, 0 if not; reported only by the leader")),
-      failure_tolerance_(metrics.gauge(
+          metrics_.gauge("consul.autopilot.healthy",
+                         "1 if all servers are healthy, 0 if not; reported only by the leader")),
+      failure_tolerance_(metrics_.gauge(
           "consul.autopilot.failure_tolerance",
           "Voting servers that can fail without losing quorum; reported only by the leader")),
-      peers_(metrics.gauge("consul.raft.peers",
-                           "Servers in the Raft configuration, including this one")),
+      peers_(metrics_.gauge("consul.raft.peers",
+                            "Servers in the Raft configuration, including this one")),
       last_contact_(
-          metrics.histogram("consul.raft.leader.lastContact",
-                            "Time since the last contact between the leader and a follower")),
-      state_bytes_(metrics.gauge("conclave.state.bytes", "Size of the replicated state")),
+          metrics_.histogram("consul.raft.leader.lastContact",
+                             "Time since the last contact between the leader and a follower")),
+      state_bytes_(metrics_.gauge("conclave.state.bytes", "Size of the replicated state")),
       feature_level_(
-          metrics.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
-  metrics.gauge("conclave.state.quota_bytes", "Maximum size of the state; 0: unlimited")
+          metrics_.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
+  metrics_.gauge("conclave.state.quota_bytes", "Maximum size of the state; 0: unlimited")
       .set(static_cast<double>(config.quota_bytes));
-  metrics
+  metrics_
       .gauge("conclave.disk.reserved_bytes",
              "Free disk space below which writes that add data are refused")
       .set(static_cast<double>(config.free_space_min_bytes));
   healthy_.set(unknown);
   failure_tolerance_.set(unknown);
   // Register these up front: dashboards have panels for them even when ACLs are disabled.
-  metrics.histogram("consul.acl.ResolveToken", "Time to look up a token");
-  metrics.histogram("consul.acl.apply", "Time to write a token, role or policy");
+  metrics_.histogram("consul.acl.ResolveToken", "Time to look up a token");
+  metrics_.histogram("consul.acl.apply", "Time to write a token, role or policy");
   const auto add = [&](const char* group, const char* name, const char* help) {
-    counts_[name] = &metrics.gauge(std::string("consul.") + group + "." + name, help,
-                                   {{"datacenter", config.datacenter}});
+    counts_[name] = &metrics_.gauge(std::string("consul.") + group + "." + name, help,
+                                    {{"datacenter", config.datacenter}});
   };
   add("state", "nodes", "Nodes in the catalog");
   add("state", "services", "Services in the catalog, by name");
@@ -64,29 +62,24 @@ ServerGauges::ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Sub
   add("members", "servers", "Members that are servers and have not left");
   add("members", "clients", "Members that are client agents and have not left");
   for (const char* status : {"passing", "warning", "critical"}) {
-    checks_[status] = &metrics.gauge("conclave.state.checks", "Health checks in the catalog",
-                                     {{"datacenter", config.datacenter}, {"status", status}});
+    checks_[status] = &metrics_.gauge("conclave.state.checks", "Health checks in the catalog",
+                                      {{"datacenter", config.datacenter}, {"status", status}});
   }
+  jobs.add({.name = "server_gauges",
+            .period = gauge_update_interval,
+            .end = [this] { thread_.stop(); },
+            .run = [this](JobRun run) { return update(run); }});
 }
 
-void ServerGauges::start() { main_.spawn("gauges", update_every_second()); }
-
-void ServerGauges::stop() {
-  stopped_ = true;
-  thread_.stop();
-}
-
-Task<void> ServerGauges::update_every_second() {
-  while (!stopped_) {
-    co_await update_cluster();
-    update_last_contact();
-    state_bytes_.set(static_cast<double>(subjects_.store.usage().data_bytes));
-    const std::uint64_t level = daemon::read_meta(reader_->open().rows()).feature_level;
-    feature_level_.set(static_cast<double>(level));
-    begin_count();
-    show_missed_periods();
-    co_await sleep_for(main_, gauge_update_interval);
-  }
+Task<JobResult> ServerGauges::update(JobRun run) {
+  co_await update_cluster();
+  update_last_contact();
+  state_bytes_.set(static_cast<double>(subjects_.store.usage().data_bytes));
+  const std::uint64_t level = daemon::read_meta(reader_->open().rows()).feature_level;
+  feature_level_.set(static_cast<double>(level));
+  if (!run.is_cancelled()) begin_count();
+  show_missed_periods();
+  co_return JobResult();
 }
 
 Task<void> ServerGauges::update_cluster() {
@@ -112,7 +105,7 @@ void ServerGauges::update_last_contact() {
 
 void ServerGauges::begin_count() {
   const std::uint64_t index = subjects_.store.applied().index;
-  if (counting_ || stopped_ || index == counted_index_ || clock_.boot_now() < next_count_) return;
+  if (counting_ || index == counted_index_ || clock_.boot_now() < next_count_) return;
   counting_ = true;
   counted_index_ = index;
   const auto state =

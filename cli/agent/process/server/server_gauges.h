@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
@@ -30,15 +31,10 @@ class ServerGauges {
     daemon::RaftControl& raft;
     daemon::ClusterOperations& cluster;
   };
-  ServerGauges(Loop& main, const Clock& clock, Metrics& metrics, Subjects subjects,
-               const AgentConfig& config);
-
-  void start();
-  /// Waits until a running count has finished.
-  void stop();
+  ServerGauges(JobRunner& jobs, Subjects subjects, const AgentConfig& config);
 
  private:
-  Task<void> update_every_second();
+  Task<JobResult> update(JobRun run);
   Task<void> update_cluster();
   void update_last_contact();
   /// Counts the state's objects on a separate thread, if anything was applied since the last count.
@@ -62,7 +58,6 @@ class ServerGauges {
   std::map<std::string, Gauge*, std::less<>> checks_;  ///< By status.
   std::vector<daemon::OnceRow> once_jobs_;             ///< As of the last count.
   std::map<std::string, Gauge*, std::less<>> missed_;  ///< By job; 0 for a deleted job.
-  bool stopped_ = false;
   bool counting_ = false;
   Nanos next_count_{};
   std::uint64_t counted_index_ = 0;

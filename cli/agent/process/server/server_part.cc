@@ -8,10 +8,7 @@
 #include "base/run/sleep.h"
 #include "cli/agent/process/server/rejoin.h"
 #include "cli/agent/process/server/zookeeper_part.h"
-#include "daemon/expiry/history_trimmer.h"
-#include "daemon/state/session.h"
 #include "daemon/state/state_machine.h"
-#include "daemon/tables/deadlines.h"
 #include "daemon/tables/members.h"
 
 namespace conclave::cli {
@@ -30,13 +27,11 @@ daemon::ClusterIdentity cluster_identity(const raft::LogIdentity& log) {
 }  // namespace
 
 ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports,
-                       Loop& main, const Clock& clock, Metrics& metrics, TlsPart& tls, Files files,
+                       JobRunner& jobs, TlsPart& tls, Files files,
                        std::function<void(const std::string&)> give_up)
     : config_(config),
       identity_(identity),
-      main_(main),
-      clock_(clock),
-      metrics_(metrics),
+      jobs_(jobs),
       ports_(std::move(ports)),
       store_(std::move(files.store)),
       reader_(store_->make_reader()),
@@ -49,29 +44,24 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       certificates_(tls.nodes()),
       seal_(std::move(files.seal)),
       rpc_client_(
-          main, {}, [this] { return rpc_identity(); }, {}, node_tls(), metrics),
+          main_, {}, [this] { return rpc_identity(); }, {}, node_tls(), metrics_),
       rpc_server_(
-          main, {}, [this] { return rpc_identity(); }, {}, metrics),
-      replica_(main, clock, metrics, *store_, replica_options(config)),
-      leases_(main, replica_, clock, metrics, [this] { return read_basis(); }),
-      deadline_timer_(main, replica_, [this] { return next_deadline(); }),
-      etcd_(main, replica_, *store_, clock, metrics,
+          main_, {}, [this] { return rpc_identity(); }, {}, metrics_),
+      replica_(main_, clock_, metrics_, *store_, replica_options(config)),
+      etcd_(job_parts_, *store_, metrics_,
             {etcd_options(config, identity),
              {static_cast<std::uint64_t>(config.quota_bytes),
               static_cast<std::uint64_t>(config.free_space_min_bytes)},
              identity.node_id,
              [this] { return raft_facts(); }}),
-      zookeeper_(main, replica_, *reader_, clock, metrics, zookeeper_addresses(config, identity)),
       zookeeper_port_(make_zookeeper_port(
-          config, identity, {main, replica_, *reader_, zookeeper_.timers(), clock, metrics, *seal_},
-          raft_)),
-      zookeeper_watches_(main, rpc_client_, rpc_server_,
+          config, identity,
+          {main_, replica_, *reader_, zookeeper_sessions_, clock_, metrics_, *seal_}, raft_)),
+      zookeeper_watches_(main_, rpc_client_, rpc_server_,
                          zookeeper_port_ ? &zookeeper_port_->connections() : nullptr,
                          config.node_name),
-      feature_demand_(main, rpc_client_, replica_, raft_, *seal_),
-      verifier_({.main = main,
-                 .clock = clock,
-                 .metrics = metrics,
+      feature_demand_(main_, rpc_client_, replica_, raft_, *seal_),
+      verifier_({.jobs = jobs,
                  .store = *store_,
                  .replica = replica_,
                  .raft = raft_,
@@ -81,8 +71,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                  .interval = config.verification_interval,
                  .incarnation = [this] { return log_identity_.incarnation; },
                  .quarantine = quarantine_by(identity.data_dir, give_up)}),
-      membership_(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
-                  membership_options(),
+      membership_(jobs, rpc_client_, rpc_server_, replica_, raft_, *reader_, membership_options(),
                   {.take_part = [this] { enter(std::move(*std::exchange(log_, std::nullopt))); },
                    .met =
                        [this](const std::string& id, const std::string& address) {
@@ -97,16 +86,14 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                        },
                    .give_up = std::move(give_up)}),
       cluster_security_(membership_.parts(), rpc_server_),
-      security_(main, clock, tls, identity, config.node_name,
+      security_(jobs, tls, identity, config.node_name,
                 [this](const std::string&, daemon::SecurityCall call) {
                   return cluster_security_.controller().tell(std::move(call));
                 }),
       snapshot_service_(
-          main, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
+          main_, *snapshots_, *store_, replica_, [this] { return raft_.configuration(); },
           raft::NodeId{identity.node_id}),
-      backups_({.main = main,
-                .clock = clock,
-                .metrics = metrics,
+      backups_({.jobs = jobs,
                 .store = *store_,
                 .snapshots = *snapshots_,
                 .replica = replica_,
@@ -120,34 +107,29 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                 .free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes),
                 .cluster_id = [this] { return cluster_identity(log_identity_).id; },
                 .epoch = [this] { return log_identity_.recovery_epoch; }}),
-      trends_(main, clock, metrics, replica_, rpc_client_, rpc_server_, config.node_name),
-      federation_({.main = main,
-                   .clock = clock,
-                   .metrics = metrics,
+      trends_(jobs, replica_, rpc_client_, rpc_server_, config.node_name),
+      federation_({.jobs = jobs,
                    .replica = replica_,
                    .reader = *reader_,
                    .seal = seal_,
                    .tls = node_tls(),
-                   .options = federation_options(config, identity, main, ports_.wan.has_value()),
+                   .options = federation_options(config, identity, main_, ports_.wan.has_value()),
                    .cluster = [this] { return cluster_identity(log_identity_); },
                    .has_acl = [this] { return acl_.enabled; }}),
       listener_(
-          main, listener_limits(config), node_tls(),
+          main_, listener_limits(config), node_tls(),
           [this](std::shared_ptr<FramedStream> stream, Hello hello) {
             accept(std::move(stream), std::move(hello));
           },
-          metrics),
-      wan_listener_(main, listener_limits(config), node_tls(),
-                    std::bind_front(&ServerPart::accept_link, this), metrics),
-      gauges_(main, clock, metrics, {*store_, replica_, raft_, membership_}, config) {
+          metrics_),
+      wan_listener_(main_, listener_limits(config), node_tls(),
+                    std::bind_front(&ServerPart::accept_link, this), metrics_),
+      gauges_(jobs, {*store_, replica_, raft_, membership_}, config) {
   if (keyring_) {
-    keyring_changes_.emplace(main, clock, rpc_client_, rpc_server_, replica_, raft_, *reader_,
-                             keyring_, identity.node_id);
+    keyring_changes_.emplace(jobs, rpc_client_, rpc_server_, replica_, raft_, *reader_, keyring_,
+                             identity.node_id);
   }
   replica_.connect(rpc_client_, rpc_server_);
-  leases_.connect(rpc_client_, rpc_server_);
-  etcd_.connect(rpc_client_, rpc_server_);
-  zookeeper_.connect(rpc_client_, rpc_server_);
   snapshot_service_.transfer().connect(rpc_client_, rpc_server_);
   replica_.set_restorer(snapshot_service_);
   replica_.set_observer(backups_.change_log());
@@ -163,24 +145,27 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
     if (consensus_) consensus_->links().reconnect();
   });
   replica_.on_feature_wanted([this](std::uint64_t level) { feature_demand_.want(level); });
-  replica_.on_leadership([this](bool leading) {
-    const bool is_new = daemon::stored_revision(reader_->open().rows()) == 1;
-    if (leading && is_new) feature_demand_.begin_with(daemon::supported_feature_level);
-  });
   replica_.on_configuration([this](const raft::Configuration&) {
     if (consensus_) consensus_->follow_configuration();
   });
+  daemon::add_deadline_job(job_parts_);
+  daemon::add_reaping_jobs(job_parts_);
+  daemon::add_history_job(job_parts_, *store_, static_cast<std::uint64_t>(config.quota_bytes));
+  daemon::add_advertising_job(job_parts_,
+                              zookeeper_advertisement(zookeeper_addresses(config, identity)));
+  jobs.add({.name = "first_feature_level", .scope = JobScope::term, .run = [this] {
+              return choose_first_feature_level();
+            }});
+}
+
+JobResult ServerPart::choose_first_feature_level() {
+  const bool is_new = daemon::stored_revision(reader_->open().rows()) == 1;
+  if (is_new) feature_demand_.begin_with(daemon::supported_feature_level);
+  return {};
 }
 
 Result<void> ServerPart::start() {
   replica_.begin();
-  leases_.start();
-  etcd_.start();
-  zookeeper_.start();
-  deadline_timer_.start();
-  const auto quota = static_cast<std::uint64_t>(config_.quota_bytes);
-  main_.spawn("history",
-              daemon::keep_history_trimmed(&main_, &clock_, &replica_, &*store_, &*reader_, quota));
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
   if (ports_.wan) {
     wan_listener_.serve(ports_.wan->release());
@@ -188,12 +173,7 @@ Result<void> ServerPart::start() {
     log(config_.wan.join.empty() ? LogLevel::info : LogLevel::warn, "wan",
         "other datacenters must use the RPC port: {}", ports_.wan.error().message);
   }
-  federation_.start();
-  if (keyring_changes_) keyring_changes_->start();
-  gauges_.start();
-  backups_.start();
-  verifier_.start();
-  trends_.start();
+  jobs_.start();
   CONCLAVE_TRY(security_.start(config_.against_cluster));
   return membership_.start();
 }
@@ -242,19 +222,8 @@ Task<void> ServerPart::settle(Nanos patience) {
 }
 
 void ServerPart::stop() {
-  gauges_.stop();
-  backups_.stop();
-  verifier_.stop();
-  trends_.stop();
-  security_.stop();
-  membership_.stop();
-  if (keyring_changes_) keyring_changes_->stop();
-  leases_.stop();
-  etcd_.stop();
-  zookeeper_.stop();
-  deadline_timer_.stop();
+  jobs_.stop();
   replica_.stop();
-  federation_.stop();
   listener_.stop();
   wan_listener_.stop();
   rpc_client_.stop();
@@ -317,20 +286,10 @@ void ServerPart::accept(std::shared_ptr<FramedStream> stream, Hello hello) {
                      {RefusalCode::not_ready, "this server does not belong to a cluster yet"}));
 }
 
-daemon::LeaseBasis ServerPart::read_basis() {
-  const daemon::ReadSnapshot snapshot = reader_->open();
-  return {daemon::stored_revision(snapshot.rows()), daemon::live_sessions(snapshot.rows())};
-}
-
 daemon::etcd::RaftFacts ServerPart::raft_facts() const {
   if (!consensus_) return {};
   return {daemon::etcd::member_id_of(daemon::id_bytes(log_identity_.cluster_id).data),
           raft_.term().value, raft_.commit_index().value};
-}
-
-std::optional<std::uint64_t> ServerPart::next_deadline() {
-  const daemon::ReadSnapshot snapshot = reader_->open();
-  return daemon::next_deadline_ms(snapshot.rows());
 }
 
 std::vector<api::Member> ServerPart::read_members() {

@@ -19,6 +19,7 @@
 #include "api/rpc/rpc_client.h"
 #include "api/rpc/rpc_server.h"
 #include "base/core/result.h"
+#include "base/jobs/runner.h"
 #include "base/net/listener.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
@@ -33,9 +34,8 @@
 #include "cli/agent/process/server/consensus.h"
 #include "cli/agent/process/server/server_gauges.h"
 #include "daemon/backup/backups.h"
-#include "daemon/etcd/service/upkeep.h"
-#include "daemon/expiry/deadline_timer.h"
-#include "daemon/expiry/leases.h"
+#include "daemon/etcd/service/keyspace_jobs.h"
+#include "daemon/expiry/timer_kinds.h"
 #include "daemon/federation/federation.h"
 #include "daemon/members/feature_demand.h"
 #include "daemon/members/membership.h"
@@ -49,7 +49,6 @@
 #include "daemon/verification/verifier.h"
 #include "daemon/zookeeper/server/port.h"
 #include "daemon/zookeeper/server/watch_reports.h"
-#include "daemon/zookeeper/service/zookeeper_upkeep.h"
 #include "raft/wal/wal.h"
 
 namespace conclave::cli {
@@ -61,8 +60,7 @@ class ServerPart final : public agent::Cluster {
   /// process is to end with that sentence.
   static Result<std::unique_ptr<ServerPart>> open(const AgentConfig& config,
                                                   const Identity& identity, ClusterPorts ports,
-                                                  Loop& main, const Clock& clock, Metrics& metrics,
-                                                  TlsPart& tls,
+                                                  JobRunner& jobs, TlsPart& tls,
                                                   std::function<void(const std::string&)> give_up);
 
   /// Replays what is committed and begins to tick, opens the port for others, finds or founds a
@@ -83,8 +81,8 @@ class ServerPart final : public agent::Cluster {
 
   daemon::Store& store() { return *store_; }
   daemon::RaftReplica& replica() { return replica_; }
-  daemon::Leases& leases() { return leases_; }
-  daemon::etcd::Upkeep& etcd() { return etcd_; }
+  daemon::SessionExpiry& leases() { return sessions_; }
+  daemon::etcd::KeyspaceJobs& etcd() { return etcd_; }
   /// nullptr: it is off.
   daemon::zookeeper::Port* zookeeper_port() { return zookeeper_port_.get(); }
   daemon::zookeeper::WatchReports& zookeeper_watches() { return zookeeper_watches_; }
@@ -137,19 +135,18 @@ class ServerPart final : public agent::Cluster {
   static Result<Files> open_files(const AgentConfig& config, const Identity& identity, Loop& main,
                                   Metrics& metrics);
 
-  ServerPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports, Loop& main,
-             const Clock& clock, Metrics& metrics, TlsPart& tls, Files files,
+  ServerPart(const AgentConfig& config, const Identity& identity, ClusterPorts ports,
+             JobRunner& jobs, TlsPart& tls, Files files,
              std::function<void(const std::string&)> give_up);
 
   std::vector<api::Member> read_members();
-  daemon::LeaseBasis read_basis();
   daemon::etcd::RaftFacts raft_facts() const;
-  std::optional<std::uint64_t> next_deadline();
   daemon::MembershipOptions membership_options() const;
   Result<void> check_writing(const daemon::ReadRows& rows, const std::string& secret,
                              api::Resource resource, const std::string& name) const;
   api::RpcIdentity rpc_identity() const;
   Result<void> initialise(const daemon::NewLog& log);
+  JobResult choose_first_feature_level();
   void enter(raft::Wal::Opened log);
   NodeTls node_tls() const { return {keyring_ ? keyring_->tls() : nullptr, certificates_}; }
   void accept(std::shared_ptr<FramedStream> stream, Hello hello);
@@ -159,9 +156,10 @@ class ServerPart final : public agent::Cluster {
   const AgentConfig config_;
   daemon::GrantSettings acl_ = grant_settings(config_.acl);  ///< Without the datacenter.
   const Identity identity_;
-  Loop& main_;
-  const Clock& clock_;
-  Metrics& metrics_;
+  JobRunner& jobs_;
+  Loop& main_ = jobs_.loop();
+  const Clock& clock_ = jobs_.clock();
+  Metrics& metrics_ = jobs_.metrics();
   ClusterPorts ports_;
   std::unique_ptr<daemon::GenerationStore> store_;
   std::unique_ptr<daemon::Reader> reader_;
@@ -177,11 +175,12 @@ class ServerPart final : public agent::Cluster {
   api::RpcClient rpc_client_;
   api::RpcServer rpc_server_;
   daemon::RaftReplica replica_;
-  daemon::Leases leases_;
-  daemon::DeadlineTimer deadline_timer_;
+  const daemon::ReplicaJobParts job_parts_ =
+      daemon::follow_replica({jobs_, replica_, *reader_, &rpc_client_, &rpc_server_});
+  daemon::SessionExpiry sessions_{job_parts_};
   HostControl raft_;
-  daemon::etcd::Upkeep etcd_;
-  daemon::ZookeeperUpkeep zookeeper_;
+  daemon::etcd::KeyspaceJobs etcd_;
+  daemon::ZookeeperExpiry zookeeper_sessions_{job_parts_};
   const std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;
   daemon::zookeeper::WatchReports zookeeper_watches_;
   daemon::FeatureDemand feature_demand_;

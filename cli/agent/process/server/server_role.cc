@@ -27,6 +27,7 @@ namespace {
 
 /// ZooKeeper's clients resume elsewhere, so only their writes under way are waited for.
 constexpr Nanos zookeeper_drain_max = std::chrono::seconds(1);
+constexpr Nanos quota_recount_period = std::chrono::seconds(1);
 
 class ServerRole final : public Role {
  public:
@@ -48,6 +49,7 @@ class ServerRole final : public Role {
 
  private:
   void build_fronts(RoleParts& parts);
+  Task<JobResult> recount_quotas();
   /// What holds for all fronts.
   std::shared_ptr<const daemon::ServerSettings> settings_of(const AgentConfig& config);
   std::function<std::string()> dns_token() const {
@@ -66,6 +68,8 @@ class ServerRole final : public Role {
   std::vector<std::unique_ptr<Front>> fronts_;
   std::optional<api::Router> upstream_router_;
   std::optional<InProcessUpstream> upstream_;
+  std::shared_ptr<daemon::KeyQuotas> quotas_;  ///< nullptr if none are configured. Main thread.
+  Job& quota_job_;
 };
 
 ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
@@ -78,8 +82,16 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
       dns_directory_(parts.main, dns_loop_, parts.clock, server_->replica(), *dns_reader_,
                      node_name_, Rng(random_u64())),
       dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, {}, parts.clock,
-           parts.metrics) {
+           parts.metrics),
+      quota_job_(parts.jobs.add(
+          {.name = "key_quotas", .run = [this](JobRun) { return recount_quotas(); }})) {
   build_fronts(parts);
+}
+
+Task<JobResult> ServerRole::recount_quotas() {
+  if (quotas_ == nullptr) co_return when_woken;
+  co_await daemon::recount_quotas(&main_, dns_reader_.get(), quotas_);
+  co_return quota_recount_period;
 }
 
 void ServerRole::build_fronts(RoleParts& parts) {
@@ -148,10 +160,11 @@ std::shared_ptr<const daemon::ServerSettings> ServerRole::settings_of(const Agen
   if (!config.key_quotas.empty()) {
     settings->key_quotas =
         std::make_shared<daemon::KeyQuotas>(config.key_quotas, settings->grant_settings());
-    main_.post([this, quotas = std::weak_ptr(settings->key_quotas)] {
-      main_.spawn("key quotas", daemon::keep_counting(&main_, dns_reader_.get(), quotas));
-    });
   }
+  main_.post([this, quotas = settings->key_quotas] {
+    quotas_ = quotas;
+    quota_job_.wake();
+  });
   return settings;
 }
 
@@ -242,9 +255,9 @@ void ServerRole::join() {
 }  // namespace
 
 Result<std::unique_ptr<Role>> make_server_role(RoleParts parts) {
-  CONCLAVE_TRY_ASSIGN(auto server, ServerPart::open(parts.config, parts.identity,
-                                                    std::move(parts.ports), parts.main, parts.clock,
-                                                    parts.metrics, parts.tls, parts.give_up));
+  CONCLAVE_TRY_ASSIGN(auto server,
+                      ServerPart::open(parts.config, parts.identity, std::move(parts.ports),
+                                       parts.jobs, parts.tls, parts.give_up));
   return std::make_unique<ServerRole>(std::move(parts), std::move(server));
 }
 

@@ -5,6 +5,9 @@
 #include <string>
 
 #include "base/core/host_port.h"
+#include "base/run/log.h"
+#include "daemon/tables/row.h"
+#include "daemon/tables/zookeeper/clients.h"
 
 namespace conclave::cli {
 namespace {
@@ -41,6 +44,20 @@ daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identit
   };
   return {identity.node_id, address_of(config.ports.zookeeper),
           address_of(config.ports.zookeeper_tls)};
+}
+
+daemon::Advertisement zookeeper_advertisement(const daemon::ZkAdvertise& addresses) {
+  const auto is_stored = [addresses](const daemon::ReadRows& rows) {
+    using daemon::zookeeper::PortRow;
+    const auto stored =
+        daemon::read_row<PortRow>(rows, daemon::zookeeper::port_key(addresses.node_id));
+    return stored.value_or(PortRow{}) == PortRow{addresses.address, addresses.tls_address};
+  };
+  const auto warn = [] {
+    log_warn("zookeeper",
+             "The ZooKeeper port closes every connection until all servers run 0.3.0 or later");
+  };
+  return {"zookeeper_address", {.body = daemon::ZkCommand{addresses}}, is_stored, warn};
 }
 
 std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(
