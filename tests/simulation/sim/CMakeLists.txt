@@ -11,11 +11,11 @@ conclave_test(
   SOURCES ${core_sources}
           client.cc convergence.cc disk.cc etcd_clients.cc faults.cc gate.cc lock_client.cc
           model.cc moves.cc mutants_test.cc network.cc number_client.cc observer.cc operator.cc
-          ports.cc queue_client.cc queues.cc replica.cc replica_etcd.cc replica_write.cc seeds.cc
-          server.cc sim_test.cc store.cc task_client.cc tasks.cc truth.cc truth_etcd.cc
+          ports.cc queue_client.cc queues.cc replica.cc replica_write.cc seeds.cc
+          server.cc sim_test.cc store.cc task_client.cc tasks.cc timers.cc truth.cc truth_etcd.cc
           verification.cc world.cc
           zookeeper/client.cc zookeeper/host.cc zookeeper/model.cc zookeeper/socket.cc
-          zookeeper/timers.cc zookeeper/truth.cc zookeeper/wire.cc zookeeper/witness.cc
+          zookeeper/truth.cc zookeeper/wire.cc zookeeper/witness.cc
           zookeeper/workload.cc
   DEPS base_core raft_core raft_host raft_net daemon_expiry daemon_read daemon_replica daemon_state
        daemon_verification daemon_zookeeper_connection tests_simulation_raft_cluster

@@ -81,12 +81,15 @@ void EtcdLeaseClient::act() {
   }
   at_server(
       [this, lease = lease_](SimReplica& server) {
-        server.renew(lease_timer_id(lease), [this, lease](Result<SimReplica::Renewal> renewal) {
-          if (!renewal) return;
-          if (renewal->granted) return outside_.truth.renewed_lease(lease, renewal->at);
-          require(!outside_.truth.lease_lives(lease), "31: a lease that lives cannot be renewed");
-          if (lease_ == lease) lease_ = 0;
-        });
+        server.renew(Timed::etcd_lease, std::to_string(lease),
+                     [this, lease](Result<SimReplica::Renewal> renewal) {
+                       if (!renewal) return;
+                       if (renewal->granted)
+                         return outside_.truth.renewed_lease(lease, renewal->at);
+                       require(!outside_.truth.lease_lives(lease),
+                               "31: a lease that lives cannot be renewed");
+                       if (lease_ == lease) lease_ = 0;
+                     });
       },
       [] {});
   act_within(1500 * milliseconds);

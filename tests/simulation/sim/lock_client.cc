@@ -47,17 +47,18 @@ void LockClient::renew(std::uint64_t life) {
   ++outside_.coverage.operations;
   at_server(
       [this, life, asked, session = session_](SimReplica& server) {
-        server.renew(session, [this, life, asked, session](Result<SimReplica::Renewal> renewal) {
-          if (!renewal) return;
-          back([this, life, asked, session, renewal = *renewal] {
-            if (life != life_) return;
-            if (!renewal.granted) return lose();
-            ++outside_.coverage.renewals;
-            outside_.truth.renewed(session, renewal.at);
-            renewed_at_ = std::max(renewed_at_, asked);
-            if (fence_ != 0) say_belief();
-          });
-        });
+        server.renew(Timed::session, session,
+                     [this, life, asked, session](Result<SimReplica::Renewal> renewal) {
+                       if (!renewal) return;
+                       back([this, life, asked, session, renewal = *renewal] {
+                         if (life != life_) return;
+                         if (!renewal.granted) return lose();
+                         ++outside_.coverage.renewals;
+                         outside_.truth.renewed(session, renewal.at);
+                         renewed_at_ = std::max(renewed_at_, asked);
+                         if (fence_ != 0) say_belief();
+                       });
+                     });
       },
       [] {});
   after(rng().between(ttl_ / 4, ttl_), [this, life] { renew(life); });

@@ -4,24 +4,22 @@
 
 #include "base/core/assert.h"
 #include "daemon/read/kv_read.h"
-#include "daemon/state/session.h"
 #include "daemon/state/state_machine.h"
-#include "daemon/tables/deadlines.h"
+#include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/locks.h"
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/server.h"
+#include "tests/simulation/sim/timers.h"
 #include "tests/simulation/sim/zookeeper/host.h"
 
 namespace conclave::sim {
 
-using daemon::SessionTimers;
 using raft::Index;
 
 namespace {
 
 /// How long a request waits for a leader (ReplicaOptions::rpc_hold_timeout).
 constexpr SimTime hold = 7 * seconds;
-constexpr SimTime renewal_hold = 10 * seconds;
 constexpr SimTime look_again = 100 * milliseconds;
 /// Of changes in one answer.
 constexpr std::size_t stream_slice = 16;
@@ -29,10 +27,13 @@ constexpr std::size_t stream_slice = 16;
 }  // namespace
 
 SimReplica::SimReplica(SimServer& server)
-    : server_(server), cluster_clock_(daemon::stored_cluster_time_ms(server.disk().store)) {}
+    : server_(server),
+      timers_(std::make_unique<SimTimers>(server)),
+      cluster_clock_(daemon::stored_cluster_time_ms(server.disk().store)) {}
 
 SimReplica::~SimReplica() = default;
 
+const daemon::ReadRows& SimReplica::rows() const { return server_.disk().store; }
 Index SimReplica::applied() const { return server_.disk().store.applied().index; }
 SimTime SimReplica::now() const { return server_.outside().timeline.now(); }
 
@@ -216,9 +217,7 @@ void SimReplica::leadership_changed() {
   if (leading_) {
     leading_ = false;
     cluster_clock_.follow();
-    timers_.clear();
-    lease_timers_.clear();
-    zookeeper_timers_.clear();
+    timers_->set_leading(false);
     proposals_.restart_deadlines(server_.boot_now() + std::chrono::microseconds(hold));
   }
   refuse_outdated();
@@ -228,15 +227,8 @@ void SimReplica::ready_for_proposal() {
   if (!leading_) {
     leading_ = true;
     server_.outside().truth.took_office();
-    ++leadership_;
     cluster_clock_.lead(server_.boot_now());
-    restart_lease_timers();
-    restart_zookeeper_timers();
-    timers_.clear();
-    for (const auto& session : daemon::live_sessions(server_.disk().store)) {
-      timers_.start(session.id, parse_duration(session.ttl).value_or(Nanos::zero()),
-                    server_.boot_now());
-    }
+    timers_->set_leading(true);
   }
   flush();
 }
@@ -246,8 +238,9 @@ void SimReplica::ticks() { lease_clock_.ticked(server_.node().ticks() + 1, serve
 void SimReplica::ticked() {
   expire_proposals();
   if (zookeeper_) zookeeper_->tick();
+  timers_->tick();
   if (leading_) {
-    look_at_timers();
+    continue_pending_revision();
     flush_soon();
   }
   for (auto waiter = waiters_.begin(); waiter != waiters_.end();) {
@@ -262,73 +255,24 @@ void SimReplica::ticked() {
   }
 }
 
-void SimReplica::look_at_timers() {
-  for (std::string& id : timers_.take_expired(server_.boot_now(), 512)) {
-    expire_session(std::move(id), leadership_);
-  }
-  end_overdue();
-  keep_up_etcd();
-  keep_up_zookeeper();
+/// Much slower than a real leader, so that faults and readers meet etcd's pending revisions.
+void SimReplica::continue_pending_revision() {
+  const std::uint64_t job = daemon::etcd::read_summary(rows()).pending_job;
+  if (job != 0 && server_.outside().rng.chance(1, 15))
+    submit({.body = daemon::ContinueJob{job}}, true, [](const Result<daemon::Outcome>&) {});
 }
 
-/// DeadlineTimer::keep_time().
-void SimReplica::end_overdue() {
-  const auto next_ms = daemon::next_deadline_ms(server_.disk().store);
-  if (ends_overdue_ || !next_ms || *next_ms > cluster_time_ms()) return;
-  ends_overdue_ = true;
-  submit({.body = daemon::EndOverdue{}}, true,
-         [this](const Result<daemon::Outcome>&) { ends_overdue_ = false; });
-}
-
-/// Leases::expire().
-void SimReplica::expire_session(std::string id, std::uint64_t leadership) {
-  if (!leading_ || leadership != leadership_) return;
-  daemon::Command command{.body = daemon::SessionEnd{.id = id, .expired = true}};
-  submit(std::move(command), true, [this, id, leadership](Result<daemon::Outcome> outcome) {
-    if (outcome) {
-      if (leading_ && leadership == leadership_) timers_.end(id);
-      return;
-    }
-    server_.later(seconds, [this, id, leadership] { expire_session(id, leadership); });
-  });
-}
-
-void SimReplica::renew(std::string session, Done<Renewal> done) {
-  const SimTime give_up = now() + renewal_hold;
+void SimReplica::renew(Timed kind, std::string id, Done<Renewal> done) {
   ask_leader<Renewal>(
-      [session, give_up](SimReplica& leader, Done<Renewal> answer) {
-        leader.renew_here(session, give_up, std::move(answer));
+      [kind, id = std::move(id)](SimReplica& leader, Done<Renewal> answer) {
+        leader.timers_->renew(kind, id, std::move(answer));
       },
       now() + hold, std::move(done));
 }
 
-/// Leases::renew_here(): a leader that was deposed without knowing must not promise anything.
-void SimReplica::renew_here(std::string session, SimTime give_up, Done<Renewal> done) {
-  if (has_lease()) return renew_by_timer(std::move(session), give_up, std::move(done));
-  if (!leading_ || now() >= give_up) return done(fail(ErrorCode::no_leader, "No cluster leader"));
-  server_.later(look_again, [this, session, give_up, done = std::move(done)]() mutable {
-    renew_here(std::move(session), give_up, std::move(done));
-  });
-}
-
-SessionTimers& SimReplica::timers_of(std::string_view session) {
-  if (session.starts_with(zookeeper_timer_prefix)) return zookeeper_timers_;
-  return session.starts_with(lease_timer_prefix) ? lease_timers_ : timers_;
-}
-
-void SimReplica::renew_by_timer(std::string session, SimTime give_up, Done<Renewal> done) {
-  switch (timers_of(session).renew(session, server_.boot_now())) {
-    case SessionTimers::Renewal::renewed:
-      return done(Renewal{true, now()});
-    case SessionTimers::Renewal::unknown:
-      return done(Renewal{});
-    case SessionTimers::Renewal::expiring:
-      break;
-  }
-  if (now() >= give_up) return done(fail(ErrorCode::unknown_outcome, "the session is expiring"));
-  server_.later(look_again, [this, session, give_up, done = std::move(done)]() mutable {
-    renew_here(std::move(session), give_up, std::move(done));
-  });
+TreeHost& SimReplica::zookeeper() {
+  if (!zookeeper_) zookeeper_ = std::make_unique<TreeHost>(server_);
+  return *zookeeper_;
 }
 
 }  // namespace conclave::sim

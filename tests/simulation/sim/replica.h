@@ -1,9 +1,9 @@
 #pragma once
 
-/// Does what daemon/replica, daemon/expiry and daemon/request do on a server, in simulated time:
-/// proposes commands, permits reads, times sessions and wakes watches. Decisions are made by the
-/// real objects (Proposals, ClusterClock, LeaseClock, SessionTimers, apply); the coroutines and
-/// timers around them are replaced by callbacks.
+/// Does what daemon/replica and daemon/request do on a server, in simulated time: proposes
+/// commands, permits reads and wakes watches. Decisions are made by the real objects (Proposals,
+/// ClusterClock, LeaseClock, apply); the coroutines around them are replaced by callbacks. The
+/// leader's timers are real as a whole (timers.h).
 
 #include <deque>
 #include <functional>
@@ -11,10 +11,8 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "daemon/expiry/session_timers.h"
 #include "daemon/replica/cluster_clock.h"
 #include "daemon/replica/lease_clock.h"
 #include "daemon/replica/proposals.h"
@@ -28,6 +26,7 @@
 namespace conclave::sim {
 
 class SimServer;
+class SimTimers;
 class TreeHost;
 using daemon::Consistency;
 
@@ -44,16 +43,8 @@ using Done = std::move_only_function<void(Result<T>)>;
 /// What has become of a claim to locks.
 enum class HoldState : std::uint8_t { waiting, held, gone };
 
-/// What SimReplica::renew() takes for a lease of the etcd keyspace.
-inline constexpr std::string_view lease_timer_prefix = "etcd ";
-inline std::string lease_timer_id(std::int64_t lease) {
-  return std::string(lease_timer_prefix) + std::to_string(lease);
-}
-/// The same for a ZooKeeper session.
-inline constexpr std::string_view zookeeper_timer_prefix = "zookeeper ";
-inline std::string zookeeper_timer_id(std::uint64_t session) {
-  return std::string(zookeeper_timer_prefix) + std::to_string(session);
-}
+/// The kinds of object that clients renew.
+enum class Timed : std::uint8_t { session, etcd_lease, zookeeper_session };
 
 class SimReplica {
  public:
@@ -74,7 +65,7 @@ class SimReplica {
     bool granted = false;
     SimTime at = 0;
   };
-  void renew(std::string session, Done<Renewal> done);
+  void renew(Timed kind, std::string id, Done<Renewal> done);
   /// It starts with the first connection.
   TreeHost& zookeeper();
 
@@ -95,6 +86,8 @@ class SimReplica {
   std::uint64_t cluster_time_ms() const;
 
  private:
+  friend class SimTimers;
+
   struct WaitingRead {
     raft::Index index;
     Done<void> done;
@@ -114,28 +107,13 @@ class SimReplica {
   void flush();
   void apply_entry(const raft::Entry& entry, daemon::ChangeSet& changes);
   void expire_proposals();
-  // replica_etcd.cc
-  void restart_lease_timers();
-  void time_leases(const daemon::ChangeSet& changes);
-  void keep_up_etcd();
-  void expire_lease(daemon::EtcdRevoke revoke, std::uint64_t leadership);
-  // zookeeper/timers.cc
-  void restart_zookeeper_timers();
-  void time_zookeeper_sessions(const daemon::ChangeSet& changes);
-  void keep_up_zookeeper();
-  void expire_zookeeper_session(daemon::ZkExpire expire, std::uint64_t leadership);
   // replica.cc
   void read_index(Consistency consistency, Done<raft::Index> done);
   void when_applied(raft::Index index, Done<void> done);
   void answer_reads();
   void wake(const daemon::ChangeSet& changes);
   void wake_all();
-  void look_at_timers();
-  void expire_session(std::string id, std::uint64_t leadership);
-  void end_overdue();
-  daemon::SessionTimers& timers_of(std::string_view session);
-  void renew_here(std::string session, SimTime give_up, Done<Renewal> done);
-  void renew_by_timer(std::string session, SimTime give_up, Done<Renewal> done);
+  void continue_pending_revision();
   raft::Index applied() const;
   SimTime now() const;
   /// Asks this server if it leads, or whoever it takes for the leader, once; without a leader it
@@ -146,16 +124,12 @@ class SimReplica {
   void ask_leader(Question<T> question, SimTime give_up, Done<T> done);
 
   SimServer& server_;
+  const std::unique_ptr<SimTimers> timers_;  ///< Its loop outlives the proposals that it awaits.
   daemon::Proposals proposals_;
   bool flush_scheduled_ = false;
   bool leading_ = false;
-  std::uint64_t leadership_ = 0;
   daemon::ClusterClock cluster_clock_;
   daemon::LeaseClock lease_clock_;
-  daemon::SessionTimers timers_;
-  daemon::SessionTimers lease_timers_{1};
-  daemon::SessionTimers zookeeper_timers_{1};
-  bool ends_overdue_ = false;  ///< An EndOverdue has no outcome yet.
   std::list<WaitingRead> reads_;
   std::list<Waiter> waiters_;
   struct Decided {

@@ -10,6 +10,7 @@
 #include "tests/simulation/sim/mutant.h"
 #include "tests/simulation/sim/replica.h"
 #include "tests/simulation/sim/server.h"
+#include "tests/simulation/sim/timers.h"
 #include "tests/simulation/sim/zookeeper/host.h"
 
 /// Proposing and applying, as daemon/replica does it.
@@ -94,15 +95,7 @@ void SimReplica::apply(std::span<const Entry> entries) {
   if (zookeeper_) zookeeper_->applied(changes);
   // RaftReplica::handle_overwritten().
   if (proposals_.queued() > queued) refuse_outdated();
-  if (leading_) {
-    for (const auto& session : changes.sessions_began) {
-      timers_.start(session.id, parse_duration(session.ttl).value_or(Nanos::zero()),
-                    server_.boot_now());
-    }
-    for (const std::string& id : changes.sessions_ended) timers_.end(id);
-    time_leases(changes);
-    time_zookeeper_sessions(changes);
-  }
+  timers_->applied(changes);
   wake(changes);
   for (Decided& one : std::exchange(decided_, {})) {
     proposals_.forget(one.proposal);

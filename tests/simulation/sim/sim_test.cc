@@ -90,7 +90,7 @@ TEST(Simulation, the_same_seed_is_the_same_run) {
     std::uint64_t hash;
   };
   constexpr Pinned pinned[] = {
-      {7, 0x2797433f2a4fa901}, {8, 0x70cce87d15dac386}, {9, 0x35db41212b1c7764}};
+      {7, 0x2fd7820058131efa}, {8, 0x564cb4dbbc4ee74f}, {9, 0x34f9e26f5048b99e}};
   for (const Pinned& one : pinned) {
     World world(one.seed);
     world.run();

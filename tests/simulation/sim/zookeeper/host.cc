@@ -77,7 +77,7 @@ void TreeHost::catch_up(Done<void> done) {
 void TreeHost::renew(std::uint64_t session, Done<bool> done) {
   const Done<bool> answer = with_deadline<bool>(std::move(done));
   if (is(Mutant::zookeeper_confirms_locally)) answer(true);
-  server_.replica().renew(zookeeper_timer_id(session),
+  server_.replica().renew(Timed::zookeeper_session, std::to_string(session),
                           [answer](const Result<SimReplica::Renewal>& renewal) {
                             if (!renewal) return answer(std::unexpected(renewal.error()));
                             answer(renewal->granted);
