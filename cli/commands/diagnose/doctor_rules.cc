@@ -17,6 +17,7 @@
 #include "cli/commands/diagnose/doctor_certificates.h"
 #include "cli/commands/diagnose/doctor_datacenters.h"
 #include "cli/commands/diagnose/doctor_etcd.h"
+#include "cli/commands/diagnose/doctor_jobs.h"
 #include "cli/commands/diagnose/doctor_zookeeper.h"
 #include "cli/commands/humanize.h"
 
@@ -433,6 +434,7 @@ std::vector<Finding> diagnose(const DoctorFacts& facts) {
     std::ranges::move(verification_findings(*facts.verification), std::back_inserter(more));
   }
   if (facts.backups) std::ranges::move(backup_findings(*facts.backups), std::back_inserter(more));
+  std::ranges::move(job_findings(facts), std::back_inserter(more));
   for (Finding& finding : more) {
     const auto at = finding.is_urgent ? std::ranges::find(findings, false, &Finding::is_urgent)
                                       : findings.end();
