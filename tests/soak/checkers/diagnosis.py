@@ -14,6 +14,11 @@ CLEAN_WITHIN_S = 90
 # These findings are true of a site without faults: its ports have no TLS, and a percentile still
 # includes the writes that a fault delayed.
 STANDING = r"port of .* has no TLS|p99 write latency"
+# These background jobs run at least once a second: on every server, and on the leader.
+SERVER_JOBS = ("discovery", "federation", "server_gauges")
+LEADER_JOBS = ("session_expiry", "etcd_lease_expiry", "zookeeper_session_expiry",
+               "member_reconciliation")
+LAST_SUCCESS = re.compile(r'(?m)^conclave_background_last_success_seconds\{name="(.+)"\} (\S+)')
 
 
 class Diagnosis(Checker):
@@ -52,7 +57,30 @@ class Diagnosis(Checker):
             self.report(subject, f"no finding has {' and '.join(map(repr, patterns))}; doctor "
                                  f"reports {findings or 'no problem'}")
 
+    def check_jobs(self):
+        """No election, restore or error has left a frequent background job standing still."""
+        cluster, seen = self.run.cluster, {}
+
+        def stalled_jobs():
+            leader = cluster.find_leader()
+            for server in cluster.healthy():
+                reply = server.ask("GET", "/metrics")
+                times = dict(LAST_SUCCESS.findall(reply.text()))
+                # An earlier release has no such metrics.
+                for job in SERVER_JOBS + LEADER_JOBS * (server is leader) if times else ():
+                    self.count()
+                    if seen.setdefault((server.node, job), times[job]) == times[job]:
+                        yield f"{job} on {server.node}"
+
+        deadline = time.monotonic() + self.recovery_s
+        while stalled := list(stalled_jobs()):
+            if time.monotonic() > deadline:
+                self.report("jobs", f"all faults have ended, but these do not succeed: {stalled}")
+                return
+            time.sleep(0.5)
+
     def finish(self):
+        self.check_jobs()
         alarms = self.poll(CLEAN_WITHIN_S,
                            lambda findings: all(re.search(STANDING, one) for one in findings))
         if alarms:
