@@ -30,12 +30,12 @@ enum class RpcMethod : std::uint8_t {
   pass_security = 16,     ///< The same, passed on by the node's server to the leader.
   list_security = 17,     ///< What nodes have told this server; for the leader.
   enrol = 18,             ///< A node without a certificate wants one; passed on to the leader.
-  renew_etcd_lease = 19,  ///< daemon/etcd/service/upkeep.h.
+  renew_etcd_lease = 19,  ///< daemon/expiry/timer_kinds.h.
   link_ping = 20,         ///< Only between datacenters, like the next; daemon/federation/links.h.
   link_request = 21,
-  renew_zookeeper_session = 22,  ///< daemon/zookeeper/service/zookeeper_upkeep.h.
+  renew_zookeeper_session = 22,  ///< daemon/expiry/timer_kinds.h.
   zookeeper_watches = 23,        ///< daemon/zookeeper/server/watch_reports.h.
-  backup_duty = 24,              ///< daemon/backup/duty.h.
+  backup_duty = 24,              ///< daemon/backup/assignment.h.
   replica_digest = 25,           ///< daemon/verification.
   recent_metrics = 26,           ///< daemon/trends.
 };

@@ -2,7 +2,7 @@
 
 /// Handles deadlines: lock holds, task leases and delays, and keys with a TTL. Deadlines are in
 /// cluster time (daemon/tables/deadlines.h), and the leader proposes EndOverdue when the earliest
-/// is due (daemon/expiry/deadline_timer.h).
+/// is due (daemon/expiry/replica_jobs.h).
 
 #include <cstdint>
 
