@@ -111,7 +111,7 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
 Task<bool> Connection::greet() {
   enter(Phase::greeting, server_->clock.boot_now());
   while (!closed_) {
-    const TlsSocket::Handshake step = transport_.shake_hands(client_.address());
+    const TlsSocket::Handshake step = transport_.handshake(client_.address());
     if (step == TlsSocket::Handshake::done) co_return true;
     if (step == TlsSocket::Handshake::failed) break;
     const auto [error] = step == TlsSocket::Handshake::wants_to_read

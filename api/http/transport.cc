@@ -32,9 +32,9 @@ Transport::Transport(Readiness& readiness, int descriptor, const ListenerTls* tl
   if (tls != nullptr) tls_.reset(new Encryption{{tls->new_session(), descriptor}});
 }
 
-TlsSocket::Handshake Transport::shake_hands(const std::string& client) {
+TlsSocket::Handshake Transport::handshake(const std::string& client) {
   if (!socket_.is_open()) return TlsSocket::Handshake::failed;
-  const TlsSocket::Handshake step = tls_->socket.shake_hands();
+  const TlsSocket::Handshake step = tls_->socket.handshake();
   if (step == TlsSocket::Handshake::done) tls_->client_certificate = tls_->socket.peer_subject();
   if (step == TlsSocket::Handshake::wants_to_read) socket_.note_rest(false);
   if (step != TlsSocket::Handshake::failed) return step;

@@ -27,14 +27,14 @@ class Transport {
 
   int descriptor() const { return socket_.descriptor(); }
   bool is_encrypted() const { return tls_ != nullptr; }
-  /// Subject of the client's certificate, once shake_hands() is done; "" = no certificate.
+  /// Subject of the client's certificate, once handshake() is done; "" = no certificate.
   std::string_view client_certificate() const {
     return tls_ == nullptr ? std::string_view() : tls_->client_certificate;
   }
   /// Performs one step of the TLS handshake, which must finish before any I/O. After `failed`, the
   /// client has been sent the reason and should get time to read it. `client` identifies the peer
   /// in the log.
-  TlsSocket::Handshake shake_hands(const std::string& client);
+  TlsSocket::Handshake handshake(const std::string& client);
 
   /// Returns the bytes read; 0 = would block; nullopt = the connection has ended.
   std::optional<std::size_t> read(std::span<char> into);

@@ -40,7 +40,7 @@ TlsSocket::TlsSocket(TlsContext::Session session, int descriptor)
   if (session_ != nullptr && !attach(session_.get(), bio_)) session_.reset();
 }
 
-TlsSocket::Handshake TlsSocket::shake_hands() {
+TlsSocket::Handshake TlsSocket::handshake() {
   if (session_ == nullptr) return Handshake::failed;
   ERR_clear_error();
   const int done = SSL_do_handshake(session_.get());

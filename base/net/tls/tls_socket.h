@@ -25,7 +25,7 @@ class TlsSocket {
   TlsSocket& operator=(const TlsSocket&) = delete;
 
   enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, failed };
-  Handshake shake_hands();
+  Handshake handshake();
   /// True if the handshake failed because the client sent plaintext, such as http:// to this port.
   bool was_asked_in_the_clear() const;
   /// The reason for any other handshake failure: "remote error: tls: bad certificate".

@@ -18,12 +18,13 @@ namespace {
 constexpr std::size_t receive_buffer_bytes = 64 << 10;
 constexpr int accept_burst_max = 64;
 constexpr Nanos accept_backoff = std::chrono::milliseconds(100);
-/// For the TLS handshake and the first bytes, or for a word and its answer.
+/// A client has this long to finish the TLS handshake and send its first bytes, and to read the
+/// response if those are a four-letter word.
 constexpr Nanos first_bytes_time_max = std::chrono::seconds(10);
 constexpr unsigned ticks_per_sweep = 4;
 constexpr Nanos drain_check_period = std::chrono::milliseconds(5);
 
-struct Measured {
+struct GaugeSources {
   const TreeSummary& summary;
   const Connections& connections;
 };
@@ -31,24 +32,24 @@ struct Measured {
 struct PortGauge {
   const char* name;
   const char* help;
-  std::uint64_t (*read)(const Measured& of);
+  std::uint64_t (*read)(const GaugeSources& of);
 };
 
 constexpr PortGauge port_gauges[] = {
     {"conclave.zookeeper.connections", "ZooKeeper connections to this server",
-     [](const Measured& of) { return of.connections.all().size(); }},
+     [](const GaugeSources& of) { return of.connections.all().size(); }},
     {"conclave.zookeeper.watches", "ZooKeeper watches on this server",
-     [](const Measured& of) { return of.connections.watches().size(); }},
+     [](const GaugeSources& of) { return of.connections.watches().size(); }},
     {"conclave.zookeeper.sessions", "ZooKeeper sessions in the cluster",
-     [](const Measured& of) { return of.summary.sessions; }},
+     [](const GaugeSources& of) { return of.summary.sessions; }},
     {"conclave.zookeeper.nodes", "Nodes in the ZooKeeper tree",
-     [](const Measured& of) { return of.summary.nodes; }},
+     [](const GaugeSources& of) { return of.summary.nodes; }},
     {"conclave.zookeeper.ephemerals", "Ephemeral nodes in the ZooKeeper tree",
-     [](const Measured& of) { return of.summary.ephemerals; }},
+     [](const GaugeSources& of) { return of.summary.ephemerals; }},
     {"conclave.zookeeper.data_bytes", "Bytes of data in the ZooKeeper tree",
-     [](const Measured& of) { return of.summary.data_bytes; }},
+     [](const GaugeSources& of) { return of.summary.data_bytes; }},
     {"conclave.zookeeper.importing", "1 while an import keeps the ZooKeeper port closed",
-     [](const Measured& of) { return std::uint64_t{of.summary.is_importing}; }},
+     [](const GaugeSources& of) { return std::uint64_t{of.summary.is_importing}; }},
 };
 
 Counter& request_counter(Metrics& metrics, const char* kind) {
@@ -82,7 +83,7 @@ Port::Port(const HostParts& parts, std::shared_ptr<const ServerSettings> setting
 Port::~Port() = default;
 
 void Port::serve(int descriptor, std::shared_ptr<const ListenerTls> tls) {
-  if (acceptors_.empty()) main_.spawn("ZooKeeper connections", keep_time());
+  if (acceptors_.empty()) main_.spawn("ZooKeeper connections", tick_connections());
   acceptors_.push_back(std::make_shared<Acceptor>(main_.executor(), descriptor));
   main_.spawn("ZooKeeper accept", accept_all(acceptors_.back(), std::move(tls)));
 }
@@ -114,25 +115,25 @@ bool Port::accept_ready(Acceptor& acceptor, const ListenerTls* tls) {
     }
     // IPv6 has its port in the same place.
     const std::uint16_t client_port = ntohs(reinterpret_cast<sockaddr_in*>(&from)->sin_port);
-    const auto link =
-        std::make_shared<Link>(*this, descriptor, address_text(from), client_port, tls);
-    if (link->is_welcome()) {
-      links_.insert(link);
-      link->start();
+    const auto socket =
+        std::make_shared<ClientSocket>(*this, descriptor, address_text(from), client_port, tls);
+    if (socket->is_within_limit()) {
+      sockets_.insert(socket);
+      socket->start();
     } else {
-      host_.note_drop({link->address()}, Drop::limit,
+      host_.note_drop({socket->address()}, Drop::limit,
                       "its address has reached zookeeper.max_conns_per_client");
     }
   }
   return true;
 }
 
-Task<void> Port::keep_time() {
+Task<void> Port::tick_connections() {
   for (unsigned ticks = 0; !is_stopped_; ++ticks) {
     connections_.tick();
     if (ticks % ticks_per_sweep == 0) {
-      close_links([before = host_.now() - first_bytes_time_max](const Link& link) {
-        return link.connection() == nullptr && link.accepted_at() < before;
+      close_sockets([before = host_.now() - first_bytes_time_max](const ClientSocket& socket) {
+        return socket.connection() == nullptr && socket.accepted_at() < before;
       });
       update_metrics();
     }
@@ -140,9 +141,9 @@ Task<void> Port::keep_time() {
   }
 }
 
-void Port::close_links(FunctionRef<bool(const Link&)> is_due) {
-  for (auto at = links_.begin(); at != links_.end();) {
-    if (Link& link = **at++; is_due(link)) link.shared_from_this()->close();
+void Port::close_sockets(FunctionRef<bool(const ClientSocket&)> is_due) {
+  for (auto at = sockets_.begin(); at != sockets_.end();) {
+    if (ClientSocket& socket = **at++; is_due(socket)) socket.shared_from_this()->close();
   }
 }
 
@@ -161,11 +162,11 @@ Task<void> Port::stop(Nanos grace) {
     boost::system::error_code ignored;
     acceptor->close(ignored);
   }
-  close_links([](const Link& link) { return link.connection() == nullptr; });
+  close_sockets([](const ClientSocket& socket) { return socket.connection() == nullptr; });
   connections_.drain();
-  for (const Nanos until = host_.now() + grace; !links_.empty() && host_.now() < until;)
+  for (const Nanos until = host_.now() + grace; !sockets_.empty() && host_.now() < until;)
     co_await sleep_for(main_, drain_check_period);
-  close_links([](const Link&) { return true; });
+  close_sockets([](const ClientSocket&) { return true; });
   is_stopped_ = true;
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 
-/// The ZooKeeper port of a server: accepts sockets for daemon/zookeeper/connection, keeps its time,
-/// and shows its metrics. It runs on the main thread, where commands are applied, whatever the
-/// front threads.
+/// The ZooKeeper port of a server. It accepts sockets for daemon/zookeeper/connection, drives their
+/// timeouts and exports their metrics. It always runs on the main thread, where commands are
+/// applied, even if the server has front threads.
 
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <cstddef>
@@ -17,33 +17,33 @@
 #include "api/http/readiness.h"
 #include "base/net/repeats.h"
 #include "daemon/zookeeper/connection/connections.h"
-#include "daemon/zookeeper/server/link.h"
+#include "daemon/zookeeper/server/client_socket.h"
 #include "daemon/zookeeper/service/server_host.h"
 
 namespace conclave::daemon::zookeeper {
 
-/// This server among the others, in ZooKeeper's terms.
+/// Describes this server's role in the cluster, in ZooKeeper's terms.
 struct Ensemble {
   std::string_view mode;  ///< standalone, leader, follower or observer.
   std::size_t server_id = 0;
-  std::size_t followers = 0;  ///< Only a leader knows these two.
+  std::size_t followers = 0;  ///< Only a leader counts followers.
   std::size_t synced_followers = 0;
 };
 
 struct PortSetting {
   Options options;
-  std::int64_t port = 0;  ///< <= 0 = off, like the next.
+  std::int64_t port = 0;  ///< A port is off unless its number is positive.
   std::int64_t tls_port = 0;
   std::function<Ensemble()> ensemble;
 };
 
 class Port {
  public:
-  /// Registers with the replica, so before its start().
+  /// The port subscribes to the replica's changes, so construct it before the replica starts.
   Port(const HostParts& parts, std::shared_ptr<const ServerSettings> settings, PortSetting setting);
   ~Port();
 
-  /// Owns the listening socket from now on.
+  /// Takes ownership of a listening socket.
   void serve(int descriptor, std::shared_ptr<const ListenerTls> tls);
   void reconfigure(std::shared_ptr<const ServerSettings> settings);
   /// Stops accepting, and closes each connection when its writes are answered, or after `grace`.
@@ -52,18 +52,18 @@ class Port {
   const PortSetting& setting() const { return setting_; }
   ServerHost& host() { return host_; }
   const Connections& connections() const { return connections_; }
-  const std::set<std::shared_ptr<Link>>& links() const { return links_; }
+  const std::set<std::shared_ptr<ClientSocket>>& sockets() const { return sockets_; }
   Nanos uptime() const { return host_.now() - started_at_; }
 
  private:
-  friend class Link;
+  friend class ClientSocket;
   using Acceptor = boost::asio::posix::basic_stream_descriptor<Executor>;
 
   Task<void> accept_all(std::shared_ptr<Acceptor> acceptor, std::shared_ptr<const ListenerTls> tls);
   /// False: the process is short of descriptors or memory.
   bool accept_ready(Acceptor& acceptor, const ListenerTls* tls);
-  Task<void> keep_time();
-  void close_links(FunctionRef<bool(const Link&)> is_due);
+  Task<void> tick_connections();
+  void close_sockets(FunctionRef<bool(const ClientSocket&)> is_due);
   void update_metrics();
   void warn(const std::string& address, std::string_view sentence);
 
@@ -75,12 +75,12 @@ class Port {
   const std::shared_ptr<api::Readiness> readiness_;
   std::vector<char> receive_buffer_;
   std::vector<std::shared_ptr<Acceptor>> acceptors_;
-  std::set<std::shared_ptr<Link>> links_;
+  std::set<std::shared_ptr<ClientSocket>> sockets_;
   Repeats warnings_;
   Counter& reads_;
   Counter& writes_;
   Counter& events_;
-  std::vector<Gauge*> gauges_;  ///< In the order of their table.
+  std::vector<Gauge*> gauges_;  ///< One gauge for each row of port_gauges.
   bool is_stopped_ = false;
 };
 

@@ -30,10 +30,10 @@ class WatchReports {
  public:
   struct Server {
     std::string name;
-    std::string address;  ///< Of its RPC port.
+    std::string address;  ///< The address of the server's RPC port.
   };
 
-  /// `own`: nullptr = this server has no ZooKeeper port. All references outlive this object.
+  /// `own` is nullptr if this server has no ZooKeeper port. All references outlive this object.
   WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers, const Connections* own,
                std::string own_name);
 

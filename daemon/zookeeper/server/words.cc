@@ -35,16 +35,16 @@ std::size_t outstanding(const Port& port) {
 
 std::string client_lines(Port& port, bool with_sessions) {
   std::string text;
-  for (const auto& link : port.links()) {
-    const Connection* const one = link->connection();
+  for (const auto& socket : port.sockets()) {
+    const Connection* const one = socket->connection();
     if (one == nullptr) continue;
-    const std::string& ip = link->address();
+    const std::string& ip = socket->address();
     text += fmt::format(" /{}:{}[1](queued={},recved={},sent={}",
-                        ip.contains(':') ? "[" + ip + "]" : ip, link->client_port(),
+                        ip.contains(':') ? "[" + ip + "]" : ip, socket->client_port(),
                         one->pending_writes(), one->received(), one->sent());
     if (with_sessions && one->session() != 0) {
       text += fmt::format(",sid={:#x},to={},age={}", one->session(), whole_ms(one->timeout()),
-                          whole_ms(port.host().now() - link->accepted_at()));
+                          whole_ms(port.host().now() - socket->accepted_at()));
     }
     text += ")\n";
   }
@@ -59,7 +59,7 @@ std::string status(Port& port, const std::string& clients) {
       "Connections: {}\nOutstanding: {}\nZxid: {:#x}\nMode: {}\nNode count: {}\n",
       version_text(), clients, whole_ms(latencies.min), mean_latency_ms(port),
       whole_ms(latencies.max), traffic.reads + traffic.writes, traffic.replies + traffic.events,
-      port.links().size(), outstanding(port), port.connections().zxid(),
+      port.sockets().size(), outstanding(port), port.connections().zxid(),
       port.setting().ensemble().mode, port.host().summary().nodes);
 }
 
@@ -81,7 +81,7 @@ std::string monitor(Port& port) {
   add("min_latency", whole_ms(port.host().write_latencies().min));
   add("packets_received", traffic.reads + traffic.writes);
   add("packets_sent", traffic.replies + traffic.events);
-  add("num_alive_connections", port.links().size());
+  add("num_alive_connections", port.sockets().size());
   add("outstanding_requests", outstanding(port));
   add("znode_count", summary.nodes);
   add("watch_count", port.connections().watches().size());
@@ -118,7 +118,7 @@ std::string watch_counts(Port& port) {
 
 struct Word {
   std::string_view name;
-  std::string (*answer)(Port& port);  ///< nullptr = ZooKeeper has it, and this server has not.
+  std::string (*answer)(Port& port);  ///< nullptr if only ZooKeeper implements the word.
   bool needs_quorum = true;
   bool is_public = false;
 };

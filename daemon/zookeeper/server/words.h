@@ -15,7 +15,7 @@ class Port;
 
 inline constexpr std::size_t word_bytes = 4;
 
-/// nullopt: it is no word, but the length of a frame.
+/// Returns nullopt if the bytes are not a four-letter word, and so are the length of a frame.
 std::optional<std::string> answer_word(Port& port, const Client& client, std::string_view word);
 
 }  // namespace conclave::daemon::zookeeper

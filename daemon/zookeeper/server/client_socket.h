@@ -17,29 +17,29 @@ namespace conclave::daemon::zookeeper {
 
 class Port;
 
-class Link : public std::enable_shared_from_this<Link> {
+class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
  public:
-  /// Takes ownership of an accepted socket. `tls`: nullptr = plaintext.
-  Link(Port& port, int descriptor, const std::string& address, std::uint16_t client_port,
-       const ListenerTls* tls);
+  /// Takes ownership of an accepted socket. Without `tls`, the socket carries plaintext.
+  ClientSocket(Port& port, int descriptor, const std::string& address, std::uint16_t client_port,
+               const ListenerTls* tls);
 
-  /// False: its address has too many connections.
-  bool is_welcome() const { return place_.is_free(); }
+  /// Returns false if the client's address has too many connections.
+  bool is_within_limit() const { return place_.is_free(); }
   void start();
   void close();
 
   const std::string& address() const { return place_.address(); }
   std::uint16_t client_port() const { return client_port_; }
   Nanos accepted_at() const { return accepted_at_; }
-  /// nullptr before the first frame, and for a word.
+  /// Returns nullptr before the first frame, and if the client sent a four-letter word.
   const Connection* connection() const { return connection_.get(); }
 
  private:
-  auto resuming(void (Link::*step)());
-  void shake_hands();
+  auto resuming(void (ClientSocket::*step)());
+  void handshake();
   void await_input();
   void read();
-  void introduce(std::string_view bytes);
+  void read_first_bytes(std::string_view bytes);
   void write();
   void make_progress();
 

@@ -1,4 +1,4 @@
-#include "daemon/zookeeper/server/link.h"
+#include "daemon/zookeeper/server/client_socket.h"
 
 #include <utility>
 
@@ -8,8 +8,8 @@
 
 namespace conclave::daemon::zookeeper {
 
-Link::Link(Port& port, int descriptor, const std::string& address, std::uint16_t client_port,
-           const ListenerTls* tls)
+ClientSocket::ClientSocket(Port& port, int descriptor, const std::string& address,
+                           std::uint16_t client_port, const ListenerTls* tls)
     : port_(port),
       transport_(*port.readiness_, descriptor, tls),
       place_(address,
@@ -18,48 +18,48 @@ Link::Link(Port& port, int descriptor, const std::string& address, std::uint16_t
       client_port_(client_port),
       accepted_at_(port.host_.now()) {}
 
-/// A callback for the transport.
-auto Link::resuming(void (Link::*step)()) {
+/// Returns a callback that runs `step` when the transport is ready, or closes after an error.
+auto ClientSocket::resuming(void (ClientSocket::*step)()) {
   return [weak = weak_from_this(), step](boost::system::error_code error) {
     const auto self = weak.lock();
-    if (self && !self->is_closed_) (*self.*(error ? &Link::close : step))();
+    if (self && !self->is_closed_) (*self.*(error ? &ClientSocket::close : step))();
   };
 }
 
-void Link::start() {
-  if (transport_.is_encrypted()) return transport_.wait_to_read(resuming(&Link::shake_hands));
+void ClientSocket::start() {
+  if (transport_.is_encrypted()) return transport_.wait_to_read(resuming(&ClientSocket::handshake));
   await_input();
 }
 
-void Link::shake_hands() {
-  switch (transport_.shake_hands(address())) {
+void ClientSocket::handshake() {
+  switch (transport_.handshake(address())) {
     case TlsSocket::Handshake::done:
       return read();
     case TlsSocket::Handshake::wants_to_read:
-      return transport_.wait_to_read(resuming(&Link::shake_hands));
+      return transport_.wait_to_read(resuming(&ClientSocket::handshake));
     case TlsSocket::Handshake::wants_to_write:
-      return transport_.wait_to_write(resuming(&Link::shake_hands));
+      return transport_.wait_to_write(resuming(&ClientSocket::handshake));
     case TlsSocket::Handshake::failed:
       port_.warn(address(), "its TLS handshake failed; the debug log has the reason");
       return close();
   }
 }
 
-void Link::await_input() {
-  if (!std::exchange(awaits_input_, true)) transport_.wait_to_read(resuming(&Link::read));
+void ClientSocket::await_input() {
+  if (!std::exchange(awaits_input_, true)) transport_.wait_to_read(resuming(&ClientSocket::read));
 }
 
-void Link::read() {
+void ClientSocket::read() {
   awaits_input_ = false;
   const auto size = transport_.read(port_.receive_buffer_);
   const std::string_view bytes(port_.receive_buffer_.data(), size.value_or(0));
-  if (connection_ == nullptr) return size ? introduce(bytes) : close();
+  if (connection_ == nullptr) return size ? read_first_bytes(bytes) : close();
   if (!size) return connection_->end_input();
   if (!bytes.empty()) connection_->receive(bytes);
   if (connection_->wants_input()) await_input();
 }
 
-void Link::introduce(std::string_view bytes) {
+void ClientSocket::read_first_bytes(std::string_view bytes) {
   first_bytes_.append(bytes);
   if (first_bytes_.size() < word_bytes) return await_input();
   Client client = Client::at(address(), x509_id(transport_.client_certificate()));
@@ -74,13 +74,13 @@ void Link::introduce(std::string_view bytes) {
   await_input();
 }
 
-void Link::make_progress() {
+void ClientSocket::make_progress() {
   if (connection_->is_closed()) return close();
   if (!awaits_room_) write();
   if (!is_closed_ && connection_->wants_input()) await_input();
 }
 
-void Link::write() {
+void ClientSocket::write() {
   awaits_room_ = false;
   for (;;) {
     if (sent_ == sending_.size()) {
@@ -95,16 +95,16 @@ void Link::write() {
     sent_ += *written;
   }
   awaits_room_ = true;
-  transport_.wait_to_write(resuming(&Link::write));
+  transport_.wait_to_write(resuming(&ClientSocket::write));
 }
 
-void Link::close() {
+void ClientSocket::close() {
   if (std::exchange(is_closed_, true)) return;
   if (connection_ != nullptr) connection_->close();
   if (sent_ == sending_.size()) transport_.end_output();
   transport_.close();
   place_.leave();
-  port_.links_.erase(shared_from_this());
+  port_.sockets_.erase(shared_from_this());
 }
 
 }  // namespace conclave::daemon::zookeeper
