@@ -1,20 +1,16 @@
 #include "agent/dns/tcp_service.h"
 
-#include <sys/socket.h>
-
-#include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "base/core/assert.h"
 #include "base/core/bytes.h"
+#include "base/net/acceptor.h"
+#include "base/net/address.h"
 #include "base/run/sleep.h"
 
 namespace conclave::dns {
@@ -23,18 +19,12 @@ namespace asio = boost::asio;
 
 namespace {
 
-using Socket = asio::basic_stream_socket<asio::ip::tcp, Executor>;
-using Acceptor = asio::basic_socket_acceptor<asio::ip::tcp, Executor>;
-
-/// The pause before accepting again when the system has no descriptors left.
-constexpr Nanos accept_backoff = std::chrono::milliseconds(100);
-
 /// A connection with an idle timeout.
 struct Session {
-  Session(Socket with_socket, Executor executor)
+  Session(StreamSocket with_socket, Executor executor)
       : socket(std::move(with_socket)), timer(executor) {}
 
-  Socket socket;
+  StreamSocket socket;
   Timer timer;
   bool over = false;
 
@@ -52,15 +42,6 @@ Task<void> watch(std::shared_ptr<Session> session) {
     (void)co_await session->timer.async_wait(as_result);
     if (session->timer.expiry() <= std::chrono::steady_clock::now()) session->close();
   }
-}
-
-std::string ip_bytes(const asio::ip::address& address) {
-  if (address.is_v4()) {
-    const auto bytes = address.to_v4().to_bytes();
-    return {bytes.begin(), bytes.end()};
-  }
-  const auto bytes = address.to_v6().to_bytes();
-  return {bytes.begin(), bytes.end()};
 }
 
 }  // namespace
@@ -84,43 +65,27 @@ struct TcpService::State : std::enable_shared_from_this<State> {
   Counter& questions;
   Counter& refused;
   Gauge& open;
-  std::vector<std::shared_ptr<Acceptor>> acceptors;
+  Acceptor acceptor{loop, "dns"};
   std::set<std::shared_ptr<Session>> sessions;
   std::map<std::string, std::uint32_t> per_address;
   bool stopping = false;
 
-  static Task<void> accept_all(std::shared_ptr<State> self, std::shared_ptr<Acceptor> acceptor);
   static Task<void> serve(std::shared_ptr<State> self, std::shared_ptr<Session> session,
                           std::string address);
   static Task<void> converse(State* self, Session* session, Asker asker);
   static Task<std::string> answer(State* self, std::string question, Asker asker);
-  void admit(Socket socket);
+  void admit(Descriptor accepted, const sockaddr_storage& peer);
 };
 
-Task<void> TcpService::State::accept_all(std::shared_ptr<State> self,
-                                         std::shared_ptr<Acceptor> acceptor) {
-  while (!self->stopping) {
-    auto [error, socket] = co_await acceptor->async_accept(as_result);
-    if (self->stopping) co_return;
-    if (error) {
-      co_await sleep_for(self->loop, accept_backoff);
-    } else {
-      self->admit(std::move(socket));
-    }
-  }
-}
-
-void TcpService::State::admit(Socket socket) {
-  boost::system::error_code error;
-  const auto peer = socket.remote_endpoint(error);
-  if (error) return;
-  std::string address = ip_bytes(peer.address());
+void TcpService::State::admit(Descriptor accepted, const sockaddr_storage& peer) {
+  StreamSocket socket = adopt_socket(loop, std::move(accepted), peer);
+  if (!socket.is_open()) return;
+  std::string address(ip_of(peer));
   if (sessions.size() >= limits.connections_max ||
       per_address[address] >= limits.connections_per_address_max) {
     refused.add();
     return;
   }
-  socket.set_option(asio::ip::tcp::no_delay(true), error);
   ++per_address[address];
   const auto session = std::make_shared<Session>(std::move(socket), loop.executor());
   sessions.insert(session);
@@ -185,24 +150,12 @@ TcpService::TcpService(Loop& loop, Resolver& resolver, Pending& pending, DnsLimi
 TcpService::~TcpService() { stop(); }
 
 void TcpService::serve(int descriptor) {
-  const auto acceptor = std::make_shared<Acceptor>(state_->loop.executor());
-  sockaddr_storage own{};
-  socklen_t size = sizeof own;
-  ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&own), &size);
-  boost::system::error_code error;
-  acceptor->assign(own.ss_family == AF_INET6 ? asio::ip::tcp::v6() : asio::ip::tcp::v4(),
-                   descriptor, error);
-  CONCLAVE_ASSERT_WHY(!error, "the descriptor listens");
-  state_->acceptors.push_back(acceptor);
-  state_->loop.spawn("dns accept", State::accept_all(state_, acceptor));
+  state_->acceptor.serve(descriptor, std::bind_front(&State::admit, state_.get()));
 }
 
 void TcpService::stop() {
   state_->stopping = true;
-  for (const auto& acceptor : state_->acceptors) {
-    boost::system::error_code ignored;
-    acceptor->close(ignored);
-  }
+  state_->acceptor.stop();
   for (const auto& session : state_->sessions) session->close();
 }
 

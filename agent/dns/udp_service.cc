@@ -1,12 +1,11 @@
 #include "agent/dns/udp_service.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <array>
+#include <boost/asio/ip/udp.hpp>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <cerrno>
 #include <cstring>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "agent/dns/response_rates.h"
+#include "base/net/address.h"
 #include "base/run/clock.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
@@ -24,7 +24,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-using Descriptor = asio::posix::basic_stream_descriptor<Executor>;
+using ServedSocket = asio::posix::basic_stream_descriptor<Executor>;
 
 constexpr std::size_t batch_max = 64;
 /// Longer datagrams are cut off and answered with a format error: no question is that long.
@@ -70,15 +70,6 @@ msghdr header_for(Peer& peer, iovec& bytes) {
   return header;
 }
 
-std::string_view ip_of(const sockaddr_storage& address) {
-  if (address.ss_family == AF_INET) {
-    const auto& in = reinterpret_cast<const sockaddr_in&>(address);
-    return {reinterpret_cast<const char*>(&in.sin_addr), sizeof in.sin_addr};
-  }
-  const auto& in = reinterpret_cast<const sockaddr_in6&>(address);
-  return {reinterpret_cast<const char*>(&in.sin6_addr), sizeof in.sin6_addr};
-}
-
 /// The buffers for a batch. Each socket has its own.
 struct Batch {
   std::array<mmsghdr, batch_max> messages{};
@@ -115,23 +106,23 @@ struct UdpService::State : std::enable_shared_from_this<State> {
   Counter& unsent;
   Counter& limited;
   ResponseRates rates{random_u64()};
-  std::vector<std::shared_ptr<Descriptor>> sockets;
+  std::vector<std::shared_ptr<ServedSocket>> sockets;
   bool stopping = false;
 
-  static Task<void> serve(std::shared_ptr<State> self, std::shared_ptr<Descriptor> socket);
-  static Task<void> answer_later(std::shared_ptr<State> self, std::shared_ptr<Descriptor> socket,
+  static Task<void> serve(std::shared_ptr<State> self, std::shared_ptr<ServedSocket> socket);
+  static Task<void> answer_later(std::shared_ptr<State> self, std::shared_ptr<ServedSocket> socket,
                                  std::string question, Asker asker, Peer peer);
   /// False if there was nothing to receive.
-  bool answer_batch(const std::shared_ptr<Descriptor>& socket, Batch& batch);
-  std::string answer(const std::shared_ptr<Descriptor>& socket, std::string_view question,
+  bool answer_batch(const std::shared_ptr<ServedSocket>& socket, Batch& batch);
+  std::string answer(const std::shared_ptr<ServedSocket>& socket, std::string_view question,
                      const Peer& peer);
 };
 
 Task<void> UdpService::State::serve(std::shared_ptr<State> self,
-                                    std::shared_ptr<Descriptor> socket) {
+                                    std::shared_ptr<ServedSocket> socket) {
   const auto batch = std::make_unique_for_overwrite<Batch>();
   while (!self->stopping) {
-    auto [error] = co_await socket->async_wait(Descriptor::wait_read, as_result);
+    auto [error] = co_await socket->async_wait(ServedSocket::wait_read, as_result);
     if (error || self->stopping) co_return;
     for (int n = 0; n < batches_max; ++n) {
       if (!self->answer_batch(socket, *batch)) break;
@@ -139,7 +130,7 @@ Task<void> UdpService::State::serve(std::shared_ptr<State> self,
   }
 }
 
-bool UdpService::State::answer_batch(const std::shared_ptr<Descriptor>& socket, Batch& batch) {
+bool UdpService::State::answer_batch(const std::shared_ptr<ServedSocket>& socket, Batch& batch) {
   batch.prepare();
   const int received =
       ::recvmmsg(socket->native_handle(), batch.messages.data(), batch_max, MSG_DONTWAIT, nullptr);
@@ -171,7 +162,7 @@ bool UdpService::State::answer_batch(const std::shared_ptr<Descriptor>& socket, 
   return static_cast<std::size_t>(received) == batch_max;
 }
 
-std::string UdpService::State::answer(const std::shared_ptr<Descriptor>& socket,
+std::string UdpService::State::answer(const std::shared_ptr<ServedSocket>& socket,
                                       std::string_view question, const Peer& peer) {
   const std::string_view ip = ip_of(peer.address);
   const Asker asker{.transport = Transport::udp, .is_neighbour = is_neighbour(ip)};
@@ -189,8 +180,8 @@ std::string UdpService::State::answer(const std::shared_ptr<Descriptor>& socket,
 }
 
 Task<void> UdpService::State::answer_later(std::shared_ptr<State> self,
-                                           std::shared_ptr<Descriptor> socket, std::string question,
-                                           Asker asker, Peer peer) {
+                                           std::shared_ptr<ServedSocket> socket,
+                                           std::string question, Asker asker, Peer peer) {
   std::string bytes = co_await self->resolver.later(std::move(question), asker);
   --self->pending.count;
   if (bytes.empty() || !socket->is_open()) co_return;
@@ -207,7 +198,7 @@ UdpService::~UdpService() { stop(); }
 void UdpService::limit_rate(std::uint32_t per_second) { state_->rates.set_limit(per_second); }
 
 void UdpService::serve(int descriptor) {
-  const auto socket = std::make_shared<Descriptor>(state_->loop.executor(), descriptor);
+  const auto socket = std::make_shared<ServedSocket>(state_->loop.executor(), descriptor);
   state_->sockets.push_back(socket);
   state_->loop.spawn("dns over udp", State::serve(state_, socket));
 }
@@ -221,47 +212,28 @@ void UdpService::stop() {
 }
 
 Result<int> bind_udp(const std::string& ip, std::uint16_t port) {
-  sockaddr_storage address{};
-  socklen_t size = sizeof(sockaddr_in);
-  auto& v4 = reinterpret_cast<sockaddr_in&>(address);
-  auto& v6 = reinterpret_cast<sockaddr_in6&>(address);
-  if (inet_pton(AF_INET, ip.c_str(), &v4.sin_addr) == 1) {
-    v4.sin_family = AF_INET;
-    v4.sin_port = htons(port);
-  } else if (inet_pton(AF_INET6, ip.c_str(), &v6.sin6_addr) == 1) {
-    v6.sin6_family = AF_INET6;
-    v6.sin6_port = htons(port);
-    size = sizeof v6;
-  } else {
-    return fail(ErrorCode::bad_request, fmt::format("\"{}\" is not an IP address", ip));
-  }
-  const auto refuse = [&](int descriptor) {
-    const int error = errno;
-    if (descriptor >= 0) ::close(descriptor);
-    std::string why = std::strerror(error);
-    if (error == EADDRINUSE) {
-      why =
-          "address already in use: another process is listening on it; choose another port with "
-          "-dns-port, or disable DNS with -dns-port=-1";
-    }
-    return fail(ErrorCode::io, fmt::format("listen udp {} port {}: {}", ip, port, why));
+  boost::system::error_code invalid;
+  const asio::ip::udp::endpoint at(asio::ip::make_address(ip, invalid), port);
+  if (invalid) return fail(ErrorCode::bad_request, fmt::format("\"{}\" is not an IP address", ip));
+  const auto failed = [&](int error) {
+    const std::string where = fmt::format("listen udp {} port {}: ", ip, port);
+    if (error != EADDRINUSE) return fail(ErrorCode::io, where + std::strerror(error));
+    return fail(ErrorCode::io, Reason::address_in_use,
+                where +
+                    "address already in use: another process is listening on it; choose another "
+                    "port with -dns-port, or disable DNS with -dns-port=-1");
   };
-  const int descriptor = ::socket(address.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return refuse(descriptor);
-  const auto set = [&](int level, int option, int value) {
-    ::setsockopt(descriptor, level, option, &value, sizeof value);
-  };
-  set(SOL_SOCKET, SO_RCVBUF, buffer_bytes);
-  set(SOL_SOCKET, SO_SNDBUF, buffer_bytes);
-  if (address.ss_family == AF_INET) {
-    set(IPPROTO_IP, IP_PKTINFO, 1);
+  Descriptor socket(::socket(at.protocol().family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!socket) return failed(errno);
+  set_socket_option(socket.get(), SOL_SOCKET, SO_RCVBUF, buffer_bytes);
+  set_socket_option(socket.get(), SOL_SOCKET, SO_SNDBUF, buffer_bytes);
+  if (at.address().is_v4()) {
+    set_socket_option(socket.get(), IPPROTO_IP, IP_PKTINFO, 1);
   } else {
-    set(IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+    set_socket_option(socket.get(), IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
   }
-  if (::bind(descriptor, reinterpret_cast<const sockaddr*>(&address), size) != 0) {
-    return refuse(descriptor);
-  }
-  return descriptor;
+  if (::bind(socket.get(), at.data(), static_cast<socklen_t>(at.size())) != 0) return failed(errno);
+  return socket.release();
 }
 
 }  // namespace conclave::dns

@@ -3,8 +3,8 @@
 
 #include "api/http/body_stream.h"
 #include "api/http/connection.h"
-#include "api/http/listen.h"
 #include "api/http/server_state.h"
+#include "base/net/address.h"
 #include "base/run/log.h"
 
 namespace conclave::api {

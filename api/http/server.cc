@@ -1,37 +1,24 @@
 #include "api/http/server.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
-#include "api/http/listen.h"
 #include "api/http/server_state.h"
-#include "base/core/assert.h"
-#include "base/run/log.h"
 
 namespace conclave::api {
 
 namespace {
 
 constexpr std::size_t receive_buffer_bytes = 64 * 1024;
-/// Accepted in one go before the other connections get their turn.
-constexpr int accept_burst_max = 64;
-constexpr std::chrono::milliseconds accept_backoff{100};
 /// Who has just connected when the server stops has so long to ask.
 constexpr Nanos new_grace = std::chrono::milliseconds(200);
 /// Refused clients that are waited for at once, so that they can read why.
 constexpr std::size_t refused_max = 256;
 
-bool is_shortage(int error) {
-  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
-}
-
-void admit(const std::shared_ptr<ServerState>& server, int descriptor, const sockaddr_storage& from,
-           const ListenerTls* tls) {
+void admit(ServerState* server, const std::shared_ptr<const ListenerTls>& tls, Descriptor socket,
+           const sockaddr_storage& peer) {
   server->metrics.connections_accepted.add();
-  const auto connection = std::make_shared<Connection>(server, descriptor, from, tls);
+  const auto connection =
+      std::make_shared<Connection>(server->shared_from_this(), socket.release(), peer, tls.get());
   if (connection->is_welcome()) {
     server->loop.spawn("http connection", Connection::run(connection, nullptr));
   } else {
@@ -40,43 +27,10 @@ void admit(const std::shared_ptr<ServerState>& server, int descriptor, const soc
   }
 }
 
-/// Accepts what is there; false when the process is short of descriptors or memory.
-bool accept_ready(const std::shared_ptr<ServerState>& server, Listener& listener) {
-  for (int i = 0; i < accept_burst_max; ++i) {
-    sockaddr_storage from{};
-    socklen_t size = sizeof from;
-    const int descriptor =
-        ::accept4(listener.socket.native_handle(), reinterpret_cast<sockaddr*>(&from), &size,
-                  SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (descriptor >= 0) {
-      admit(server, descriptor, from, listener.tls.get());
-    } else if (is_shortage(errno)) {
-      log_warn("http", "cannot accept connections: {}; raise the open file limit",
-               std::strerror(errno));
-      return false;
-    } else if (errno != EINTR && errno != ECONNABORTED) {
-      return true;
-    }
-  }
-  return true;
-}
-
 void close_waiting(ServerState& server, bool spares_new) {
   for (auto at = server.connections.begin(); at != server.connections.end();) {
     Connection& connection = *at++;
     connection.close_if_waiting(spares_new);
-  }
-}
-
-Task<void> accept_all(std::shared_ptr<ServerState> server, std::shared_ptr<Listener> listener) {
-  while (!server->stopping) {
-    const auto [error] =
-        co_await listener->socket.async_wait(Listener::Socket::wait_read, as_result);
-    if (error || server->stopping) co_return;
-    if (!accept_ready(server, *listener)) {
-      server->metrics.accept_errors.add();
-      co_await sleep_for(server->loop, accept_backoff);
-    }
   }
 }
 
@@ -169,16 +123,13 @@ HttpServer::HttpServer(Loop& loop, HttpLimits limits, Handler& handler, Metrics&
 HttpServer::~HttpServer() {  // NOLINT(bugprone-exception-escape): only without memory
   // Parked connections keep themselves alive; everything else dies with its frame at the latest.
   ServerState& state = *impl_->state;
+  state.acceptor.stop();
   while (!state.connections.empty()) state.connections.front().close();
 }
 
 void HttpServer::serve(int listening_descriptor, std::shared_ptr<const ListenerTls> tls) {
   const auto& state = impl_->state;
-  prepare_listener(listening_descriptor);
-  auto listener = std::make_shared<Listener>(
-      Listener::Socket(state->loop.executor(), listening_descriptor), std::move(tls));
-  state->listeners.push_back(listener);
-  state->loop.spawn("http accept", accept_all(state, listener));
+  state->acceptor.serve(listening_descriptor, std::bind_front(&admit, state.get(), std::move(tls)));
 }
 
 void HttpServer::limit_connections_per_client(std::uint32_t most) {
@@ -188,13 +139,9 @@ void HttpServer::limit_connections_per_client(std::uint32_t most) {
 Task<void> HttpServer::stop(Nanos grace) {
   const std::shared_ptr<ServerState> state = impl_->state;
   state->stopping = true;
-  for (const auto& listener : state->listeners) {
-    // Who has connected already gets an answer.
-    accept_ready(state, *listener);
-    boost::system::error_code ignored;
-    listener->socket.close(ignored);
-  }
-  state->listeners.clear();
+  // Clients that have already connected get a response.
+  state->acceptor.accept_backlog();
+  state->acceptor.stop();
   const Nanos deadline = state->clock.boot_now() + grace;
   close_waiting(*state, true);
   if (!state->connections.empty()) co_await state->drained.wait_for(std::min(grace, new_grace));

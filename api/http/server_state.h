@@ -5,7 +5,6 @@
 /// api/http.
 
 #include <atomic>
-#include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <boost/intrusive/list.hpp>
 #include <cstdint>
 #include <deque>
@@ -17,17 +16,12 @@
 #include "api/http/readiness.h"
 #include "api/http/server.h"
 #include "api/http/server_metrics.h"
+#include "base/net/acceptor.h"
 #include "base/run/clock.h"
 #include "base/run/condition.h"
 #include "base/run/sleep.h"
 
 namespace conclave::api {
-
-struct Listener {
-  using Socket = boost::asio::posix::basic_stream_descriptor<Executor>;
-  Socket socket;
-  std::shared_ptr<const ListenerTls> tls;  ///< nullptr: in the clear.
-};
 
 struct ServerState : std::enable_shared_from_this<ServerState> {
   ServerState(Loop& on_loop, HttpLimits with_limits, HttpServer::Handler& with_handler,
@@ -43,7 +37,7 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
       connections;
   /// Of the connections' sockets.
   std::shared_ptr<Readiness> readiness;
-  std::vector<std::shared_ptr<Listener>> listeners;
+  Acceptor acceptor{loop, "http", &metrics.accept_errors};
   bool stopping = false;
   /// Written on the loop, read anywhere.
   std::atomic<std::uint64_t> open{0};

@@ -1,17 +1,11 @@
 #include "base/net/listener.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-#include <boost/asio/posix/basic_stream_descriptor.hpp>
-#include <cerrno>
-#include <cstring>
 #include <map>
 #include <set>
-#include <vector>
 
+#include "base/net/acceptor.h"
 #include "base/net/address.h"
 #include "base/net/repeats.h"
 #include "base/net/tls/key_proof.h"
@@ -19,25 +13,13 @@
 #include "base/run/log.h"
 
 namespace conclave {
-
-namespace asio = boost::asio;
-
 namespace {
 
-using Acceptor = asio::posix::basic_stream_descriptor<Executor>;
-
-/// How many connections are accepted in a row before others get their turn.
-constexpr int accept_burst_max = 64;
-constexpr Nanos accept_backoff = std::chrono::milliseconds(100);
 /// The first byte of a TLS record with a handshake in it.
 constexpr char tls_handshake_byte = 0x16;
 /// The fatal alert insufficient_security (71), which keyed_handshake_error() explains to the
 /// caller.
 constexpr std::string_view no_tls_here("\x15\x03\x03\x00\x02\x02\x47", 7);
-
-bool is_shortage(int error) {
-  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
-}
 
 }  // namespace
 
@@ -60,7 +42,7 @@ struct Listener::State : std::enable_shared_from_this<State> {
   Counter& accepted;
   Counter& refused;
   Gauge& open;
-  std::vector<std::shared_ptr<Acceptor>> acceptors;
+  Acceptor acceptor{loop, "rpc"};
   std::set<std::shared_ptr<FramedStream>> greeted;  ///< Connections whose hello is not complete.
   std::map<std::string, std::uint32_t> per_address;
   std::uint32_t total = 0;
@@ -74,9 +56,7 @@ struct Listener::State : std::enable_shared_from_this<State> {
     }
   }
 
-  static Task<void> accept_all(std::shared_ptr<State> self, std::shared_ptr<Acceptor> acceptor);
-  bool accept_ready(Acceptor& acceptor);
-  void admit(int descriptor, const std::string& address);
+  void admit(Descriptor descriptor, const sockaddr_storage& peer);
   std::shared_ptr<void> count(const std::string& address);
 };
 
@@ -204,16 +184,11 @@ Task<void> receive_caller(std::shared_ptr<FramedStream> stream, NodeTls tls,
 
 }  // namespace
 
-void Listener::State::admit(int descriptor, const std::string& address) {
+void Listener::State::admit(Descriptor descriptor, const sockaddr_storage& peer) {
   accepted.add();
-  StreamSocket socket(loop.executor());
-  boost::system::error_code error;
-  socket.assign(asio::generic::stream_protocol(AF_INET, 0), descriptor, error);
-  if (error) {
-    ::close(descriptor);
-    return;
-  }
-  socket.non_blocking(true, error);
+  StreamSocket socket = adopt_socket(loop, std::move(descriptor), peer);
+  if (!socket.is_open()) return;
+  const std::string address = address_text(peer);
   const auto at = per_address.find(address);
   const bool crowded = at != per_address.end() && at->second >= limits.connections_per_address_max;
   if (crowded || total >= limits.connections_max) {
@@ -240,34 +215,6 @@ void Listener::State::admit(int descriptor, const std::string& address) {
   loop.spawn("hello", receive_caller(stream, tls, finish));
 }
 
-bool Listener::State::accept_ready(Acceptor& acceptor) {
-  for (int i = 0; i < accept_burst_max; ++i) {
-    sockaddr_storage from{};
-    socklen_t size = sizeof from;
-    const int descriptor = ::accept4(acceptor.native_handle(), reinterpret_cast<sockaddr*>(&from),
-                                     &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (descriptor >= 0) {
-      admit(descriptor, address_text(from));
-    } else if (is_shortage(errno)) {
-      log_warn("rpc", "cannot accept connections: {}; raise the open file limit",
-               std::strerror(errno));
-      return false;
-    } else if (errno != EINTR && errno != ECONNABORTED) {
-      return true;
-    }
-  }
-  return true;
-}
-
-Task<void> Listener::State::accept_all(std::shared_ptr<State> self,
-                                       std::shared_ptr<Acceptor> acceptor) {
-  while (!self->stopping) {
-    const auto [error] = co_await acceptor->async_wait(Acceptor::wait_read, as_result);
-    if (error || self->stopping) co_return;
-    if (!self->accept_ready(*acceptor)) co_await sleep_for(self->loop, accept_backoff);
-  }
-}
-
 Listener::Listener(Loop& loop, ListenerLimits limits, NodeTls tls, Handler handler,
                    Metrics& metrics)
     : state_(std::make_shared<State>(loop, limits, std::move(tls), std::move(handler), metrics)) {}
@@ -275,19 +222,12 @@ Listener::Listener(Loop& loop, ListenerLimits limits, NodeTls tls, Handler handl
 Listener::~Listener() { stop(); }
 
 void Listener::serve(int listening_descriptor) {
-  const int flags = ::fcntl(listening_descriptor, F_GETFL);
-  ::fcntl(listening_descriptor, F_SETFL, flags | O_NONBLOCK);
-  auto acceptor = std::make_shared<Acceptor>(state_->loop.executor(), listening_descriptor);
-  state_->acceptors.push_back(acceptor);
-  state_->loop.spawn("accept nodes", State::accept_all(state_, acceptor));
+  state_->acceptor.serve(listening_descriptor, std::bind_front(&State::admit, state_.get()));
 }
 
 void Listener::stop() {
   state_->stopping = true;
-  for (const auto& acceptor : std::exchange(state_->acceptors, {})) {
-    boost::system::error_code ignored;
-    acceptor->close(ignored);
-  }
+  state_->acceptor.stop();
   for (const auto& stream : std::exchange(state_->greeted, {})) stream->close();
   state_->handler = nullptr;
 }

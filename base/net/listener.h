@@ -11,6 +11,7 @@
 #include "base/core/result.h"
 #include "base/net/framed_stream.h"
 #include "base/net/hello.h"
+#include "base/net/listen.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 
@@ -25,10 +26,6 @@ struct ListenerLimits {
   /// Time from accepting a connection to the end of its hello, TLS included; then it is closed.
   std::uint32_t hello_timeout_ms = 5'000;
 };
-
-/// Binds and listens at an IP address, "0.0.0.0" and "::" for all. Errors name the address and what
-/// to do. `setting`: the configuration key of the port, for error texts: "ports.server".
-Result<int> listen_on(const std::string& ip, std::uint16_t port, std::string_view setting);
 
 class Listener {
  public:

@@ -11,9 +11,9 @@
 #include <cerrno>
 #include <cstdlib>
 
-#include "api/http/server.h"
 #include "base/core/host_port.h"
 #include "base/core/text.h"
+#include "base/net/listen.h"
 #include "cli/agent/process/options.h"
 
 namespace conclave::cli {
@@ -52,9 +52,9 @@ Result<void> restrict_socket(const std::string& path, const UnixSocketPermission
 Result<int> listen_restricted(const std::string& path, const UnixSocketPermissions& permissions) {
   const bool restricted =
       !permissions.user.empty() || !permissions.group.empty() || !permissions.mode.empty();
-  if (!restricted) return api::listen_unix(path);
+  if (!restricted) return listen_unix(path);
   const mode_t before = ::umask(0177);
-  auto socket = api::listen_unix(path);
+  auto socket = listen_unix(path);
   ::umask(before);
   if (!socket) return socket;
   Descriptor owner(*socket);
@@ -65,20 +65,13 @@ Result<int> listen_restricted(const std::string& path, const UnixSocketPermissio
   return owner.release();
 }
 
-/// Errors name the setting of this port, where those of api::listen_tcp() name the HTTP port's.
 Result<int> listen_for(Protocol protocol, bool has_tls, const std::string& address,
                        std::uint16_t port) {
   constexpr std::string_view settings[][2] = {{"-http-port", "-https-port"},
                                               {"-etcd-port", "-etcd-port"},
                                               {"-zookeeper-port", "ports.zookeeper_tls"}};
-  auto socket = api::listen_tcp(address, port);
-  if (constexpr std::string_view usual = settings[0][0];
-      !socket && socket.error().message.ends_with(usual)) {
-    std::string& message = socket.error().message;
-    message.replace(message.size() - usual.size(), usual.size(),
-                    settings[static_cast<std::size_t>(protocol)][has_tls ? 1 : 0]);
-  }
-  return socket;
+  return listen_on(address == "localhost" ? "127.0.0.1" : address, port,
+                   settings[static_cast<std::size_t>(protocol)][has_tls ? 1 : 0], "-client");
 }
 
 Result<void> check_addresses(const AgentConfig& config) {

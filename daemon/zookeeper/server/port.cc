@@ -1,13 +1,9 @@
 #include "daemon/zookeeper/server/port.h"
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <utility>
 
+#include "base/core/assert.h"
 #include "base/net/address.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
@@ -16,8 +12,6 @@ namespace conclave::daemon::zookeeper {
 namespace {
 
 constexpr std::size_t receive_buffer_bytes = 64 << 10;
-constexpr int accept_burst_max = 64;
-constexpr Nanos accept_backoff = std::chrono::milliseconds(100);
 /// A client has this long to finish the TLS handshake and send its first bytes, and to read the
 /// response if those are a four-letter word.
 constexpr Nanos first_bytes_time_max = std::chrono::seconds(10);
@@ -83,9 +77,8 @@ Port::Port(const HostParts& parts, std::shared_ptr<const ServerSettings> setting
 Port::~Port() = default;
 
 void Port::serve(int descriptor, std::shared_ptr<const ListenerTls> tls) {
-  if (acceptors_.empty()) main_.spawn("ZooKeeper connections", tick_connections());
-  acceptors_.push_back(std::make_shared<Acceptor>(main_.executor(), descriptor));
-  main_.spawn("ZooKeeper accept", accept_all(acceptors_.back(), std::move(tls)));
+  if (!acceptor_.is_serving()) main_.spawn("ZooKeeper connections", tick_connections());
+  acceptor_.serve(descriptor, std::bind_front(&Port::admit, this, std::move(tls)));
 }
 
 void Port::reconfigure(std::shared_ptr<const ServerSettings> settings) {
@@ -93,39 +86,16 @@ void Port::reconfigure(std::shared_ptr<const ServerSettings> settings) {
   connections_.forget_rights();
 }
 
-Task<void> Port::accept_all(std::shared_ptr<Acceptor> acceptor,
-                            std::shared_ptr<const ListenerTls> tls) {
-  while (acceptor->is_open()) {
-    const auto [error] = co_await acceptor->async_wait(Acceptor::wait_read, as_result);
-    if (error || !acceptor->is_open()) co_return;
-    if (!accept_ready(*acceptor, tls.get())) co_await sleep_for(main_, accept_backoff);
+void Port::admit(const std::shared_ptr<const ListenerTls>& tls, Descriptor accepted,
+                 const sockaddr_storage& peer) {
+  const auto socket = std::make_shared<ClientSocket>(*this, accepted.release(), address_text(peer),
+                                                     port_of(peer), tls.get());
+  if (!socket->is_within_limit()) {
+    return host_.note_drop({socket->address()}, Drop::limit,
+                           "its address has reached zookeeper.max_conns_per_client");
   }
-}
-
-bool Port::accept_ready(Acceptor& acceptor, const ListenerTls* tls) {
-  for (int i = 0; i < accept_burst_max; ++i) {
-    sockaddr_storage from{};
-    socklen_t size = sizeof from;
-    const int descriptor = ::accept4(acceptor.native_handle(), reinterpret_cast<sockaddr*>(&from),
-                                     &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (descriptor < 0) {
-      if (errno != EMFILE && errno != ENFILE && errno != ENOBUFS && errno != ENOMEM) return true;
-      warn("a client", std::string(std::strerror(errno)) + "; raise the open file limit");
-      return false;
-    }
-    // IPv6 has its port in the same place.
-    const std::uint16_t client_port = ntohs(reinterpret_cast<sockaddr_in*>(&from)->sin_port);
-    const auto socket =
-        std::make_shared<ClientSocket>(*this, descriptor, address_text(from), client_port, tls);
-    if (socket->is_within_limit()) {
-      sockets_.insert(socket);
-      socket->start();
-    } else {
-      host_.note_drop({socket->address()}, Drop::limit,
-                      "its address has reached zookeeper.max_conns_per_client");
-    }
-  }
-  return true;
+  sockets_.insert(socket);
+  socket->start();
 }
 
 Task<void> Port::tick_connections() {
@@ -158,15 +128,13 @@ void Port::update_metrics() {
 }
 
 Task<void> Port::stop(Nanos grace) {
-  for (const auto& acceptor : acceptors_) {
-    boost::system::error_code ignored;
-    acceptor->close(ignored);
-  }
+  acceptor_.stop();
   close_sockets([](const ClientSocket& socket) { return socket.connection() == nullptr; });
   connections_.drain();
   for (const Nanos until = host_.now() + grace; !sockets_.empty() && host_.now() < until;)
     co_await sleep_for(main_, drain_check_period);
   close_sockets([](const ClientSocket&) { return true; });
+  CONCLAVE_ASSERT(sockets_.empty());
   is_stopped_ = true;
 }
 

@@ -4,7 +4,6 @@
 /// timeouts and exports their metrics. It always runs on the main thread, where commands are
 /// applied, even if the server has front threads.
 
-#include <boost/asio/posix/basic_stream_descriptor.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "api/http/readiness.h"
+#include "base/net/acceptor.h"
 #include "base/net/repeats.h"
 #include "daemon/zookeeper/connection/connections.h"
 #include "daemon/zookeeper/server/client_socket.h"
@@ -57,11 +57,9 @@ class Port {
 
  private:
   friend class ClientSocket;
-  using Acceptor = boost::asio::posix::basic_stream_descriptor<Executor>;
 
-  Task<void> accept_all(std::shared_ptr<Acceptor> acceptor, std::shared_ptr<const ListenerTls> tls);
-  /// False: the process is short of descriptors or memory.
-  bool accept_ready(Acceptor& acceptor, const ListenerTls* tls);
+  void admit(const std::shared_ptr<const ListenerTls>& tls, Descriptor accepted,
+             const sockaddr_storage& peer);
   Task<void> tick_connections();
   void close_sockets(FunctionRef<bool(const ClientSocket&)> is_due);
   void update_metrics();
@@ -74,7 +72,7 @@ class Port {
   const Nanos started_at_;
   const std::shared_ptr<api::Readiness> readiness_;
   std::vector<char> receive_buffer_;
-  std::vector<std::shared_ptr<Acceptor>> acceptors_;
+  Acceptor acceptor_{main_, "zookeeper"};
   std::set<std::shared_ptr<ClientSocket>> sockets_;
   Repeats warnings_;
   Counter& reads_;

@@ -9,6 +9,7 @@
 #include "api/http/client.h"
 #include "api/http/response_parser.h"
 #include "api/http/url.h"
+#include "base/net/listen.h"
 #include "tests/support/tls_server/tls_server.h"
 #include "tests/unit/api_http/test_server.h"
 
@@ -19,7 +20,7 @@ namespace {
 class RawServer {
  public:
   explicit RawServer(std::string bytes, bool close_after = true)
-      : listening_(*listen_tcp("127.0.0.1", 0)), bytes_(std::move(bytes)) {
+      : listening_(*listen_on("127.0.0.1", 0, "-http-port")), bytes_(std::move(bytes)) {
     sockaddr_in address{};
     socklen_t size = sizeof address;
     ::getsockname(listening_, reinterpret_cast<sockaddr*>(&address), &size);

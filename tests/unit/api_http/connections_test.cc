@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/net/listen.h"
 #include "tests/unit/api_http/test_server.h"
 
 namespace conclave::api {
@@ -396,7 +397,7 @@ TEST(Stopping, answers_who_has_asked_before) {
 
 TEST(Listening, on_a_port_in_use_says_what_to_do) {
   TestServer server;
-  const Result<int> second = listen_tcp("127.0.0.1", server.port());
+  const Result<int> second = listen_on("127.0.0.1", server.port(), "-http-port");
   ASSERT_FALSE(second.has_value());
   EXPECT_EQ(
       second.error().message,
@@ -406,9 +407,11 @@ TEST(Listening, on_a_port_in_use_says_what_to_do) {
 }
 
 TEST(Listening, needs_an_address_of_this_host) {
-  EXPECT_EQ(listen_tcp("not-an-address", 0).error().message,
+  EXPECT_EQ(listen_on("not-an-address", 0, "-http-port").error().message,
             "listen tcp not-an-address:0: \"not-an-address\" is not an IP address");
-  EXPECT_NE(listen_tcp("192.0.2.1", 0).error().message.find("no local interface has this address"),
+  EXPECT_NE(listen_on("192.0.2.1", 0, "-http-port")
+                .error()
+                .message.find("no local interface has this address"),
             std::string::npos);
 }
 

@@ -10,6 +10,7 @@
 
 #include <csignal>
 
+#include "base/net/listen.h"
 #include "tests/support/tls_server/authority.h"
 #include "tests/unit/api_http/test_server.h"
 
@@ -97,7 +98,7 @@ class Https : public testing::Test {
     auto made = ListenerTls::open(options);
     ASSERT_TRUE(made) << made.error().message;
     tls = *made;
-    const Result<int> listening = listen_tcp("127.0.0.1", 0);
+    const Result<int> listening = listen_on("127.0.0.1", 0, "-http-port");
     ASSERT_TRUE(listening);
     sockaddr_in at{};
     socklen_t size = sizeof at;

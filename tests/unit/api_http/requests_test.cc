@@ -5,6 +5,7 @@
 
 #include "api/http/request_parser.h"
 #include "base/core/text.h"
+#include "base/net/listen.h"
 #include "base/run/sleep.h"
 #include "tests/unit/api_http/test_server.h"
 

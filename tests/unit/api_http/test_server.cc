@@ -11,6 +11,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/text.h"
+#include "base/net/listen.h"
 #include "base/run/loop_thread.h"
 
 namespace conclave::api {
@@ -50,7 +51,7 @@ Task<Response> ready(Response response) { co_return response; }
 
 TestServer::TestServer(HttpLimits limits) {
   server_ = std::make_unique<HttpServer>(loop_, limits, *this, metrics_);
-  const Result<int> listening = listen_tcp("127.0.0.1", 0);
+  const Result<int> listening = listen_on("127.0.0.1", 0, "-http-port");
   CONCLAVE_ASSERT(listening.has_value());
   sockaddr_in address{};
   socklen_t size = sizeof address;
