@@ -11,6 +11,7 @@
 #include "api/http/server.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "base/net/listen.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
 #include "base/run/random.h"
@@ -119,7 +120,8 @@ Result<JsonValue> log_in_with_browser(Terminal& terminal, const AgentClient& cli
                                       const std::string& method, const std::string& listen,
                                       const std::map<std::string, std::string>& meta) {
   CONCLAVE_TRY_ASSIGN(const Place place, read_place(listen));
-  CONCLAVE_TRY_ASSIGN(const int listening, api::listen_tcp("127.0.0.1", place.port));
+  CONCLAVE_TRY_ASSIGN(const int listening,
+                      listen_on("127.0.0.1", place.port, "-oidc-callback-listen-addr"));
   Callback callback(listening);
   const std::string nonce = random_uuid();
   std::string body;

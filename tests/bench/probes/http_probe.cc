@@ -13,6 +13,7 @@
 
 #include "api/http/server.h"
 #include "base/core/text.h"
+#include "base/net/listen.h"
 
 namespace conclave::bench {
 
@@ -63,7 +64,7 @@ int serve(std::uint16_t port) {
   api::HttpLimits limits;
   limits.connections_per_client_max = 0;
   api::HttpServer server(loop, limits, probe, metrics);
-  const Result<int> listening = api::listen_tcp("127.0.0.1", port);
+  const Result<int> listening = listen_on("127.0.0.1", port, "-http-port");
   if (!listening) {
     fmt::print(stderr, "bench_http_probe: {}\n", listening.error().message);
     return 1;

@@ -213,7 +213,7 @@ struct Agent {
   explicit Agent(const std::string& server) {
     servers.learn({server}, true);
     agent::add_forward_routes(router, context);
-    const auto descriptor = api::listen_tcp("127.0.0.1", 0);
+    const auto descriptor = listen_on("127.0.0.1", 0, "-http-port");
     EXPECT_TRUE(descriptor);
     // Accepted connections inherit the buffer size.
     ::setsockopt(*descriptor, SOL_SOCKET, SO_SNDBUF, &socket_buffer_bytes,
