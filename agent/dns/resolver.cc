@@ -35,7 +35,8 @@ bool is_neighbour(std::string_view ip) {
   }
   if (ip.size() != 16) return false;
   const bool loopback = ip == std::string_view("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1", 16);
-  return loopback || byte(0) >> 1 == 0xfe >> 1 || (byte(0) == 0xfe && byte(1) >> 6 == 2);
+  // Unique local addresses are fc00::/7; link-local and site-local ones are fe80::/9.
+  return loopback || byte(0) >> 1 == 0xfc >> 1 || (byte(0) == 0xfe && byte(1) >= 0x80);
 }
 
 Resolver::Resolver(const Clock& clock, DnsCache& views, Recursor& recursor, DnsOptions options,
