@@ -4,8 +4,8 @@
 
 #include "agent/dns/finding_record.h"
 #include "api/http/target.h"
-#include "api/query/options.h"
 #include "base/core/assert.h"
+#include "base/core/reason_text.h"
 
 namespace conclave::dns {
 namespace {
@@ -65,7 +65,7 @@ Result<std::string> finding_in(api::Response response) {
     text = **shared;
   }
   if (response.status == 200) return text;
-  if (text == api::no_path_error().message) return encode_finding({});
+  if (reason_of_text(text) == Reason::no_such_datacenter) return encode_finding({});
   return fail(response.status == 403 ? ErrorCode::denied : ErrorCode::unavailable, std::move(text));
 }
 

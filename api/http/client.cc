@@ -108,10 +108,12 @@ bool leads_on(const ClientRequest& request, const ClientResponse& response) {
 
 /// What was read, nothing at the end; true when the response is complete.
 Result<bool> give(ResponseParser& parser, std::string_view bytes) {
-  if (bytes.empty() && !parser.got_some()) return fail(ErrorCode::io, "EOF");
+  if (bytes.empty() && !parser.got_some()) {
+    return fail(ErrorCode::io, Reason::connection_closed, "EOF");
+  }
   const auto state = bytes.empty() ? parser.end() : parser.feed(bytes);
   if (state != ResponseParser::State::failed) return state == ResponseParser::State::complete;
-  if (parser.reason() == "unexpected EOF") return fail(ErrorCode::io, parser.reason());
+  if (bytes.empty()) return fail(ErrorCode::io, Reason::connection_closed, parser.reason());
   return fail(ErrorCode::io, "net/http: HTTP/1.x transport connection broken: " + parser.reason());
 }
 

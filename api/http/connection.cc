@@ -111,10 +111,10 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
 Task<bool> Connection::greet() {
   enter(Phase::greeting, server_->clock.boot_now());
   while (!closed_) {
-    const TlsSocket::Handshake step = transport_.handshake(client_.address());
-    if (step == TlsSocket::Handshake::done) co_return true;
-    if (step == TlsSocket::Handshake::failed) break;
-    const auto [error] = step == TlsSocket::Handshake::wants_to_read
+    const TlsSocket::Status step = transport_.handshake(client_.address());
+    if (step == TlsSocket::Status::done) co_return true;
+    if (step == TlsSocket::Status::failed) break;
+    const auto [error] = step == TlsSocket::Status::wants_to_read
                              ? co_await transport_.wait_to_read(as_result)
                              : co_await transport_.wait_to_write(as_result);
     if (error) close();

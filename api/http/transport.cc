@@ -29,16 +29,17 @@ std::optional<std::size_t> moved(ssize_t size) {
 
 Transport::Transport(Readiness& readiness, int descriptor, const ListenerTls* tls)
     : socket_(readiness, descriptor) {
-  if (tls != nullptr) tls_.reset(new Encryption{{tls->new_session(), descriptor}});
+  if (tls == nullptr) return;
+  tls_.reset(new Encryption{{tls->new_session(), [descriptor] { return descriptor; }}});
 }
 
-TlsSocket::Handshake Transport::handshake(const std::string& client) {
-  if (!socket_.is_open()) return TlsSocket::Handshake::failed;
-  const TlsSocket::Handshake step = tls_->socket.handshake();
-  if (step == TlsSocket::Handshake::done) tls_->client_certificate = tls_->socket.peer_subject();
-  if (step == TlsSocket::Handshake::wants_to_read) socket_.note_rest(false);
-  if (step != TlsSocket::Handshake::failed) return step;
-  log_debug("http", "TLS handshake error from {}: {}", client, tls_->socket.failure());
+TlsSocket::Status Transport::handshake(const std::string& client) {
+  if (!socket_.is_open()) return TlsSocket::Status::failed;
+  const TlsSocket::Status step = tls_->socket.handshake();
+  if (step == TlsSocket::Status::done) tls_->client_certificate = tls_->socket.peer_subject();
+  if (step == TlsSocket::Status::wants_to_read) socket_.note_rest(false);
+  if (step != TlsSocket::Status::failed) return step;
+  log_debug("http", "TLS handshake error from {}: {}", client, tls_->socket.failure().message);
   const bool in_the_clear = tls_->socket.was_asked_in_the_clear();
   // Any further input is read without TLS.
   tls_.reset();

@@ -34,7 +34,7 @@ class Transport {
   /// Performs one step of the TLS handshake, which must finish before any I/O. After `failed`, the
   /// client has been sent the reason and should get time to read it. `client` identifies the peer
   /// in the log.
-  TlsSocket::Handshake handshake(const std::string& client);
+  TlsSocket::Status handshake(const std::string& client);
 
   /// Returns the bytes read; 0 = would block; nullopt = the connection has ended.
   std::optional<std::size_t> read(std::span<char> into);

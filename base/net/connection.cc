@@ -143,7 +143,7 @@ Task<Result<void>> Connection::dial_unix(std::string path) {
 }
 
 Task<Result<void>> Connection::connect() {
-  std::string failure;
+  Error failure{ErrorCode::io, {}};
   for (const Endpoint& endpoint : endpoints_) {
     dialled_ = endpoint;
     if (reach_ == Reach::no_metadata && is_metadata(endpoint)) {
@@ -153,11 +153,12 @@ Task<Result<void>> Connection::connect() {
     const int error = co_await connect_to(endpoint);
     if (timed_out_) co_return fail(ErrorCode::io, fmt::format("dial {}: i/o timeout", where()));
     if (error == 0) co_return Result<void>();
-    if (failure.empty()) {
-      failure = fmt::format("dial {}: connect: {}", where(), system_error(error));
+    if (failure.message.empty()) {
+      if (error == ECONNREFUSED) failure.reason = Reason::connection_refused;
+      failure.message = fmt::format("dial {}: connect: {}", where(), system_error(error));
     }
   }
-  co_return fail(ErrorCode::io, failure);
+  co_return std::unexpected(std::move(failure));
 }
 
 Task<int> Connection::connect_to(Endpoint endpoint) {

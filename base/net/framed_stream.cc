@@ -62,10 +62,7 @@ Task<Result<void>> FramedStream::start_tls(NodeTls tls, bool server) {
   tls_ = std::move(*made);
   const Result<void> done = co_await tls_->handshake();
   if (!open_) co_return std::unexpected(closed_error());
-  if (!done) {
-    co_return std::unexpected(by_certificate ? certified_handshake_error(done.error(), server)
-                                             : keyed_handshake_error(done.error(), server));
-  }
+  CONCLAVE_CO_TRY(done);
   if (by_certificate) {
     const std::string& name = with_.certificates->options().server_name;
     peer_may_serve_ = name.empty() || tls_->peer_is(name);
@@ -125,7 +122,7 @@ Task<Result<std::string_view>> FramedStream::read_frame() {
     if (*frame) co_return **frame;
     const Result<bool> more = co_await receive();
     if (!more) co_return std::unexpected(more.error());
-    if (!*more) co_return fail(ErrorCode::io, "read " + peer_ + ": EOF");
+    if (!*more) co_return fail(ErrorCode::io, Reason::connection_closed, "read " + peer_ + ": EOF");
   }
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/error.hpp>
+#include <optional>
 #include <system_error>
 
 namespace conclave {
@@ -60,6 +61,12 @@ const char* find(const std::array<Words, n>& table, int code) {
   return at == table.end() ? nullptr : at->text;
 }
 
+/// Returns the number of the alert that the peer sent, or nullopt for a local error.
+std::optional<int> alert_of(unsigned long code) {
+  const int alert = ERR_GET_REASON(code) - SSL_AD_REASON_OFFSET;
+  return ERR_GET_LIB(code) == ERR_LIB_SSL && alert >= 0 ? std::optional(alert) : std::nullopt;
+}
+
 }  // namespace
 
 std::string system_error(int code) {
@@ -69,16 +76,49 @@ std::string system_error(int code) {
   return text;
 }
 
-std::string tls_error(unsigned long code) {
-  const int reason = ERR_GET_REASON(code);
-  if (ERR_GET_LIB(code) == ERR_LIB_SSL && reason >= SSL_AD_REASON_OFFSET) {
-    const char* alert = find(alerts, reason - SSL_AD_REASON_OFFSET);
-    const std::string number = "alert(" + std::to_string(reason - SSL_AD_REASON_OFFSET) + ")";
-    return "remote error: tls: " + (alert == nullptr ? number : alert);
+Error tls_error(unsigned long code) {
+  if (const std::optional<int> alert = alert_of(code)) {
+    const char* name = find(alerts, *alert);
+    const std::string number = "alert(" + std::to_string(*alert) + ")";
+    return {ErrorCode::io, "remote error: tls: " + (name == nullptr ? number : name),
+            alert == SSL_AD_INSUFFICIENT_SECURITY ? Reason::tls_insufficient_security
+                                                  : Reason::tls_alert};
   }
-  if (const char* finding = find(own_findings, reason)) return finding;
+  if (const char* text = find(own_findings, ERR_GET_REASON(code))) return {ErrorCode::io, text};
   const char* word = ERR_reason_error_string(code);
-  return std::string("tls: ") + (word == nullptr ? "handshake failed" : word);
+  return {ErrorCode::io, std::string("tls: ") + (word == nullptr ? "handshake failed" : word)};
+}
+
+Error keyed_handshake_error(Error error, unsigned long code, bool server) {
+  const auto denied = [&](const char* why) { return Error{ErrorCode::denied, why, error.reason}; };
+  const int cause = ERR_GET_REASON(code);
+  if (server) {
+    const bool is_garbled =
+        cause == SSL_R_DECRYPTION_FAILED_OR_BAD_RECORD_MAC || cause == SSL_R_UNEXPECTED_MESSAGE;
+    if (alert_of(code) || is_garbled) return error;
+    return denied("the caller's `encrypt` key is not in this node's keyring");
+  }
+  switch (cause) {
+    case SSL_R_TLSV1_ALERT_INSUFFICIENT_SECURITY:
+      return denied(
+          "this node has `encrypt` set but the peer does not: both must have the same key");
+    case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE:
+    case SSL_R_SSLV3_ALERT_ILLEGAL_PARAMETER:
+    case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
+      return denied("the peer does not accept our `encrypt` key: it uses a different key");
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:
+      return denied("the peer requires a certificate, but this node has none in tls.internal_rpc");
+    default:
+      return error;
+  }
+}
+
+Error certified_handshake_error(Error error, unsigned long code, bool server) {
+  if (alert_of(code)) error.code = ErrorCode::denied;
+  if (!server && error.reason == Reason::tls_insufficient_security) {
+    error.message = "the peer does not support TLS: it has no certificate in tls.internal_rpc";
+  }
+  return error;
 }
 
 }  // namespace conclave

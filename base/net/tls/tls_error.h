@@ -4,13 +4,22 @@
 
 #include <string>
 
+#include "base/core/result.h"
+
 namespace conclave {
 
 /// An errno: "connection refused"; "i/o timeout" if closing the socket ended the operation.
 std::string system_error(int code);
 
 /// An entry of OpenSSL's error queue: `remote error: tls: handshake failure`, `tls: first record
-/// does not look like a TLS handshake`.
-std::string tls_error(unsigned long code);
+/// does not look like a TLS handshake`. An alert has Reason::tls_alert or
+/// tls_insufficient_security.
+Error tls_error(unsigned long code);
+
+/// Explains a failed handshake between nodes that use the cluster's key: which side lacks which
+/// key. `code` is the entry of OpenSSL's error queue that `error` was made from.
+Error keyed_handshake_error(Error error, unsigned long code, bool server);
+/// Explains a failed handshake between nodes that use certificates.
+Error certified_handshake_error(Error error, unsigned long code, bool server);
 
 }  // namespace conclave

@@ -143,37 +143,4 @@ Result<TlsContext::Session> TlsKeyring::new_session(ContextPtr& context, bool se
   return fail(ErrorCode::failed, "tls: the cluster's key cannot be set up");
 }
 
-Error certified_handshake_error(const Error& error, bool server) {
-  if (!server && error.message == "remote error: tls: insufficient security level") {
-    return {ErrorCode::denied,
-            "the peer does not support TLS: it has no certificate in tls.internal_rpc"};
-  }
-  const bool refused = error.message.starts_with("remote error: tls: ");
-  return refused ? Error{ErrorCode::denied, error.message} : error;
-}
-
-Error keyed_handshake_error(const Error& error, bool server) {
-  constexpr std::string_view theirs = "remote error: tls: ";
-  const std::string_view text = error.message;
-  const bool alert = text.starts_with(theirs);
-  const std::string_view word = alert ? text.substr(theirs.size()) : std::string_view();
-  if (!server && word == "insufficient security level") {
-    return {ErrorCode::denied,
-            "this node has `encrypt` set but the peer does not: both must have the same key"};
-  }
-  if (!server && (word == "handshake failure" || word == "illegal parameter" ||
-                  word == "protocol version not supported")) {
-    return {ErrorCode::denied,
-            "the peer does not accept our `encrypt` key: it uses a different key"};
-  }
-  if (!server && text == "tls: certificate verify failed") {
-    return {ErrorCode::denied,
-            "the peer requires a certificate, but this node has none in tls.internal_rpc"};
-  }
-  if (server && !alert && text.starts_with("tls: ")) {
-    return {ErrorCode::denied, "the caller's `encrypt` key is not in this node's keyring"};
-  }
-  return error;
-}
-
 }  // namespace conclave

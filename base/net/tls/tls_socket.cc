@@ -24,39 +24,43 @@ constexpr std::size_t record_bytes = SSL3_RT_MAX_PLAIN_LENGTH;
 constexpr int keepers_max = 256;
 std::atomic<int> keepers = 0;
 
-/// Classifies a call that transferred nothing: 0 = retry later, nullopt = the connection has ended.
-/// Unlike SSL_get_error(), this ignores OpenSSL's error queue, so the queue need not be cleared
-/// before each call.
-std::optional<std::size_t> nothing_moved(const SSL* session) {
-  const bool waits = (SSL_want_read(session) && BIO_should_read(SSL_get_rbio(session))) ||
-                     (SSL_want_write(session) && BIO_should_write(SSL_get_wbio(session)));
-  return waits ? std::optional<std::size_t>(0) : std::nullopt;
+/// Classifies the result of an OpenSSL call. Unlike SSL_get_error(), this ignores OpenSSL's error
+/// queue, so the queue need not be cleared before each call.
+TlsSocket::Step step_of(const SSL* session, int result) {
+  using enum TlsSocket::Status;
+  if (result > 0) return {done, static_cast<std::size_t>(result)};
+  if (SSL_want_read(session) && BIO_should_read(SSL_get_rbio(session))) return {wants_to_read};
+  if (SSL_want_write(session) && BIO_should_write(SSL_get_wbio(session))) return {wants_to_write};
+  return {failed};
 }
 
 }  // namespace
 
-TlsSocket::TlsSocket(TlsContext::Session session, int descriptor)
-    : session_(std::move(session)), bio_{.descriptor = [descriptor] { return descriptor; }} {
+TlsSocket::TlsSocket(TlsContext::Session session, std::function<int()> descriptor)
+    : session_(std::move(session)), bio_{.descriptor = std::move(descriptor)} {
   if (session_ != nullptr && !attach(session_.get(), bio_)) session_.reset();
 }
 
-TlsSocket::Handshake TlsSocket::handshake() {
-  if (session_ == nullptr) return Handshake::failed;
+TlsSocket::Status TlsSocket::handshake() {
+  if (session_ == nullptr) return Status::failed;
   ERR_clear_error();
-  const int done = SSL_do_handshake(session_.get());
-  if (done == 1) {
-    // With read-ahead, one system call reads whole records.
-    SSL_set_read_ahead(session_.get(), 1);
-    return Handshake::done;
-  }
-  switch (SSL_get_error(session_.get(), done)) {
-    case SSL_ERROR_WANT_READ:
-      return Handshake::wants_to_read;
-    case SSL_ERROR_WANT_WRITE:
-      return Handshake::wants_to_write;
-    default:
-      return Handshake::failed;
-  }
+  const Status status = step_of(session(), SSL_do_handshake(session())).status;
+  // With read-ahead, one system call reads whole records.
+  if (status == Status::done) SSL_set_read_ahead(session(), 1);
+  // A failed handshake may still want to write its alert.
+  return status == Status::done || ERR_peek_error() == 0 ? status : Status::failed;
+}
+
+TlsSocket::Step TlsSocket::read_record(std::span<char> into) {
+  CONCLAVE_ASSERT(!into.empty());
+  const auto size = static_cast<int>(std::min(into.size(), record_bytes));
+  return step_of(session(), SSL_read(session(), into.data(), size));
+}
+
+TlsSocket::Step TlsSocket::write_record(std::string_view bytes) {
+  CONCLAVE_ASSERT(!bytes.empty());
+  const auto size = static_cast<int>(std::min(bytes.size(), record_bytes));
+  return step_of(session(), SSL_write(session(), bytes.data(), size));
 }
 
 bool TlsSocket::was_asked_in_the_clear() const {
@@ -64,10 +68,14 @@ bool TlsSocket::was_asked_in_the_clear() const {
   return !bio_.opening.empty() && bio_.opening[0] >= 'A' && bio_.opening[0] <= 'Z';
 }
 
-std::string TlsSocket::failure() const {
-  if (bio_.error != 0) return system_error(bio_.error);
-  const unsigned long code = ERR_peek_last_error();
-  return code == 0 ? "EOF" : tls_error(code);
+unsigned long TlsSocket::failure_code() const {
+  return bio_.error != 0 || bio_.ended ? 0 : ERR_peek_last_error();
+}
+
+Error TlsSocket::failure() const {
+  if (bio_.error != 0) return {ErrorCode::io, system_error(bio_.error)};
+  const unsigned long code = failure_code();
+  return code == 0 ? Error{ErrorCode::io, "EOF", Reason::connection_closed} : tls_error(code);
 }
 
 std::string TlsSocket::peer_subject() const {
@@ -114,15 +122,14 @@ std::optional<std::size_t> TlsSocket::read(std::span<char> into) {
     const std::span<char> room = into.subspan(total);
     has_more_ = room.size() < record_bytes;
     if (has_more_) break;
-    const int done = SSL_read(session_.get(), room.data(), static_cast<int>(room.size()));
-    if (done <= 0) {
-      const std::optional<std::size_t> none = nothing_moved(session_.get());
-      if (total == 0) return none;
+    const auto [status, size] = read_record(room);
+    if (status != Status::done) {
+      if (total == 0) return status == Status::failed ? std::nullopt : std::optional(total);
       // Return the data read so far; the next call detects the close again.
-      has_more_ = !none;
+      has_more_ = status == Status::failed;
       break;
     }
-    total += static_cast<std::size_t>(done);
+    total += size;
   } while (SSL_has_pending(session_.get()) == 1);
   if (!bio_.drained) has_more_ = true;
   return total;
@@ -140,10 +147,9 @@ std::optional<std::size_t> TlsSocket::write(std::string_view first, std::string_
       std::memcpy(joined.data() + first.size(), second.data(), more);
       piece = {joined.data(), first.size() + more};
     }
-    piece = piece.substr(0, record_bytes);
-    const int done = SSL_write(session_.get(), piece.data(), static_cast<int>(piece.size()));
-    if (done <= 0) return total > 0 ? total : nothing_moved(session_.get());
-    const auto taken = static_cast<std::size_t>(done);
+    const auto [status, taken] = write_record(piece);
+    if (status == Status::failed && total == 0) return std::nullopt;
+    if (status != Status::done) break;
     total += taken;
     const std::size_t of_first = std::min(taken, first.size());
     first.remove_prefix(of_first);

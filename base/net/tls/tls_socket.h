@@ -3,10 +3,12 @@
 /// TLS on a connected non-blocking socket. No call blocks; the owner waits for readiness. If a call
 /// transfers nothing, repeat it with the same bytes when the socket is ready. OpenSSL's buffers
 /// exist only while a record is incomplete, except on a limited number of active sockets, which
-/// keep them to avoid an allocation per record. Loop thread only.
+/// keep them to avoid an allocation per record. TlsStream adds the waiting, for coroutines. Loop
+/// thread only.
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -18,21 +20,38 @@ namespace conclave {
 
 class TlsSocket {
  public:
-  /// The caller still owns the socket, and must not use this object after closing the socket.
-  TlsSocket(TlsContext::Session session, int descriptor);
+  /// The caller still owns the socket. If it uses this object after closing the socket,
+  /// `descriptor` must then return -1.
+  TlsSocket(TlsContext::Session session, std::function<int()> descriptor);
   ~TlsSocket();
   TlsSocket(const TlsSocket&) = delete;
   TlsSocket& operator=(const TlsSocket&) = delete;
 
-  enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, failed };
-  Handshake handshake();
+  enum class Status : std::uint8_t { done, wants_to_read, wants_to_write, failed };
+  struct Step {
+    Status status;
+    std::size_t bytes = 0;
+  };
+
+  /// Returns nullptr if the session could not be set up; handshake() then fails.
+  ssl_st* session() const { return session_.get(); }
+  Status handshake();
+  /// True if the handshake failed because the server answered in plain HTTP.
+  bool was_answered_in_the_clear() const { return bio_.opening == "HTTP/"; }
   /// True if the handshake failed because the client sent plaintext, such as http:// to this port.
   bool was_asked_in_the_clear() const;
-  /// The reason for any other handshake failure: "remote error: tls: bad certificate".
-  std::string failure() const;
+  /// Says why the call just made has failed; Reason::connection_closed if the peer has closed. This
+  /// needs OpenSSL's error queue to be empty before that call, which only handshake() ensures.
+  Error failure() const;
+  /// Returns OpenSSL's code for failure(), or 0 if the socket has failed or ended.
+  unsigned long failure_code() const;
   /// Subject of the client's verified certificate in RFC 2253 format: "CN=web,O=shop"; "" = no
   /// certificate.
   std::string peer_subject() const;
+
+  /// These transfer at most one record, and never make the socket keep its buffers.
+  Step read_record(std::span<char> into);
+  Step write_record(std::string_view bytes);
 
   /// Returns the bytes read; 0 = would block; nullopt = the connection has ended. `into` must have
   /// room for a record (16 KiB).

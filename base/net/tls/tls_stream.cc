@@ -4,29 +4,22 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include <algorithm>
 #include <boost/asio/post.hpp>
 
 #include "base/core/assert.h"
-#include "base/net/tls/socket_bio.h"
 #include "base/net/tls/tls_error.h"
+#include "base/net/tls/tls_socket.h"
 #include "base/net/tls/x509_build.h"
 #include "base/net/tls/x509_error.h"
 
 namespace conclave {
 
-namespace {
-
-/// SSL_read and SSL_write count in int; a record holds 16 KiB anyway.
-constexpr std::size_t piece_max = std::size_t{64} * 1024;
-
-}  // namespace
-
 struct TlsStream::State {
   StreamSocket& socket;
-  TlsContext::Session session;
+  TlsSocket tls;
   std::string name;
-  SocketBio bio{};
+  /// Rewords a failed handshake between nodes; nullptr on other connections and afterwards.
+  Error (*explain)(Error error, unsigned long code, bool server) = nullptr;
   /// Why the certificate was refused.
   std::string refusal{};
 
@@ -40,14 +33,16 @@ struct TlsStream::State {
     return 0;
   }
 
-  Error failure(int kind) {
-    if (bio.error != 0) return {ErrorCode::io, system_error(bio.error)};
-    if (kind != SSL_ERROR_SSL) return {ErrorCode::io, "tls: broken connection"};
-    // More useful than what the error queue contains.
+  Error failure() const {
+    Error error = tls.failure();
+    const unsigned long code = tls.failure_code();
+    if (code == 0) return error;
+    // The refusal says more than OpenSSL's error queue does.
     if (!refusal.empty()) {
-      return {ErrorCode::denied, "tls: failed to verify certificate: " + refusal};
+      error = {ErrorCode::denied, "tls: failed to verify certificate: " + refusal};
     }
-    return {ErrorCode::io, tls_error(ERR_peek_last_error())};
+    if (explain == nullptr) return error;
+    return explain(std::move(error), code, SSL_is_server(tls.session()) == 1);
   }
 };
 
@@ -56,12 +51,13 @@ TlsStream::~TlsStream() = default;
 
 Result<std::unique_ptr<TlsStream>> TlsStream::make(StreamSocket& socket,
                                                    TlsContext::Session session, std::string name) {
-  auto state = std::make_unique<State>(socket, std::move(session), std::move(name));
-  state->bio.descriptor = [&socket] { return socket.native_handle(); };
+  const auto descriptor = [&socket] { return socket.native_handle(); };
+  std::unique_ptr<State> state(
+      new State{socket, {std::move(session), descriptor}, std::move(name)});
   boost::system::error_code error;
   socket.native_non_blocking(true, error);
-  SSL* raw = state->session.get();
-  if (error || !attach(raw, state->bio)) {
+  SSL* raw = state->tls.session();
+  if (error || raw == nullptr) {
     return fail(ErrorCode::failed, "tls: the connection cannot be set up");
   }
   SSL_set_app_data(raw, state.get());
@@ -79,10 +75,16 @@ Result<std::unique_ptr<TlsStream>> TlsStream::client(StreamSocket& socket, TlsCo
 
 Result<std::unique_ptr<TlsStream>> TlsStream::node_client(StreamSocket& socket,
                                                           const NodeTls& tls) {
-  if (tls.calls_with_certificate()) return client(socket, tls.certificates->caller(), "");
+  if (tls.calls_with_certificate()) {
+    CONCLAVE_TRY_ASSIGN(auto stream, client(socket, tls.certificates->caller(), ""));
+    stream->state_->explain = certified_handshake_error;
+    return stream;
+  }
   CONCLAVE_TRY_ASSIGN(TlsContext::Session session, tls.keyring->new_client());
   SSL_set_connect_state(session.get());
-  return make(socket, std::move(session), "");
+  CONCLAVE_TRY_ASSIGN(auto stream, make(socket, std::move(session), ""));
+  stream->state_->explain = keyed_handshake_error;
+  return stream;
 }
 
 Result<std::unique_ptr<TlsStream>> TlsStream::node_server(StreamSocket& socket,
@@ -102,70 +104,56 @@ Result<std::unique_ptr<TlsStream>> TlsStream::node_server(StreamSocket& socket,
     CONCLAVE_TRY_ASSIGN(session, tls.keyring->new_server());
     SSL_set_accept_state(session.get());
   }
-  return make(socket, std::move(session), "");
+  CONCLAVE_TRY_ASSIGN(auto stream, make(socket, std::move(session), ""));
+  stream->state_->explain = keyed_handshake_error;
+  if (tls.demands_certificate()) stream->state_->explain = certified_handshake_error;
+  return stream;
 }
 
 template <class Call>
 Task<Result<int>> TlsStream::carry_out(Call call) {
+  using enum TlsSocket::Status;
   for (;;) {
     ERR_clear_error();
-    const int done = call(state_->session.get());
-    if (done > 0) co_return done;
-    const int kind = SSL_get_error(state_->session.get(), done);
-    if (kind == SSL_ERROR_ZERO_RETURN) co_return 0;
-    const bool wants_read = kind == SSL_ERROR_WANT_READ;
-    if (!wants_read && kind != SSL_ERROR_WANT_WRITE) {
-      if (state_->bio.ended && state_->bio.error == 0) co_return 0;
-      co_return std::unexpected(state_->failure(kind));
-    }
-    const auto direction = wants_read ? StreamSocket::wait_read : StreamSocket::wait_write;
-    const auto [error] = co_await state_->socket.async_wait(direction, as_result);
+    const auto [status, bytes] = call(state_->tls);
+    if (status == done) co_return static_cast<int>(bytes);
+    if (status == failed || ERR_peek_error() != 0) co_return std::unexpected(state_->failure());
+    const auto event = status == wants_to_read ? StreamSocket::wait_read : StreamSocket::wait_write;
+    const auto [error] = co_await state_->socket.async_wait(event, as_result);
     if (error) co_return fail(ErrorCode::io, system_error(error.value()));
   }
 }
 
 Task<Result<void>> TlsStream::handshake() {
-  const Result<int> done =
-      co_await carry_out([](SSL* session) { return SSL_do_handshake(session); });
-  if (!done) co_return std::unexpected(done.error());
-  if (*done == 0) co_return fail(ErrorCode::io, "EOF");
+  const auto step = [](TlsSocket& tls) { return TlsSocket::Step{tls.handshake()}; };
+  CONCLAVE_CO_TRY(co_await carry_out(step));
+  state_->explain = nullptr;
   co_return Result<void>();
 }
 
 Task<Result<std::size_t>> TlsStream::read_some(std::span<char> into) {
-  const int room = static_cast<int>(std::min(into.size(), piece_max));
-  CONCLAVE_ASSERT(room > 0);
   // Lets others run: with a fast peer, OpenSSL's reads never have to wait, and this task would keep
   // the loop.
   co_await boost::asio::post(state_->socket.get_executor(),
                              boost::asio::use_awaitable_t<Executor>{});
-  const Result<int> done = co_await carry_out(
-      [into, room](SSL* session) { return SSL_read(session, into.data(), room); });
-  if (!done) co_return std::unexpected(done.error());
-  co_return static_cast<std::size_t>(*done);
+  auto size = co_await carry_out([into](TlsSocket& tls) { return tls.read_record(into); });
+  if (!size && size.error().reason == Reason::connection_closed) co_return 0;
+  co_return size;
 }
 
 Task<Result<void>> TlsStream::write(std::string_view bytes) {
   while (!bytes.empty()) {
-    const std::string_view piece = bytes.substr(0, piece_max);
-    const Result<int> done = co_await carry_out([piece](SSL* session) {
-      return SSL_write(session, piece.data(), static_cast<int>(piece.size()));
-    });
-    if (!done) co_return std::unexpected(done.error());
-    if (*done == 0) co_return fail(ErrorCode::io, "EOF");
-    bytes.remove_prefix(static_cast<std::size_t>(*done));
+    const auto step = [bytes](TlsSocket& tls) { return tls.write_record(bytes); };
+    CONCLAVE_CO_TRY_ASSIGN(const int size, co_await carry_out(step));
+    bytes.remove_prefix(static_cast<std::size_t>(size));
   }
   co_return Result<void>();
 }
 
-void TlsStream::say_goodbye() {
-  ERR_clear_error();
-  SSL_shutdown(state_->session.get());
-  ERR_clear_error();
-}
+void TlsStream::say_goodbye() { state_->tls.say_goodbye(); }
 
 bool TlsStream::peer_is(const std::string& name) const {
-  X509* certificate = SSL_get0_peer_certificate(state_->session.get());
+  X509* certificate = SSL_get0_peer_certificate(state_->tls.session());
   constexpr unsigned int flags =
       X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
   return certificate != nullptr &&
@@ -173,17 +161,17 @@ bool TlsStream::peer_is(const std::string& name) const {
 }
 
 bool TlsStream::has_certificate() const {
-  return SSL_get0_peer_certificate(state_->session.get()) != nullptr;
+  return SSL_get0_peer_certificate(state_->tls.session()) != nullptr;
 }
 
 std::optional<CertifiedNode> TlsStream::certified_node() const {
-  const X509* certificate = SSL_get0_peer_certificate(state_->session.get());
+  const X509* certificate = SSL_get0_peer_certificate(state_->tls.session());
   return certificate == nullptr ? std::nullopt : conclave::certified_node(certificate);
 }
 
 bool TlsStream::is_certified_by(const std::string& ca, const std::string& name) const {
-  STACK_OF(X509)* shown = SSL_get_peer_cert_chain(state_->session.get());
-  X509* leaf = SSL_get0_peer_certificate(state_->session.get());
+  STACK_OF(X509)* shown = SSL_get_peer_cert_chain(state_->tls.session());
+  X509* leaf = SSL_get0_peer_certificate(state_->tls.session());
   for (int i = 0; i < sk_X509_num(shown); ++i) {
     X509* issuer = sk_X509_value(shown, i);
     unsigned char digest[EVP_MAX_MD_SIZE];
@@ -204,17 +192,17 @@ bool TlsStream::is_certified_by(const std::string& ca, const std::string& name) 
   return false;
 }
 
-bool TlsStream::used_key() const { return SSL_session_reused(state_->session.get()) == 1; }
+bool TlsStream::used_key() const { return SSL_session_reused(state_->tls.session()) == 1; }
 
 std::string TlsStream::shared_secret(std::string_view label) const {
   std::string secret(32, '\0');
   const int done = SSL_export_keying_material(
-      state_->session.get(), reinterpret_cast<unsigned char*>(secret.data()), secret.size(),
+      state_->tls.session(), reinterpret_cast<unsigned char*>(secret.data()), secret.size(),
       label.data(), label.size(), nullptr, 0, 0);
   CONCLAVE_ASSERT_WHY(done == 1, "the handshake must be complete");
   return secret;
 }
 
-bool TlsStream::peer_speaks_http() const { return state_->bio.opening == "HTTP/"; }
+bool TlsStream::peer_speaks_http() const { return state_->tls.was_answered_in_the_clear(); }
 
 }  // namespace conclave

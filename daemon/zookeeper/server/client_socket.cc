@@ -33,13 +33,13 @@ void ClientSocket::start() {
 
 void ClientSocket::handshake() {
   switch (transport_.handshake(address())) {
-    case TlsSocket::Handshake::done:
+    case TlsSocket::Status::done:
       return read();
-    case TlsSocket::Handshake::wants_to_read:
+    case TlsSocket::Status::wants_to_read:
       return transport_.wait_to_read(resuming(&ClientSocket::handshake));
-    case TlsSocket::Handshake::wants_to_write:
+    case TlsSocket::Status::wants_to_write:
       return transport_.wait_to_write(resuming(&ClientSocket::handshake));
-    case TlsSocket::Handshake::failed:
+    case TlsSocket::Status::failed:
       port_.warn(address(), "its TLS handshake failed; the debug log has the reason");
       return close();
   }

@@ -205,17 +205,21 @@ TEST(Client, says_in_the_words_of_go_what_went_wrong) {
   ASSERT_EQ(::bind(bound, reinterpret_cast<const sockaddr*>(&address), size), 0);
   ::getsockname(bound, reinterpret_cast<sockaddr*>(&address), &size);
   const std::string where = "127.0.0.1:" + std::to_string(ntohs(address.sin_port));
-  EXPECT_EQ(http_call_blocking(request_for("http://" + where + "/")).error().message,
-            "Get \"http://" + where + "/\": dial tcp " + where + ": connect: connection refused");
+  EXPECT_EQ(
+      http_call_blocking(request_for("http://" + where + "/")).error(),
+      (Error{ErrorCode::io,
+             "Get \"http://" + where + "/\": dial tcp " + where + ": connect: connection refused",
+             Reason::connection_refused}));
   ::close(bound);
   EXPECT_EQ(http_call_blocking(request_for("ftp://x/")).error().message,
             "Get \"ftp://x/\": unsupported protocol scheme \"ftp\"");
   RawServer silent("");
-  EXPECT_EQ(http_call_blocking(request_for(silent.url())).error().message,
-            "Get \"" + silent.url() + "\": EOF");
+  EXPECT_EQ(http_call_blocking(request_for(silent.url())).error(),
+            (Error{ErrorCode::io, "Get \"" + silent.url() + "\": EOF", Reason::connection_closed}));
   RawServer cut("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc");
-  EXPECT_EQ(http_call_blocking(request_for(cut.url())).error().message,
-            "Get \"" + cut.url() + "\": unexpected EOF");
+  EXPECT_EQ(http_call_blocking(request_for(cut.url())).error(),
+            (Error{ErrorCode::io, "Get \"" + cut.url() + "\": unexpected EOF",
+                   Reason::connection_closed}));
   RawServer other("SSH-2.0-x\r\n\r\n");
   EXPECT_NE(http_call_blocking(request_for(other.url()))
                 .error()

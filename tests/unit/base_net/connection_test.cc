@@ -93,7 +93,9 @@ TEST_F(Tls, does_not_speak_1_1) {
   TlsServerOptions old = options(here);
   old.version_max = TLS1_1_VERSION;
   const TlsServer server(std::move(old));
-  EXPECT_EQ(outcome_of(to(server)).error, "remote error: tls: protocol version not supported");
+  const Outcome outcome = outcome_of(to(server));
+  EXPECT_EQ(outcome.reason, Reason::tls_alert);
+  EXPECT_EQ(outcome.error, "remote error: tls: protocol version not supported");
 }
 
 TEST_F(Tls, asks_for_names_and_not_for_addresses) {

@@ -142,6 +142,7 @@ TEST_F(Port, tells_apart_who_lacks_which_key) {
 
 TEST_F(Port, without_a_key_says_so_to_who_has_one) {
   start();
+  EXPECT_EQ(dialled({one_key}).error().reason, Reason::tls_insufficient_security);
   EXPECT_EQ(failure({one_key}),
             "this node has `encrypt` set but the peer does not: both must have the same "
             "key");
@@ -230,6 +231,7 @@ TEST_F(Port, that_is_taken_is_named_with_what_to_do) {
   start();
   const auto again = listen_on("127.0.0.1", port, "ports.server");
   ASSERT_FALSE(again);
+  EXPECT_EQ(again.error().reason, Reason::address_in_use);
   EXPECT_EQ(
       again.error().message,
       "listen tcp 127.0.0.1:" + std::to_string(port) +

@@ -31,6 +31,7 @@ struct Visit {
 };
 struct Outcome {
   std::string error{};
+  Reason reason = Reason::none;
   std::string received{};
   bool peer_speaks_http = false;
   bool timed_out = false;
@@ -67,6 +68,7 @@ inline Task<Outcome> visit(Loop* loop, Visit wish) {
   connection->close();
   outcome.timed_out = connection->timed_out();
   if (!done) outcome.error = done.error().message;
+  if (!done) outcome.reason = done.error().reason;
   co_return outcome;
 }
 
