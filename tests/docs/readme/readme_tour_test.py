@@ -1,6 +1,6 @@
 """Runs the tour in docs/getting-started.md against a real `agent -dev`.
 
-All ```sh blocks run in order, in one shell. Only the two ports, the scratch directory and the
+All ```sh blocks run in order, in one shell. Only the ports, the scratch directory and the
 binary's directory are replaced, so that the test can run in parallel with others.
 """
 
@@ -12,7 +12,8 @@ import subprocess
 import tempfile
 import unittest
 
-from server_process import ServerProcess, binary, free_port
+from server_process import binary, free_port
+from zookeeper_client import ZooKeeperServer
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "getting-started.md"
 
@@ -25,11 +26,15 @@ def tour():
 
 class ReadmeTourTest(unittest.TestCase):
     def test_every_command_of_the_tour_works(self):
-        with ServerProcess(dev=True) as server, tempfile.TemporaryDirectory() as scratch:
+        etcd = free_port()
+        with (ZooKeeperServer({"ports": {"etcd": etcd}}, dev=True) as server,
+              tempfile.TemporaryDirectory() as scratch):
             script = "set -euo pipefail\n" + tour()
             for written, actual in (
-                ("127.0.0.1:8500", server.address),
                 ("18080", str(free_port())),
+                ("127.0.0.1:2379/", f"127.0.0.1:{etcd}/"),
+                ("telnet://127.0.0.1:2181", f"telnet://{server.zookeeper_address}"),
+                ("127.0.0.1:8500", server.address),
                 ("/tmp/conclave-tour", f"{scratch}/tour"),
                 ("$PWD/build/trial", f"{scratch}/built"),
             ):
@@ -54,6 +59,9 @@ class ReadmeTourTest(unittest.TestCase):
             self.assertRegex(output, r"(?i)x-conclave-fence: \d+")
             self.assertRegex(output, r"mine, with token \d+")
             self.assertIn("debug=false", output)
+            self.assertRegex(output, r'"revision": ?"2"')
+            self.assertIn("Mode: standalone", output)
+            self.assertEqual(server.get("/v1/kv/greeting?raw").text(), "hi")
             self.assertIn("Success! Data written to: app/limit", output)
             self.assertRegex(output, r"(?m)^test-node\s+127\.0\.0\.1:\d+\s+alive")
             self.assertIn("consul_raft", output)
