@@ -6,12 +6,15 @@ import base64
 import contextlib
 import http.client
 import json
+import math
+import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 import zookeeper_wire as wire
@@ -20,11 +23,40 @@ from cluster import Cluster, eventually
 from datacenters import Datacenters
 from sample import Filler
 from server_process import ServerProcess, free_port, wait_until
-from zookeeper_client import ZooKeeper, ZooKeeperServer
+from zookeeper_client import ZooKeeper, ZooKeeperCluster, ZooKeeperServer
 
 SKIPPED = 77
 TIMEOUT_S = 120
 MANAGER = "6ae0405b-9e34-4665-b481-08e1d7a6addc"
+DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
+
+
+def fill(server):
+    """Loads the sample data."""
+    if server.get("/ui/").status == 404:
+        raise unittest.SkipTest("the program was built without the web interface")
+
+    def request(method, path, body):
+        response = server.request(method, path, body)
+        assert response.status == 200, (path, response.text())
+        return response.json()
+    Filler(request).fill()
+
+
+@contextlib.contextmanager
+def watchers(server, etcd_port):
+    """Keeps one watcher of each kind open."""
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(ZooKeeper(server.zookeeper_address, timeout_ms=40_000)).add_watch("/")
+        for address, method, target, body in (
+                (server.address, "GET", "/v1/kv/a?index=999999&wait=10m", None),
+                (server.address, "GET", "/v1/stream?on=kv:a", None),
+                (f"127.0.0.1:{etcd_port}", "POST", "/v3/watch",
+                 '{"create_request":{"key":"YQ=="}}')):
+            connection = http.client.HTTPConnection(address)
+            stack.callback(connection.close)
+            connection.request(method, target, body)
+        yield
 
 
 class WebTest(unittest.TestCase):
@@ -35,14 +67,7 @@ class WebTest(unittest.TestCase):
         cls.cluster.start()
         cls.addClassCleanup(cls.cluster.close)
         cls.server = cls.cluster.leader()
-        if cls.server.get("/ui/").status == 404:
-            raise unittest.SkipTest("the program was built without the web interface")
-
-        def request(method, path, body):
-            response = cls.server.request(method, path, body)
-            assert response.status == 200, (path, response.text())
-            return response.json()
-        Filler(request).fill()
+        fill(cls.server)
         cls.watched = cls.start_watched_server()
 
     @classmethod
@@ -50,14 +75,7 @@ class WebTest(unittest.TestCase):
         """One watcher of each kind. It starts early, so that no test waits for its samples."""
         port = free_port()
         server = cls.enterClassContext(ZooKeeperServer({"ports": {"etcd": port}}, dev=True))
-        cls.enterClassContext(ZooKeeper(server.zookeeper_address, timeout_ms=40_000)).add_watch("/")
-        for address, method, target, body in (
-                (server.address, "GET", "/v1/kv/a?index=999999&wait=10m", None),
-                (server.address, "GET", "/v1/stream?on=kv:a", None),
-                (f"127.0.0.1:{port}", "POST", "/v3/watch", '{"create_request":{"key":"YQ=="}}')):
-            connection = http.client.HTTPConnection(address)
-            cls.addClassCleanup(connection.close)
-            connection.request(method, target, body)
+        cls.enterClassContext(watchers(server, port))
         return server
 
     def browse(self, script, server=None):
@@ -154,7 +172,7 @@ class WebTest(unittest.TestCase):
 
     def test_it_works_below_the_path_of_a_proxy(self):
         port = free_port()
-        manual = (pathlib.Path(__file__).resolve().parents[3] / "docs/web.md").read_text()
+        manual = (DOCS / "web.md").read_text()
         location = re.search(r"(?s)location /conclave/ \{.*?\}", manual)[0]
         scratch = self.enterContext(tempfile.TemporaryDirectory())
         folders = "".join(f"{kind}_temp_path {scratch};"
@@ -192,6 +210,35 @@ class WebTest(unittest.TestCase):
         self.assertEqual(browser.stdout.readline(), "seen\n")
         follower.start(wait=False)
         self.finish(browser)
+
+
+class Screenshots(unittest.TestCase):
+    """With CONCLAVE_REWRITE_DOCS=1, this fills the charts for nine minutes and replaces the files
+    in docs/images. Otherwise it checks that each of them can still be taken."""
+
+    def test_every_picture_of_the_docs_is_taken(self):
+        rewrites = bool(os.environ.get("CONCLAVE_REWRITE_DOCS"))
+        cluster = ZooKeeperCluster(3 if rewrites else 1, {"ui_config": {"enabled": True}})
+        for member in cluster.members:
+            member.ports["etcd"] = free_port()
+        self.enterContext(cluster)
+        server = cluster.wait_until_complete()
+        fill(server)
+        for member in cluster.members:
+            self.enterContext(watchers(member, member.ports["etcd"]))
+        start = time.monotonic()
+        while rewrites and (seconds := time.monotonic() - start) < 9 * 60:
+            cluster.write("deploy/heartbeat", f"{seconds:.0f}")
+            time.sleep(1 / (12 + 5 * math.sin(seconds / 60) + 2 * math.sin(seconds / 11)))
+
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        browser = browse("screenshots.mjs", server.address, folder)
+        output, _ = browser.communicate(timeout=TIMEOUT_S)
+        self.assertEqual(browser.returncode, 0, output)
+        if rewrites:
+            for picture in pathlib.Path(folder).iterdir():
+                shutil.copy(picture, DOCS / "images")
+        self.assertCountEqual(os.listdir(folder), os.listdir(DOCS / "images"))
 
 
 if __name__ == "__main__":
