@@ -62,7 +62,7 @@ class HttpServer {
   HttpServer(Loop& loop, HttpLimits limits, Handler& handler, Metrics& metrics);
   ~HttpServer();
 
-  /// Serves a listening TCP or UNIX socket (an open, bound, listening descriptor; the server owns
+  /// Serves a listening TCP or UNIX socket (a descriptor from base/net/listen.h; the server owns
   /// it from now on), with `tls` as HTTPS.
   void serve(int listening_descriptor, std::shared_ptr<const ListenerTls> tls = nullptr);
   /// Changes the limit for new connections. Loop thread.
@@ -78,10 +78,5 @@ class HttpServer {
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
-
-/// Binds and listens: "127.0.0.1", 8500, or a "unix:///path" address. Errors name the address and
-/// what to do (port in use, no permission).
-Result<int> listen_tcp(const std::string& address, std::uint16_t port);
-Result<int> listen_unix(const std::string& path);
 
 }  // namespace conclave::api

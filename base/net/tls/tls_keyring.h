@@ -54,10 +54,4 @@ class TlsKeyring {
   ContextPtr server_;
 };
 
-/// Explains a failed handshake between members of a cluster: which side lacks which
-/// key.
-Error keyed_handshake_error(const Error& error, bool server);
-/// The same for certificates.
-Error certified_handshake_error(const Error& error, bool server);
-
 }  // namespace conclave

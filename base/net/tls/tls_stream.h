@@ -1,6 +1,6 @@
 #pragma once
 
-/// TLS over one of our sockets. OpenSSL reads and writes the non-blocking socket itself, and Asio
+/// A TlsSocket for coroutines. OpenSSL reads and writes the non-blocking socket itself, and Asio
 /// only waits until it is ready. That saves a second set of buffers (asio::ssl::stream keeps 34 KiB
 /// per connection), and OpenSSL frees its own while a connection is idle.
 ///
@@ -75,7 +75,7 @@ class TlsStream {
   explicit TlsStream(std::unique_ptr<State> state);
   static Result<std::unique_ptr<TlsStream>> make(StreamSocket& socket, TlsContext::Session session,
                                                  std::string name);
-  /// Repeats a call of OpenSSL until it has finished; 0: the connection has ended.
+  /// Repeats a step of the TlsSocket until it is done, and returns the bytes transferred.
   template <class Call>
   Task<Result<int>> carry_out(Call call);
 
