@@ -4,7 +4,7 @@ import { browse } from './browser.mjs';
 
 const folder = process.argv.at(-1);
 
-await browse({ viewport: { width: 1180, height: 746 }, timezoneId: 'UTC' }, async (page, open) => {
+await browse({ viewport: { width: 1180, height: 764 }, timezoneId: 'UTC' }, async (page, open) => {
   const save = (name) => page.screenshot({ path: `${folder}/${name}.png`, animations: 'disabled' });
 
   await page.getByText('host-11 is unreachable').waitFor();
