@@ -15,14 +15,15 @@ struct Unit {
 };
 
 constexpr std::uint64_t second = 1'000'000'000;
-constexpr std::array<Unit, 8> units{{{"ns", 1},
+constexpr std::array<Unit, 9> units{{{"ns", 1},
                                      {"us", 1'000},
                                      {"\xc2\xb5s", 1'000},  // U+00B5, micro sign
                                      {"\xce\xbcs", 1'000},  // U+03BC, Greek letter mu
                                      {"ms", 1'000'000},
                                      {"s", second},
                                      {"m", 60 * second},
-                                     {"h", 3600 * second}}};
+                                     {"h", 3600 * second},
+                                     {"d", 86400 * second}}};
 
 /// One past the largest int64. Only allowed after a minus sign.
 constexpr std::uint64_t limit = std::uint64_t{1} << 63;
@@ -111,9 +112,8 @@ std::string with_fraction(std::uint64_t value, unsigned digits, std::string_view
   return out.append(unit);
 }
 
-}  // namespace
-
-Result<Nanos> parse_duration(std::string_view text) {
+/// Parses Go's syntax: an optional sign, then numbers with units.
+Result<Nanos> parse_terms(std::string_view text) {
   const auto invalid = [whole = text](std::string_view why = "invalid duration",
                                       std::string_view in = {}) {
     std::string message = "time: " + std::string(why) + " ";
@@ -160,6 +160,20 @@ Result<Nanos> parse_duration(std::string_view text) {
   return Nanos{static_cast<std::int64_t>(total)};
 }
 
+}  // namespace
+
+Result<Nanos> parse_duration(std::string_view text) {
+  Result<Nanos> whole = parse_terms(text);
+  const std::size_t unit = text.find('d');
+  if (whole || unit == text.npos) return whole;
+  // Any duration that is not negative may follow the days, even one with a sign: "1d+2h".
+  const Result<Nanos> days = parse_terms(text.substr(0, unit + 1));
+  const Result<Nanos> rest = parse_terms(text.substr(unit + 1));
+  if (!days || !rest || *rest < Nanos{}) return whole;
+  if (text.starts_with('-')) return *days < Nanos::min() + *rest ? whole : *days - *rest;
+  return *days > Nanos::max() - *rest ? whole : *days + *rest;
+}
+
 std::string format_duration(Nanos duration) {
   const std::int64_t count = duration.count();
   const bool negative = count < 0;
@@ -183,18 +197,6 @@ std::string format_duration(Nanos duration) {
   return negative ? "-" + out : out;
 }
 
-Result<Nanos> parse_duration_with_days(std::string_view text) {
-  constexpr std::uint64_t days_max = 36'500;
-  constexpr std::chrono::days rest_max(36'500);
-  const std::size_t begin = text.starts_with('-') ? 1 : 0;
-  const std::size_t unit = text.find('d');
-  const auto days = unit == text.npos ? std::nullopt : parse_u64(text.substr(begin, unit - begin));
-  if (!days || *days > days_max) return parse_duration(text);
-  const std::string_view after = text.substr(unit + 1);
-  const Result<Nanos> rest = after.empty() ? Nanos{} : parse_duration(after);
-  if (!rest || *rest < Nanos{} || *rest > rest_max) return parse_duration(text);
-  const Nanos length = std::chrono::days(static_cast<std::int64_t>(*days)) + *rest;
-  return begin == 0 ? length : -length;
-}
+Result<Nanos> parse_duration_with_days(std::string_view text) { return parse_duration(text); }
 
 }  // namespace conclave

@@ -42,10 +42,15 @@ class Scanner {
     rest_.remove_prefix(1);
     return found;
   }
+  /// Consumes `optional` if it comes next.
+  bool skip(char optional) {
+    if (!ok_ || !rest_.starts_with(optional)) return false;
+    rest_.remove_prefix(1);
+    return true;
+  }
   /// Consumes optional fractional seconds, such as ".5".
   Nanos fraction() {
-    if (!ok_ || !rest_.starts_with('.')) return {};
-    rest_.remove_prefix(1);
+    if (!skip('.')) return {};
     Nanos unit = std::chrono::seconds(1);
     Nanos sum{};
     std::size_t digits = 0;
@@ -91,18 +96,20 @@ Result<Nanos> parse_utc(std::string_view text) {
   const auto month = static_cast<unsigned>(scanner.number(2));
   scanner.mark("-");
   const auto day = static_cast<unsigned>(scanner.number(2));
-  scanner.mark("Tt");
+  scanner.mark("Tt ");
   Nanos time = std::chrono::hours(scanner.part(23));
   scanner.mark(":");
   time += std::chrono::minutes(scanner.part(59));
-  scanner.mark(":");
-  time += std::chrono::seconds(scanner.part(60));
-  time += scanner.fraction();
-  if (const char sign = scanner.mark("Zz+-"); sign == '+' || sign == '-') {
+  if (scanner.skip(':')) {
+    time += std::chrono::seconds(scanner.part(60));
+    time += scanner.fraction();
+  }
+  // A space stands for a plus sign, because URL decoding turns one into the other.
+  if (const char sign = scanner.mark("Zz+- "); sign != 'Z' && sign != 'z') {
     Nanos offset = std::chrono::hours(scanner.part(23));
-    scanner.mark(":");
+    scanner.skip(':');
     offset += std::chrono::minutes(scanner.part(59));
-    time += sign == '+' ? -offset : offset;
+    time += sign == '-' ? offset : -offset;
   }
   const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
                                          std::chrono::day(day)};

@@ -86,7 +86,7 @@ TEST(ParseDuration, refuses_with_the_words_of_go) {
       {".s", R"(time: invalid duration ".s")"},
       {"+.s", R"(time: invalid duration "+.s")"},
       {"--5s", R"(time: invalid duration "--5s")"},
-      {"1d", R"(time: unknown unit "d" in duration "1d")"},
+      {"1w", R"(time: unknown unit "w" in duration "1w")"},
       {"10 s", R"(time: unknown unit " s" in duration "10 s")"},
       {"1s ", R"(time: unknown unit "s " in duration "1s ")"},
       {"1x2m", R"(time: unknown unit "x" in duration "1x2m")"},
