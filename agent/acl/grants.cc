@@ -1,7 +1,6 @@
 #include "agent/acl/grants.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <iterator>
 #include <memory>
@@ -13,6 +12,7 @@
 #include "api/codec/reader.h"
 #include "api/model/field.h"
 #include "base/core/hash.h"
+#include "base/core/utc.h"
 #include "base/run/log.h"
 
 namespace conclave::agent {
@@ -38,29 +38,6 @@ struct GrantResponse {
                            api::field(0, "ExpirationTime", &A::expiration_time)};
   }
 };
-
-/// Parses "2026-03-01T10:00:00Z", with or without fractional seconds.
-Result<Nanos> read_utc(std::string_view text) {
-  int parts[6] = {};
-  constexpr std::string_view form = "0000-00-00T00:00:00";
-  bool good = text.size() > form.size() && text.ends_with('Z');
-  for (std::size_t at = 0, part = 0; good && at < form.size(); ++part) {
-    const std::size_t digits = part == 0 ? 4 : 2;
-    const char* const begin = text.data() + at;
-    const auto [end, error] = std::from_chars(begin, begin + digits, parts[part]);
-    at += digits;
-    good = error == std::errc() && end == begin + digits &&
-           (at == form.size() || text[at] == form[at]);
-    ++at;
-  }
-  const std::chrono::year_month_day day{std::chrono::year(parts[0]),
-                                        std::chrono::month(static_cast<unsigned>(parts[1])),
-                                        std::chrono::day(static_cast<unsigned>(parts[2]))};
-  if (!good || !day.ok())
-    return fail(ErrorCode::corrupt, "the token's expiration time cannot be parsed");
-  return Nanos(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(parts[3]) +
-               std::chrono::minutes(parts[4]) + std::chrono::seconds(parts[5]));
-}
 
 std::string text_body(api::Response& response) {
   if (auto* text = std::get_if<std::string>(&response.body)) return std::move(*text);
@@ -105,7 +82,9 @@ Result<api::SharedGrant> read_grant(const std::string& json) {
       answer.default_policy == "allow" ? api::Level::write : api::Level::deny;
   api::Grant grant{.accessor_id = answer.accessor_id, .permissions = {rules, otherwise}};
   if (!answer.expiration_time.empty()) {
-    CONCLAVE_TRY_ASSIGN(grant.expires_at, read_utc(answer.expiration_time));
+    const auto expiry = parse_utc(answer.expiration_time);
+    if (!expiry) return fail(ErrorCode::corrupt, "the token's expiration time cannot be parsed");
+    grant.expires_at = *expiry;
   }
   return std::make_shared<const api::Grant>(std::move(grant));
 }

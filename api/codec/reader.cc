@@ -1,6 +1,9 @@
 #include "api/codec/reader.h"
 
+#include <utility>
+
 #include "base/core/text.h"
+#include "base/core/units.h"
 
 namespace conclave::api::detail {
 
@@ -54,6 +57,22 @@ Result<void> refuse_unknown(const JsonValue::Member& member) {
                                           " are a Consul Enterprise feature");
 }
 
+namespace {
+
+/// Reads a size with a unit, such as "2GB", if the field's name ends in "Bytes" or "Size".
+template <class Integer>
+bool read_size(const JsonValue& json, Integer& out, const JsonPath& path) {
+  const std::string* text = json.if_string();
+  const std::string name = to_lower_ascii(path.name);
+  if (text == nullptr || !(name.ends_with("bytes") || name.ends_with("size"))) return false;
+  const auto bytes = parse_size(*text);
+  if (!bytes || !std::in_range<Integer>(*bytes)) return false;
+  out = static_cast<Integer>(*bytes);
+  return true;
+}
+
+}  // namespace
+
 Result<void> read_scalar(const JsonValue& json, bool& out, const JsonPath& path) {
   const bool* value = json.if_bool();
   if (value == nullptr) return wrong_kind(json, path, "bool");
@@ -62,12 +81,12 @@ Result<void> read_scalar(const JsonValue& json, bool& out, const JsonPath& path)
 }
 
 Result<void> read_scalar(const JsonValue& json, std::int64_t& out, const JsonPath& path) {
-  if (!json.to_i64(out)) return wrong_kind(json, path, "int64");
+  if (!json.to_i64(out) && !read_size(json, out, path)) return wrong_kind(json, path, "int64");
   return {};
 }
 
 Result<void> read_scalar(const JsonValue& json, std::uint64_t& out, const JsonPath& path) {
-  if (!json.to_u64(out)) return wrong_kind(json, path, "uint64");
+  if (!json.to_u64(out) && !read_size(json, out, path)) return wrong_kind(json, path, "uint64");
   return {};
 }
 

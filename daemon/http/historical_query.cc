@@ -1,44 +1,19 @@
 #include "daemon/http/historical_query.h"
 
-#include <re2/re2.h>
-
 #include <string>
 
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "base/core/utc.h"
+#include "base/core/units.h"
 #include "daemon/read/history_read.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
 
-namespace {
-
-/// Normalizes common timestamp variants to RFC 3339: a space for T, no seconds, an offset without a
-/// colon, and a + that URL decoding has turned into a space.
-std::string as_rfc_3339(std::string_view text) {
-  static const RE2 spelling(
-      R"((\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(?:[Zz]|([-+ ])(\d\d):?(\d\d)))");
-  std::string date, minute, second, sign, hours, minutes;
-  if (!RE2::FullMatch(std::string(text), spelling, &date, &minute, &second, &sign, &hours,
-                      &minutes)) {
-    return std::string(text);
-  }
-  const std::string zone = sign.empty() ? "Z" : (sign == "-" ? "-" : "+") + hours + ":" + minutes;
-  return date + "T" + minute + (second.empty() ? ":00" : second) + zone;
-}
-
-}  // namespace
-
 Result<PointInTime> parse_point_in_time(std::string_view text, Nanos now) {
   if (const auto revision = parse_u64(text)) return PointInTime{.revision = *revision};
-  if (text.starts_with('-')) {
-    const auto ago = parse_duration_with_days(text);
-    if (ago) return PointInTime{.unix_ms = to_unix_ms(now + *ago)};
-  } else if (const auto time = parse_utc(as_rfc_3339(text))) {
-    return PointInTime{.unix_ms = to_unix_ms(*time)};
-  }
+  if (const auto time = parse_time(text, now)) return PointInTime{.unix_ms = to_unix_ms(*time)};
   return refuse(in_quotes(text) +
                 " is not a valid point in time: use a revision like 4711, a time like "
                 "2026-03-01T10:00:00Z, or -10m for ten minutes ago");

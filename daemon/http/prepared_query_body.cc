@@ -5,6 +5,7 @@
 
 #include "api/codec/reader.h"
 #include "base/core/duration.h"
+#include "base/core/units.h"
 #include "daemon/http/bodies.h"
 #include "daemon/read/query_template.h"
 
@@ -58,6 +59,7 @@ Result<api::PreparedQuery> parse_prepared_query(std::string_view body) {
   if (const std::string text = objection(query); !text.empty()) {
     return fail(ErrorCode::failed, "Invalid prepared query: " + text);
   }
+  query.dns.ttl = without_days(query.dns.ttl);
   CONCLAVE_TRY(check_query_template(query));
   return query;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/codec/reader.h"
+#include "base/core/units.h"
 #include "daemon/http/bodies.h"
 
 namespace conclave::daemon {
@@ -88,7 +89,8 @@ Result<std::string> checked_ttl(std::string ttl, Nanos ttl_min) {
                 fmt::format("Invalid Session TTL '{}', must be between [{}={}]", parsed->count(),
                             format_duration(ttl_min), format_duration(session_ttl_max)));
   }
-  return ttl;
+  // Every server parses this text when it applies the command, and all must agree.
+  return without_days(std::move(ttl));
 }
 
 /// What is wrong with the JSON: a 400.

@@ -38,6 +38,10 @@ TEST(ParseSession, fills_in_the_defaults) {
   }
 }
 
+TEST(ParseSession, a_ttl_in_days_is_stored_in_units_that_older_servers_parse) {
+  EXPECT_EQ(parsed(R"({"TTL":"1d"})").ttl, "24h0m0s");
+}
+
 TEST(ParseSession, trap_9_explicit_empty_or_null_checks_drop_serf_health) {
   using Ids = std::vector<std::string>;
   const struct {
