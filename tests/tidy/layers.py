@@ -162,5 +162,6 @@ def cmake_agrees(tree, layers):
             yield f"{list_file}: links {other}, which {folder} may not include"
         included = {folder_of(included) for path in tree.sources() if folder_of(path) == folder
                     for included in tree.includes(path)}
-        for other in sorted(included - {None, folder} - linked):
+        # A folder of which only options.h may be included must not be linked.
+        for other in sorted((included & layers.allowed_folders(folder)) - {folder} - linked):
             yield f"{list_file}: {folder} includes {other}; add {other.replace('/', '_')} to DEPS"
