@@ -12,63 +12,22 @@
 namespace conclave::cli {
 namespace {
 
-using enum AddressCount;
-
-constexpr AddressKey keys[] = {
-    {"addresses.dns", some},
-    {"addresses.etcd", some},
-    {"addresses.grpc", some},
-    {"addresses.grpc_tls", some},
-    {"addresses.http", some},
-    {"addresses.https", some},
-    {"addresses.zookeeper", some},
-    {"advertise_addr", one},
-    {"advertise_addr_ipv4", one},
-    {"advertise_addr_ipv6", one},
-    {"advertise_addr_wan", one},
-    {"advertise_addr_wan_ipv4", one},
-    {"advertise_addr_wan_ipv6", one},
-    {"bind_addr", one},
-    {"client_addr", some},
-    {"serf_lan", one},
-    {"serf_wan", one},
-};
-
-TextList split_words(const std::string& text) {
-  std::istringstream words(text);
-  TextList list;
-  for (std::string word; words >> word;) list.push_back(word);
-  return list;
+/// Expands the templates in one value of the key at `path`.
+Result<TextList> expand(std::string_view path, const Settings& settings, const std::string& text) {
+  const auto invalid = [&](const std::string& why) {
+    return refuse(fmt::format("{}: template \"{}\": {} (interfaces of this machine: {})",
+                              settings.place_of(path), text, why,
+                              sockaddr::describe(settings.interfaces())));
+  };
+  const auto found = sockaddr::evaluate_template(text, settings.interfaces());
+  if (!found) return invalid(found.error().message);
+  TextList words = split_words(*found);
+  if (words.empty()) return invalid("no addresses found");
+  if (find_key_rule(path)->is(KeyTrait::one_address) && words.size() > 1) {
+    return invalid(fmt::format("multiple addresses found: {}", fmt::join(words, " ")));
+  }
+  return words;
 }
-
-/// Expands the templates in one value.
-class Expansion {
- public:
-  Expansion(std::string place, AddressCount count, const sockaddr::Interfaces& interfaces)
-      : place_(std::move(place)), count_(count), interfaces_(interfaces) {}
-
-  Result<TextList> operator()(const std::string& text) const {
-    const auto found = sockaddr::evaluate_template(text, interfaces_);
-    if (!found) return refuse(text, found.error().message);
-    TextList words = split_words(*found);
-    if (words.empty()) return refuse(text, "no addresses found");
-    if (count_ == one && words.size() > 1) {
-      return refuse(text, fmt::format("multiple addresses found: {}", fmt::join(words, " ")));
-    }
-    return words;
-  }
-
- private:
-  std::unexpected<Error> refuse(const std::string& text, const std::string& why) const {
-    return fail(ErrorCode::bad_request,
-                fmt::format("{}: template \"{}\": {} (interfaces of this machine: {})", place_,
-                            text, why, sockaddr::describe(interfaces_)));
-  }
-
-  std::string place_;
-  AddressCount count_;
-  const sockaddr::Interfaces& interfaces_;
-};
 
 /// The source of a key's value, for storing the new one.
 std::string source_of(std::string_view path, const Settings& settings) {
@@ -78,40 +37,37 @@ std::string source_of(std::string_view path, const Settings& settings) {
 
 }  // namespace
 
-std::span<const AddressKey> address_keys() { return keys; }
+TextList split_words(const std::string& text) {
+  std::istringstream words(text);
+  TextList list;
+  for (std::string word; words >> word;) list.push_back(word);
+  return list;
+}
 
-Result<void> expand_addresses(const sockaddr::Interfaces& interfaces, Settings& settings) {
-  for (const AddressKey& key : keys) {
-    const std::string text = settings.text(key.path).value_or("");
-    if (!sockaddr::is_template(text)) continue;
-    const Expansion expand(settings.place_of(key.path), key.count, interfaces);
-    CONCLAVE_TRY_ASSIGN(const TextList words, expand(text));
+Result<void> expand_addresses(Settings& settings) {
+  for (const KeyRule& key : key_rules()) {
+    if (!key.is(KeyTrait::one_address) && !key.is(KeyTrait::address_list)) continue;
+    const auto* text = std::get_if<std::string>(settings.value(key.path));
+    if (text == nullptr || !sockaddr::is_template(*text)) continue;
+    CONCLAVE_TRY_ASSIGN(const TextList words, expand(key.path, settings, *text));
     CONCLAVE_TRY(settings.set_text(key.path, fmt::format("{}", fmt::join(words, " ")),
                                    source_of(key.path, settings)));
   }
   return {};
 }
 
-Result<void> expand_list(std::string_view path, const sockaddr::Interfaces& interfaces,
-                         const Settings& settings, TextList& list) {
-  const Expansion expand(settings.place_of(path), some, interfaces);
+Result<void> expand_list(std::string_view path, const Settings& settings, TextList& list) {
   TextList expanded;
   for (const std::string& text : list) {
     if (!sockaddr::is_template(text)) {
       expanded.push_back(text);
       continue;
     }
-    CONCLAVE_TRY_ASSIGN(const TextList words, expand(text));
+    CONCLAVE_TRY_ASSIGN(const TextList words, expand(path, settings, text));
     expanded.insert(expanded.end(), words.begin(), words.end());
   }
   list = std::move(expanded);
   return {};
-}
-
-Result<void> expand_joins(const sockaddr::Interfaces& interfaces, const Settings& settings,
-                          AgentConfig& config) {
-  CONCLAVE_TRY(expand_list("start_join", interfaces, settings, config.start_join));
-  return expand_list("retry_join", interfaces, settings, config.retry_join);
 }
 
 }  // namespace conclave::cli

@@ -1,7 +1,8 @@
 #pragma once
 
-/// The whole configuration of `conclave agent`, checked and with its defaults. These are plain
-/// values: cli/agent/process/options.h turns them into the options of each folder.
+/// The whole configuration of `conclave agent`, checked and with its defaults. A member's initial
+/// value is the default of its setting. Where a library has an options header, the settings are
+/// stored straight in its struct; cli/agent/process/options.h makes the options of the others.
 
 #include <cstdint>
 #include <optional>
@@ -10,6 +11,7 @@
 
 #include "agent/acl/options.h"
 #include "agent/dns/options.h"
+#include "agent/local/options.h"
 #include "api/admission/options.h"
 #include "api/audit/options.h"
 #include "api/etcd/options.h"
@@ -25,8 +27,12 @@
 #include "cli/agent/config/settings.h"
 #include "cli/agent/config/watches.h"
 #include "cli/agent/discover/source.h"
+#include "daemon/replica/options.h"
+#include "daemon/request/options.h"
 
 namespace conclave::cli {
+
+inline constexpr std::string_view default_ui_path = "/ui/";
 
 struct Ports {
   std::int64_t http = 8500;     ///< <= 0 turns it off.
@@ -110,6 +116,9 @@ struct AgentConfig {
   AutoEncrypt auto_encrypt;
   Nanos https_handshake_timeout{std::chrono::seconds(5)};
 
+  daemon::RequestOptions requests;
+  daemon::ReplicaOptions replica;
+  agent::LocalOptions local;  ///< local_options() adds the node and the directory.
   dns::DnsOptions dns;
   api::etcd::Options etcd;  ///< Its client_url is only what the operator has set.
   api::zookeeper::Options zookeeper;
@@ -132,51 +141,35 @@ struct AgentConfig {
   bool leave_on_terminate = false;
   bool skip_leave_on_interrupt = true;
 
-  bool enable_script_checks = false;
-  bool enable_local_script_checks = false;
-  bool discard_check_output = false;
-  bool check_redirects_same_host = false;
   bool enable_agent_tls_for_checks = false;
   std::string server_name;  ///< "" = node_name.
-  std::int64_t check_output_max_size = 4096;
-  Nanos check_update_interval{std::chrono::minutes(5)};
 
   TextMap node_meta;
   TextMap tagged_addresses;
 
   std::int64_t raft_multiplier = 2;
-  Nanos rpc_hold_timeout{std::chrono::seconds(7)};
   std::int64_t front_threads = 0;
 
-  Nanos session_ttl_min{std::chrono::seconds(10)};
-  Nanos default_query_time{std::chrono::minutes(5)};
-  Nanos max_query_time{std::chrono::minutes(10)};
-  std::int64_t kv_max_value_size = 512 * 1024;
-  std::int64_t txn_max_req_len = 512 * 1024;
   std::int64_t http_max_conns_per_client = 200;
   std::int64_t rpc_max_conns_per_client = 256;
   std::int64_t http_max_header_bytes = 0;  ///< 0 = the server's default.
 
   bool ui = false;
-  std::string ui_path = "/ui/";  ///< Begins and ends with a slash.
+  std::string ui_path{default_ui_path};  ///< Begins and ends with a slash.
 
   TextMap response_headers;
   TextList block_endpoints;
   TextList allow_write_http_from;
   TextList http_host_names;
   api::RequestLimitOptions request_limits;
-  bool filter_unprintable = true;
+  bool allow_unprintable = false;
   Nanos prometheus_retention_time{};
   bool metrics_without_host = false;
   bool enable_debug = false;
-  bool translate_wan_addrs = false;
   bool disable_coordinates = false;
-  Nanos discovery_max_stale{};
 
   bool storage_sync_full = false;
-  std::int64_t quota_bytes = 0;  ///< 0 = none.
   std::vector<api::KeyQuota> key_quotas;
-  std::int64_t free_space_min_bytes = 64ll << 20;
   std::int64_t log_segment_bytes = 64ll << 20;
   std::int64_t log_retention_bytes = 16ll << 20;
   Nanos checkpoint_interval = std::chrono::minutes(1);
@@ -185,7 +178,8 @@ struct AgentConfig {
   std::vector<api::CheckDefinition> checks;
   std::vector<WatchDefinition> watches;
 
-  TextMap shared_settings;  ///< What servers should have alike (load_steps.h).
+  TextMap shared_settings;   ///< The values that should match on all servers, without secrets.
+  TextMap startup_settings;  ///< The values that only a restart applies, including secrets.
 
   /// What keeps this node from what its cluster has told it (secured.h), one sentence each; they
   /// are among the warnings, too.

@@ -28,9 +28,10 @@ struct AgentFlag {
   std::string_view name;  ///< Without dashes.
   AgentFlagKind kind;
   std::string_view path;  ///< The key, such as "ports.http"; "" for special flags.
-  std::string_view help;
+  std::string help;
 };
 
+/// All flags, sorted by name.
 std::span<const AgentFlag> agent_flags();
 const AgentFlag* find_agent_flag(std::string_view name);
 

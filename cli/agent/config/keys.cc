@@ -4,7 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "base/core/assert.h"
 #include "base/core/similar.h"
+#include "cli/agent/config/subjects/subjects.h"
 
 namespace conclave::cli {
 namespace {
@@ -33,7 +35,62 @@ const std::set<std::string_view>& all_paths() {
   return paths;
 }
 
+struct FieldText {
+  std::string operator()(const bool* on) const { return *on ? "true" : "false"; }
+  std::string operator()(const std::integral auto* number) const { return std::to_string(*number); }
+  std::string operator()(const Nanos* duration) const { return short_duration(*duration); }
+  std::string operator()(const std::string* text) const { return *text; }
+  std::string operator()(const TextList*) const { return ""; }
+  std::string operator()(const TextMap*) const { return ""; }
+};
+
 }  // namespace
+
+std::span<const Subject> key_subjects() {
+  using namespace subjects;
+  static const Subject all[] = {
+      identity_subject, network_subject,   cluster_subject,   http_subject,
+      limits_subject,   storage_subject,   backup_subject,    checks_subject,
+      dns_subject,      acl_subject,       audit_subject,     tls_subject,
+      etcd_subject,     zookeeper_subject, telemetry_subject, unsupported_subject};
+  return all;
+}
+
+std::span<const KeyRule> key_rules() {
+  static const std::vector<KeyRule> rules = [] {
+    std::vector<KeyRule> all;
+    for (const Subject& subject : key_subjects()) {
+      for (const KeyRule& rule : subject.keys) {
+        all.push_back(rule);
+        for (const std::string_view name : rule.aliases) {
+          if (name.empty()) continue;
+          KeyRule& alias = all.emplace_back(rule);
+          alias.alias_of = std::exchange(alias.path, name);
+          alias.aliases = {};
+          alias.flag = {};
+        }
+      }
+    }
+    std::ranges::sort(all, {}, &KeyRule::path);
+    CONCLAVE_ASSERT(std::ranges::adjacent_find(all, {}, &KeyRule::path) == all.end());
+    return all;
+  }();
+  return rules;
+}
+
+std::string default_text(const KeyRule& rule) {
+  if (rule.fallback) return std::string(*rule.fallback);
+  if (rule.field == nullptr) return rule.type == KeyType::boolean ? "false" : "";
+  AgentConfig defaults;
+  return std::visit(FieldText{}, rule.field(defaults));
+}
+
+std::string short_duration(Nanos duration) {
+  std::string text = format_duration(duration);
+  if (text.ends_with("m0s")) text.resize(text.size() - 2);
+  if (text.ends_with("h0m")) text.resize(text.size() - 2);
+  return text;
+}
 
 const KeyRule* find_key_rule(std::string_view path) {
   const auto rules = key_rules();

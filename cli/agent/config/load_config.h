@@ -34,4 +34,7 @@ Result<AgentConfig> load_agent_config(std::span<const GivenFlag> flags, const Ho
 Result<TextList> validate_config_paths(std::span<const std::string> paths,
                                        const std::string& format_name, const HostFacts& host);
 
+/// Returns the keys that have changed since the start, and that a reload does not apply.
+TextList keys_needing_restart(const AgentConfig& running, const AgentConfig& reloaded);
+
 }  // namespace conclave::cli

@@ -35,21 +35,11 @@ constexpr SecuredKey node_keys[] = {
     {enclosed, "tls.internal_rpc.verify_incoming", "true"},
 };
 
-/// Returns a key's value as text, whatever its type.
-std::string shown(const Settings& settings, std::string_view path) {
-  const KeyRule* rule = find_key_rule(path);
-  if (rule->type == KeyType::boolean) {
-    return settings.boolean(path).value_or(false) ? "true" : "false";
-  }
-  if (rule->type == KeyType::integer) return std::to_string(settings.integer(path).value_or(0));
-  return settings.text(path).value_or("");
-}
-
 /// Returns the name under which the operator set the key, or "". An empty string, which templates
 /// often leave, counts as unset.
 std::string_view set_at(const Settings& settings, const SecuredKey& key) {
   for (const std::string_view path : {key.path, key.older}) {
-    if (!path.empty() && settings.has(path) && !shown(settings, path).empty()) return path;
+    if (!path.empty() && settings.value(path) != nullptr && settings.is_given(path)) return path;
   }
   return "";
 }
@@ -63,20 +53,20 @@ void add(const SecuredKey& key, api::SecurityStep step, Settings& settings, Text
   if (step < key.since) return;
   const std::string_view path = set_at(settings, key);
   if (path.empty()) return set(settings, key.path, key.value);
-  if (!key.is_needed || shown(settings, path) == key.value) return;
+  if (!key.is_needed || settings.text(path) == key.value) return;
   conflicts.push_back(
       fmt::format("{} = {}, but the secured cluster requires {}: remove the setting",
-                  settings.place_of(path), shown(settings, path), key.value));
+                  settings.place_of(path), settings.text(path), key.value));
 }
 
 /// Returns where the operator set any of these TLS keys for a listener; "" if none is set.
 std::string place_of_any(const Settings& settings, std::string_view listener,
                          std::initializer_list<std::string_view> names) {
   for (const std::string& section :
-       {fmt::format("tls.{}.", listener), std::string("tls.defaults."), std::string()}) {
+       {fmt::format("tls.{}.", listener), std::string("tls.defaults.")}) {
     for (const std::string_view name : names) {
       const std::string path = section + std::string(name);
-      if (!settings.text(path).value_or("").empty()) return settings.place_of(path);
+      if (settings.is_given(path)) return settings.place_of(path);
     }
   }
   return {};

@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "api/codec/writer.h"
+#include "base/core/assert.h"
 #include "base/core/parse_bool.h"
 #include "base/core/text.h"
+#include "base/core/units.h"
 #include "cli/agent/config/bare_duration.h"
 #include "cli/agent/config/definitions.h"
 
@@ -23,7 +26,8 @@ std::unexpected<Error> wrong_type(const std::string& source, std::string_view pa
   std::string shown = to_json(value);
   if (shown.size() > 60) shown = shown.substr(0, 57) + "...";
   // A secret of the wrong type is one still.
-  const bool is_secret = path.contains("token") || path == "encrypt";
+  const KeyRule* rule = find_key_rule(path);
+  const bool is_secret = path.contains("token") || (rule != nullptr && rule->is(KeyTrait::secret));
   return fail(ErrorCode::bad_request, fmt::format("{}: {} must be {}{}", source, path, wanted,
                                                   is_secret ? std::string() : ", not " + shown));
 }
@@ -45,6 +49,26 @@ std::optional<std::int64_t> to_integer(const JsonValue& value) {
   if (!value.to_double(number) || !(number > -9e15 && number < 9e15)) return std::nullopt;
   whole = static_cast<std::int64_t>(number);
   return static_cast<double>(whole) == number ? std::optional(whole) : std::nullopt;
+}
+
+/// Reads a whole number. If it counts bytes or seconds, it may have a unit.
+std::optional<std::int64_t> to_quantity(KeyType type, const JsonValue& value) {
+  const std::string* text = value.if_string();
+  if (const auto plain = to_integer(value); plain || text == nullptr) return plain;
+  if (type == KeyType::size) {
+    const auto bytes = parse_size(trim_spaces(*text));
+    if (bytes && std::in_range<std::int64_t>(*bytes)) return static_cast<std::int64_t>(*bytes);
+  } else if (type == KeyType::seconds) {
+    constexpr std::chrono::seconds second(1);
+    const auto duration = parse_duration(trim_spaces(*text));
+    if (duration && *duration % second == Nanos{}) return *duration / second;
+  }
+  return std::nullopt;
+}
+
+bool is_blank(const SettingValue* value) {
+  const auto* text = std::get_if<std::string>(value);
+  return value == nullptr || (text != nullptr && text->empty());
 }
 
 /// A scalar as text; nullopt for lists, objects and null.
@@ -89,7 +113,22 @@ const JsonValue& unwrapped(const JsonValue& value) {
                                                                                       : value;
 }
 
+struct AsText {
+  std::string operator()(bool on) const { return on ? "true" : "false"; }
+  std::string operator()(std::int64_t number) const { return std::to_string(number); }
+  std::string operator()(const std::string& text) const { return text; }
+  std::string operator()(const TextList& list) const {
+    return list.empty() ? "" : api::to_json(list);
+  }
+  std::string operator()(const TextMap& map) const { return map.empty() ? "" : api::to_json(map); }
+  std::string operator()(const api::JsonValue& any) const {
+    return to_text(any).value_or(cli::to_json(any));
+  }
+};
+
 }  // namespace
+
+std::string value_text(const SettingValue& value) { return std::visit(AsText{}, value); }
 
 bool is_set(const SettingValue& value) {
   struct Visitor {
@@ -151,9 +190,13 @@ Result<void> Settings::merge_leaf(const KeyRule& rule, const JsonValue& value,
       store(rule, *flag, source);
       return {};
     }
-    case KeyType::integer: {
-      const auto number = to_integer(value);
-      if (!number) return wrong_type(source, rule.path, "a whole number", value);
+    case KeyType::integer:
+    case KeyType::size:
+    case KeyType::seconds: {
+      const auto number = to_quantity(rule.type, value);
+      const char* wanted = rule.type == KeyType::size ? "a whole number or a size such as \"2MiB\""
+                                                      : "a whole number";
+      if (!number) return wrong_type(source, rule.path, wanted, value);
       store(rule, *number, source);
       return {};
     }
@@ -240,8 +283,24 @@ void Settings::set_pair(std::string_view path, std::string name, std::string val
   store(*find_key_rule(path), std::move(pair), source);
 }
 
+void Settings::ignore(std::string_view path, std::string_view why) {
+  warn(fmt::format("{} is ignored: {}", place_of(path), why));
+}
+
+std::string_view Settings::name_used(std::string_view path) const {
+  const KeyRule* rule = find_key_rule(path);
+  CONCLAVE_ASSERT_WHY(rule != nullptr, "the loader reads only keys that have a row");
+  if (rule->is(KeyTrait::empty_hides_alias) && value(path) != nullptr) return rule->path;
+  for (const std::string_view name : {rule->path, rule->aliases[0], rule->aliases[1]}) {
+    if (!is_blank(value(name))) return name;
+  }
+  return rule->path;
+}
+
+bool Settings::is_given(std::string_view path) const { return !is_blank(value(name_used(path))); }
+
 const Setting* Settings::find(std::string_view path) const {
-  const auto at = settings_.find(path);
+  const auto at = settings_.find(name_used(path));
   return at == settings_.end() ? nullptr : &at->second;
 }
 
@@ -250,20 +309,13 @@ std::optional<bool> Settings::boolean(std::string_view path) const {
   return setting == nullptr ? std::nullopt : std::optional(std::get<bool>(setting->value));
 }
 
-std::optional<std::int64_t> Settings::integer(std::string_view path) const {
-  const Setting* setting = find(path);
-  return setting == nullptr ? std::nullopt : std::optional(std::get<std::int64_t>(setting->value));
-}
-
-std::optional<std::string> Settings::text(std::string_view path) const {
-  const Setting* setting = find(path);
-  return setting == nullptr ? std::nullopt : std::optional(std::get<std::string>(setting->value));
+std::string Settings::text(std::string_view path) const {
+  return is_given(path) ? value_text(find(path)->value) : default_text(*find_key_rule(path));
 }
 
 Result<std::optional<Nanos>> Settings::duration(std::string_view path) const {
-  const auto given = text(path);
-  if (!given || given->empty()) return std::nullopt;
-  auto parsed = parse_duration(*given);
+  if (!is_given(path)) return std::nullopt;
+  auto parsed = parse_duration(text(path));
   if (!parsed) return fail(place_of(path), parsed.error());
   return *parsed;
 }
@@ -284,13 +336,14 @@ const JsonValue* Settings::any(std::string_view path) const {
 }
 
 const SettingValue* Settings::value(std::string_view path) const {
-  const Setting* setting = find(path);
-  return setting == nullptr ? nullptr : &setting->value;
+  const auto at = settings_.find(path);
+  return at == settings_.end() ? nullptr : &at->second.value;
 }
 
 std::string Settings::place_of(std::string_view path) const {
   const Setting* setting = find(path);
-  return setting == nullptr ? std::string(path) : fmt::format("{}: {}", setting->source, path);
+  return setting == nullptr ? std::string(path)
+                            : fmt::format("{}: {}", setting->source, name_used(path));
 }
 
 Result<void> Settings::check_refused() const {

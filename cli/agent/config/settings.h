@@ -15,11 +15,9 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "cli/agent/config/keys.h"
+#include "cli/agent/sockaddr/interfaces.h"
 
 namespace conclave::cli {
-
-using TextList = std::vector<std::string>;
-using TextMap = std::map<std::string, std::string>;
 
 /// A service, check or watch object in a file, to be decoded later.
 struct Definition {
@@ -38,6 +36,10 @@ struct Setting {
 
 class Settings {
  public:
+  Settings() = default;
+  /// Address templates select from `interfaces`.
+  explicit Settings(sockaddr::Interfaces interfaces) : interfaces_(std::move(interfaces)) {}
+
   /// Merges a parsed document. Errors contain the source, the key and what to do. For an unknown
   /// key: `invalid config key <path>`, and the most similar known one.
   Result<void> merge(const api::JsonValue& document, const std::string& source);
@@ -45,25 +47,32 @@ class Settings {
   Result<void> set_text(std::string_view path, std::string_view text, const std::string& source);
   /// Adds a warning for the author of the configuration: one sentence.
   void warn(std::string sentence) { warnings_.push_back(std::move(sentence)); }
+  /// Warns that the value of a key is not used.
+  void ignore(std::string_view path, std::string_view why);
   /// Like set_text(), for one pair of a map ("-node-meta key:value").
   void set_pair(std::string_view path, std::string name, std::string value,
                 const std::string& source);
 
+  /// Returns `path`, or the alias that is set in its place. The accessors below follow aliases.
+  std::string_view name_used(std::string_view path) const;
+  /// True if the key is set, and not to the empty string that templates often leave.
+  bool is_given(std::string_view path) const;
   bool has(std::string_view path) const { return find(path) != nullptr; }
   std::optional<bool> boolean(std::string_view path) const;
-  std::optional<std::int64_t> integer(std::string_view path) const;
-  std::optional<std::string> text(std::string_view path) const;
+  /// Returns the value of a key of any type as text, or its default if it is not given.
+  std::string text(std::string_view path) const;
   /// Fails if the value is not a duration.
   Result<std::optional<Nanos>> duration(std::string_view path) const;
   TextList text_list(std::string_view path) const;
   TextMap text_map(std::string_view path) const;
   /// Of a key of type `any`; nullptr if it was not set.
   const api::JsonValue* any(std::string_view path) const;
-  /// Of any type; nullptr if it was not set.
+  /// Returns the value under exactly this name, without following aliases; nullptr if it is unset.
   const SettingValue* value(std::string_view path) const;
   /// Where a key was set: "config.json: ports.http"; only the path if it was not set.
   std::string place_of(std::string_view path) const;
 
+  const sockaddr::Interfaces& interfaces() const { return interfaces_; }
   const std::vector<Definition>& definitions() const { return definitions_; }
 
   /// Fails if a setting is of class `refused`.
@@ -81,10 +90,14 @@ class Settings {
   void store(const KeyRule& rule, SettingValue value, const std::string& source);
   const Setting* find(std::string_view path) const;
 
+  sockaddr::Interfaces interfaces_;
   std::map<std::string, Setting, std::less<>> settings_;
   std::vector<Definition> definitions_;
   std::vector<std::string> warnings_;
 };
+
+/// Returns a string as it is, an empty list or map as "", and any other value as JSON.
+std::string value_text(const SettingValue& value);
 
 /// False for empty values: false, "", [], {}, null, 0 and negative numbers.
 bool is_set(const SettingValue& value);

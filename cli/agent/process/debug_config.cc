@@ -50,8 +50,8 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   add("AdvertiseAddrWAN", text(wan_address(config, identity)));
   add("BindAddr", text(config.bind_addr));
   add("Bootstrap", JsonValue(config.bootstrap));
-  add("CheckOutputMaxSize", JsonValue(config.check_output_max_size));
-  add("CheckUpdateInterval", duration(config.check_update_interval));
+  add("CheckOutputMaxSize", JsonValue(config.local.output_bytes_max));
+  add("CheckUpdateInterval", duration(config.local.check_update_interval));
   add("ClientAddrs", text_list(config.http_addresses));
   add("ConclaveVersion", text(std::string(conclave_version)));
   add("ConnectEnabled", JsonValue(false));
@@ -60,11 +60,11 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   add("DNSPort", JsonValue(config.ports.dns));
   add("DataDir", text(config.dev ? "" : config.data_dir));
   add("Datacenter", text(config.datacenter));
-  add("DefaultQueryTime", duration(config.default_query_time));
+  add("DefaultQueryTime", duration(config.requests.waits.default_wait));
   add("DevMode", JsonValue(config.dev));
   add("EnableDebug", JsonValue(config.enable_debug));
-  add("EnableLocalScriptChecks", JsonValue(config.enable_local_script_checks));
-  add("EnableRemoteScriptChecks", JsonValue(config.enable_script_checks));
+  add("EnableLocalScriptChecks", JsonValue(config.local.scripts.files_only));
+  add("EnableRemoteScriptChecks", JsonValue(config.local.scripts.everybody));
   add("GRPCPort", JsonValue(std::int64_t{-1}));
   add("GRPCTLSPort", JsonValue(std::int64_t{-1}));
   add("HTTPAddrs", text_list(listeners(config.http_addresses, config.ports.http, {"tcp"})));
@@ -73,10 +73,10 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   add("HTTPPort", JsonValue(config.ports.http));
   add("HTTPSAddrs", text_list(listeners(config.https_addresses, config.ports.https, {"tcp"})));
   add("HTTPSPort", JsonValue(config.ports.https));
-  add("KVMaxValueSize", JsonValue(config.kv_max_value_size));
+  add("KVMaxValueSize", JsonValue(config.requests.kv_value_bytes_max));
   add("LeaveOnTerm", JsonValue(config.leave_on_terminate));
   add("LogLevel", text(config.log_level));
-  add("MaxQueryTime", duration(config.max_query_time));
+  add("MaxQueryTime", duration(config.requests.waits.max_wait));
   add("NodeID", text(identity.node_id));
   add("NodeMeta", text_map(config.node_meta));
   add("NodeName", text(config.node_name));
@@ -90,11 +90,11 @@ JsonValue debug_config(const AgentConfig& config, const Identity& identity) {
   add("SerfPortWAN", JsonValue(config.ports.serf_wan));
   add("ServerMode", JsonValue(config.server));
   add("ServerPort", JsonValue(config.ports.server));
-  add("SessionTTLMin", duration(config.session_ttl_min));
+  add("SessionTTLMin", duration(config.requests.session_ttl_min));
   add("SkipLeaveOnInt", JsonValue(config.skip_leave_on_interrupt));
   add("TaggedAddresses", text_map(config.tagged_addresses));
   add("TranslateWANAddrs", JsonValue(false));
-  add("TxnMaxReqLen", JsonValue(config.txn_max_req_len));
+  add("TxnMaxReqLen", JsonValue(config.requests.txn_bytes_max));
   add("Version", text(std::string(compatible_version)));
   return JsonValue(std::move(object));
 }

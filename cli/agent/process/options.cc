@@ -52,7 +52,7 @@ Result<api::RouterOptions> router_options(const AgentConfig& config) {
   for (const auto& [name, value] : config.response_headers) {
     options.response_headers.push_back({name, value});
   }
-  options.translate_addresses = config.translate_wan_addrs;
+  options.translate_addresses = config.requests.translates_addresses;
   options.block_endpoints = config.block_endpoints;
   options.allow_write_http_from = config.allow_write_http_from;
   for (const TextList& names :
@@ -63,7 +63,7 @@ Result<api::RouterOptions> router_options(const AgentConfig& config) {
   for (const std::string& name : config.http_host_names)
     options.own_sites.push_back(own_host_name(name));
   if (config.ui) options.ui_path = config.ui_path;
-  options.filter_unprintable = config.filter_unprintable;
+  options.filter_unprintable = !config.allow_unprintable;
   if (config.acl.enabled && !config.acl.allow_by_default) options.default_acl_policy = "deny";
   return options;
 }
@@ -96,13 +96,13 @@ daemon::ServerSettings server_settings(const AgentConfig& config) {
   daemon::ServerSettings settings;
   settings.datacenter = config.datacenter;
   settings.node_name = config.node_name;
-  settings.kv_value_bytes_max = static_cast<std::uint64_t>(config.kv_max_value_size);
-  settings.txn_bytes_max = static_cast<std::uint64_t>(config.txn_max_req_len);
-  settings.session_ttl_min = config.session_ttl_min;
-  settings.discovery_max_stale = config.discovery_max_stale;
-  settings.translates_addresses = config.translate_wan_addrs;
+  settings.kv_value_bytes_max = config.requests.kv_value_bytes_max;
+  settings.txn_bytes_max = config.requests.txn_bytes_max;
+  settings.session_ttl_min = config.requests.session_ttl_min;
+  settings.discovery_max_stale = config.requests.discovery_max_stale;
+  settings.translates_addresses = config.requests.translates_addresses;
   settings.coordinates = !config.disable_coordinates;
-  settings.waits = {config.default_query_time, config.max_query_time};
+  settings.waits = config.requests.waits;
   settings.data_dir = config.data_dir;
   settings.shared = config.shared_settings;
   settings.acl = grant_settings(config.acl);
@@ -163,25 +163,17 @@ raft::Options raft_options(const AgentConfig& config) {
   return options;
 }
 
-daemon::ReplicaOptions replica_options(const AgentConfig& config) {
-  daemon::ReplicaOptions options;
-  options.rpc_hold_timeout = config.rpc_hold_timeout;
-  options.quota_bytes = static_cast<std::uint64_t>(config.quota_bytes);
-  options.free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes);
-  return options;
-}
-
 daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity) {
   daemon::LargeReadOptions options;
   options.spool.directory = identity.data_dir;
   // The space reserved for the log must not be used for large lists.
-  options.spool.free_bytes_min = std::max(
-      options.spool.free_bytes_min, 2 * static_cast<std::uint64_t>(config.free_space_min_bytes));
+  options.spool.free_bytes_min =
+      std::max(options.spool.free_bytes_min, 2 * config.replica.free_space_min_bytes);
   return options;
 }
 
 agent::LocalOptions local_options(const AgentConfig& config, const Identity& identity) {
-  agent::LocalOptions options;
+  agent::LocalOptions options = config.local;
   options.data_dir = config.dev ? "" : identity.data_dir;
   options.node.id = identity.node_id;
   options.node.node = config.node_name;
@@ -200,12 +192,6 @@ agent::LocalOptions local_options(const AgentConfig& config, const Identity& ide
   if (config.read_replica) options.node.meta[api::read_replica_meta] = "true";
   options.node.meta["consul-network-segment"] = "";
   options.node.meta["consul-version"] = std::string(compatible_version);
-  options.scripts = {.everybody = config.enable_script_checks,
-                     .files_only = config.enable_local_script_checks};
-  options.check_update_interval = config.check_update_interval;
-  options.output_bytes_max = static_cast<std::uint64_t>(config.check_output_max_size);
-  options.discard_check_output = config.discard_check_output;
-  options.check_redirects_same_host = config.check_redirects_same_host;
   return options;
 }
 

@@ -15,7 +15,6 @@
 #include "daemon/federation/parts.h"
 #include "daemon/http/context.h"
 #include "daemon/members/server_lookup.h"
-#include "daemon/replica/options.h"
 #include "daemon/request/large_reads.h"
 #include "daemon/security/security_records.h"
 #include "daemon/store/store.h"
@@ -54,7 +53,6 @@ daemon::StoreOptions store_options(const AgentConfig& config, const Identity& id
 daemon::LargeReadOptions large_read_options(const AgentConfig& config, const Identity& identity);
 /// Autopilot promotes learners, because it knows how long they have been healthy.
 raft::Options raft_options(const AgentConfig& config);
-daemon::ReplicaOptions replica_options(const AgentConfig& config);
 agent::GrantOptions grant_options(const AgentConfig& config);
 agent::LocalOptions local_options(const AgentConfig& config, const Identity& identity);
 

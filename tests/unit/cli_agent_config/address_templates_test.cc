@@ -72,10 +72,9 @@ TEST(AddressTemplates, errors_name_key_place_and_interfaces) {
 }
 
 TEST(AddressTemplates, every_address_key_is_a_text) {
-  for (const AddressKey& key : address_keys()) {
-    const KeyRule* rule = find_key_rule(key.path);
-    ASSERT_NE(rule, nullptr) << key.path;
-    EXPECT_EQ(rule->type, KeyType::text) << key.path;
+  for (const KeyRule& rule : key_rules()) {
+    if (!rule.is(KeyTrait::one_address) && !rule.is(KeyTrait::address_list)) continue;
+    EXPECT_EQ(rule.type, KeyType::text) << rule.path;
   }
 }
 

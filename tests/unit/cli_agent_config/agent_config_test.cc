@@ -47,7 +47,7 @@ TEST_F(Config, defaults_are_consuls) {
   EXPECT_EQ(config->node_name, "host");
   EXPECT_EQ(config->ports.http, 8500);
   EXPECT_EQ(config->http_addresses, TextList{"127.0.0.1"});
-  EXPECT_EQ(config->max_query_time, std::chrono::minutes(10));
+  EXPECT_EQ(config->requests.waits.max_wait, std::chrono::minutes(10));
   EXPECT_EQ(config->http_max_conns_per_client, 200);
   EXPECT_TRUE(config->leave_on_terminate);  // not a server
   EXPECT_FALSE(config->skip_leave_on_interrupt);

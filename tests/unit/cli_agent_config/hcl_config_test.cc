@@ -151,7 +151,7 @@ service {
   ]
 })");
   ASSERT_TRUE(config.has_value()) << config.error().message;
-  EXPECT_TRUE(config->check_redirects_same_host);
+  EXPECT_TRUE(config->local.check_redirects_same_host);
   const auto& checks = config->services.at(0).checks;
   ASSERT_EQ(checks.size(), 6u);
   EXPECT_EQ(checks[0].udp, "h:1");

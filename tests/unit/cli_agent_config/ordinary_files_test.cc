@@ -86,7 +86,7 @@ TEST_F(OrdinaryFiles, empty_template_values_are_ignored) {
   EXPECT_TRUE(config->retry_join.empty());
   EXPECT_TRUE(config->start_join.empty());
   EXPECT_TRUE(config->dns.recursors.empty());
-  EXPECT_EQ(config->max_query_time, std::chrono::minutes(10));
+  EXPECT_EQ(config->requests.waits.max_wait, std::chrono::minutes(10));
 }
 
 TEST_F(OrdinaryFiles, whitespace_around_a_value_is_ignored) {
@@ -100,7 +100,7 @@ TEST_F(OrdinaryFiles, whitespace_around_a_value_is_ignored) {
   EXPECT_EQ(config->bind_addr, "127.0.0.1");
   EXPECT_TRUE(config->server);
   EXPECT_EQ(config->ports.http, 8501);
-  EXPECT_EQ(config->max_query_time, std::chrono::minutes(5));
+  EXPECT_EQ(config->requests.waits.max_wait, std::chrono::minutes(5));
   EXPECT_EQ(config->encrypt, "0123456789abcdef");
   const auto service = load_text(
       R"({"service":{"name":" web\n","id":"web ","tags":[" v1"],"meta":{"motd":"a\n"}},

@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <string_view>
 
+#include "base/core/text.h"
 #include "cli/agent/config/agent_flags.h"
-#include "cli/agent/config/key_entry.h"
+#include "cli/agent/config/keys.h"
 
 namespace conclave::cli {
 namespace {
@@ -31,6 +31,10 @@ std::string_view name_of(KeyType type) {
       return "boolean";
     case KeyType::integer:
       return "number";
+    case KeyType::size:
+      return "size";
+    case KeyType::seconds:
+      return "seconds";
     case KeyType::text:
       return "text";
     case KeyType::duration:
@@ -56,21 +60,60 @@ std::string cell(std::string_view text) {
   return out;
 }
 
+std::string quantity(const KeyRule& rule, std::int64_t number) {
+  if (rule.type == KeyType::duration) return short_duration(Nanos(number));
+  std::string_view unit;
+  for (const std::string_view larger : {"KiB", "MiB", "GiB", "TiB", "PiB"}) {
+    if (rule.type != KeyType::size || number == 0 || number % 1024 != 0) break;
+    number /= 1024;
+    unit = larger;
+  }
+  return fmt::format("{}{}", number, unit);
+}
+
+std::string default_cell(const KeyRule& rule) {
+  std::string text = default_text(rule);
+  if (rule.type == KeyType::size) text = quantity(rule, std::stoll(text));
+  const bool is_bare = text.empty() || rule.type == KeyType::boolean || parse_i64(text);
+  return in_code(is_bare ? text : '"' + text + '"');
+}
+
+std::string range_cell(const KeyRule& rule) {
+  if (rule.range.least == INT64_MIN) return "";
+  const std::string least = quantity(rule, rule.range.least);
+  if (rule.range.most == INT64_MAX) return "from " + least;
+  return least + " to " + quantity(rule, rule.range.most);
+}
+
+std::string_view reload_cell(const KeyRule& rule) {
+  if (rule.is(KeyTrait::reloads_on_servers)) return "servers";
+  return rule.is(KeyTrait::reloads) ? "yes" : "";
+}
+
 }  // namespace
 
 std::string render_keys() {
   std::string out;
-  for (const KeySubject& subject : key_subjects()) {
+  for (const Subject& subject : key_subjects()) {
     std::string rows;
-    for (const KeyEntry& entry : subject.entries) {
+    for (const KeyRule& entry : subject.keys) {
       if (entry.key_class != KeyClass::implemented) continue;
-      rows += fmt::format("| `{}` | {} | {} | {} |\n", entry.path, name_of(entry.type),
-                          in_code(entry.fallback), cell(entry.meaning));
+      rows +=
+          fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", entry.path, name_of(entry.type),
+                      default_cell(entry), range_cell(entry), reload_cell(entry), cell(entry.help));
     }
     if (rows.empty()) continue;
-    out +=
-        fmt::format("\n### {}\n\n| key | type | default | meaning |\n| --- | --- | --- | --- |\n{}",
-                    subject.title, rows);
+    out += fmt::format(
+        "\n### {}\n\n| key | type | default | range | reload | meaning |\n"
+        "| --- | --- | --- | --- | --- | --- |\n{}",
+        subject.title, rows);
+  }
+  out +=
+      "\n### Aliases\n\nMost of these names are deprecated. Each counts only if its key is not "
+      "set.\n\n"
+      "| alias | key |\n| --- | --- |\n";
+  for (const KeyRule& rule : key_rules()) {
+    if (!rule.alias_of.empty()) out += fmt::format("| `{}` | `{}` |\n", rule.path, rule.alias_of);
   }
   return out + "\n";
 }
@@ -87,13 +130,12 @@ std::string render_flags() {
 
 std::string render_others() {
   std::string out = "\n| key | flag | here | what it is for |\n| --- | --- | --- | --- |\n";
-  for (const KeySubject& subject : key_subjects()) {
-    for (const KeyEntry& entry : subject.entries) {
+  for (const Subject& subject : key_subjects()) {
+    for (const KeyRule& entry : subject.keys) {
       if (entry.key_class == KeyClass::implemented) continue;
-      const auto flag = std::ranges::find(agent_flags(), entry.path, &AgentFlag::path);
-      const std::string name = flag == agent_flags().end() ? "" : fmt::format("`-{}`", flag->name);
+      const std::string name = entry.flag.empty() ? "" : fmt::format("`-{}`", entry.flag);
       out += fmt::format("| `{}` | {} | {} | {}{} |\n", entry.path, name, name_of(entry.key_class),
-                         cell(entry.meaning),
+                         cell(entry.help),
                          entry.why.empty() ? "" : fmt::format(". *{}*", cell(entry.why)));
     }
   }

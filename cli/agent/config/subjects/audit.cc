@@ -1,22 +1,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdint>
-#include <iterator>
 #include <map>
-#include <string>
-#include <string_view>
 #include <utility>
 
 #include "api/codec/reader.h"
 #include "api/formats/hcl/shape.h"
 #include "base/core/text.h"
 #include "cli/agent/config/bare_duration.h"
-#include "cli/agent/config/load_steps.h"
-#include "cli/agent/config/named_blocks.h"
+#include "cli/agent/config/subjects/subjects.h"
 
-namespace conclave::cli {
+namespace conclave::cli::subjects {
 namespace {
+
+constexpr KeyRule audit_keys[] = {
+    {"audit", any, "[audit log](security.md#audit-log): enabled, and one sink per destination",
+     secret},
+};
 
 using api::JsonValue;
 
@@ -27,7 +27,7 @@ struct SinkBody {
   std::string delivery_guarantee = "best-effort";
   std::string path;
   std::string mode;
-  std::int64_t rotate_bytes = 24ll << 20;
+  std::int64_t rotate_bytes = static_cast<std::int64_t>(api::AuditSinkOptions{}.rotate_bytes);
   Nanos rotate_duration{};
   std::int64_t rotate_max_files = 0;
   std::string url;
@@ -149,9 +149,8 @@ api::AuditSinkOptions standard_sink(const AgentConfig& config) {
   return sink;
 }
 
-}  // namespace
-
-Result<void> fill_audit(const Settings& settings, AgentConfig& config) {
+/// Errors never contain the credentials of an HTTP sink.
+Result<void> settle_audit(Settings& settings, AgentConfig& config) {
   const JsonValue* given = settings.any("audit");
   if (given == nullptr) return {};
   const std::string place = settings.place_of("audit");
@@ -179,4 +178,8 @@ Result<void> fill_audit(const Settings& settings, AgentConfig& config) {
   return {};
 }
 
-}  // namespace conclave::cli
+}  // namespace
+
+constinit const Subject audit_subject{"Auditing", audit_keys, settle_audit};
+
+}  // namespace conclave::cli::subjects

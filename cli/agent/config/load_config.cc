@@ -1,0 +1,189 @@
+#include "cli/agent/config/load_config.h"
+
+#include <fmt/format.h>
+
+#include "cli/agent/config/address_templates.h"
+#include "cli/agent/config/read_files.h"
+
+namespace conclave::cli {
+namespace {
+
+std::unexpected<Error> out_of_range(const KeyRule& rule, const Settings& settings,
+                                    std::int64_t value) {
+  const auto shown = [&](std::int64_t number) {
+    return rule.type == KeyType::duration ? format_duration(Nanos(number)) : std::to_string(number);
+  };
+  const auto& [least, most, own] = rule.range;
+  const std::string_view usual = most == INT64_MAX ? "must be at least {least}, not {value}"
+                                                   : "must be {least} to {most}, not {value}";
+  return refuse(settings.place_of(rule.path) + " " +
+                fmt::format(fmt::runtime(own.empty() ? usual : own),
+                            fmt::arg("least", shown(least)), fmt::arg("most", shown(most)),
+                            fmt::arg("value", shown(value))));
+}
+
+/// Returns a given number, or a duration in nanoseconds, if it is in the key's range.
+Result<std::int64_t> number_in_range(const KeyRule& rule, const Settings& settings,
+                                     const SettingValue& value) {
+  std::int64_t number = 0;
+  if (rule.type == KeyType::duration) {
+    const auto duration = parse_duration(std::get<std::string>(value));
+    if (!duration && rule.is(KeyTrait::lenient)) return out_of_range(rule, settings, 0);
+    if (!duration) return fail(settings.place_of(rule.path), duration.error());
+    number = duration->count();
+  } else {
+    number = std::get<std::int64_t>(value);
+  }
+  if (number >= rule.range.least && number <= rule.range.most) return number;
+  return out_of_range(rule, settings, number);
+}
+
+/// Stores a key in its field. If the key is not given or is invalid, the field keeps its value.
+Result<void> store_field(const KeyRule& rule, const Settings& settings, AgentConfig& config) {
+  if (rule.field == nullptr || !rule.alias_of.empty() || !settings.is_given(rule.path)) return {};
+  const SettingValue& value = *settings.value(settings.name_used(rule.path));
+  const auto store = [&]<class T>(T* field) -> Result<void> {
+    if constexpr (std::same_as<T, Nanos> || (std::integral<T> && !std::same_as<T, bool>)) {
+      CONCLAVE_TRY_ASSIGN(const std::int64_t number, number_in_range(rule, settings, value));
+      *field = static_cast<T>(number);
+    } else {
+      *field = std::get<T>(value);
+    }
+    return {};
+  };
+  return std::visit(store, rule.field(config));
+}
+
+/// Normalises durations, since equal ones can be written differently.
+std::string comparable(const KeyRule& rule, const std::string& text) {
+  if (rule.type != KeyType::duration) return text;
+  const auto duration = parse_duration(text);
+  return duration ? format_duration(*duration) : text;
+}
+
+/// Returns what a server tells the others about a key; "" = nothing. Servers of different releases
+/// compare these texts, so their form is fixed, and an alias counts as a key of its own.
+std::string shared_text(const KeyRule& rule, const Settings& settings) {
+  const SettingValue* given = settings.value(rule.path);
+  std::string text = given == nullptr ? "" : value_text(*given);
+  const bool is_set_by_cluster = text.ends_with("/security/authorities.pem");
+  if (rule.is(KeyTrait::per_node) || is_set_by_cluster) return "";
+  // For a block that may contain credentials, servers compare only whether it is there.
+  if (rule.is(KeyTrait::secret)) return rule.type == KeyType::any && !text.empty() ? "set" : "";
+  if (text.empty() && !rule.is(KeyTrait::compared_if_set)) text = default_text(rule);
+  return comparable(rule, text);
+}
+
+void record_values(const Settings& settings, AgentConfig& config) {
+  for (const KeyRule& rule : key_rules()) {
+    if (rule.key_class != KeyClass::implemented) continue;
+    if (std::string text = shared_text(rule, settings); !text.empty()) {
+      config.shared_settings.emplace(rule.path, std::move(text));
+    }
+    const bool reloads =
+        rule.is(KeyTrait::reloads) || (config.server && rule.is(KeyTrait::reloads_on_servers));
+    if (reloads || !rule.alias_of.empty()) continue;
+    config.startup_settings.emplace(rule.path, comparable(rule, settings.text(rule.path)));
+  }
+}
+
+/// The defaults with -dev, which files and flags can override.
+void set_dev_defaults(AgentConfig& config) {
+  config.dev = true;
+  config.server = true;
+  config.bind_addr = "127.0.0.1";
+  config.log_level = "debug";
+  config.ui = true;
+  config.raft_multiplier = 1;
+}
+
+/// Sets the key at `path` to the first IPv4 address of an interface, as Consul's image does.
+Result<void> use_interface(const std::string& variable, const std::string& name,
+                           std::string_view path, const HostFacts& host, Settings& settings) {
+  if (name.empty()) return {};
+  for (const sockaddr::InterfaceAddress& one : host.interfaces) {
+    if (one.name != name || one.network.address.v6) continue;
+    return settings.set_text(path, one.network.address.text(), variable);
+  }
+  return refuse(fmt::format("{}: there is no interface \"{}\" with an IPv4 address; there are: {}",
+                            variable, name, describe(host.interfaces)));
+}
+
+Result<AgentConfig> build(Settings settings, AgentConfig config) {
+  CONCLAVE_TRY(settings.check_refused());
+  CONCLAVE_TRY(expand_addresses(settings));
+  for (const KeyRule& rule : key_rules()) {
+    const Result<void> stored = store_field(rule, settings, config);
+    if (stored) continue;
+    if (!rule.is(KeyTrait::lenient)) return std::unexpected(stored.error());
+    settings.warn(stored.error().message);
+  }
+  for (const Subject& subject : key_subjects()) {
+    if (subject.settle != nullptr) CONCLAVE_TRY(subject.settle(settings, config));
+  }
+  for (std::string& warning : settings.warnings()) config.warnings.push_back(std::move(warning));
+  record_values(settings, config);
+  return config;
+}
+
+}  // namespace
+
+Result<AgentConfig> load_agent_config(std::span<const GivenFlag> flags, const HostFacts& host,
+                                      const ReadClusterPart& told) {
+  AgentConfig config;
+  config.node_name = host.name;
+  Settings settings(host.interfaces);
+  for (const GivenFlag& given : flags) {
+    const AgentFlag* flag = find_agent_flag(given.name);
+    if (flag == nullptr) {
+      return fail(ErrorCode::bad_request, "flag provided but not defined: -" + given.name);
+    }
+    if (flag->kind == AgentFlagKind::dev && given.value != "false") set_dev_defaults(config);
+  }
+  config.config_paths = config_paths_of(flags);
+  config.config_stamp = stamp_of(config.config_paths);
+  CONCLAVE_TRY(read_given_files(flags, host.local_config, settings));
+  CONCLAVE_TRY(
+      use_interface("CONSUL_BIND_INTERFACE", host.bind_interface, "bind_addr", host, settings));
+  CONCLAVE_TRY(use_interface("CONSUL_CLIENT_INTERFACE", host.client_interface, "client_addr", host,
+                             settings));
+  for (const GivenFlag& given : flags) {
+    const AgentFlag& flag = *find_agent_flag(given.name);
+    if (!flag.path.empty()) CONCLAVE_TRY(apply_flag(flag, given.value, settings));
+  }
+  if (!told) return build(std::move(settings), std::move(config));
+  CONCLAVE_TRY_ASSIGN(const ClusterPart part, told(settings.text("data_dir")));
+  config.against_cluster = secure(part, settings);
+  for (const std::string& objection : config.against_cluster) settings.warn(objection);
+  CONCLAVE_TRY_ASSIGN(config, build(std::move(settings), std::move(config)));
+  if (!part.token.empty()) config.acl.tokens[agent::TokenUse::own] = part.token;
+  return config;
+}
+
+Result<TextList> validate_config_paths(std::span<const std::string> paths,
+                                       const std::string& format_name, const HostFacts& host) {
+  ForcedFormat format;
+  if (!format_name.empty()) {
+    CONCLAVE_TRY_ASSIGN(format, parse_config_format(format_name));
+  }
+  Settings settings(host.interfaces);
+  for (const std::string& path : paths) CONCLAVE_TRY(read_config_path(path, format, settings));
+  AgentConfig config;
+  config.node_name = host.name;
+  config.data_dir = ".";
+  // It may be set by a flag, as in the systemd units of the packages.
+  config.server = !settings.boolean("auto_encrypt.tls").value_or(false);
+  CONCLAVE_TRY_ASSIGN(config, build(std::move(settings), std::move(config)));
+  return std::move(config.warnings);
+}
+
+TextList keys_needing_restart(const AgentConfig& running, const AgentConfig& reloaded) {
+  TextList keys;
+  for (const auto& [key, value] : running.startup_settings) {
+    const auto now = reloaded.startup_settings.find(key);
+    if (now != reloaded.startup_settings.end() && now->second != value) keys.push_back(key);
+  }
+  return keys;
+}
+
+}  // namespace conclave::cli

@@ -1,0 +1,54 @@
+#include <utility>
+
+#include "cli/agent/config/definitions.h"
+#include "cli/agent/config/subjects/subjects.h"
+
+namespace conclave::cli::subjects {
+namespace {
+
+constexpr KeyRule checks_keys[] = {
+    {"check", definitions, "a check definition, see below", reloads},
+    {"check_output_max_size", CONCLAVE_FIELD(local.output_bytes_max),
+     "maximum size of stored check output, in bytes", size, Range{1, 1 << 20},
+     Flag{"check_output_max_size"}, reloads},
+    {"check_redirects_same_host", CONCLAVE_FIELD(local.check_redirects_same_host),
+     "Conclave only: HTTP checks do not follow redirects to other hosts", reloads},
+    {"check_update_interval", CONCLAVE_FIELD(local.check_update_interval),
+     "average delay before a check's new output is synced if its status is unchanged", Range{0s},
+     reloads},
+    {"checks", definitions, "checks, see below", reloads},
+    {"discard_check_output", CONCLAVE_FIELD(local.discard_check_output),
+     "do not store check output", reloads},
+    {"enable_agent_tls_for_checks", CONCLAVE_FIELD(enable_agent_tls_for_checks),
+     "checks use the CAs and the certificate of tls.internal_rpc", reloads},
+    {"enable_local_script_checks", CONCLAVE_FIELD(local.scripts.files_only),
+     "allow script checks that are defined in configuration files",
+     Flag{"enable-local-script-checks"}, reloads},
+    {"enable_script_checks", CONCLAVE_FIELD(local.scripts.everybody),
+     "allow all script checks, including those registered over HTTP", Flag{"enable-script-checks"},
+     reloads},
+    {"server_name", CONCLAVE_FIELD(server_name),
+     "with enable_agent_tls_for_checks, the name that checks verify; by default node_name", reloads,
+     per_node},
+    {"service", definitions, "a service definition, see below", reloads},
+    {"services", definitions, "services, see below", reloads},
+    {"watches", definitions, "commands to run when watched data changes, see below", reloads},
+};
+
+Result<void> settle_checks(Settings& settings, AgentConfig& config) {
+  CONCLAVE_TRY_ASSIGN(Definitions read, read_definitions(settings, config.local.scripts));
+  config.services = std::move(read.services);
+  config.checks = std::move(read.checks);
+  for (const Definition& definition : settings.definitions()) {
+    if (definition.kind != "watch") continue;
+    CONCLAVE_TRY_ASSIGN(auto watch, read_watch(definition));
+    config.watches.push_back(std::move(watch));
+  }
+  return {};
+}
+
+}  // namespace
+
+constinit const Subject checks_subject{"Services, checks and watches", checks_keys, settle_checks};
+
+}  // namespace conclave::cli::subjects

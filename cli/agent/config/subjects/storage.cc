@@ -1,0 +1,101 @@
+#include <fmt/format.h>
+
+#include <map>
+#include <utility>
+
+#include "api/codec/reader.h"
+#include "api/formats/hcl/shape.h"
+#include "base/core/uuid.h"
+#include "cli/agent/config/subjects/subjects.h"
+
+namespace conclave::cli::subjects {
+namespace {
+
+constexpr KeyRule storage_keys[] = {
+    {"performance.raft_multiplier", CONCLAVE_FIELD(raft_multiplier),
+     "scaling factor for Raft timeouts; 1 in dev mode", Range{1, 10}},
+    {"storage.checkpoint_interval", CONCLAVE_FIELD(checkpoint_interval),
+     "Conclave only: begin a checkpoint of the state at most this long after a write. A server "
+     "never waits longer than a minute",
+     Range{100ms}, compared_if_set},
+    {"storage.free_space_min_bytes", CONCLAVE_FIELD(replica.free_space_min_bytes),
+     "Conclave only: refuse writes when free disk space falls below this many bytes", size,
+     Range{0, 1LL << 50}},
+    {"storage.key_quotas", any,
+     "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per prefix", reloads_on_servers},
+    {"storage.log_retention_bytes", CONCLAVE_FIELD(log_retention_bytes),
+     "Conclave only: how much of the Raft log before a checkpoint is kept for slow followers, up "
+     "to 8,192 entries",
+     size, Range{1 << 20, 1 << 30}, compared_if_set},
+    {"storage.log_segment_bytes", CONCLAVE_FIELD(log_segment_bytes),
+     "Conclave only: size of a Raft log segment", size, Range{1 << 20, 64 << 20}, compared_if_set},
+    {"storage.quota_bytes", CONCLAVE_FIELD(replica.quota_bytes),
+     "Conclave only: refuse writes that add data when the state exceeds this many bytes; at least "
+     "64 MiB, or 0: no limit",
+     size, Range{0, 1LL << 50}},
+    {"storage.sync", text,
+     "Conclave only: with \"full\", also sync the state to disk after every batch",
+     Default{"checkpoint"}},
+    {"storage.token_quotas", any,
+     "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per token, for the keys that it "
+     "may write",
+     reloads_on_servers},
+};
+
+/// The table of changes alone takes up to 16 MiB, however little is stored.
+constexpr std::uint64_t quota_bytes_min = 64 << 20;
+
+/// Adds the quotas under `path`. `named` is the field that receives each block's label.
+Result<void> add_quotas(const Settings& settings, std::string_view path,
+                        std::string api::KeyQuota::* named, AgentConfig& config) {
+  using Quotas = std::map<std::string, api::KeyQuota>;
+  const api::JsonValue* given = settings.any(path);
+  if (given == nullptr) return {};
+  const std::string place = settings.place_of(path);
+  Quotas quotas;
+  const auto read =
+      api::read_json(api::hcl::fitted<Quotas>(joined_blocks(*given)), quotas, api::request_rules);
+  if (!read) return fail(place, read.error());
+  for (auto& [name, quota] : quotas) {
+    if (quota.keys == 0 && quota.bytes == 0) {
+      return refuse(fmt::format("{}[{}]: set a limit for keys or bytes", place, name));
+    }
+    if (named == &api::KeyQuota::prefix && (name.starts_with('/') || name.ends_with('*'))) {
+      return refuse(
+          fmt::format("{}[{}]: this would match no key: write a prefix without a leading / "
+                      "and without *, such as team/",
+                      place, name));
+    }
+    quota.*named = name;
+    config.key_quotas.push_back(std::move(quota));
+  }
+  return {};
+}
+
+Result<void> settle_storage(Settings& settings, AgentConfig& config) {
+  const std::string sync = settings.text("storage.sync");
+  if (sync != "full" && sync != "checkpoint") {
+    return refuse(fmt::format("{} must be \"checkpoint\" or \"full\", not \"{}\"",
+                              settings.place_of("storage.sync"), sync));
+  }
+  config.storage_sync_full = sync == "full";
+  if (config.replica.quota_bytes > 0 && config.replica.quota_bytes < quota_bytes_min) {
+    return refuse(fmt::format("{} must be 0 (none) or at least {}, not {}",
+                              settings.place_of("storage.quota_bytes"), quota_bytes_min,
+                              config.replica.quota_bytes));
+  }
+  CONCLAVE_TRY(add_quotas(settings, "storage.key_quotas", &api::KeyQuota::prefix, config));
+  CONCLAVE_TRY(add_quotas(settings, "storage.token_quotas", &api::KeyQuota::token, config));
+  for (const api::KeyQuota& quota : config.key_quotas) {
+    if (quota.token.empty() || is_uuid(quota.token)) continue;
+    return refuse(fmt::format("{}: \"{}\" is not the AccessorID of a token",
+                              settings.place_of("storage.token_quotas"), quota.token));
+  }
+  return {};
+}
+
+}  // namespace
+
+constinit const Subject storage_subject{"Raft and storage", storage_keys, settle_storage};
+
+}  // namespace conclave::cli::subjects
