@@ -222,7 +222,7 @@ agent::AgentHttpOptions AgentPart::http_options() const {
     options.gauge_names = {.host = agent::host_name(), .also_plain = !options.prometheus_enabled};
   }
   options.debug_enabled = config_.enable_debug;
-  options.waits = {config_.default_query_time, config_.max_query_time};
+  options.waits = config_.requests.waits;
   return options;
 }
 

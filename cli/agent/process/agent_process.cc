@@ -19,6 +19,7 @@
 #include "base/run/log.h"
 #include "base/run/metrics.h"
 #include "base/run/sleep.h"
+#include "cli/agent/config/load_config.h"
 #include "cli/agent/process/agent_part.h"
 #include "cli/agent/process/data_dir.h"
 #include "cli/agent/process/dns_part.h"
@@ -374,14 +375,8 @@ Result<void> AgentProcess::open_late_https(const AgentConfig& config) {
 /// Agent loop.
 void AgentProcess::apply_reloaded(const AgentConfig& config) {
   if (auto level = parse_log_level(config.log_level)) set_log_level(*level);
-  if (config.audit.sinks.size() != config_.audit.sinks.size()) {
-    log_warn("agent", "The `audit` settings have changed; restart the agent to apply them");
-  }
-  if (config.log_file != config_.log_file || config.syslog_facility != config_.syslog_facility ||
-      config.statsd != config_.statsd) {
-    log_warn(
-        "agent",
-        "The settings of log_file, syslog or statsd have changed; restart the agent to apply them");
+  for (const std::string& key : keys_needing_restart(config_, config)) {
+    log_warn("agent", "The setting {} has changed; restart the agent to apply it", key);
   }
   limits_.configure(config.request_limits);
   role_->reconfigure(config);

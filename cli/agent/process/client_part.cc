@@ -30,10 +30,10 @@ agent::LinkOptions link_options(const AgentConfig& config) {
   agent::LinkOptions options;
   options.node = config.node_name;
   options.renew_period = config.node_lease_ttl / renewals_per_lease;
-  options.hold = config.rpc_hold_timeout;
+  options.hold = config.replica.rpc_hold_timeout;
   options.rebalance_min = config.rebalance_interval;
   options.rebalance_max = config.rebalance_interval + config.rebalance_interval / 2;
-  options.waits = {config.default_query_time, config.max_query_time};
+  options.waits = config.requests.waits;
   return options;
 }
 

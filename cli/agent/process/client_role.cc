@@ -70,9 +70,9 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
       forwarding_{client_.link(),
                   queries_,
                   views_,
-                  static_cast<std::uint64_t>(parts.config.kv_max_value_size),
-                  static_cast<std::uint64_t>(parts.config.txn_max_req_len),
-                  parts.config.discovery_max_stale},
+                  parts.config.requests.kv_value_bytes_max,
+                  parts.config.requests.txn_bytes_max,
+                  parts.config.requests.discovery_max_stale},
       router_(std::move(parts.routes)),
       default_token_(parts.tokens, router_),
       server_(parts.main, http_limits(parts.config), default_token_, parts.metrics),
@@ -83,7 +83,7 @@ ClientRole::ClientRole(RoleParts parts, agent::ServerList servers,
           Rng(random_u64())),
       dns_(parts.config, std::move(parts.dns_sockets), dns_loop_, dns_directory_, view_limits,
            parts.clock, parts.metrics) {
-  client_.link().translate_addresses(parts.config.translate_wan_addrs);
+  client_.link().translate_addresses(parts.config.requests.translates_addresses);
   agent::add_forward_routes(router_, forwarding_);
 }
 

@@ -44,7 +44,7 @@ ServerGauges::ServerGauges(JobRunner& jobs, Subjects subjects, const AgentConfig
   metrics_
       .gauge("conclave.disk.reserved_bytes",
              "Free disk space below which writes that add data are refused")
-      .set(static_cast<double>(config.free_space_min_bytes));
+      .set(static_cast<double>(config.replica.free_space_min_bytes));
   healthy_.set(unknown);
   failure_tolerance_.set(unknown);
   // Register these up front: dashboards have panels for them even when ACLs are disabled.

@@ -50,8 +50,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
       replica_(main_, clock_, metrics_, *store_, replica_options(config)),
       etcd_(job_parts_, *store_, metrics_,
             {etcd_options(config, identity),
-             {static_cast<std::uint64_t>(config.quota_bytes),
-              static_cast<std::uint64_t>(config.free_space_min_bytes)},
+             {config.replica.quota_bytes, config.replica.free_space_min_bytes},
              identity.node_id,
              [this] { return raft_facts(); }}),
       zookeeper_port_(make_zookeeper_port(
@@ -104,7 +103,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
                 .node_id = identity.node_id,
                 .node_name = config.node_name,
                 .datacenter = config.datacenter,
-                .free_space_min_bytes = static_cast<std::uint64_t>(config.free_space_min_bytes),
+                .free_space_min_bytes = config.replica.free_space_min_bytes,
                 .cluster_id = [this] { return cluster_identity(log_identity_).id; },
                 .epoch = [this] { return log_identity_.recovery_epoch; }}),
       trends_(jobs, replica_, rpc_client_, rpc_server_, config.node_name),

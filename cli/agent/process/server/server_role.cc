@@ -112,7 +112,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
       settings_of(config),
       std::move(parts.routes),
       http_limits(config),
-      config.rpc_hold_timeout,
+      config.replica.rpc_hold_timeout,
       parts.tokens,
       server_->seal(),
       server_->federation(),
