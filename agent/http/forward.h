@@ -20,8 +20,8 @@ struct ForwardContext {
   Link& link;
   SharedQueries& queries;
   ReadCache& views;
-  std::uint64_t kv_value_bytes_max = 512 * 1024;
-  std::uint64_t txn_bytes_max = 512 * 1024;
+  std::uint64_t kv_value_bytes_max;
+  std::uint64_t txn_bytes_max;
   /// How old catalog and health reads without a consistency mode may be; 0: the leader answers.
   Nanos discovery_max_stale{};
   api::RemoteLocks locks{link.loop(), system_clock(), [to = &link](auto request, auto cancel) {

@@ -24,6 +24,7 @@
 #include "daemon/request/authorization/token_cache.h"
 #include "daemon/request/cached_read.h"
 #include "daemon/request/guarded.h"
+#include "daemon/request/options.h"
 #include "daemon/request/watch/hub.h"
 #include "daemon/store/store.h"
 
@@ -32,21 +33,13 @@ namespace conclave::daemon {
 class KeyQuotas;
 
 /// Settings shared by all requests. A reload replaces the whole object.
-struct ServerSettings {
+struct ServerSettings : RequestOptions {
   std::string datacenter = "dc1";
   std::string node_name;  ///< The name of this server's own agent.
-  std::uint64_t kv_value_bytes_max = 512 * 1024;
-  std::uint64_t txn_bytes_max = 512 * 1024;
   std::uint64_t txn_ops_max = 128;
-  Nanos session_ttl_min{std::chrono::seconds(10)};
   Nanos coordinate_update_period{std::chrono::seconds(5)};
-  api::WaitLimits waits;
-  /// Maximum staleness of catalog and health reads that specify no consistency mode; zero = they
-  /// use the default mode.
-  Nanos discovery_max_stale{};
-  bool translates_addresses = false;  ///< translate_wan_addrs
-  bool coordinates = true;            ///< False: coordinate reads and updates are disabled.
-  GrantSettings acl;                  ///< Its datacenter is unset; use grant_settings().
+  bool coordinates = true;  ///< False: coordinate reads and updates are disabled.
+  GrantSettings acl;        ///< Its datacenter is unset; use grant_settings().
   /// The settings that should match on all servers, by configuration key. Contains no secrets.
   std::map<std::string, std::string> shared;
   std::string data_dir;                   ///< Where an operator puts acl-bootstrap-reset.

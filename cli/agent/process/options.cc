@@ -94,15 +94,10 @@ daemon::GrantSettings grant_settings(const agent::AccessOptions& acl) {
 
 daemon::ServerSettings server_settings(const AgentConfig& config) {
   daemon::ServerSettings settings;
+  static_cast<daemon::RequestOptions&>(settings) = config.requests;
   settings.datacenter = config.datacenter;
   settings.node_name = config.node_name;
-  settings.kv_value_bytes_max = config.requests.kv_value_bytes_max;
-  settings.txn_bytes_max = config.requests.txn_bytes_max;
-  settings.session_ttl_min = config.requests.session_ttl_min;
-  settings.discovery_max_stale = config.requests.discovery_max_stale;
-  settings.translates_addresses = config.requests.translates_addresses;
   settings.coordinates = !config.disable_coordinates;
-  settings.waits = config.requests.waits;
   settings.data_dir = config.data_dir;
   settings.shared = config.shared_settings;
   settings.acl = grant_settings(config.acl);

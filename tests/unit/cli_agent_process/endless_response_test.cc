@@ -239,7 +239,7 @@ struct Agent {
   agent::Link link{jobs, rpc, leases, servers, {.node = "agent"}, Rng(1)};
   agent::SharedQueries queries{main, link, metrics};
   agent::ReadCache views{main, system_clock(), link, {}, metrics};
-  agent::ForwardContext context{link, queries, views};
+  agent::ForwardContext context{link, queries, views, 512 << 10, 512 << 10};
   api::Router router{api::RouterOptions{}};
   api::HttpServer http{main, {}, router, metrics};
   std::uint16_t port = 0;
