@@ -95,17 +95,6 @@ bool configure(SSL_CTX* context, bool server) {
 
 }  // namespace
 
-Result<std::string> decode_encrypt_key(std::string_view base64) {
-  auto key = decode_base64(base64);
-  if (!key) return fail(ErrorCode::bad_request, "Invalid encryption key: it is not base64");
-  if (key->size() != 16 && key->size() != 24 && key->size() != 32) {
-    return fail(ErrorCode::bad_request,
-                "Invalid encryption key: key size must be 16, 24 or 32 "
-                "bytes; create one with `conclave keygen`");
-  }
-  return std::move(*key);
-}
-
 TlsKeyring::TlsKeyring(std::vector<std::string> keys) { set_keys(std::move(keys)); }
 
 TlsKeyring::~TlsKeyring() {

@@ -13,15 +13,12 @@
 
 namespace conclave {
 
-/// From the configuration: base64 of 16, 24 or 32 bytes. The error does not repeat the key.
-Result<std::string> decode_encrypt_key(std::string_view base64);
-
 /// Several keys are valid at once, so that a key can be replaced server by server: add the new one
 /// everywhere, use it everywhere, remove the old one everywhere. Changes affect new connections
 /// only. One loop at a time.
 class TlsKeyring {
  public:
-  /// `keys`: at least one, as returned by decode_encrypt_key(). The first is the one we use
+  /// `keys`: at least one, each of 16, 24 or 32 bytes. The first is the one we use
   /// ourselves.
   explicit TlsKeyring(std::vector<std::string> keys);
   ~TlsKeyring();

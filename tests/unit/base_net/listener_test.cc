@@ -240,16 +240,6 @@ TEST_F(Port, that_is_taken_is_named_with_what_to_do) {
   EXPECT_EQ(listen_on("localhost", 1, "x").error().code, ErrorCode::bad_request);
 }
 
-TEST(EncryptKey, is_base64_of_16_24_or_32_bytes) {
-  EXPECT_EQ(decode_encrypt_key("MTIzNDU2Nzg5MDEyMzQ1Ng=="), "1234567890123456");
-  EXPECT_EQ(decode_encrypt_key("MTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTI="),
-            "12345678901234567890123456789012");
-  EXPECT_EQ(decode_encrypt_key("not base64!").error().message,
-            "Invalid encryption key: it is not base64");
-  EXPECT_FALSE(decode_encrypt_key("c2hvcnQ="));
-  EXPECT_FALSE(decode_encrypt_key(""));
-}
-
 TEST(Repeats, are_silent_for_a_minute) {
   Repeats repeats;
   EXPECT_TRUE(repeats.is_new("a", 10s));
