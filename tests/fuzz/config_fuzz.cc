@@ -21,7 +21,7 @@ void check(std::string_view bytes) {
   CONCLAVE_ASSERT(!config->node_name.empty());
   CONCLAVE_ASSERT(!config->datacenter.empty());
   CONCLAVE_ASSERT(config->ports.http <= 65535);
-  CONCLAVE_ASSERT(config->session_ttl_min >= Nanos(0));
+  CONCLAVE_ASSERT(config->requests.session_ttl_min >= Nanos(0));
   for (const std::string& warning : config->warnings) CONCLAVE_ASSERT(!warning.empty());
 }
 

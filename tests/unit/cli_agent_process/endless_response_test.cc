@@ -130,7 +130,7 @@ api::RpcIdentity node(std::string name, bool is_server) {
 std::uint16_t port_of(int descriptor) {
   sockaddr_in address{};
   socklen_t size = sizeof address;
-  EXPECT_EQ(::getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size), 0);
+  EXPECT_EQ(::getsockname(descriptor, reinterpret_cast<::sockaddr*>(&address), &size), 0);
   return ntohs(address.sin_port);
 }
 
