@@ -28,6 +28,7 @@ constexpr RefusalText refusal_texts[] = {
     {"", "not all agents have the key", "", Reason::key_not_distributed},
     {"", "no import is under way", "", Reason::no_import},
     {"", "rpc error calling", "", Reason::peer_unreachable},
+    {"", "larger than max", "", Reason::value_too_large},
 };
 
 }  // namespace
