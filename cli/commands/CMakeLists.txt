@@ -2,6 +2,9 @@ conclave_library(ALONE acl/acl_settings.cc
   DEPS base_core base_run base_jobs base_net api_acl api_formats_archive api_model api_rest
        api_codec api_formats_hcl api_http api_etcd api_grpc api_zookeeper cli_agent_config
        ZLIB::ZLIB CLI11::CLI11 PkgConfig::RE2 fmt::fmt)
+# No code refers to a DeclaredCommand, so the linker would not take its object from the archive.
+set_property(TARGET cli_commands APPEND PROPERTY
+             INTERFACE_LINK_LIBRARIES $<TARGET_OBJECTS:cli_commands>)
 
 # Looked up at every build: a new commit changes no file that the build knows of.
 set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/commit.cc")

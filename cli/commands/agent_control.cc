@@ -1,98 +1,79 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <ostream>
 
 #include "api/model/catalog.h"
 #include "base/core/version.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/commit.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view reload_usage = R"(Usage: conclave reload [flags]
+Result<int> run_reload(const Invocation& call) {
+  CONCLAVE_TRY(in_context("Error reloading", call.client().expect_ok("PUT", "/v1/agent/reload")));
+  call.out << "Configuration reload triggered\n";
+  return exit_ok;
+}
 
+const DeclaredCommand reload_command({
+    .name = "reload",
+    .summary = "Tell the agent to reload its configuration",
+    .help = R"(
   Tells the agent to reload its configuration files, as SIGHUP does. Service and check definitions,
-  the log level and similar settings take effect; a setting that needs a restart keeps its value.)";
+  the log level and similar settings take effect; a setting that needs a restart keeps its value.)",
+    .arguments = any_arguments,
+    .run = run_reload,
+});
 
-constexpr std::string_view leave_usage = R"(Usage: conclave leave [flags]
-
-  Tells the agent to leave the cluster and exit. Other members see it as left, not as failed.)";
-
-constexpr std::string_view info_usage = R"(Usage: conclave info [flags]
-
-  Prints the agent's statistics: its services and checks, the state of Raft, members and versions.
-  The output is for people; scripts should read /v1/agent/metrics.)";
-
-constexpr std::string_view version_usage = R"(Usage: conclave version [flags]
-
-  Prints the version of Consul whose API is served, Conclave's own, and the commit that it was
-  built from. No agent is needed.)";
-
-}  // namespace
-
-int run_reload(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, reload_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  auto body = command.client->expect_ok("PUT", "/v1/agent/reload");
-  if (!body) {
-    terminal.err << "Error reloading: " << body.error().message << "\n";
-    return exit_failed;
-  }
-  terminal.out << "Configuration reload triggered\n";
-  return exit_ok;
-}
-
-int run_leave(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, leave_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  auto body = command.client->expect_ok("PUT", "/v1/agent/leave");
+Result<int> run_leave(const Invocation& call) {
+  auto body = call.client().expect_ok("PUT", "/v1/agent/leave");
   // The agent may exit before its answer is sent, so a closed connection counts as success.
-  if (!body && !body.error().message.contains("EOF")) {
-    terminal.err << "Error leaving: " << body.error().message << "\n";
-    return exit_failed;
+  if (!body && body.error().reason != Reason::connection_closed) {
+    return fail("Error leaving", body.error());
   }
-  terminal.out << "Graceful leave complete\n";
+  call.out << "Graceful leave complete\n";
   return exit_ok;
 }
 
-int run_info(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, info_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
+const DeclaredCommand leave_command({
+    .name = "leave",
+    .summary = "Leave the cluster and stop the agent",
+    .help = R"(
+  Tells the agent to leave the cluster and exit. Other members see it as left, not as failed.)",
+    .arguments = any_arguments,
+    .run = run_leave,
+});
+
+Result<int> run_info(const Invocation& call) {
   struct Self {
     std::map<std::string, api::StringMap> stats;
     static constexpr auto fields() { return api::FieldTable{api::field(0, "Stats", &Self::stats)}; }
   };
-  const auto self = command.client->get<Self>("/v1/agent/self");
-  if (!self) {
-    terminal.err << "Error querying agent: " << self.error().message << "\n";
-    return exit_failed;
-  }
+  const auto self = call.client().get<Self>("/v1/agent/self");
+  if (!self) return fail("Error querying agent", self.error());
   for (const auto& [group, values] : self->stats) {
-    terminal.out << group << ":\n";
+    call.out << group << ":\n";
     for (const auto& [name, value] : values) {
-      terminal.out << "\t" << name << " = " << value << "\n";
+      call.out << "\t" << name << " = " << value << "\n";
     }
   }
   return exit_ok;
 }
 
-int run_version(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = {{"format", false, "pretty or json [pretty]"}};
-  auto flags = parse_flags(specs, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n";
-    return exit_failed;
-  }
-  if (flags->help()) {
-    terminal.out << version_usage << "\n\nFlags:\n\n" << describe_flags(specs);
-    return exit_ok;
-  }
-  const std::string format = flags->value("format").value_or("pretty");
-  if (format == "json") {
-    terminal.out << fmt::format(
+const DeclaredCommand info_command({
+    .name = "info",
+    .summary = "Show the agent's statistics",
+    .help = R"(
+  Prints the agent's statistics: its services and checks, the state of Raft, members and versions.
+  The output is for people; scripts should read /v1/agent/metrics.)",
+    .arguments = any_arguments,
+    .run = run_info,
+});
+
+Result<int> run_version(const Invocation& call) {
+  if (call.wants_json()) {
+    call.out << fmt::format(
         "{{\n    \"Version\": \"{}\",\n    \"Revision\": \"{}\",\n    \"Prerelease\": \"\",\n"
         "    \"Conclave\": \"{}\",\n"
         "    \"RPC\": {{\n        \"Default\": 2,\n        \"Min\": 2,\n        \"Max\": 3\n"
@@ -100,14 +81,24 @@ int run_version(Terminal& terminal, const Arguments& arguments) {
         compatible_version, source_commit(), conclave_version);
     return exit_ok;
   }
-  if (format != "pretty") {
-    terminal.err << "Unknown format: " << format << ", must be one of: json|pretty\n";
-    return exit_failed;
-  }
-  terminal.out << "Consul v" << compatible_version << "\n"
-               << "Conclave v" << conclave_version << "\n";
-  if (!source_commit().empty()) terminal.out << "Revision " << source_commit() << "\n";
+  call.out << "Consul v" << compatible_version << "\n"
+           << "Conclave v" << conclave_version << "\n";
+  if (!source_commit().empty()) call.out << "Revision " << source_commit() << "\n";
   return exit_ok;
 }
 
+const DeclaredCommand version_command({
+    .name = "version",
+    .summary = "Print the version",
+    .help = R"(
+  Prints the version of Consul whose API is served, Conclave's own, and the commit that it was
+  built from. No agent is needed.)",
+    .flags = {format_flag("Unknown format: {value}, must be one of: json|pretty")},
+    .arguments = any_arguments,
+    .needs_client = false,
+    .flag_error = "{error}\n",
+    .run = run_version,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -34,12 +34,12 @@ Task<Result<api::ClientResponse>> AgentTasks::call(std::string method, std::stri
 
 Task<Result<api::ClientResponse>> AgentTasks::send(api::ClientRequest request) {
   auto response = co_await terminal_.http_task(loop_, std::move(request));
-  if (!response) co_return fail(ErrorCode::io, response.error().message);
+  if (!response) co_return fail(ErrorCode::io, response.error().reason, response.error().message);
   if (response->truncated) co_return fail(ErrorCode::too_large, "the response is too large");
   const int status = response->status;
   if (status == 200 || status == 404 || status == 409) co_return response;
   Error error = unexpected_response(*response);
-  const bool is_mistake = response->body.starts_with("No path to datacenter");
+  const bool is_mistake = error.reason == Reason::no_such_datacenter;
   if ((status >= 500 && !is_mistake) || status == 429) error.code = ErrorCode::unavailable;
   co_return std::unexpected(std::move(error));
 }
@@ -53,14 +53,14 @@ Task<Result<api::ClientResponse>> AgentTasks::put_once(const std::string& path, 
 }
 
 Task<Result<Found>> AgentTasks::get(std::string path, Query query, Nanos limit) {
-  auto response = co_await call("GET", std::move(path), std::move(query), std::string(), limit);
-  if (!response) co_return std::unexpected(response.error());
+  CONCLAVE_CO_TRY_ASSIGN(
+      auto response, co_await call("GET", std::move(path), std::move(query), std::string(), limit));
   Found found;
-  found.exists = response->status == 200;
-  found.index = parse_u64(response->header("x-consul-index")).value_or(0);
-  found.fence = response->header(fence_header);
-  found.content_hash = response->header("x-consul-contenthash");
-  found.body = std::move(response->body);
+  found.exists = response.status == 200;
+  found.index = parse_u64(response.header("x-consul-index")).value_or(0);
+  found.fence = response.header(fence_header);
+  found.content_hash = response.header("x-consul-contenthash");
+  found.body = std::move(response.body);
   co_return found;
 }
 
@@ -86,15 +86,10 @@ Task<Result<Found>> AgentTasks::get_after_wait(std::string path, Query query, Na
 
 Task<Result<std::string>> AgentTasks::change(std::string method, std::string path, Query query,
                                              std::string body, Nanos limit) {
-  auto response =
-      co_await call(std::move(method), std::move(path), std::move(query), std::move(body), limit);
-  if (!response) co_return std::unexpected(response.error());
-  if (response->status == 404) {
-    Error error = unexpected_response(*response);
-    error.code = ErrorCode::not_found;
-    co_return std::unexpected(std::move(error));
-  }
-  co_return std::move(response->body);
+  CONCLAVE_CO_TRY_ASSIGN(auto response, co_await call(std::move(method), std::move(path),
+                                                      std::move(query), std::move(body), limit));
+  if (response.status == 404) co_return std::unexpected(unexpected_response(response));
+  co_return std::move(response.body);
 }
 
 Task<Result<api::ClientResponse>> AgentTasks::put_and_wait(std::string path, Query query,
@@ -117,25 +112,24 @@ Task<Result<api::ClientResponse>> AgentTasks::put_and_wait(std::string path, Que
 }
 
 Task<Result<TaskInHand>> AgentTasks::take_task(std::string path, Query query, Nanos wait) {
-  auto response = co_await put_and_wait(std::move(path), std::move(query), wait);
-  if (!response) co_return std::unexpected(response.error());
-  if (response->status == 404) {
+  CONCLAVE_CO_TRY_ASSIGN(auto response,
+                         co_await put_and_wait(std::move(path), std::move(query), wait));
+  if (response.status == 404) {
+    const Error error = unexpected_response(response);
     // Any other 404 is a proxy's, or that of a wrong address.
-    if (!response->body.starts_with("queue "))
-      co_return std::unexpected(unexpected_response(*response));
+    if (error.reason != Reason::queue_rejected) co_return fail(ErrorCode::failed, error.message);
     co_return fail(ErrorCode::not_found, "there is no task");
   }
-  co_return TaskInHand{.name = std::string(response->header("x-conclave-task")),
-                       .body = std::move(response->body)};
+  co_return TaskInHand{.name = std::string(response.header("x-conclave-task")),
+                       .body = std::move(response.body)};
 }
 
 Task<Result<Acquired>> AgentTasks::acquire(std::string path, Query query) {
-  auto response =
-      co_await call("PUT", std::move(path), std::move(query), std::string(), request_limit);
-  if (!response) co_return std::unexpected(response.error());
-  if (response->status == 404) co_return std::unexpected(unexpected_response(*response));
-  co_return Acquired{.done = response->body.contains("true"),
-                     .fence = std::string(response->header(fence_header))};
+  CONCLAVE_CO_TRY_ASSIGN(auto response, co_await call("PUT", std::move(path), std::move(query),
+                                                      std::string(), request_limit));
+  if (response.status == 404) co_return std::unexpected(unexpected_response(response));
+  co_return Acquired{.done = response.body.contains("true"),
+                     .fence = std::string(response.header(fence_header))};
 }
 
 }  // namespace conclave::cli

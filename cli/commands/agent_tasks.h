@@ -52,7 +52,7 @@ class AgentTasks {
       : loop_(loop), terminal_(terminal), client_(client) {}
 
   /// Errors: ErrorCode::io without an answer, `unavailable` for 5xx and 429, `exists` for 409,
-  /// `failed` for every other status except 200 and 404.
+  /// and unexpected_response() for every other status except 200 and 404.
   Task<Result<Found>> get(std::string path, Query query, Nanos limit = request_limit);
   /// Blocks until something is newer than `index`, for at most `wait`. With index 0 it does not
   /// block.

@@ -55,6 +55,8 @@ void add_signals(boost::asio::signal_set& set, std::span<const int> numbers);
 // get mixed up with the command's.
 inline constexpr int exit_too_late = 124;
 inline constexpr int exit_not_run = 125;
+/// The Command::failure_code of commands that pass on the exit code of a child.
+inline int child_not_run(const Arguments&) { return exit_not_run; }
 
 /// For commands that wait for their turn.
 inline const FlagSpec conflict_exit_flag = {

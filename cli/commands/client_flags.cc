@@ -10,11 +10,11 @@
 #include <fstream>
 #include <iterator>
 #include <memory>
-#include <ostream>
 
 #include "api/codec/encoding.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
+#include "base/core/reason_text.h"
 #include "base/core/text.h"
 
 namespace conclave::cli {
@@ -23,24 +23,16 @@ namespace {
 /// Longer answers are refused rather than cut: half a list is a wrong list.
 constexpr std::uint64_t answer_bytes_max = std::uint64_t{1} << 30;
 
-std::span<const FlagSpec> client_flags() {
-  static const std::array<FlagSpec, 12> flags = {{
-      {"http-addr", false, "address of the agent [127.0.0.1:8500], or CONSUL_HTTP_ADDR"},
-      {"token", false, "token for the request, or CONSUL_HTTP_TOKEN"},
-      {"token-file", false, "file with the token, or CONSUL_HTTP_TOKEN_FILE"},
-      {"datacenter", false, "datacenter to query"},
-      {"stale", true, "allow stale reads from any server, not only the leader"},
-      {"ca-file", false, "PEM file with the CA certificates to trust, or CONSUL_CACERT"},
-      {"ca-path", false, "directory of CA certificates to trust, or CONSUL_CAPATH"},
-      {"client-cert", false, "PEM file with the client certificate, or CONSUL_CLIENT_CERT"},
-      {"client-key", false, "PEM file with the client's private key, or CONSUL_CLIENT_KEY"},
-      {"tls-server-name", false,
-       "server name to expect in the certificate, or "
-       "CONSUL_TLS_SERVER_NAME"},
-      {"namespace", false, "accepted without effect: there are no namespaces"},
-      {"partition", false, "accepted without effect: there are no partitions"},
-  }};
-  return flags;
+ErrorCode code_of_status(int status) {
+  using enum ErrorCode;
+  constexpr std::pair<int, ErrorCode> codes[] = {
+      {401, denied},      {403, denied},     {404, not_found}, {405, not_allowed},
+      {409, conflict},    {413, too_large},  {429, too_many},  {502, unavailable},
+      {503, unavailable}, {504, unavailable}};
+  for (const auto& [known, code] : codes) {
+    if (known == status) return code;
+  }
+  return status < 500 ? bad_request : failed;
 }
 
 std::optional<std::string> variable(const Terminal& terminal, std::string_view name) {
@@ -86,8 +78,8 @@ Result<TlsOptions> read_tls_options(const ParsedFlags& flags, const Terminal& te
 
 /// In this order: -token-file, -token, CONSUL_HTTP_TOKEN_FILE, CONSUL_HTTP_TOKEN.
 Result<std::string> read_token(const ParsedFlags& flags, const Terminal& terminal) {
-  std::string file = flags.value("token-file").value_or("");
-  std::string token = flags.value("token").value_or("");
+  std::string file = flags.text("token-file");
+  std::string token = flags.text("token");
   if (file.empty() && !token.empty()) return token;
   if (file.empty()) file = variable(terminal, "HTTP_TOKEN_FILE").value_or("");
   if (file.empty()) return variable(terminal, "HTTP_TOKEN").value_or("");
@@ -117,6 +109,26 @@ std::string escape(std::string_view text, std::string_view also_plain) {
 
 }  // namespace
 
+std::span<const FlagSpec> client_flags() {
+  static const std::array<FlagSpec, 12> flags = {{
+      {"http-addr", false, "address of the agent [127.0.0.1:8500], or CONSUL_HTTP_ADDR"},
+      {"token", false, "token for the request, or CONSUL_HTTP_TOKEN"},
+      {"token-file", false, "file with the token, or CONSUL_HTTP_TOKEN_FILE"},
+      {"datacenter", false, "datacenter to query"},
+      {"stale", true, "allow stale reads from any server, not only the leader"},
+      {"ca-file", false, "PEM file with the CA certificates to trust, or CONSUL_CACERT"},
+      {"ca-path", false, "directory of CA certificates to trust, or CONSUL_CAPATH"},
+      {"client-cert", false, "PEM file with the client certificate, or CONSUL_CLIENT_CERT"},
+      {"client-key", false, "PEM file with the client's private key, or CONSUL_CLIENT_KEY"},
+      {"tls-server-name", false,
+       "server name to expect in the certificate, or "
+       "CONSUL_TLS_SERVER_NAME"},
+      {"namespace", false, "accepted without effect: there are no namespaces"},
+      {"partition", false, "accepted without effect: there are no partitions"},
+  }};
+  return flags;
+}
+
 Result<ClientOptions> read_client_options(const ParsedFlags& flags, const Terminal& terminal) {
   ClientOptions options;
   CONCLAVE_TRY_ASSIGN(const bool ssl, switched(terminal, "HTTP_SSL", false));
@@ -126,7 +138,7 @@ Result<ClientOptions> read_client_options(const ParsedFlags& flags, const Termin
   CONCLAVE_TRY_ASSIGN(options.tls, read_tls_options(flags, terminal));
   options.tls_server_name = setting(flags, terminal, "tls-server-name", "TLS_SERVER_NAME");
   options.basic_auth = variable(terminal, "HTTP_AUTH").value_or("");
-  options.datacenter = flags.value("datacenter").value_or("");
+  options.datacenter = flags.text("datacenter");
   options.stale = flags.is_on("stale");
   return options;
 }
@@ -154,8 +166,7 @@ api::ClientRequest AgentClient::request(const std::string& method, const std::st
   api::ClientRequest request;
   request.method = method;
   request.body = std::move(body);
-  // As long as the server may block.
-  request.timeout = std::chrono::minutes(10);
+  request.timeout = options_.timeout;
   request.body_bytes_max = answer_bytes_max;
   if (options_.base_url.starts_with("unix://")) {
     request.url = options_.base_url;
@@ -175,7 +186,8 @@ api::ClientRequest AgentClient::request(const std::string& method, const std::st
 Result<api::ClientResponse> AgentClient::call(const std::string& method, const std::string& path,
                                               std::vector<Query> query, std::string body) const {
   auto response = terminal_.http(request(method, path, std::move(query), std::move(body)));
-  if (response && response->truncated) {
+  if (!response) return fail(ErrorCode::io, response.error().reason, response.error().message);
+  if (response->truncated) {
     return fail(ErrorCode::too_large,
                 fmt::format("the response to {} {} is larger than {} MiB; request less data",
                             method, path, answer_bytes_max >> 20));
@@ -206,11 +218,8 @@ AgentClient AgentClient::at_host(std::string_view host) const {
 
 Result<std::string> AgentClient::node_name() const {
   // An agent that stands still must not keep a command from cron waiting for ever.
-  api::ClientRequest question = request("GET", "/v1/agent/self");
-  question.timeout = std::chrono::seconds(30);
-  CONCLAVE_TRY_ASSIGN(const auto response, terminal_.http(question));
-  if (response.status != 200) return std::unexpected(unexpected_response(response));
-  CONCLAVE_TRY_ASSIGN(const auto self, decode_answer<api::JsonValue>(response.body));
+  const AgentClient impatient = with_timeout(std::chrono::seconds(30));
+  CONCLAVE_TRY_ASSIGN(const auto self, impatient.get<api::JsonValue>("/v1/agent/self"));
   const api::JsonValue* config = self.find("Config");
   const api::JsonValue* name = config == nullptr ? nullptr : config->find("NodeName");
   if (name == nullptr || name->if_string() == nullptr) {
@@ -221,65 +230,42 @@ Result<std::string> AgentClient::node_name() const {
 
 Result<std::string> AgentClient::node_name_if_allowed() const {
   auto name = node_name();
-  if (name || !name.error().message.contains("agent:read")) return name;
+  if (name || !lacks_permission(name.error())) return name;
   std::array<char, HOST_NAME_MAX + 1> host{};
   ::gethostname(host.data(), host.size() - 1);
   return std::string(host.data());
 }
 
 Error unexpected_response(const api::ClientResponse& response) {
-  return {ErrorCode::failed, fmt::format("Unexpected response code: {} ({})", response.status,
-                                         printable(trim_spaces(response.body)))};
+  const std::string_view body = trim_spaces(response.body);
+  return {code_of_status(response.status),
+          fmt::format("Unexpected response code: {} ({})", response.status, printable(body)),
+          reason_of_text(body)};
+}
+
+bool is_rejection(const Error& error) {
+  return error.code != ErrorCode::io && error.code != ErrorCode::failed &&
+         error.code != ErrorCode::unavailable;
+}
+
+bool lacks_permission(const Error& error) {
+  return error.code == ErrorCode::denied && error.reason != Reason::token_not_found;
+}
+
+Result<api::ClientResponse> AgentClient::call_ok(const std::string& method, const std::string& path,
+                                                 std::vector<Query> query, std::string body) const {
+  auto response = call(method, path, std::move(query), std::move(body));
+  if (response && response->status != 200) return std::unexpected(unexpected_response(*response));
+  return response;
 }
 
 Result<std::string> AgentClient::expect_ok(const std::string& method, const std::string& path,
                                            std::vector<Query> query, std::string body) const {
-  auto response = call(method, path, std::move(query), std::move(body));
-  if (!response) return std::unexpected(response.error());
-  if (response->status != 200) return std::unexpected(unexpected_response(*response));
-  return std::move(response->body);
-}
-
-int complain(Terminal& terminal, std::string_view sentence) {
-  terminal.err << sentence << "\n";
-  return exit_failed;
-}
-
-int complain_of_error(Terminal& terminal, std::string_view sentence) {
-  return complain(terminal, "Error! " + printable(sentence));
+  CONCLAVE_TRY_ASSIGN(auto response, call_ok(method, path, std::move(query), std::move(body)));
+  return std::move(response.body);
 }
 
 std::string escape_path(std::string_view text) { return escape(text, "/"); }
 std::string escape_query(std::string_view text) { return escape(text, ""); }
-
-ClientCommand begin_client_command(Terminal& terminal, std::string_view usage,
-                                   std::vector<FlagSpec> own, const Arguments& arguments) {
-  ClientCommand command;
-  const std::span<const FlagSpec> shared = client_flags();
-  const std::string help = fmt::format("{}\n\n{}{}{}Flags for connecting to the agent:\n\n{}",
-                                       usage, own.empty() ? "" : "Flags:\n\n", describe_flags(own),
-                                       own.empty() ? "" : "\n", describe_flags(shared));
-  own.insert(own.end(), shared.begin(), shared.end());
-  auto flags = parse_flags(own, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n" << help;
-    command.exit_code = exit_failed;
-    return command;
-  }
-  if (flags->help()) {
-    terminal.out << help;
-    command.exit_code = exit_ok;
-    return command;
-  }
-  auto options = read_client_options(*flags, terminal);
-  if (!options) {
-    terminal.err << "Error! " << options.error().message << "\n";
-    command.exit_code = exit_failed;
-    return command;
-  }
-  command.client.emplace(terminal, std::move(*options));
-  command.flags.emplace(std::move(*flags));
-  return command;
-}
 
 }  // namespace conclave::cli

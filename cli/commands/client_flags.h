@@ -12,8 +12,8 @@
 #include "api/codec/reader.h"
 #include "base/core/result.h"
 #include "base/net/tls/tls_context.h"
-#include "cli/commands/command.h"
 #include "cli/commands/flags.h"
+#include "cli/commands/terminal.h"
 
 namespace conclave::cli {
 
@@ -25,7 +25,11 @@ struct ClientOptions {
   bool stale = false;
   TlsOptions tls{};
   std::string tls_server_name;
+  Nanos timeout = std::chrono::minutes(10);  ///< By default, as long as a server may block.
 };
+
+/// The flags that read_client_options() reads.
+std::span<const FlagSpec> client_flags();
 
 /// Decodes an answer of any length: AgentClient has already refused those that are too long.
 template <class T>
@@ -47,7 +51,16 @@ Result<std::string> agent_url(std::string_view address, bool ssl);
 /// clear.
 Result<ClientOptions> read_client_options(const ParsedFlags& flags, const Terminal& terminal);
 
-/// Sends requests to the agent.
+/// Converts a response with an unexpected status to an error. The code follows the status: one
+/// without a code of its own is `bad_request` below 500, and `failed` otherwise. No other function
+/// derives a Reason from a response.
+Error unexpected_response(const api::ClientResponse& response);
+/// Whether an AgentClient got a status below 500, so that the request itself was turned down.
+bool is_rejection(const Error& error);
+/// Whether the agent knows the token, but does not allow it the request.
+bool lacks_permission(const Error& error);
+
+/// Sends requests to the agent. A request that gets no response fails with ErrorCode::io.
 class AgentClient {
  public:
   AgentClient(Terminal& terminal, ClientOptions options)
@@ -73,6 +86,13 @@ class AgentClient {
     return client;
   }
 
+  /// Returns a client whose requests fail after `timeout`.
+  AgentClient with_timeout(Nanos timeout) const {
+    AgentClient client = *this;
+    client.options_.timeout = timeout;
+    return client;
+  }
+
   /// Another agent at that host, asked in the same way.
   AgentClient at_host(std::string_view host) const;
   /// Where it is, without a password: "http://127.0.0.1:8500".
@@ -88,10 +108,6 @@ class AgentClient {
   /// `path` must be escaped. Adds dc, stale and the token.
   api::ClientRequest request(const std::string& method, const std::string& path,
                              std::vector<Query> query = {}, std::string body = {}) const;
-  /// What request() made, with another timeout for instance.
-  Result<api::ClientResponse> send(const api::ClientRequest& request) const {
-    return terminal_.http(request);
-  }
   /// A response with any status counts as success.
   Result<api::ClientResponse> call(const std::string& method, const std::string& path,
                                    std::vector<Query> query = {}, std::string body = {}) const;
@@ -105,13 +121,29 @@ class AgentClient {
   Result<api::ClientResponse> transfer(const std::string& method, const std::string& path,
                                        Transfer bodies) const;
   /// Like call(), but any status except 200 is an error: `Unexpected response code: 500 (text)`.
+  Result<api::ClientResponse> call_ok(const std::string& method, const std::string& path,
+                                      std::vector<Query> query = {}, std::string body = {}) const;
+  /// Returns the body of call_ok().
   Result<std::string> expect_ok(const std::string& method, const std::string& path,
                                 std::vector<Query> query = {}, std::string body = {}) const;
-  /// Sends a GET and decodes the answer.
+  /// Decodes the body of call_ok().
+  template <class T>
+  Result<T> ask(const std::string& method, const std::string& path, std::vector<Query> query = {},
+                std::string body = {}) const {
+    CONCLAVE_TRY_ASSIGN(const auto text,
+                        expect_ok(method, path, std::move(query), std::move(body)));
+    return decode_answer<T>(text);
+  }
   template <class T>
   Result<T> get(const std::string& path, std::vector<Query> query = {}) const {
-    CONCLAVE_TRY_ASSIGN(const std::string body, expect_ok("GET", path, std::move(query)));
-    return decode_answer<T>(body);
+    return ask<T>("GET", path, std::move(query));
+  }
+  /// Like get(), but returns an empty T for a 404.
+  template <class T>
+  Result<T> get_or_empty(const std::string& path, std::vector<Query> query = {}) const {
+    Result<T> found = get<T>(path, std::move(query));
+    if (!found && found.error().code == ErrorCode::not_found) return T{};
+    return found;
   }
   /// The name of the agent's node. Commands ask for it first, to find out whether an agent is
   /// there.
@@ -124,27 +156,8 @@ class AgentClient {
   ClientOptions options_;
 };
 
-/// The error for a response with an unexpected status.
-Error unexpected_response(const api::ClientResponse& response);
-
-/// Prints the sentence and returns exit_failed.
-int complain(Terminal& terminal, std::string_view sentence);
-/// The same for commands that begin with "Error!"; the sentence may have any characters.
-int complain_of_error(Terminal& terminal, std::string_view sentence);
-
 /// Percent-encodes everything except unreserved characters and, in paths, the slash.
 std::string escape_path(std::string_view text);
 std::string escape_query(std::string_view text);
-
-/// Parses the flags of a client command and makes its client. If `exit_code` is set, help or an
-/// error has been printed and the command must return that code. `usage` is the first part of the
-/// help: the usage line, what the command does, examples.
-struct ClientCommand {
-  std::optional<int> exit_code;
-  std::optional<ParsedFlags> flags;
-  std::optional<AgentClient> client;
-};
-ClientCommand begin_client_command(Terminal& terminal, std::string_view usage,
-                                   std::vector<FlagSpec> own, const Arguments& arguments);
 
 }  // namespace conclave::cli

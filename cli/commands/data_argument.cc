@@ -16,6 +16,11 @@ Result<std::string> read_file_or_input(const std::string& name, Terminal& termin
   return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
+std::string key_argument(const Invocation& call) {
+  if (call.arguments.empty()) return "";
+  return call.arguments.front().substr(call.arguments.front().starts_with('/') ? 1 : 0);
+}
+
 Result<std::string> read_data_argument(const std::string& word, Terminal& terminal) {
   if (word == "-") return read_file_or_input(word, terminal);
   if (!word.starts_with('@')) return word;

@@ -13,6 +13,9 @@ namespace conclave::cli {
 
 Result<std::string> read_data_argument(const std::string& word, Terminal& terminal);
 
+/// Returns the first argument without a leading slash, or "" if there is none.
+std::string key_argument(const Invocation& call);
+
 /// A file, or standard input for "-".
 Result<std::string> read_file_or_input(const std::string& name, Terminal& terminal);
 

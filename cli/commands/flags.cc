@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <map>
 
-#include "base/core/printable.h"
 #include "base/core/similar.h"
 
 namespace conclave::cli {
@@ -138,13 +137,8 @@ std::string describe_flags(std::span<const FlagSpec> specs) {
   return text;
 }
 
-Result<void> refuse_arguments(const ParsedFlags& flags) {
-  const auto& words = flags.positionals();
-  if (words.empty()) return {};
-  return refuse(
-      fmt::format("Too many arguments (expected 0, got {}), beginning with {}. Put a value with "
-                  "spaces in quotes.",
-                  words.size(), in_quotes(words.front())));
+FlagSpec format_flag(std::string_view if_invalid, std::string help) {
+  return {"format", false, std::move(help), "", {"pretty", "json"}, if_invalid};
 }
 
 }  // namespace conclave::cli

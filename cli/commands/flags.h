@@ -17,7 +17,16 @@ struct FlagSpec {
   std::string name;      ///< Without dashes.
   bool boolean = false;  ///< Takes no value except =true and =false.
   std::string help = {};
+  /// The dispatcher prints this if the flag is absent or empty; "" makes the flag optional. Both
+  /// messages may contain the placeholders of ArgumentCount.
+  std::string_view if_missing = {};
+  std::vector<std::string_view> choices = {};  ///< The valid values; empty allows all.
+  std::string_view if_invalid = {};  ///< Printed for a {value} that is not among the choices.
 };
+
+/// Declares the output formats `pretty` and `json`. See Invocation::wants_json().
+FlagSpec format_flag(std::string_view if_invalid = "Unknown format: {value}; use pretty or json",
+                     std::string help = "pretty or json [pretty]");
 
 struct FlagValue {
   std::string name;
@@ -37,6 +46,8 @@ class ParsedFlags {
   bool is_on(std::string_view name) const;
   /// The last value given.
   std::optional<std::string> value(std::string_view name) const;
+  /// The last value given, or "".
+  std::string text(std::string_view name) const { return value(name).value_or(""); }
   /// All values given, of a flag that may be repeated.
   std::vector<std::string> all(std::string_view name) const;
 
@@ -54,9 +65,5 @@ Result<ParsedFlags> parse_flags(std::span<const FlagSpec> specs,
 
 /// The list of flags for a help text.
 std::string describe_flags(std::span<const FlagSpec> specs);
-
-/// For commands that take only flags. Parsing ends at the first other word, so without this check
-/// all flags behind it would be dropped in silence.
-Result<void> refuse_arguments(const ParsedFlags& flags);
 
 }  // namespace conclave::cli

@@ -28,6 +28,10 @@ bool is_seen(const std::ostream& err) { return &err == &std::cerr && ::isatty(ST
 
 }  // namespace
 
+void show_status_line(std::ostream& err, std::string_view text) {
+  if (is_seen(err)) err << clear_line << text << std::flush;
+}
+
 std::string progress_line(std::string_view doing, const ProgressState& state) {
   const auto done = static_cast<double>(state.done);
   const auto total = static_cast<double>(state.total);

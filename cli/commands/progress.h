@@ -47,6 +47,9 @@ class Progress {
   std::thread thread_;  ///< Only if standard error is a terminal.
 };
 
+/// Replaces the current line of `err` with `text`, if `err` is a terminal.
+void show_status_line(std::ostream& err, std::string_view text);
+
 struct ProgressState {
   std::uint64_t done = 0;   ///< Bytes.
   std::uint64_t total = 0;  ///< Bytes; 0 = unknown.

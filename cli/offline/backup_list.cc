@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include <ostream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,19 +10,12 @@
 #include "base/core/utc.h"
 #include "cli/commands/backup/backup_client.h"
 #include "cli/commands/columns.h"
+#include "cli/commands/command.h"
 #include "cli/commands/humanize.h"
 #include "cli/offline/backup_source.h"
-#include "cli/offline/commands.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view backup_list_usage = R"(Usage: conclave backup list [flags]
-
-  Lists the snapshots in a destination, and the times that can be restored. It reads only the
-  objects' names and the manifests; `backup verify` reads the contents.
-
-      $ conclave backup list -from s3://acme-backups/conclave)";
 
 struct ListedSnapshot {
   std::string name;
@@ -124,26 +116,34 @@ void print_cluster(std::ostream& out, const ListedCluster& cluster) {
   if (!cluster.problem.empty()) out << "Warning: " << printable(cluster.problem) << "\n";
 }
 
-}  // namespace
-
-int run_backup_list(Terminal& terminal, const Arguments& arguments) {
-  const auto command =
-      begin_backup_command(terminal, backup_list_usage,
-                           with_source_flags({{"format", false, "pretty or json"}}), arguments);
-  if (command.exit_code) return *command.exit_code;
-  auto found = find_backups(terminal, command, Unnamed::any);
-  if (!found) return complain_of_error(terminal, found.error().message);
+Result<int> run_backup_list(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(auto found, find_backups(call, Unnamed::any));
   std::vector<ListedCluster> clusters;
-  for (ClusterBackups& one : *found) clusters.push_back(listed(std::move(one)));
-  if (command.flags->value("format") == "json") {
-    terminal.out << api::indent_json(api::to_json(clusters));
+  for (ClusterBackups& one : found) clusters.push_back(listed(std::move(one)));
+  if (call.wants_json()) {
+    call.out << api::indent_json(api::to_json(clusters));
     return exit_ok;
   }
   for (const ListedCluster& cluster : clusters) {
-    if (&cluster != &clusters.front()) terminal.out << "\n";
-    print_cluster(terminal.out, cluster);
+    if (&cluster != &clusters.front()) call.out << "\n";
+    print_cluster(call.out, cluster);
   }
   return exit_ok;
 }
 
+const DeclaredCommand backup_list_command({
+    .name = "backup list",
+    .summary = "List the backups in a destination",
+    .help = R"(
+  Lists the snapshots in a destination, and the times that can be restored. It reads only the
+  objects' names and the manifests; `backup verify` reads the contents.
+
+      $ conclave backup list -from s3://acme-backups/conclave)",
+    .flags = with_source_flags({backup_format_flag}),
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_list,
+});
+
+}  // namespace
 }  // namespace conclave::cli

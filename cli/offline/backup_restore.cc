@@ -8,19 +8,19 @@
 #include <cerrno>
 #include <chrono>
 #include <optional>
-#include <ostream>
 #include <span>
 #include <utility>
 
 #include "api/formats/archive/archive_writer.h"
 #include "base/core/printable.h"
+#include "base/core/units.h"
 #include "base/core/utc.h"
 #include "base/run/clock.h"
 #include "cli/commands/backup/backup_client.h"
 #include "cli/commands/cluster/snapshot_restore.h"
+#include "cli/commands/command.h"
 #include "cli/commands/progress.h"
 #include "cli/offline/backup_source.h"
-#include "cli/offline/commands.h"
 #include "daemon/backup/replay.h"
 #include "daemon/backup/state_file.h"
 
@@ -28,21 +28,6 @@ namespace conclave::cli {
 namespace {
 
 namespace backup = daemon::backup;
-
-constexpr std::string_view backup_restore_usage = R"(Usage: conclave backup restore [flags]
-
-  Builds the latest state, or that of a point in time, from scheduled backups. Then it replaces the
-  whole content of the cluster with it, as `snapshot restore` does.
-
-      $ conclave backup restore -dry-run -to 2026-12-27T03:14:00Z
-      $ conclave backup restore -from s3://acme-backups/conclave -private-key backup.key
-      $ conclave backup restore -to=-10m -output then.snap)";
-constexpr std::string_view backup_verify_usage = R"(Usage: conclave backup verify [flags]
-
-  Reads the newest snapshot and the changes after it, and builds the latest state without restoring
-  it. Of encrypted backups it compares only the checksums, unless it has the private key.
-
-      $ conclave backup verify -all -private-key backup.key)";
 
 const FlagSpec private_key_flag{"private-key", false, "PEM file that decrypts; may be repeated"};
 
@@ -54,9 +39,7 @@ std::string work_directory(const Terminal& terminal) {
 Result<std::optional<Nanos>> restore_target(const ParsedFlags& flags) {
   const auto text = flags.value("to");
   if (!text) return std::nullopt;
-  if (const auto time = parse_utc(*text)) return *time;
-  if (const auto ago = parse_duration_with_days(*text); ago && *ago < Nanos{})
-    return system_clock().wall_now() + *ago;
+  if (const auto time = parse_time(*text, system_clock().wall_now())) return *time;
   return refuse(
       "-to must be a time with a zone, such as 2026-12-27T03:14:00Z, or one before now, "
       "such as -10m");
@@ -110,26 +93,26 @@ Result<void> pack(backup::BuiltState state, SizedFile& archive, const std::strin
 }
 
 /// Into -output, or else into a temporary file.
-Result<SizedFile> build_archive(Terminal& terminal, const ClientCommand& command) {
-  CONCLAVE_TRY_ASSIGN(const auto target, restore_target(*command.flags));
-  const auto output = command.flags->value("output");
-  if (output && command.flags->is_on("dry-run"))
+Result<SizedFile> build_archive(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto target, restore_target(call.flags));
+  const auto output = call.flags.value("output");
+  if (output && call.flags.is_on("dry-run"))
     return refuse("-output restores nothing, so it takes no -dry-run");
   if (output && path_exists(*output)) return refuse(*output + " exists already");
   // A rebuilt cluster must not take its own, empty backups for those of the lost one.
-  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(terminal, command, Unnamed::any));
+  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(call, Unnamed::any));
   bool has_damage = false;
   const auto build = [&](backup::Reading& reading) { return build_state(reading, target); };
-  CONCLAVE_TRY_ASSIGN(auto state, read_backups(terminal, backups, has_damage, build));
-  terminal.out << "Built " << describe(backups, state) << std::endl;
+  CONCLAVE_TRY_ASSIGN(auto state, read_backups(call.terminal, backups, has_damage, build));
+  call.out << "Built " << describe(backups, state) << std::endl;
   if (!target && !backups.shortfall.empty()) return refuse(backups.shortfall + "; or give -to");
 
-  const std::string directory = work_directory(terminal);
+  const std::string directory = work_directory(call.terminal);
   SizedFile archive;
   CONCLAVE_TRY_ASSIGN(archive.file, output ? open_file(*output, O_RDWR | O_CREAT | O_EXCL)
                                            : backup::unnamed_file(directory));
   auto packed =
-      pack(std::move(state), archive, output.value_or("a file in " + directory), terminal.err);
+      pack(std::move(state), archive, output.value_or("a file in " + directory), call.err);
   if (output && packed && ::fsync(archive.file.get()) != 0)
     packed = fail_errno("sync", *output, errno);
   if (output && !packed) ::unlink(output->c_str());
@@ -137,13 +120,13 @@ Result<SizedFile> build_archive(Terminal& terminal, const ClientCommand& command
   return archive;
 }
 
-Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
-  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(terminal, command, Unnamed::own));
+Result<void> verify_backups(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(ClusterBackups backups, find_one_cluster(call, Unnamed::own));
   const backup::Inventory& inventory = backups.inventory;
   const backup::StoredSnapshot& newest = inventory.snapshots.back();
   std::span snapshots(inventory.snapshots);
   std::span pieces(inventory.incrementals);
-  const bool checks_all = command.flags->is_on("all");
+  const bool checks_all = call.flags.is_on("all");
   if (!checks_all) {
     snapshots = snapshots.last(1);
     pieces = {
@@ -159,24 +142,24 @@ Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
     const auto check = [&](backup::Reading& reading) {
       return check_objects(reading, snapshots, pieces);
     };
-    CONCLAVE_TRY(read_backups(terminal, backups, has_damage, check));
-    terminal.out << fmt::format("Read snapshots: {}, pieces of changes: {}{}\n", snapshots.size(),
-                                pieces.size(),
-                                can_build ? "" : " (only checksums, without -private-key)");
+    CONCLAVE_TRY(read_backups(call.terminal, backups, has_damage, check));
+    call.out << fmt::format("Read snapshots: {}, pieces of changes: {}{}\n", snapshots.size(),
+                            pieces.size(),
+                            can_build ? "" : " (only checksums, without -private-key)");
   }
   if (can_build) {
     const auto build = [](backup::Reading& reading) { return build_state(reading, std::nullopt); };
-    CONCLAVE_TRY_ASSIGN(const auto state, read_backups(terminal, backups, has_damage, build));
-    terminal.out << "Built " << describe(backups, state) << "\n";
+    CONCLAVE_TRY_ASSIGN(const auto state, read_backups(call.terminal, backups, has_damage, build));
+    call.out << "Built " << describe(backups, state) << "\n";
   } else {
     const backup::Reach reach = reach_of(newest, inventory.incrementals);
     CONCLAVE_TRY(check_reach(reach, std::nullopt, inventory));
-    terminal.out << "They reach until " << format_utc(reach.until) << "\n";
+    call.out << "They reach until " << format_utc(reach.until) << "\n";
   }
   const auto windows = windows_of(inventory);
   for (std::size_t i = 1; checks_all && i < windows.size(); ++i) {
-    terminal.out << fmt::format("Gap from {} to {}\n", format_utc(windows[i - 1].until),
-                                format_utc(windows[i].from));
+    call.out << fmt::format("Gap from {} to {}\n", format_utc(windows[i - 1].until),
+                            format_utc(windows[i].from));
   }
   if (!backups.shortfall.empty()) return refuse(backups.shortfall);
   if (has_damage)
@@ -184,37 +167,56 @@ Result<void> verify_backups(Terminal& terminal, const ClientCommand& command) {
   return {};
 }
 
-}  // namespace
-
-int run_backup_restore(Terminal& terminal, const Arguments& arguments) {
-  const auto command = begin_backup_command(
-      terminal, backup_restore_usage,
-      with_source_flags(
-          {{"to", false, "a time in RFC 3339, or one before now such as -10m [the latest]"},
-           private_key_flag,
-           {"dry-run", true, "only show what a restore would do"},
-           {"output", false, "write a snapshot file instead of restoring"}}),
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto archive = build_archive(terminal, command);
-  if (!archive) return complain_of_error(terminal, archive.error().message);
-  if (const auto output = command.flags->value("output")) {
-    terminal.out << "Saved it in " << *output << "\n";
+Result<int> run_backup_restore(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto archive, build_archive(call));
+  if (const auto output = call.flags.value("output")) {
+    call.out << "Saved it in " << *output << "\n";
     return exit_ok;
   }
-  return restore_archive(terminal, *command.client, *archive, command.flags->is_on("dry-run"));
+  const auto restored =
+      restore_archive(call.terminal, call.client(), archive, call.flags.is_on("dry-run"));
+  return restored ? exit_ok : complain(call.terminal, restored.error().message);
 }
 
-int run_backup_verify(Terminal& terminal, const Arguments& arguments) {
-  const auto command = begin_backup_command(
-      terminal, backup_verify_usage,
-      with_source_flags({private_key_flag, {"all", true, "also read all older objects"}}),
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto verified = verify_backups(terminal, command);
-  if (!verified) return complain_of_error(terminal, verified.error().message);
-  terminal.out << "The backups are good\n";
+const DeclaredCommand backup_restore_command({
+    .name = "backup restore",
+    .summary = "Restore the latest state, or that of a point in time",
+    .help = R"(
+  Builds the latest state, or that of a point in time, from scheduled backups. Then it replaces the
+  whole content of the cluster with it, as `snapshot restore` does.
+
+      $ conclave backup restore -dry-run -to 2026-12-27T03:14:00Z
+      $ conclave backup restore -from s3://acme-backups/conclave -private-key backup.key
+      $ conclave backup restore -to=-10m -output then.snap)",
+    .flags = with_source_flags({{"to", false,
+                                 "a time in RFC 3339, or one before now such as -10m [the latest]"},
+                                private_key_flag,
+                                {"dry-run", true, "only show what a restore would do"},
+                                {"output", false, "write a snapshot file instead of restoring"}}),
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_restore,
+});
+
+Result<int> run_backup_verify(const Invocation& call) {
+  CONCLAVE_TRY(verify_backups(call));
+  call.out << "The backups are good\n";
   return exit_ok;
 }
 
+const DeclaredCommand backup_verify_command({
+    .name = "backup verify",
+    .summary = "Check that backups can be restored",
+    .help = R"(
+  Reads the newest snapshot and the changes after it, and builds the latest state without restoring
+  it. Of encrypted backups it compares only the checksums, unless it has the private key.
+
+      $ conclave backup verify -all -private-key backup.key)",
+    .flags = with_source_flags({private_key_flag, {"all", true, "also read all older objects"}}),
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_verify,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -24,8 +24,7 @@ Result<daemon::backup::Keys> read_private_keys(const ParsedFlags& flags) {
   daemon::backup::Keys keys;
   for (const std::string& path : flags.all("private-key")) {
     CONCLAVE_TRY_ASSIGN(std::string pem, read_file(path, 64 << 10));
-    if (const auto checked = api::private_key_fingerprint(pem); !checked)
-      return fail(path, checked.error());
+    CONCLAVE_TRY(in_context(path, api::private_key_fingerprint(pem)));
     keys.private_keys.push_back(std::move(pem));
   }
   return keys;
@@ -57,16 +56,14 @@ std::vector<FlagSpec> with_source_flags(std::vector<FlagSpec> own) {
   return own;
 }
 
-Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const ClientCommand& command,
-                                                 Unnamed unnamed) {
-  const Progress progress(terminal.err, "Listing");
-  const ParsedFlags& flags = *command.flags;
-  CONCLAVE_TRY_ASSIGN(const auto keys, read_private_keys(flags));
-  std::string destination = flags.value("from").value_or("");
-  std::string wanted = flags.value("cluster").value_or("");
+Result<std::vector<ClusterBackups>> find_backups(const Invocation& call, Unnamed unnamed) {
+  const Progress progress(call.err, "Listing");
+  CONCLAVE_TRY_ASSIGN(const auto keys, read_private_keys(call.flags));
+  std::string destination = call.flags.text("from");
+  std::string wanted = call.flags.text("cluster");
   api::BackupReport own;
-  if (!flags.value("from")) {
-    const auto report = call_backups(*command.client, "GET");
+  if (!call.flags.value("from")) {
+    const auto report = call_backups(call.client(), "GET");
     if (!report)
       return fail("without -from, the cluster must name its destination", report.error());
     if (!report->schedule)
@@ -105,10 +102,8 @@ Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const Clien
                           destination.starts_with("s3:") ? "" : " on this host"));
 }
 
-Result<ClusterBackups> find_one_cluster(Terminal& terminal, const ClientCommand& command,
-                                        Unnamed unnamed) {
-  CONCLAVE_TRY_ASSIGN(std::vector<ClusterBackups> clusters,
-                      find_backups(terminal, command, unnamed));
+Result<ClusterBackups> find_one_cluster(const Invocation& call, Unnamed unnamed) {
+  CONCLAVE_TRY_ASSIGN(std::vector<ClusterBackups> clusters, find_backups(call, unnamed));
   if (clusters.size() == 1) return std::move(clusters.front());
   std::vector<std::string> choices;
   for (const ClusterBackups& cluster : clusters) {

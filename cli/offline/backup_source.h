@@ -8,6 +8,7 @@
 
 #include "base/core/result.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/command.h"
 #include "daemon/backup/repository.h"
 
 namespace conclave::cli {
@@ -33,10 +34,8 @@ std::vector<FlagSpec> with_source_flags(std::vector<FlagSpec> own);
 enum class Unnamed : std::uint8_t { own, any };
 
 /// The clusters in the destination, or the one that -cluster names; at least one.
-Result<std::vector<ClusterBackups>> find_backups(Terminal& terminal, const ClientCommand& command,
-                                                 Unnamed unnamed);
+Result<std::vector<ClusterBackups>> find_backups(const Invocation& call, Unnamed unnamed);
 /// The same, but several are an error that lists them.
-Result<ClusterBackups> find_one_cluster(Terminal& terminal, const ClientCommand& command,
-                                        Unnamed unnamed);
+Result<ClusterBackups> find_one_cluster(const Invocation& call, Unnamed unnamed);
 
 }  // namespace conclave::cli

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <map>
-#include <ostream>
 #include <string>
 #include <vector>
 
@@ -15,8 +14,7 @@
 #include "api/codec/writer.h"
 #include "api/formats/archive/archive_reader.h"
 #include "base/run/file.h"
-#include "cli/commands/flags.h"
-#include "cli/offline/commands.h"
+#include "cli/commands/command.h"
 #include "daemon/consul_snapshot/record_stream.h"
 #include "daemon/snapshot/snapshot_reader.h"
 #include "daemon/tables/registry.h"
@@ -24,8 +22,6 @@
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view inspect_usage =
-    "Usage: conclave snapshot inspect [-format=pretty|json] FILE";
 constexpr std::size_t piece_bytes = 256 << 10;
 
 struct TypeSize {
@@ -172,36 +168,29 @@ void print_pretty(std::ostream& out, const Inspection& inspection) {
   row("Total", "", shown_size(inspection.total_size));
 }
 
-}  // namespace
-
-int run_snapshot_inspect(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = {{"format", false, "pretty or json [pretty]"}};
-  auto flags = parse_flags(specs, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n" << inspect_usage << "\n";
-    return exit_failed;
-  }
-  if (flags->help()) {
-    terminal.out << inspect_usage << "\n\n" << describe_flags(specs);
-    return exit_ok;
-  }
-  const std::string format = flags->value("format").value_or("pretty");
-  if (flags->positionals().size() != 1 || (format != "pretty" && format != "json")) {
-    terminal.err << inspect_usage << "\n";
-    return exit_failed;
-  }
-  const std::string& path = flags->positionals().front();
+Result<int> run_snapshot_inspect(const Invocation& call) {
+  const std::string& path = call.arguments.front();
   const Result<Inspection> inspection = inspect(path);
-  if (!inspection) {
-    terminal.err << "Error reading snapshot: " << inspection.error().message << "\n";
-    return exit_failed;
-  }
-  if (format == "json") {
-    terminal.out << api::indent_json(api::to_json(*inspection)) << "\n";
+  if (!inspection) return fail("Error reading snapshot", inspection.error());
+  if (call.wants_json()) {
+    call.out << api::indent_json(api::to_json(*inspection)) << "\n";
   } else {
-    print_pretty(terminal.out, *inspection);
+    print_pretty(call.out, *inspection);
   }
   return exit_ok;
 }
 
+const DeclaredCommand snapshot_inspect_command({
+    .name = "snapshot inspect",
+    .summary = "Show the contents of a saved snapshot",
+    .synopsis = "[-format=pretty|json] FILE",
+    .flags = {format_flag("{usage}")},
+    .arguments = between(1, 1, "{usage}"),
+    .needs_client = false,
+    .flags_heading = "",
+    .flag_error = "{error}\n{usage}\n",
+    .run = run_snapshot_inspect,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -231,8 +231,7 @@ Result<void> Survivor::build_log() const {
   hard_state.voted_for = {};
   raft::WriterOptions options;
   options.directory = staging() + "/raft/wal";
-  const auto written = raft::LogWriter::create_after(options, identity, base, hard_state);
-  if (!written) return std::unexpected(written.error());
+  CONCLAVE_TRY(raft::LogWriter::create_after(options, identity, base, hard_state));
   return {};
 }
 

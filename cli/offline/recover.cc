@@ -1,18 +1,15 @@
 #include <fmt/format.h>
 
 #include <istream>
-#include <ostream>
 #include <string>
 
-#include "cli/commands/flags.h"
+#include "cli/commands/command.h"
 #include "cli/commands/progress.h"
-#include "cli/offline/commands.h"
 #include "cli/offline/rebuild.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view recover_usage = "Usage: conclave operator recover -data-dir DIR [-yes]";
 constexpr std::string_view confirmation = "recover";
 
 std::string line(std::string_view label, const std::string& text) {
@@ -59,56 +56,41 @@ bool is_confirmed(Terminal& terminal) {
   return answer == confirmation;
 }
 
-int failed(Terminal& terminal, const Error& error) {
-  terminal.err << "Error recovering: " << error.message << "\n";
-  return exit_failed;
-}
-
-}  // namespace
-
-int run_operator_recover(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = {
-      {"data-dir", false, "data directory of the surviving server, which must be stopped"},
-      {"yes", true, "do not ask for confirmation"}};
-  auto flags = parse_flags(specs, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n" << recover_usage << "\n";
-    return exit_failed;
-  }
-  if (flags->help()) {
-    terminal.out << recover_usage << "\n\n" << describe_flags(specs);
-    return exit_ok;
-  }
-  const std::string data_dir = flags->value("data-dir").value_or("");
-  if (data_dir.empty() || !flags->positionals().empty()) {
-    terminal.err << recover_usage << "\n";
-    return exit_failed;
-  }
-  auto survivor = Survivor::open(data_dir);
-  if (!survivor) return failed(terminal, survivor.error());
-  const Survivor::Findings& found = (*survivor)->findings();
+Result<int> run_operator_recover(const Invocation& call) {
+  const std::string data_dir = call.flags.text("data-dir");
+  CONCLAVE_TRY_ASSIGN(auto survivor, Survivor::open(data_dir));
+  const Survivor::Findings& found = survivor->findings();
   if (found.is_interrupted) {
-    terminal.out
-        << "An earlier recovery was interrupted before its last step; it is completed now.\n";
+    call.out << "An earlier recovery was interrupted before its last step; it is completed now.\n";
   } else {
-    print_findings(terminal.out, data_dir, found);
-    if (!flags->is_on("yes") && !is_confirmed(terminal)) {
-      terminal.err << "Nothing was changed.\n";
-      return exit_failed;
+    print_findings(call.out, data_dir, found);
+    if (!call.flags.is_on("yes") && !is_confirmed(call.terminal)) {
+      return complain(call.terminal, "Nothing was changed.");
     }
+    Progress progress(call.err, "Recovering");
+    CONCLAVE_TRY(survivor->build(progress));
   }
-  Result<void> built;
-  if (!found.is_interrupted) {
-    Progress progress(terminal.err, "Recovering");
-    built = (*survivor)->build(progress);
-  }
-  if (!built) return failed(terminal, built.error());
-  const auto aside = (*survivor)->put_in_place();
-  if (!aside) return failed(terminal, aside.error());
-  terminal.out << "\nRecovered. Start this server: it now forms a single-server cluster that the "
-                  "others can join.\n";
-  if (!aside->empty()) terminal.out << "The previous data is in " << *aside << "\n";
+  CONCLAVE_TRY_ASSIGN(const auto aside, survivor->put_in_place());
+  call.out << "\nRecovered. Start this server: it now forms a single-server cluster that the "
+              "others can join.\n";
+  if (!aside.empty()) call.out << "The previous data is in " << aside << "\n";
   return exit_ok;
 }
 
+const DeclaredCommand operator_recover_command({
+    .name = "operator recover",
+    .summary = "Rebuild the quorum from the last surviving server",
+    .synopsis = "-data-dir DIR [-yes]",
+    .flags = {{"data-dir", false, "data directory of the surviving server, which must be stopped",
+               "{usage}"},
+              {"yes", true, "do not ask for confirmation"}},
+    .arguments = {.too_many = "{usage}"},
+    .needs_client = false,
+    .flags_heading = "",
+    .flag_error = "{error}\n{usage}\n",
+    .error_prefix = "Error recovering: ",
+    .run = run_operator_recover,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,14 +1,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ostream>
 
 #include "api/acl/rules.h"
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "cli/commands/acl/acl_objects.h"
 #include "cli/commands/acl/acl_settings.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
@@ -70,7 +69,7 @@ std::vector<FlagSpec> flags_of(AclKind kind, AclAction action) {
     specs.push_back({"method", false, "list only the rules of this auth method"});
   }
   if (action == erase) return specs;
-  specs.push_back({"format", false, "pretty or json [pretty]"});
+  specs.push_back(format_flag());
   specs.push_back({"meta", true, "also show the hash and Raft indexes"});
   return specs;
 }
@@ -83,13 +82,10 @@ struct Call {
   const ParsedFlags& flags;
   AclFormat format;
 
-  std::string flag(std::string_view name) const { return flags.value(name).value_or(""); }
+  std::string flag(std::string_view name) const { return flags.text(name); }
   std::string id() const {
     const std::string accessor = flag("accessor-id");
     return accessor.empty() ? flag("id") : accessor;
-  }
-  int complain(std::string_view sentence) const {
-    return cli::complain(terminal, printable(sentence));
   }
   int print(const JsonValue& object) const {
     terminal.out << show_acl_object(objects, object, format);
@@ -124,23 +120,14 @@ std::string missing_selector_message(AclKind kind, AclAction action) {
   return fmt::format("Must specify the -{} parameter", flag);
 }
 
-/// Fetches one object, or null on a 404. For some kinds a missing object is an error instead.
-Result<JsonValue> fetch(const Call& call, const std::string& path) {
-  CONCLAVE_TRY_ASSIGN(const auto response, call.client.call("GET", path));
-  if (response.status == 404) return JsonValue();
-  if (response.status != 200) return std::unexpected(unexpected_response(response));
-  return decode_answer<JsonValue>(response.body);
-}
-
 Result<JsonValue> fetch_by_name(const Call& call, const std::string& name) {
-  auto found = fetch(call, std::string(call.objects.path) + "/name/" + escape_query(name));
-  if (found) return found;
-  return fail(found.error().code, fmt::format("Failed to find {} with name {}: {}",
-                                              call.objects.noun, name, found.error().message));
+  return in_context(fmt::format("Failed to find {} with name {}", call.objects.noun, name),
+                    call.client.get_or_empty<JsonValue>(std::string(call.objects.path) + "/name/" +
+                                                        escape_query(name)));
 }
 
 /// Resolves the object selected by the flags to the ID used in URL paths.
-Result<std::string> find_id(const Call& call) {
+Result<std::string> look_up_id(const Call& call) {
   std::string name = call.flag("name");
   if (call.objects.kind == auth_method) return name;
   if (!call.id().empty()) return complete_acl_id(call.client, call.objects.kind, call.id());
@@ -150,45 +137,46 @@ Result<std::string> find_id(const Call& call) {
               fmt::format("No such {} with name {}", call.objects.noun, name));
 }
 
+Result<std::string> find_id(const Call& call) {
+  return in_context(fmt::format("Error determining {} ID", call.objects.noun), look_up_id(call));
+}
+
 std::string not_found_message(const Call& call, const std::string& word, bool by_name) {
   return fmt::format("{} not found with {} {}", call.capital_noun(), by_name ? "name" : "ID",
                      in_quotes(word));
 }
 
-int print_self(const Call& call) {
+Result<int> print_self(const Call& call) {
   const auto found = call.client.get<JsonValue>(call.path_of("self"));
-  if (!found) return call.complain("Error reading token: " + found.error().message);
+  if (!found) return fail("Error reading token", found.error());
   return call.print(*found);
 }
 
-int run_read(const Call& call) {
+Result<int> run_read(const Call& call) {
   if (call.flags.is_on("self")) return print_self(call);
   const std::string noun(call.objects.noun);
   const bool by_name = call.id().empty();
   std::string word = call.flag("name");
   if (!by_name) {
-    const auto id = find_id(call);
-    if (!id) {
-      return call.complain(fmt::format("Error determining {} ID: {}", noun, id.error().message));
-    }
-    word = *id;
+    CONCLAVE_TRY_ASSIGN(word, find_id(call));
   }
   const bool expanded = call.flags.is_on("expanded");
   const auto found = by_name && has_id(call.objects.kind)
                          ? fetch_by_name(call, word)
-                         : fetch(call, call.path_of(word) + (expanded ? "?expanded=true" : ""));
+                         : call.client.get_or_empty<JsonValue>(call.path_of(word) +
+                                                               (expanded ? "?expanded=true" : ""));
   if (!found) {
     const std::string_view prefix = call.objects.kind != policy ? "" : by_name ? "name:" : "id:";
-    return call.complain(fmt::format("Error reading {} {}: {}", noun,
-                                     in_quotes(std::string(prefix) + word), found.error().message));
+    return fail(fmt::format("Error reading {} {}", noun, in_quotes(std::string(prefix) + word)),
+                found.error());
   }
-  if (found->is_null()) return call.complain(not_found_message(call, word, by_name));
+  if (found->is_null()) return refuse(not_found_message(call, word, by_name));
   if (!expanded || call.format.json) return call.print(*found);
   call.terminal.out << show_expanded_token(*found, call.format);
   return exit_ok;
 }
 
-int run_list(const Call& call) {
+Result<int> run_list(const Call& call) {
   std::vector<AgentClient::Query> query;
   if (const std::string method = call.flag("method"); !method.empty()) {
     query.push_back({"authmethod", method});
@@ -196,42 +184,35 @@ int run_list(const Call& call) {
   const auto found =
       call.client.get<JsonValue>(std::string(call.objects.list_path), std::move(query));
   if (!found) {
-    return call.complain(fmt::format("Failed to retrieve the {} list: {}", call.objects.noun,
-                                     found.error().message));
+    return fail(fmt::format("Failed to retrieve the {} list", call.objects.noun), found.error());
   }
   call.terminal.out << show_acl_list(call.objects, *found, call.format);
   return exit_ok;
 }
 
-int run_delete(const Call& call) {
-  const auto id = find_id(call);
-  if (!id) {
-    return call.complain(
-        fmt::format("Error determining {} ID: {}", call.objects.noun, id.error().message));
-  }
-  const auto done = call.client.expect_ok("DELETE", call.path_of(*id));
+Result<int> run_delete(const Call& call) {
+  CONCLAVE_TRY_ASSIGN(const auto id, find_id(call));
+  const auto done = call.client.expect_ok("DELETE", call.path_of(id));
   if (!done) {
-    return call.complain(fmt::format("Error deleting {} {}: {}", call.objects.noun, in_quotes(*id),
-                                     done.error().message));
+    return fail(fmt::format("Error deleting {} {}", call.objects.noun, in_quotes(id)),
+                done.error());
   }
   call.terminal.out << fmt::format("{} {} deleted successfully\n", call.capital_noun(),
-                                   in_quotes(*id));
+                                   in_quotes(id));
   return exit_ok;
 }
 
 /// PUTs an object and prints the stored result. `failed` is the prefix of the error message.
-int write(const Call& call, const std::string& path, const JsonValue::Object& object,
-          const std::string& failed) {
+Result<int> write(const Call& call, const std::string& path, const JsonValue::Object& object,
+                  const std::string& failed) {
   for (const auto& [name, value] : object) {
     if (name != "Rules" || value.if_string() == nullptr) continue;
     for (const std::string& doubt : api::rule_warnings(*value.if_string())) {
       call.terminal.err << "Warning: " << printable(doubt) << "\n";
     }
   }
-  const auto answer = call.client.expect_ok("PUT", path, {}, api::to_json(JsonValue(object)));
-  const auto written = answer ? decode_answer<JsonValue>(*answer)
-                              : Result<JsonValue>(std::unexpected(answer.error()));
-  if (!written) return call.complain(failed + ": " + written.error().message);
+  const auto written = call.client.ask<JsonValue>("PUT", path, {}, api::to_json(JsonValue(object)));
+  if (!written) return fail(failed, written.error());
   return call.print(*written);
 }
 
@@ -258,17 +239,16 @@ void set_defaults(const Call& call, JsonValue::Object& object) {
   }
 }
 
-int run_create(const Call& call) {
+Result<int> run_create(const Call& call) {
   for (const AclSetting& one : acl_settings(call.objects.kind)) {
     if (!one.required || !call.flag(one.flag).empty()) continue;
-    return call.complain(fmt::format("Missing required '-{}' flag", one.flag));
+    return refuse(fmt::format("Missing required '-{}' flag", one.flag));
   }
-  if (const auto complaint = grants_nothing(call)) return call.complain(*complaint);
+  if (const auto complaint = grants_nothing(call)) return refuse(*complaint);
   JsonValue::Object object;
   set_defaults(call, object);
-  const auto applied = apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
-                                          AclLists::replace, object);
-  if (!applied) return call.complain(applied.error().message);
+  CONCLAVE_TRY(apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
+                                  AclLists::replace, object));
   return write(call, std::string(call.objects.path), object,
                fmt::format("Failed to create new {}", call.objects.noun));
 }
@@ -287,58 +267,52 @@ JsonValue::Object begin_update(const Call& call, const JsonValue& current) {
   return object;
 }
 
-int run_update(const Call& call) {
+Result<int> run_update(const Call& call) {
   const std::string noun(call.objects.noun);
-  const auto id = find_id(call);
-  if (!id) {
-    return call.complain(fmt::format("Error determining {} ID: {}", noun, id.error().message));
-  }
-  const auto current = fetch(call, call.path_of(*id));
-  if (!current) {
-    return call.complain(
-        fmt::format("Error when retrieving current {}: {}", noun, current.error().message));
-  }
+  CONCLAVE_TRY_ASSIGN(const auto id, find_id(call));
+  const auto current = call.client.get_or_empty<JsonValue>(call.path_of(id));
+  if (!current) return fail(fmt::format("Error when retrieving current {}", noun), current.error());
   if (current->if_object() == nullptr) {
-    return call.complain(not_found_message(call, *id, !has_id(call.objects.kind)));
+    return refuse(not_found_message(call, id, !has_id(call.objects.kind)));
   }
   JsonValue::Object object = begin_update(call, *current);
-  const auto applied =
-      apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
-                         call.objects.kind == role ? AclLists::add : AclLists::replace, object);
-  if (!applied) return call.complain(applied.error().message);
-  return write(call, call.path_of(*id), object,
-               fmt::format("Error updating {} {}", noun, in_quotes(*id)));
+  CONCLAVE_TRY(apply_acl_settings(call.terminal, call.client, call.objects.kind, call.flags,
+                                  call.objects.kind == role ? AclLists::add : AclLists::replace,
+                                  object));
+  return write(call, call.path_of(id), object,
+               fmt::format("Error updating {} {}", noun, in_quotes(id)));
 }
 
-int run_clone(const Call& call) {
-  const auto id = find_id(call);
-  if (!id) return call.complain("Error determining token ID: " + id.error().message);
+Result<int> run_clone(const Call& call) {
+  CONCLAVE_TRY_ASSIGN(const auto id, find_id(call));
   JsonValue::Object object;
   if (const auto text = call.flags.value("description")) {
     set_member(object, "Description", JsonValue(*text));
   }
-  return write(call, call.path_of(*id) + "/clone", object, "Error cloning token");
+  return write(call, call.path_of(id) + "/clone", object, "Error cloning token");
 }
 
 }  // namespace
 
-int run_acl(AclKind kind, AclAction action, Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, acl_usage(kind, action), flags_of(kind, action), arguments);
-  if (command.exit_code) return *command.exit_code;
-  const bool only_reads = action == AclAction::list || action == AclAction::read;
-  if (const auto alone = refuse_arguments(*command.flags); !alone && !only_reads) {
-    return complain(terminal, alone.error().message);
-  }
-  const auto format = read_acl_format(*command.flags);
-  if (!format) return complain(terminal, printable(format.error().message));
-  const Call call{terminal, acl_objects(kind), *command.client, *command.flags, *format};
-  if (action == create) return run_create(call);
-  if (action == list) return run_list(call);
-  if (!selects_object(call, action)) return call.complain(missing_selector_message(kind, action));
-  if (action == read) return run_read(call);
-  if (action == erase) return run_delete(call);
-  return action == update ? run_update(call) : run_clone(call);
+Command acl_command(AclKind kind, AclAction action, std::string_view summary,
+                    std::string_view help) {
+  constexpr std::pair<std::string_view, Result<int> (*)(const Call&)> actions[] = {
+      {"create", run_create}, {"read", run_read}, {"update", run_update},
+      {"delete", run_delete}, {"list", run_list}, {"clone", run_clone}};
+  const auto [verb, perform] = actions[static_cast<std::size_t>(action)];
+  const auto run = [=](const Invocation& given) -> Result<int> {
+    const Call call{given.terminal, acl_objects(kind), given.client(), given.flags,
+                    acl_format(given)};
+    if (action == create || action == list || selects_object(call, action)) return perform(call);
+    return refuse(missing_selector_message(kind, action));
+  };
+  const std::string_view path = acl_objects(kind).path;
+  return {.name = fmt::format("acl {} {}", path.substr(path.rfind('/') + 1), verb),
+          .summary = summary,
+          .help = help,
+          .flags = flags_of(kind, action),
+          .arguments = action == list || action == read ? any_arguments : ArgumentCount{},
+          .run = run};
 }
 
 }  // namespace conclave::cli

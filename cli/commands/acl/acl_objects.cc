@@ -319,13 +319,8 @@ Result<std::string> complete_acl_id(const AgentClient& client, AclKind kind,
   return found;
 }
 
-Result<AclFormat> read_acl_format(const ParsedFlags& flags) {
-  const std::string word = flags.value("format").value_or("pretty");
-  if (word != "pretty" && word != "json") {
-    return fail(ErrorCode::bad_request,
-                fmt::format("Unknown format: {}; use pretty or json", word));
-  }
-  return AclFormat{.json = word == "json", .meta = flags.is_on("meta")};
+AclFormat acl_format(const Invocation& call) {
+  return {.json = call.wants_json(), .meta = call.flags.is_on("meta")};
 }
 
 std::string show_acl_object(const AclObjects& objects, const JsonValue& object,

@@ -12,11 +12,18 @@
 #include "api/codec/json_value.h"
 #include "base/core/result.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/command.h"
 #include "cli/commands/flags.h"
 
 namespace conclave::cli {
 
 enum class AclKind : std::uint8_t { token, policy, role, auth_method, binding_rule };
+
+enum class AclAction : std::uint8_t { create, read, update, erase, list, clone };
+
+/// Returns the declaration of a command such as `acl token create` (acl.cc).
+Command acl_command(AclKind kind, AclAction action, std::string_view summary,
+                    std::string_view help);
 
 /// How a field is printed.
 enum class AclStyle : std::uint8_t {
@@ -78,8 +85,7 @@ struct AclFormat {
   bool json = false;
   bool meta = false;
 };
-/// Fails for an unknown format. Call it before changing anything.
-Result<AclFormat> read_acl_format(const ParsedFlags& flags);
+AclFormat acl_format(const Invocation& call);
 
 /// Formats an object or a list of objects for output, including the trailing newline.
 std::string show_acl_object(const AclObjects& objects, const api::JsonValue& object,

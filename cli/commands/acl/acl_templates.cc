@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ostream>
 
 #include "api/codec/indent.h"
 #include "api/codec/writer.h"
@@ -11,29 +10,14 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
+#include "cli/commands/acl/acl_objects.h"
 #include "cli/commands/acl/acl_settings.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
 
 using api::JsonValue;
-
-constexpr std::string_view list_usage = R"(Usage: conclave acl templated-policy list [flags]
-
-  Lists the built-in policy templates.)";
-
-constexpr std::string_view read_usage = R"(Usage: conclave acl templated-policy read [flags]
-
-  Shows the description and input variables of a template.
-
-      $ conclave acl templated-policy read -name builtin/service)";
-
-constexpr std::string_view preview_usage = R"(Usage: conclave acl templated-policy preview [flags]
-
-  Shows the policy that a template generates.
-
-      $ conclave acl templated-policy preview -name builtin/service -var name:shop)";
 
 constexpr std::string_view template_path = "/v1/acl/templated-policy";
 
@@ -65,8 +49,8 @@ void add_templates(const JsonValue& value, const std::string& name, JsonValue::A
 
 /// Returns the templates that -name or -file selects for `preview`.
 Result<JsonValue::Array> named_templates(const ParsedFlags& flags) {
-  const std::string name = flags.value("name").value_or("");
-  const std::string file = flags.value("file").value_or("");
+  const std::string name = flags.text("name");
+  const std::string file = flags.text("file");
   if (!file.empty()) return read_template_file(file);
   if (name.empty()) {
     return refuse("Cannot preview a templated policy without specifying -name or -file");
@@ -84,6 +68,87 @@ void show_pretty(std::ostream& out, const JsonValue& found, bool meta) {
   if (!schema.empty()) out << "Schema:\n" << printable_lines(schema) << "\n";
   out << "Raw Template:\n" << printable_lines(acl_text(found, "Template")) << "\n";
 }
+
+Result<int> run_acl_template_list(const Invocation& call) {
+  const auto found = call.client().get<JsonValue>("/v1/acl/templated-policies");
+  if (!found) return fail("Failed to retrieve the templated policies list", found.error());
+  if (call.wants_json()) {
+    call.out << api::indent_json(api::to_json(*found));
+    return exit_ok;
+  }
+  const auto* templates = found->if_object();
+  if (templates == nullptr) return exit_ok;
+  for (const auto& [name, one] : *templates) call.out << printable(name) << "\n";
+  return exit_ok;
+}
+
+const DeclaredCommand acl_template_list_command({
+    .name = "acl templated-policy list",
+    .summary = "List policy templates",
+    .help = R"(
+  Lists the built-in policy templates.)",
+    .flags = {format_flag()},
+    .arguments = any_arguments,
+    .run = run_acl_template_list,
+});
+
+Result<int> run_acl_template_read(const Invocation& call) {
+  const std::string name = call.flags.text("name");
+  const auto found =
+      call.client().get<JsonValue>(fmt::format("{}/name/{}", template_path, escape_path(name)));
+  if (!found) {
+    return fail(fmt::format("Error reading templated policy {}", in_quotes(name)), found.error());
+  }
+  if (call.wants_json()) {
+    call.out << api::indent_json(api::to_json(*found));
+  } else {
+    show_pretty(call.out, *found, call.flags.is_on("meta"));
+  }
+  return exit_ok;
+}
+
+const DeclaredCommand acl_template_read_command({
+    .name = "acl templated-policy read",
+    .summary = "Show a policy template",
+    .help = R"(
+  Shows the description and input variables of a template.
+
+      $ conclave acl templated-policy read -name builtin/service)",
+    .flags = {{"name", false, "name of the template", "Must specify the -name parameter"},
+              format_flag(),
+              {"meta", true, "also show the schema and rules"}},
+    .arguments = any_arguments,
+    .run = run_acl_template_read,
+});
+
+Result<int> run_acl_template_preview(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto policies, named_templates(call.flags));
+  if (policies.size() != 1) return refuse("Can only preview a single templated policy at a time.");
+  const JsonValue& policy = policies.front();
+  const JsonValue* variables = policy.find("TemplateVariables");
+  const std::string where =
+      fmt::format("{}/preview/{}", template_path, escape_path(acl_text(policy, "TemplateName")));
+  const auto preview = call.client().ask<JsonValue>(
+      "POST", where, {}, variables == nullptr ? "{}" : api::to_json(*variables));
+  if (!preview) return fail("Failed to generate the templated policy preview", preview.error());
+  call.out << show_acl_object(acl_objects(AclKind::policy), *preview, acl_format(call));
+  return exit_ok;
+}
+
+const DeclaredCommand acl_template_preview_command({
+    .name = "acl templated-policy preview",
+    .summary = "Show the policy that a template generates",
+    .help = R"(
+  Shows the policy that a template generates.
+
+      $ conclave acl templated-policy preview -name builtin/service -var name:shop)",
+    .flags = {{"name", false, "name of the template"},
+              {"var", false, "a variable, as name:value; repeatable"},
+              {"file", false, "file with the template name and its variables"},
+              format_flag()},
+    .arguments = any_arguments,
+    .run = run_acl_template_preview,
+});
 
 }  // namespace
 
@@ -110,84 +175,6 @@ Result<JsonValue::Array> read_template_file(const std::string& file) {
   }
   if (found.empty()) return refuse(file + ": no TemplatedPolicy block found");
   return found;
-}
-
-int run_acl_template_list(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, list_usage,
-                                      {{"format", false, "pretty or json [pretty]"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto format = read_acl_format(*command.flags);
-  if (!format) return complain(terminal, printable(format.error().message));
-  const auto found = command.client->get<JsonValue>("/v1/acl/templated-policies");
-  if (!found) {
-    return complain(terminal, "Failed to retrieve the templated policies list: " +
-                                  printable(found.error().message));
-  }
-  if (format->json) {
-    terminal.out << api::indent_json(api::to_json(*found));
-    return exit_ok;
-  }
-  const auto* templates = found->if_object();
-  if (templates == nullptr) return exit_ok;
-  for (const auto& [name, one] : *templates) terminal.out << printable(name) << "\n";
-  return exit_ok;
-}
-
-int run_acl_template_read(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, read_usage,
-                                      {{"name", false, "name of the template"},
-                                       {"format", false, "pretty or json [pretty]"},
-                                       {"meta", true, "also show the schema and rules"}},
-                                      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto format = read_acl_format(*command.flags);
-  if (!format) return complain(terminal, printable(format.error().message));
-  const std::string name = command.flags->value("name").value_or("");
-  if (name.empty()) return complain(terminal, "Must specify the -name parameter");
-  const auto found =
-      command.client->get<JsonValue>(fmt::format("{}/name/{}", template_path, escape_path(name)));
-  if (!found) {
-    return complain(terminal, printable(fmt::format("Error reading templated policy {}: {}",
-                                                    in_quotes(name), found.error().message)));
-  }
-  if (format->json) {
-    terminal.out << api::indent_json(api::to_json(*found));
-  } else {
-    show_pretty(terminal.out, *found, format->meta);
-  }
-  return exit_ok;
-}
-
-int run_acl_template_preview(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, preview_usage,
-                           {{"name", false, "name of the template"},
-                            {"var", false, "a variable, as name:value; repeatable"},
-                            {"file", false, "file with the template name and its variables"},
-                            {"format", false, "pretty or json [pretty]"}},
-                           arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto format = read_acl_format(*command.flags);
-  if (!format) return complain(terminal, printable(format.error().message));
-  const auto policies = named_templates(*command.flags);
-  if (!policies) return complain(terminal, printable(policies.error().message));
-  if (policies->size() != 1) {
-    return complain(terminal, "Can only preview a single templated policy at a time.");
-  }
-  const JsonValue& policy = policies->front();
-  const JsonValue* variables = policy.find("TemplateVariables");
-  const std::string where =
-      fmt::format("{}/preview/{}", template_path, escape_path(acl_text(policy, "TemplateName")));
-  const auto answer = command.client->expect_ok(
-      "POST", where, {}, variables == nullptr ? "{}" : api::to_json(*variables));
-  const auto preview = answer ? decode_answer<JsonValue>(*answer)
-                              : Result<JsonValue>(std::unexpected(answer.error()));
-  if (!preview) {
-    return complain(terminal, "Failed to generate the templated policy preview: " +
-                                  printable(preview.error().message));
-  }
-  terminal.out << show_acl_object(acl_objects(AclKind::policy), *preview, *format);
-  return exit_ok;
 }
 
 }  // namespace conclave::cli

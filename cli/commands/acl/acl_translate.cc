@@ -1,29 +1,16 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
-#include <ostream>
 
 #include "api/formats/hcl/document.h"
 #include "api/formats/hcl/scanner.h"
-#include "base/core/printable.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
-#include "cli/commands/flags.h"
 
 namespace conclave::cli {
 namespace {
 
 using api::hcl::Token;
 using api::hcl::TokenKind;
-
-constexpr std::string_view translate_usage = R"(Usage: conclave acl translate-rules RULES
-
-  Translates rules from before Consul 1.4, where every name was a prefix. Comments and line breaks
-  are preserved. RULES is inline text, @file, or - for standard input.
-
-      $ conclave acl translate-rules @old.hcl > new.hcl
-)";
 
 /// Resources that have a `_prefix` rule.
 constexpr std::array<std::string_view, 7> prefixed = {"agent", "event",   "key",    "node",
@@ -71,32 +58,29 @@ Result<std::string> translate(std::string_view rules) {
   return translated;
 }
 
-}  // namespace
-
-int run_acl_translate_rules(Terminal& terminal, const Arguments& arguments) {
-  const auto flags = parse_flags({}, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n" << translate_usage;
-    return exit_failed;
-  }
-  if (flags->help()) {
-    terminal.out << translate_usage;
-    return exit_ok;
-  }
-  const auto& words = flags->positionals();
-  if (words.empty()) return complain_of_error(terminal, "Missing TRANSLATE argument");
-  if (words.size() > 1) {
-    return complain_of_error(terminal,
-                             fmt::format("Too many arguments: expected 1 got {}", words.size()));
-  }
-  const auto rules = read_data_argument(words[0], terminal);
-  if (!rules) return complain_of_error(terminal, rules.error().message);
+Result<int> run_acl_translate_rules(const Invocation& call) {
+  const auto rules = read_data_argument(call.arguments[0], call.terminal);
+  if (!rules) return refuse("Error! " + rules.error().message);
   const auto translated = translate(*rules);
-  if (!translated) {
-    return complain(terminal, "Error translating rules: " + printable(translated.error().message));
-  }
-  terminal.out << *translated << (translated->ends_with('\n') ? "" : "\n");
+  if (!translated) return fail("Error translating rules", translated.error());
+  call.out << *translated << (translated->ends_with('\n') ? "" : "\n");
   return exit_ok;
 }
 
+const DeclaredCommand acl_translate_rules_command({
+    .name = "acl translate-rules",
+    .summary = "Rewrite rules from before Consul 1.4",
+    .synopsis = "RULES",
+    .help = R"(
+  Translates rules from before Consul 1.4, where every name was a prefix. Comments and line breaks
+  are preserved. RULES is inline text, @file, or - for standard input.
+
+      $ conclave acl translate-rules @old.hcl > new.hcl)",
+    .arguments = {1, 1, "Error! Missing TRANSLATE argument",
+                  "Error! Too many arguments: expected 1 got {count}"},
+    .needs_client = false,
+    .run = run_acl_translate_rules,
+});
+
+}  // namespace
 }  // namespace conclave::cli

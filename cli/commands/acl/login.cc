@@ -4,35 +4,13 @@
 
 #include "api/codec/encoding.h"
 #include "api/codec/writer.h"
-#include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "cli/commands/acl/acl_objects.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view login_usage = R"(Usage: conclave login [flags]
-
-  Exchanges a bearer token, such as that of a CI job or a Kubernetes service account, for an ACL
-  token from an auth method. The new token's secret is written to a file that only its owner can
-  read. `conclave logout` deletes the token.
-
-      $ conclave login -method ci -bearer-token-file job.jwt -token-sink-file token
-      $ conclave kv get -token-file token shop/motd
-      $ conclave logout -token-file token
-
-  With -type=oidc you log in with a browser. With -type=tls the client certificate is the
-  credential.
-
-      $ conclave login -type oidc -method people -token-sink-file token)";
-
-constexpr std::string_view logout_usage = R"(Usage: conclave logout [flags]
-
-  Deletes the token used for the request. It must have been created by `conclave login`.
-
-      $ conclave logout -token-file token)";
 
 /// Parses the key=value pairs of -meta.
 Result<std::map<std::string, std::string>> read_meta(const ParsedFlags& flags) {
@@ -51,12 +29,13 @@ Result<std::map<std::string, std::string>> read_meta(const ParsedFlags& flags) {
 enum class Proof : std::uint8_t { bearer_token, browser, certificate };
 
 Proof proof_of(const ParsedFlags& flags) {
-  const std::string type = flags.value("type").value_or("");
+  const std::string type = flags.text("type");
   return type == "oidc" ? Proof::browser : type == "tls" ? Proof::certificate : Proof::bearer_token;
 }
 
 Result<std::string> read_bearer_token(const ParsedFlags& flags) {
-  const std::string file = flags.value("bearer-token-file").value_or("");
+  const std::string file = flags.text("bearer-token-file");
+  if (file.empty()) return refuse("Missing required '-bearer-token-file' flag");
   CONCLAVE_TRY_ASSIGN(const std::string content, read_file(file));
   const std::string_view text = api::without_byte_order_mark(content);
   if (trim_spaces(text).empty()) return refuse("No bearer token found in " + file);
@@ -72,64 +51,75 @@ Result<api::JsonValue> log_in(const AgentClient& client, const std::string& meth
       .add("BearerToken", bearer_token)
       .add("Meta", meta)
       .end();
-  CONCLAVE_TRY_ASSIGN(const std::string answer,
-                      client.expect_ok("POST", "/v1/acl/login", {}, std::move(body)));
-  return decode_answer<api::JsonValue>(answer);
+  return client.ask<api::JsonValue>("POST", "/v1/acl/login", {}, std::move(body));
 }
 
-}  // namespace
-
-int run_login(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, login_usage,
-      {{"method", false, "name of the auth method"},
-       {"type", false, "oidc or tls; not needed for other types of auth method"},
-       {"bearer-token-file", false, "file that contains the bearer token"},
-       {"token-sink-file", false, "file for the secret of the new token"},
-       {"oidc-callback-listen-addr", false,
-        "local address that the browser is redirected to [localhost:8550]"},
-       {"oidc-skip-browser", true, "accepted without effect: no browser is started"},
-       {"meta", false, "metadata for the token's description, as key=value; repeatable"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const ParsedFlags& flags = *command.flags;
+Result<int> run_login(const Invocation& call) {
+  const ParsedFlags& flags = call.flags;
   const Proof proof = proof_of(flags);
-  for (const char* flag : {"method", "token-sink-file", "bearer-token-file"}) {
-    const bool is_needed =
-        std::string_view(flag) != "bearer-token-file" || proof == Proof::bearer_token;
-    if (is_needed && flags.value(flag).value_or("").empty()) {
-      return complain(terminal, fmt::format("Missing required '-{}' flag", flag));
-    }
-  }
-  const auto bearer =
-      proof == Proof::bearer_token ? read_bearer_token(flags) : Result<std::string>("");
-  if (!bearer) return complain(terminal, printable(bearer.error().message));
-  const auto meta = read_meta(flags);
-  if (!meta) return complain(terminal, printable(meta.error().message));
-  const AgentClient client = command.client->without_token();
+  CONCLAVE_TRY_ASSIGN(const auto bearer, proof == Proof::bearer_token ? read_bearer_token(flags)
+                                                                      : Result<std::string>(""));
+  CONCLAVE_TRY_ASSIGN(const auto meta, read_meta(flags));
+  const AgentClient client = call.client().without_token();
   const std::string method = *flags.value("method");
   const auto token =
       proof == Proof::browser
-          ? log_in_with_browser(terminal, client, method,
+          ? log_in_with_browser(call.terminal, client, method,
                                 flags.value("oidc-callback-listen-addr").value_or("localhost:8550"),
-                                *meta)
-          : log_in(client, method, *bearer, *meta);
-  if (!token) {
-    return complain(terminal, "Error logging in: " + printable(token.error().message));
-  }
+                                meta)
+          : log_in(client, method, bearer, meta);
+  if (!token) return fail("Error logging in", token.error());
   const auto written =
-      write_file_atomically(*command.flags->value("token-sink-file"), acl_text(*token, "SecretID"));
-  if (written) return exit_ok;
-  return complain(terminal,
-                  "Error writing token to file sink: " + printable(written.error().message));
+      write_file_atomically(*call.flags.value("token-sink-file"), acl_text(*token, "SecretID"));
+  if (!written) return fail("Error writing token to file sink", written.error());
+  return exit_ok;
 }
 
-int run_logout(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, logout_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto done = command.client->expect_ok("POST", "/v1/acl/logout");
-  if (done) return exit_ok;
-  return complain(terminal, "Error destroying token: " + printable(done.error().message));
+const DeclaredCommand login_command({
+    .name = "login",
+    .summary = "Get a token from an auth method",
+    .help = R"(
+  Exchanges a bearer token, such as that of a CI job or a Kubernetes service account, for an ACL
+  token from an auth method. The new token's secret is written to a file that only its owner can
+  read. `conclave logout` deletes the token.
+
+      $ conclave login -method ci -bearer-token-file job.jwt -token-sink-file token
+      $ conclave kv get -token-file token shop/motd
+      $ conclave logout -token-file token
+
+  With -type=oidc you log in with a browser. With -type=tls the client certificate is the
+  credential.
+
+      $ conclave login -type oidc -method people -token-sink-file token)",
+    .flags = {{"method", false, "name of the auth method", "Missing required '-method' flag"},
+              {"type", false, "oidc or tls; not needed for other types of auth method"},
+              {"bearer-token-file", false, "file that contains the bearer token"},
+              {"token-sink-file", false, "file for the secret of the new token",
+               "Missing required '-token-sink-file' flag"},
+              {"oidc-callback-listen-addr", false,
+               "local address that the browser is redirected to [localhost:8550]"},
+              {"oidc-skip-browser", true, "accepted without effect: no browser is started"},
+              {"meta", false, "metadata for the token's description, as key=value; repeatable"}},
+    .arguments = any_arguments,
+    .run = run_login,
+});
+
+Result<int> run_logout(const Invocation& call) {
+  CONCLAVE_TRY(
+      in_context("Error destroying token", call.client().expect_ok("POST", "/v1/acl/logout")));
+  return exit_ok;
 }
 
+const DeclaredCommand logout_command({
+    .name = "logout",
+    .summary = "Delete a token created by `login`",
+    .help = R"(
+  Deletes the token used for the request. It must have been created by `conclave login`.
+
+      $ conclave logout -token-file token)",
+    .arguments = any_arguments,
+    .run = run_logout,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -8,12 +8,16 @@
 
 #include "api/model/backup.h"
 #include "cli/commands/client_flags.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 
-/// Like begin_client_command(); also refuses arguments, and a -format other than pretty or json.
-ClientCommand begin_backup_command(Terminal& terminal, std::string_view usage,
-                                   std::vector<FlagSpec> own, const Arguments& arguments);
+inline constexpr ArgumentCount no_backup_arguments{
+    .too_many =
+        "Error! Too many arguments (expected 0, got {count}), beginning with {quoted}. Put a value "
+        "with spaces in quotes."};
+inline const FlagSpec backup_format_flag =
+    format_flag("Error! -format must be pretty or json", "pretty or json");
 
 /// Calls /v1/operator/backup followed by `suffix`.
 Result<api::BackupReport> call_backups(const AgentClient& client, const std::string& method,

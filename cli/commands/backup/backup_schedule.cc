@@ -4,8 +4,6 @@
 
 #include <chrono>
 #include <optional>
-#include <ostream>
-#include <thread>
 #include <utility>
 
 #include "api/codec/indent.h"
@@ -15,34 +13,14 @@
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "cli/commands/backup/backup_client.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/humanize.h"
+#include "cli/commands/polling.h"
 #include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view backup_schedule_usage = R"(Usage: conclave backup schedule [flags]
-
-  Turns scheduled backups on, or changes their settings; settings that are not given stay. The
-  cluster then stores snapshots, and ships the changes between them. The command waits for the
-  first snapshot in a new destination.
-
-      $ conclave backup schedule -to s3://acme-backups/conclave -public-key backup.pub
-      $ conclave backup schedule -interval 1h -retain 48)";
-constexpr std::string_view backup_now_usage = R"(Usage: conclave backup now [flags]
-
-  Stores a snapshot in the destination of scheduled backups, and waits until it is verified.)";
-constexpr std::string_view backup_status_usage = R"(Usage: conclave backup status [flags]
-
-  Shows the schedule, the last good snapshot and the last moment that can be restored. Exits with
-  1 if backups are failing or late.)";
-constexpr std::string_view backup_stop_usage = R"(Usage: conclave backup stop [flags]
-
-  Ships the last changes, turns scheduled backups off and forgets their settings. Nothing in the
-  destination is deleted.)";
 
 constexpr auto backup_poll = std::chrono::milliseconds(250);
 /// Polls that may fail in a row, for example during an election.
@@ -84,47 +62,40 @@ bool is_served(const api::BackupReport& report, std::uint64_t request) {
   return report.last && report.last->request >= request;
 }
 
-/// Waits for the snapshot that `report` has requested, and for the first error at most.
-Result<api::BackupSummary> await_snapshot(const AgentClient& client, api::BackupReport report,
+/// Waits until the requested snapshot succeeds or first fails.
+Result<api::BackupSummary> await_snapshot(const AgentClient& client, std::uint64_t request,
                                           std::ostream& err) {
-  const std::uint64_t request = report.requests;
   std::optional<Progress> progress;
   api::BackupActivity shown;
-  for (int failed = 0; !is_served(report, request);) {
-    std::this_thread::sleep_for(backup_poll);
-    auto next = call_backups(client, "GET");
-    failed = next ? 0 : failed + 1;
-    if (failed > backup_polls_failed_max) return std::unexpected(next.error());
-    if (!next) continue;
-    report = std::move(*next);
-    if (!report.enabled) return refuse("backups were turned off");
-    if (!report.error.empty() && !is_served(report, request)) {
-      return refuse(fmt::format("{} {}. The cluster keeps trying: see `conclave backup status`",
-                                report.server, report.error));
+  int failures = 0;
+  const auto is_pending = [&](const Result<api::BackupReport>& report) {
+    if (!report) return ++failures <= backup_polls_failed_max;
+    failures = 0;
+    if (const auto& running = report->running) {
+      if (!progress || running->phase != shown.phase || running->done_bytes < shown.done_bytes) {
+        progress.emplace(err, "Snapshot: " + printable(running->phase));
+        shown = {};
+      }
+      progress->set_total(running->total_bytes);
+      progress->add(running->done_bytes - shown.done_bytes);
+      shown = *running;
     }
-    if (!report.running) continue;
-    if (report.running->phase != shown.phase || report.running->done_bytes < shown.done_bytes) {
-      progress.emplace(err, "Snapshot: " + printable(report.running->phase));
-      shown = {};
-    }
-    if (progress) {
-      progress->set_total(report.running->total_bytes);
-      progress->add(report.running->done_bytes - shown.done_bytes);
-    }
-    shown = *report.running;
-  }
-  return report.last.value_or(api::BackupSummary{});
+    return report->enabled && report->error.empty() && !is_served(*report, request);
+  };
+  const auto read_report = [&] { return call_backups(client, "GET"); };
+  CONCLAVE_TRY_ASSIGN(const auto report, poll_while({backup_poll}, read_report, is_pending));
+  if (!report.enabled) return refuse("backups were turned off");
+  if (is_served(report, request)) return *report.last;
+  return refuse(fmt::format("{} {}. The cluster keeps trying: see `conclave backup status`",
+                            report.server, report.error));
 }
 
-int finish_with_snapshot(Terminal& terminal, const ClientCommand& command,
-                         const api::BackupReport& report) {
-  if (command.flags->is_on("detach") || is_served(report, report.requests)) return exit_ok;
-  const auto made = await_snapshot(*command.client, report, terminal.err);
-  if (!made) return complain_of_error(terminal, made.error().message);
-  terminal.out << printable(fmt::format("Stored and verified {} ({} in {})", made->name,
-                                        bytes_in_words(static_cast<double>(made->bytes)),
-                                        made->duration))
-               << "\n";
+Result<int> finish_with_snapshot(const Invocation& call, const api::BackupReport& report) {
+  if (call.flags.is_on("detach") || is_served(report, report.requests)) return exit_ok;
+  CONCLAVE_TRY_ASSIGN(const auto made, await_snapshot(call.client(), report.requests, call.err));
+  call.out << printable(fmt::format("Stored and verified {} ({} in {})", made.name,
+                                    bytes_in_words(static_cast<double>(made.bytes)), made.duration))
+           << "\n";
   return exit_ok;
 }
 
@@ -135,7 +106,7 @@ std::string seconds_ago(std::uint64_t seconds) {
 std::string backup_status_text(const api::BackupReport& report) {
   if (!report.schedule) return "Backups are off. Turn them on with `conclave backup schedule`.\n";
   const Schedule& schedule = *report.schedule;
-  const bool has_max_age = parse_duration_with_days(schedule.max_age) != Nanos{};
+  const bool has_max_age = parse_duration(schedule.max_age) != Nanos{};
   std::vector<std::vector<std::string>> rows = {
       {"Destination", schedule.destination},
       {"Cluster", report.cluster_id},
@@ -170,83 +141,100 @@ std::string backup_status_text(const api::BackupReport& report) {
 
 const FlagSpec detach_flag{"detach", true, "do not wait for the snapshot"};
 
-}  // namespace
-
-ClientCommand begin_backup_command(Terminal& terminal, std::string_view usage,
-                                   std::vector<FlagSpec> own, const Arguments& arguments) {
-  ClientCommand command = begin_client_command(terminal, usage, std::move(own), arguments);
-  if (command.exit_code) return command;
-  Result<void> checked = refuse_arguments(*command.flags);
-  const std::string format = command.flags->value("format").value_or("pretty");
-  if (format != "pretty" && format != "json") checked = refuse("-format must be pretty or json");
-  if (!checked) command.exit_code = complain_of_error(terminal, checked.error().message);
-  return command;
+Result<int> run_backup_schedule(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto before, call_backups(call.client(), "GET"));
+  CONCLAVE_TRY_ASSIGN(const Schedule schedule,
+                      schedule_with(before.schedule.value_or(Schedule{}), call.flags));
+  CONCLAVE_TRY_ASSIGN(const auto report,
+                      call_backups(call.client(), "PUT", "", api::to_json(schedule)));
+  call.out << "Saved the schedule" << std::endl;
+  return finish_with_snapshot(call, report);
 }
+
+const DeclaredCommand backup_schedule_command({
+    .name = "backup schedule",
+    .summary = "Turn scheduled backups on, or change their settings",
+    .help = R"(
+  Turns scheduled backups on, or changes their settings; settings that are not given stay. The
+  cluster then stores snapshots, and ships the changes between them. The command waits for the
+  first snapshot in a new destination.
+
+      $ conclave backup schedule -to s3://acme-backups/conclave -public-key backup.pub
+      $ conclave backup schedule -interval 1h -retain 48)",
+    .flags = {{"to", false, "a directory on the servers, or s3://BUCKET/PREFIX"},
+              {"interval", false, "time between snapshots [6h]"},
+              {"ship-interval", false, "time between shipments of changes [5s]"},
+              {"retain", false, "number of snapshots to keep [28]"},
+              {"max-age", false, "delete older snapshots, except the newest [0s: no limit]"},
+              {"public-key", false, "PEM file with the key or certificate to encrypt for"},
+              {"access-key-id", false, "S3 access key [the servers' environment or role]"},
+              {"secret-access-key-file", false, "file with its secret"},
+              detach_flag},
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_schedule,
+});
+
+Result<int> run_backup_now(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto report, call_backups(call.client(), "POST", "/snapshot"));
+  return finish_with_snapshot(call, report);
+}
+
+const DeclaredCommand backup_now_command({
+    .name = "backup now",
+    .summary = "Make a scheduled backup's snapshot now",
+    .help = R"(
+  Stores a snapshot in the destination of scheduled backups, and waits until it is verified.)",
+    .flags = {detach_flag},
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_now,
+});
+
+Result<int> run_backup_status(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto report, call_backups(call.client(), "GET"));
+  call.out << (call.wants_json() ? api::indent_json(api::to_json(report))
+                                 : backup_status_text(report));
+  return report.error.empty() && !report.is_overdue && !report.is_lagging ? exit_ok : exit_failed;
+}
+
+const DeclaredCommand backup_status_command({
+    .name = "backup status",
+    .summary = "Show the schedule and the last good backup",
+    .help = R"(
+  Shows the schedule, the last good snapshot and the last moment that can be restored. Exits with
+  1 if backups are failing or late.)",
+    .flags = {backup_format_flag},
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_status,
+});
+
+Result<int> run_backup_stop(const Invocation& call) {
+  CONCLAVE_TRY(call_backups(call.client(), "DELETE"));
+  call.out << "Backups are off\n";
+  return exit_ok;
+}
+
+const DeclaredCommand backup_stop_command({
+    .name = "backup stop",
+    .summary = "Turn scheduled backups off",
+    .help = R"(
+  Ships the last changes, turns scheduled backups off and forgets their settings. Nothing in the
+  destination is deleted.)",
+    .arguments = no_backup_arguments,
+    .error_prefix = "Error! ",
+    .run = run_backup_stop,
+});
+
+}  // namespace
 
 Result<api::BackupReport> call_backups(const AgentClient& client, const std::string& method,
                                        std::string_view suffix, std::string body) {
-  CONCLAVE_TRY_ASSIGN(
-      const auto response,
-      client.call(method, "/v1/operator/backup" + std::string(suffix), {}, std::move(body)));
-  if (response.status == 404) return refuse("backups need servers and agents of 0.3.0 or later");
-  if (response.status != 200) return std::unexpected(unexpected_response(response));
-  return decode_answer<api::BackupReport>(response.body);
-}
-
-int run_backup_schedule(Terminal& terminal, const Arguments& arguments) {
-  const auto command = begin_backup_command(
-      terminal, backup_schedule_usage,
-      {{"to", false, "a directory on the servers, or s3://BUCKET/PREFIX"},
-       {"interval", false, "time between snapshots [6h]"},
-       {"ship-interval", false, "time between shipments of changes [5s]"},
-       {"retain", false, "number of snapshots to keep [28]"},
-       {"max-age", false, "delete older snapshots, except the newest [0s: no limit]"},
-       {"public-key", false, "PEM file with the key or certificate to encrypt for"},
-       {"access-key-id", false, "S3 access key [the servers' environment or role]"},
-       {"secret-access-key-file", false, "file with its secret"},
-       detach_flag},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto change = [&]() -> Result<api::BackupReport> {
-    CONCLAVE_TRY_ASSIGN(const auto before, call_backups(*command.client, "GET"));
-    CONCLAVE_TRY_ASSIGN(const Schedule schedule,
-                        schedule_with(before.schedule.value_or(Schedule{}), *command.flags));
-    return call_backups(*command.client, "PUT", "", api::to_json(schedule));
-  };
-  const auto report = change();
-  if (!report) return complain_of_error(terminal, report.error().message);
-  terminal.out << "Saved the schedule" << std::endl;
-  return finish_with_snapshot(terminal, command, *report);
-}
-
-int run_backup_now(Terminal& terminal, const Arguments& arguments) {
-  const auto command = begin_backup_command(terminal, backup_now_usage, {detach_flag}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto report = call_backups(*command.client, "POST", "/snapshot");
-  if (!report) return complain_of_error(terminal, report.error().message);
-  return finish_with_snapshot(terminal, command, *report);
-}
-
-int run_backup_status(Terminal& terminal, const Arguments& arguments) {
-  const auto command = begin_backup_command(terminal, backup_status_usage,
-                                            {{"format", false, "pretty or json"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto report = call_backups(*command.client, "GET");
-  if (!report) return complain_of_error(terminal, report.error().message);
-  terminal.out << (command.flags->value("format") == "json"
-                       ? api::indent_json(api::to_json(*report))
-                       : backup_status_text(*report));
-  return report->error.empty() && !report->is_overdue && !report->is_lagging ? exit_ok
-                                                                             : exit_failed;
-}
-
-int run_backup_stop(Terminal& terminal, const Arguments& arguments) {
-  const auto command = begin_backup_command(terminal, backup_stop_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto report = call_backups(*command.client, "DELETE");
-  if (!report) return complain_of_error(terminal, report.error().message);
-  terminal.out << "Backups are off\n";
-  return exit_ok;
+  auto report = client.ask<api::BackupReport>(method, "/v1/operator/backup" + std::string(suffix),
+                                              {}, std::move(body));
+  if (report || report.error().code != ErrorCode::not_found) return report;
+  return refuse("backups need servers and agents of 0.3.0 or later");
 }
 
 }  // namespace conclave::cli

@@ -2,50 +2,18 @@
 
 #include <algorithm>
 #include <map>
-#include <ostream>
 #include <set>
 
 #include "api/model/catalog.h"
 #include "base/core/printable.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view nodes_usage = R"(Usage: conclave catalog nodes [flags]
-
-  Lists the nodes in the catalog: all of them, or those with a certain service or metadata.
-
-      $ conclave catalog nodes
-      $ conclave catalog nodes -service=web -detailed
-      $ conclave catalog nodes -node-meta=rack=7)";
-
-constexpr std::string_view services_usage = R"(Usage: conclave catalog services [flags]
-
-  Lists the names of the services in the catalog: all of them, or those of one node.
-
-      $ conclave catalog services -tags
-      $ conclave catalog services -node=host-1)";
-
-constexpr std::string_view datacenters_usage = R"(Usage: conclave catalog datacenters [flags]
-
-  Lists the datacenters that the agent knows, one per line.)";
-
 using Services = std::map<std::string, std::vector<std::string>>;
-
-int failed(Terminal& terminal, std::string_view doing, const Error& error) {
-  terminal.err << "Error " << doing << ": " << error.message << "\n";
-  return exit_failed;
-}
-
-int too_many(Terminal& terminal, const ParsedFlags& flags) {
-  terminal.err << fmt::format("Too many arguments (expected 0, got {})\n",
-                              flags.positionals().size());
-  return exit_failed;
-}
 
 /// The query for -node-meta and -near: the API wants `key:value` for `key=value`.
 std::vector<AgentClient::Query> selection(const ParsedFlags& flags) {
@@ -125,76 +93,96 @@ void print_with_tags(std::ostream& out, const Services& services) {
   }
 }
 
-}  // namespace
-
-int run_catalog_nodes(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, nodes_usage,
-                           {{"detailed", true, "also show full IDs, tagged addresses and metadata"},
-                            {"service", false, "only nodes that run this service"},
-                            {"node-meta", false, "only nodes with this key=value; repeatable"},
-                            {"near", false, "sort by distance from this node, or from _agent"},
-                            {"filter", false, "filter expression, @file, or - for standard input"}},
-                           arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (!command.flags->positionals().empty()) return too_many(terminal, *command.flags);
-  auto query = selection(*command.flags);
-  const auto filter = read_data_argument(command.flags->value("filter").value_or(""), terminal);
-  if (!filter) return failed(terminal, "reading the filter", filter.error());
+Result<int> run_catalog_nodes(const Invocation& call) {
+  auto query = selection(call.flags);
+  const auto filter = read_data_argument(call.flags.text("filter"), call.terminal);
+  if (!filter) return fail("Error reading the filter", filter.error());
   if (!filter->empty()) query.push_back({"filter", *filter});
-  const std::string service = command.flags->value("service").value_or("");
-  const auto nodes = service.empty() ? command.client->get<std::vector<api::Node>>(
+  const std::string service = call.flags.text("service");
+  const auto nodes = service.empty() ? call.client().get<std::vector<api::Node>>(
                                            "/v1/catalog/nodes", std::move(query))
-                                     : nodes_of_service(*command.client, service, std::move(query));
+                                     : nodes_of_service(call.client(), service, std::move(query));
   if (!nodes) {
-    return failed(terminal, service.empty() ? "listing nodes" : "listing nodes for service",
-                  nodes.error());
+    return fail(service.empty() ? "Error listing nodes" : "Error listing nodes for service",
+                nodes.error());
   }
   if (nodes->empty()) {
-    terminal.err << "No nodes match the given query - try expanding your search.\n";
+    call.err << "No nodes match the given query - try expanding your search.\n";
     return exit_ok;
   }
-  terminal.out << table(*nodes, command.flags->is_on("detailed"));
+  call.out << table(*nodes, call.flags.is_on("detailed"));
   return exit_ok;
 }
 
-int run_catalog_services(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, services_usage,
-      {{"node", false, "only services on this node (name or ID)"},
-       {"node-meta", false, "only services on nodes with this key=value; repeatable"},
-       {"tags", true, "also show the tags of each service"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (!command.flags->positionals().empty()) return too_many(terminal, *command.flags);
-  const std::string node = command.flags->value("node").value_or("");
-  const auto services = node.empty() ? command.client->get<Services>("/v1/catalog/services",
-                                                                     selection(*command.flags))
-                                     : services_of_node(*command.client, node);
+const DeclaredCommand catalog_nodes_command({
+    .name = "catalog nodes",
+    .summary = "List the nodes in the catalog",
+    .help = R"(
+  Lists the nodes in the catalog: all of them, or those with a certain service or metadata.
+
+      $ conclave catalog nodes
+      $ conclave catalog nodes -service=web -detailed
+      $ conclave catalog nodes -node-meta=rack=7)",
+    .flags = {{"detailed", true, "also show full IDs, tagged addresses and metadata"},
+              {"service", false, "only nodes that run this service"},
+              {"node-meta", false, "only nodes with this key=value; repeatable"},
+              {"near", false, "sort by distance from this node, or from _agent"},
+              {"filter", false, "filter expression, @file, or - for standard input"}},
+    .arguments = {.too_many = "Too many arguments (expected 0, got {count})"},
+    .run = run_catalog_nodes,
+});
+
+Result<int> run_catalog_services(const Invocation& call) {
+  const std::string node = call.flags.text("node");
+  const auto services =
+      node.empty() ? call.client().get<Services>("/v1/catalog/services", selection(call.flags))
+                   : services_of_node(call.client(), node);
   if (!services) {
-    return failed(terminal, node.empty() ? "listing services" : "listing services for node",
-                  services.error());
+    return fail(node.empty() ? "Error listing services" : "Error listing services for node",
+                services.error());
   }
   if (services->empty()) {
-    terminal.err << "No services match the given query - try expanding your search.\n";
+    call.err << "No services match the given query - try expanding your search.\n";
     return exit_ok;
   }
-  if (command.flags->is_on("tags")) {
-    print_with_tags(terminal.out, *services);
+  if (call.flags.is_on("tags")) {
+    print_with_tags(call.out, *services);
     return exit_ok;
   }
-  for (const auto& [name, tags] : *services) terminal.out << printable(name) << "\n";
+  for (const auto& [name, tags] : *services) call.out << printable(name) << "\n";
   return exit_ok;
 }
 
-int run_catalog_datacenters(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, datacenters_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (!command.flags->positionals().empty()) return too_many(terminal, *command.flags);
-  const auto names = command.client->get<std::vector<std::string>>("/v1/catalog/datacenters");
-  if (!names) return failed(terminal, "listing datacenters", names.error());
-  for (const std::string& name : *names) terminal.out << printable(name) << "\n";
+const DeclaredCommand catalog_services_command({
+    .name = "catalog services",
+    .summary = "List the services in the catalog",
+    .help = R"(
+  Lists the names of the services in the catalog: all of them, or those of one node.
+
+      $ conclave catalog services -tags
+      $ conclave catalog services -node=host-1)",
+    .flags = {{"node", false, "only services on this node (name or ID)"},
+              {"node-meta", false, "only services on nodes with this key=value; repeatable"},
+              {"tags", true, "also show the tags of each service"}},
+    .arguments = {.too_many = "Too many arguments (expected 0, got {count})"},
+    .run = run_catalog_services,
+});
+
+Result<int> run_catalog_datacenters(const Invocation& call) {
+  const auto names = call.client().get<std::vector<std::string>>("/v1/catalog/datacenters");
+  if (!names) return fail("Error listing datacenters", names.error());
+  for (const std::string& name : *names) call.out << printable(name) << "\n";
   return exit_ok;
 }
 
+const DeclaredCommand catalog_datacenters_command({
+    .name = "catalog datacenters",
+    .summary = "List the datacenters",
+    .help = R"(
+  Lists the datacenters that the agent knows, one per line.)",
+    .arguments = {.too_many = "Too many arguments (expected 0, got {count})"},
+    .run = run_catalog_datacenters,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -2,24 +2,13 @@
 
 #include <cmath>
 #include <map>
-#include <ostream>
 #include <vector>
 
 #include "api/model/coordinate.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view rtt_usage = R"(Usage: conclave rtt [flags] <node> [<node>]
-
-  Estimates the round trip time between two nodes from their network coordinates; nothing is
-  measured. The second node defaults to the agent's own. With -wan it compares servers, which are
-  named <node>.<datacenter>.
-
-      $ conclave rtt host-1 host-2
-      $ conclave rtt -wan host-1.dc1 host-2.dc1)";
 
 using Coordinates = std::map<std::string, api::Coordinate>;
 
@@ -80,41 +69,45 @@ Result<std::string> own_wan_name(const AgentClient& client, const std::string& n
   return node + "." + *name;
 }
 
-}  // namespace
-
-int run_rtt(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, rtt_usage, {{"wan", true, "compare servers across datacenters"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  std::vector<std::string> nodes = command.flags->positionals();
-  const bool wan = command.flags->is_on("wan");
-  if (nodes.empty() || nodes.size() > 2) {
-    return complain(terminal, "One or two node names must be specified");
-  }
+Result<int> run_rtt(const Invocation& call) {
+  std::vector<std::string> nodes = call.arguments;
+  const bool wan = call.flags.is_on("wan");
   if (nodes.size() == 1) {
-    auto own = command.client->node_name();
-    if (own && wan) own = own_wan_name(*command.client, *own);
-    if (!own) {
-      return complain(terminal, "Unable to look up agent info: " + own.error().message);
-    }
+    auto own = call.client().node_name();
+    if (own && wan) own = own_wan_name(call.client(), *own);
+    if (!own) return fail("Unable to look up agent info", own.error());
     nodes.push_back(std::move(*own));
   }
-  const auto coordinates = wan ? read_wan(*command.client) : read_lan(*command.client);
-  if (!coordinates) {
-    return complain(terminal, "Error getting coordinates: " + coordinates.error().message);
-  }
+  const auto coordinates = wan ? read_wan(call.client()) : read_lan(call.client());
+  if (!coordinates) return fail("Error getting coordinates", coordinates.error());
   for (const std::string& node : nodes) {
     if (!coordinates->contains(node)) {
-      return complain(terminal, fmt::format("Could not find a coordinate for node \"{}\"", node));
+      return refuse(fmt::format("Could not find a coordinate for node \"{}\"", node));
     }
   }
   const auto seconds = distance(coordinates->at(nodes[0]), coordinates->at(nodes[1]));
   if (!seconds)
-    return complain(terminal,
-                    "The two coordinates have different dimensions and cannot be compared");
-  terminal.out << fmt::format("Estimated {} <-> {} rtt: {:.3f} ms (using {} coordinates)\n",
-                              nodes[0], nodes[1], *seconds * 1000, wan ? "WAN" : "LAN");
+    return refuse("The two coordinates have different dimensions and cannot be compared");
+  call.out << fmt::format("Estimated {} <-> {} rtt: {:.3f} ms (using {} coordinates)\n", nodes[0],
+                          nodes[1], *seconds * 1000, wan ? "WAN" : "LAN");
   return exit_ok;
 }
 
+const DeclaredCommand rtt_command({
+    .name = "rtt",
+    .summary = "Estimate the round trip time between two nodes",
+    .synopsis = "[flags] <node> [<node>]",
+    .help = R"(
+  Estimates the round trip time between two nodes from their network coordinates; nothing is
+  measured. The second node defaults to the agent's own. With -wan it compares servers, which are
+  named <node>.<datacenter>.
+
+      $ conclave rtt host-1 host-2
+      $ conclave rtt -wan host-1.dc1 host-2.dc1)",
+    .flags = {{"wan", true, "compare servers across datacenters"}},
+    .arguments = between(1, 2, "One or two node names must be specified"),
+    .run = run_rtt,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,8 +1,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <ostream>
-
 #include "api/codec/writer.h"
 #include "api/formats/hcl/document.h"
 #include "api/model/agent_service.h"
@@ -10,33 +8,13 @@
 #include "base/core/text.h"
 #include "cli/agent/config/definitions.h"
 #include "cli/agent/config/read_files.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
 
 namespace conclave::cli {
 namespace {
 
 using api::ServiceDefinition;
-
-constexpr std::string_view register_usage = R"(Usage: conclave services register [flags] [FILE...]
-
-  Registers services with the agent: the one described by the flags, or all services in the files.
-  Files use the format of the agent's configuration (HCL or JSON, `service { ... }` or `services {
-  ... }`); - is standard input, a directory stands for all files in it. Flags given with files fill
-  in what a file leaves out and add tags and metadata. Health checks can only be defined in files.
-  The agent keeps registered services across restarts.
-
-      $ conclave services register -name=web -port=8080 -tag=primary
-      $ conclave services register web.hcl)";
-
-constexpr std::string_view deregister_usage =
-    R"(Usage: conclave services deregister [flags] [FILE...]
-
-  Removes services from the agent: the one given by -id, or all services in the files.
-
-      $ conclave services deregister -id=web
-      $ conclave services deregister web.json)";
 
 using ServiceDefinitions = std::vector<ServiceDefinition>;
 
@@ -108,11 +86,11 @@ Result<api::ServiceAddress> split_address(const std::string& text, std::int64_t 
 
 Result<ServiceDefinition> service_of_flags(const ParsedFlags& flags) {
   ServiceDefinition service;
-  service.kind = flags.value("kind").value_or("");
-  service.id = flags.value("id").value_or("");
-  service.name = flags.value("name").value_or("");
-  service.address = flags.value("address").value_or("");
-  service.socket_path = flags.value("socket").value_or("");
+  service.kind = flags.text("kind");
+  service.id = flags.text("id");
+  service.name = flags.text("name");
+  service.address = flags.text("address");
+  service.socket_path = flags.text("socket");
   service.tags = flags.all("tag");
   CONCLAVE_TRY_ASSIGN(service.port, parse_port(flags.value("port").value_or("0")));
   for (const std::string& text : flags.all("meta")) {
@@ -141,62 +119,69 @@ void fill_in(const ServiceDefinition& flags, ServiceDefinition& service) {
   }
 }
 
-}  // namespace
-
-int run_services_register(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, register_usage,
-      {{"name", false, "name of the service; cannot be used with files"},
-       {"id", false, "service ID, unique on the agent [the service name]"},
-       {"address", false, "service address [the node's address]"},
-       {"port", false, "its port [0]"},
-       {"socket", false, "UNIX socket path of the service, instead of address and port"},
-       {"tag", false, "a tag; repeatable"},
-       {"meta", false, "metadata as key=value; repeatable"},
-       {"tagged-address", false, "tagged address, as name=address:port; repeatable"},
-       {"kind", false, "service kind [a typical service]"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto& files = command.flags->positionals();
-  const bool by_flags = command.flags->value("name").has_value();
+Result<int> run_services_register(const Invocation& call) {
+  const auto& files = call.arguments;
+  const bool by_flags = call.flags.value("name").has_value();
   if (files.empty() && !by_flags) {
-    return complain(terminal, "Service registration requires at least one argument or flags.");
+    return refuse("Service registration requires at least one argument or flags.");
   }
   if (!files.empty() && by_flags) {
-    return complain(terminal, "Service registration requires arguments or -id, not both.");
+    return refuse("Service registration requires arguments or -id, not both.");
   }
-  const auto given = service_of_flags(*command.flags);
-  if (!given) return complain(terminal, printable("Error: " + given.error().message));
+  const auto given = service_of_flags(call.flags);
+  if (!given) return fail("Error", given.error());
   auto services = by_flags ? Result<ServiceDefinitions>(ServiceDefinitions{*given})
-                           : read_files(files, terminal);
-  if (!services) return complain(terminal, printable("Error: " + services.error().message));
+                           : read_files(files, call.terminal);
+  if (!services) return fail("Error", services.error());
   for (ServiceDefinition& service : *services) {
     if (!by_flags) fill_in(*given, service);
     const auto done =
-        command.client->expect_ok("PUT", "/v1/agent/service/register", {}, api::to_json(service));
+        call.client().expect_ok("PUT", "/v1/agent/service/register", {}, api::to_json(service));
     if (!done) {
-      return complain(terminal, printable(fmt::format("Error registering service \"{}\": {}",
-                                                      service.name, done.error().message)));
+      return fail(fmt::format("Error registering service \"{}\"", service.name), done.error());
     }
-    terminal.out << "Registered service: " << printable(service.name) << "\n";
+    call.out << "Registered service: " << printable(service.name) << "\n";
   }
   return exit_ok;
 }
 
-int run_services_deregister(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, deregister_usage,
-                                      {{"id", false, "ID of the service"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto& files = command.flags->positionals();
-  const std::string id = command.flags->value("id").value_or("");
+const DeclaredCommand services_register_command({
+    .name = "services register",
+    .summary = "Register services with the agent",
+    .synopsis = "[flags] [FILE...]",
+    .help = R"(
+  Registers services with the agent: the one described by the flags, or all services in the files.
+  Files use the format of the agent's configuration (HCL or JSON, `service { ... }` or `services {
+  ... }`); - is standard input, a directory stands for all files in it. Flags given with files fill
+  in what a file leaves out and add tags and metadata. Health checks can only be defined in files.
+  The agent keeps registered services across restarts.
+
+      $ conclave services register -name=web -port=8080 -tag=primary
+      $ conclave services register web.hcl)",
+    .flags = {{"name", false, "name of the service; cannot be used with files"},
+              {"id", false, "service ID, unique on the agent [the service name]"},
+              {"address", false, "service address [the node's address]"},
+              {"port", false, "its port [0]"},
+              {"socket", false, "UNIX socket path of the service, instead of address and port"},
+              {"tag", false, "a tag; repeatable"},
+              {"meta", false, "metadata as key=value; repeatable"},
+              {"tagged-address", false, "tagged address, as name=address:port; repeatable"},
+              {"kind", false, "service kind [a typical service]"}},
+    .arguments = any_arguments,
+    .run = run_services_register,
+});
+
+Result<int> run_services_deregister(const Invocation& call) {
+  const auto& files = call.arguments;
+  const std::string id = call.flags.text("id");
   if (files.empty() && id.empty()) {
-    return complain(terminal, "Service deregistration requires at least one argument or flags.");
+    return refuse("Service deregistration requires at least one argument or flags.");
   }
   if (!files.empty() && !id.empty()) {
-    return complain(terminal, "Service deregistration requires arguments or -id, not both.");
+    return refuse("Service deregistration requires arguments or -id, not both.");
   }
-  auto services = read_files(files, terminal);
-  if (!services) return complain(terminal, printable("Error: " + services.error().message));
+  auto services = read_files(files, call.terminal);
+  if (!services) return fail("Error", services.error());
   std::vector<std::string> ids;
   if (!id.empty()) ids.push_back(id);
   for (const ServiceDefinition& service : *services) {
@@ -204,14 +189,26 @@ int run_services_deregister(Terminal& terminal, const Arguments& arguments) {
   }
   for (const std::string& one : ids) {
     const auto done =
-        command.client->expect_ok("PUT", "/v1/agent/service/deregister/" + escape_path(one));
-    if (!done) {
-      return complain(terminal, printable(fmt::format("Error deregistering service \"{}\": {}", one,
-                                                      done.error().message)));
-    }
-    terminal.out << "Deregistered service: " << printable(one) << "\n";
+        call.client().expect_ok("PUT", "/v1/agent/service/deregister/" + escape_path(one));
+    if (!done) return fail(fmt::format("Error deregistering service \"{}\"", one), done.error());
+    call.out << "Deregistered service: " << printable(one) << "\n";
   }
   return exit_ok;
 }
 
+const DeclaredCommand services_deregister_command({
+    .name = "services deregister",
+    .summary = "Remove services from the agent",
+    .synopsis = "[flags] [FILE...]",
+    .help = R"(
+  Removes services from the agent: the one given by -id, or all services in the files.
+
+      $ conclave services deregister -id=web
+      $ conclave services deregister web.json)",
+    .flags = {{"id", false, "ID of the service"}},
+    .arguments = any_arguments,
+    .run = run_services_deregister,
+});
+
+}  // namespace
 }  // namespace conclave::cli

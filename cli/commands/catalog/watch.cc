@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
-#include <ostream>
 
 #include "api/codec/indent.h"
 #include "base/run/condition.h"
@@ -11,31 +10,10 @@
 #include "cli/commands/catalog/watch_follower.h"
 #include "cli/commands/catalog/watch_types.h"
 #include "cli/commands/child_command.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view watch_usage = R"(Usage: conclave watch -type=TYPE [flags] [COMMAND...]
-
-  Without a command, prints the watched data once as JSON. With a command, runs it now and after
-  each change, with the JSON on standard input and the index in CONSUL_INDEX, until the command
-  fails or this program is stopped. Changes that happen while the command runs are combined into
-  one more run. If the agent cannot be reached, it keeps trying.
-
-  Types and their flags:
-      key        -key=KEY              one key, null while it does not exist
-      keyprefix  -prefix=PREFIX        all keys below a prefix
-      services   [-filter]             names and tags of all services
-      nodes      [-filter]             all nodes
-      service    -service=NAME [-tag] [-passingonly] [-filter]
-                                       instances of a service with their nodes and checks
-      checks     [-service | -state] [-filter]
-                                       checks of a service, or in one state [any]
-      event      [-name]               user events; a command gets only the new ones
-
-      $ conclave watch -type=service -service=web
-      $ conclave watch -type=key -key=app/config ./reload.sh)";
 
 /// Shorter than the time after which proxies and NAT drop an idle connection.
 constexpr Nanos wait_at_once = std::chrono::minutes(5);
@@ -134,51 +112,62 @@ class WatchRun {
   bool stopping_ = false;
 };
 
-}  // namespace
-
-int run_watch(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, watch_usage,
-      {{"type", false, "what to watch: key, keyprefix, services, nodes, service, checks or event"},
-       {"key", false, "key to watch, with -type=key"},
-       {"prefix", false, "key prefix to watch, with -type=keyprefix"},
-       {"service", false, "service to watch, with -type=service or -type=checks"},
-       {"tag", false, "only instances with this tag, with -type=service; repeatable"},
-       {"passingonly", false,
-        "if true, only instances that pass all checks, with -type=service [false]"},
-       {"state", false, "with -type=checks: passing, warning, critical or any"},
-       {"filter", false, "filter expression"},
-       {"name", false, "only events with this name, with -type=event"},
-       {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const ParsedFlags& flags = *command.flags;
-  const std::string type = flags.value("type").value_or("");
-  if (type.empty()) {
-    terminal.err << "Watch type must be specified\n\n" << watch_usage << "\n";
-    return exit_failed;
-  }
-  auto plan = plan_watch(flags);
-  if (!plan) {
-    terminal.err << plan.error().message << "\n";
-    return exit_failed;
-  }
-  const auto node = command.client->node_name();
-  if (!node) {
-    terminal.err << "Error querying Consul agent: " << node.error().message << "\n";
-    return exit_failed;
-  }
+Result<int> run_watch(const Invocation& call) {
+  const std::string type = call.flags.text("type");
+  CONCLAVE_TRY_ASSIGN(auto plan, plan_watch(call.flags));
+  CONCLAVE_TRY(in_context("Error querying Consul agent", call.client().node_name()));
   std::vector<std::string> argv;
-  if (!flags.positionals().empty()) {
-    const bool shell = flags.value("shell").value_or("true") == "true";
-    argv = child_argv(flags.positionals(), shell, terminal);
+  if (!call.arguments.empty()) {
+    const bool shell = call.flags.value("shell").value_or("true") == "true";
+    argv = child_argv(call.arguments, shell, call.terminal);
   }
   int exit_code = exit_ok;
   Loop loop("watch");
-  WatchRun run(loop, terminal, *command.client, type, std::move(*plan), std::move(argv));
+  WatchRun run(loop, call.terminal, call.client(), type, std::move(plan), std::move(argv));
   loop.spawn("watch", run.run(&exit_code));
   loop.run();
   return exit_code;
 }
 
+const DeclaredCommand watch_command({
+    .name = "watch",
+    .summary = "Run a command whenever watched data changes",
+    .synopsis = "-type=TYPE [flags] [COMMAND...]",
+    .help = R"(
+  Without a command, prints the watched data once as JSON. With a command, runs it now and after
+  each change, with the JSON on standard input and the index in CONSUL_INDEX, until the command
+  fails or this program is stopped. Changes that happen while the command runs are combined into
+  one more run. If the agent cannot be reached, it keeps trying.
+
+  Types and their flags:
+      key        -key=KEY              one key, null while it does not exist
+      keyprefix  -prefix=PREFIX        all keys below a prefix
+      services   [-filter]             names and tags of all services
+      nodes      [-filter]             all nodes
+      service    -service=NAME [-tag] [-passingonly] [-filter]
+                                       instances of a service with their nodes and checks
+      checks     [-service | -state] [-filter]
+                                       checks of a service, or in one state [any]
+      event      [-name]               user events; a command gets only the new ones
+
+      $ conclave watch -type=service -service=web
+      $ conclave watch -type=key -key=app/config ./reload.sh)",
+    .flags = {{"type", false,
+               "what to watch: key, keyprefix, services, nodes, service, checks or event",
+               "Watch type must be specified\n\n{usage}"},
+              {"key", false, "key to watch, with -type=key"},
+              {"prefix", false, "key prefix to watch, with -type=keyprefix"},
+              {"service", false, "service to watch, with -type=service or -type=checks"},
+              {"tag", false, "only instances with this tag, with -type=service; repeatable"},
+              {"passingonly", false,
+               "if true, only instances that pass all checks, with -type=service [false]"},
+              {"state", false, "with -type=checks: passing, warning, critical or any"},
+              {"filter", false, "filter expression"},
+              {"name", false, "only events with this name, with -type=event"},
+              {"shell", true, "run the command with $SHELL or /bin/sh [true]"}},
+    .arguments = any_arguments,
+    .run = run_watch,
+});
+
+}  // namespace
 }  // namespace conclave::cli

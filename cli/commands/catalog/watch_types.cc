@@ -20,9 +20,7 @@ constexpr std::array<std::string_view, 8> choosing_flags = {
 /// Four times what a server lists.
 constexpr std::size_t seen_events_max = 1024;
 
-std::string value_of(const ParsedFlags& flags, std::string_view name) {
-  return flags.value(name).value_or("");
-}
+std::string value_of(const ParsedFlags& flags, std::string_view name) { return flags.text(name); }
 
 std::unexpected<Error> missing(std::string_view what) {
   return fail(ErrorCode::bad_request, fmt::format("Must specify a single {} to watch", what));

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <istream>
 #include <optional>
-#include <ostream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,10 +15,9 @@
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/cluster_steps.h"
 #include "cli/commands/cluster/datacenters.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/humanize.h"
 
 namespace conclave::cli {
@@ -27,29 +25,6 @@ namespace {
 
 using api::SecurityReport;
 using api::SecurityStep;
-
-constexpr std::string_view secure_usage = R"(Usage: conclave cluster secure [flags]
-
-  Secures a running cluster: enables certificates and TLS between all nodes, HTTPS, and access
-  control. It prints its plan and asks for confirmation first. There is no downtime, and no node
-  restarts.
-
-  You can interrupt it at any time. Run it again to continue, or run `conclave cluster open` to roll
-  back. Only the last step affects clients: it denies requests without a token. To give tokens to
-  your applications first, stop before that step with -until known.
-
-      $ conclave cluster secure -dry-run
-      $ conclave cluster secure)";
-
-constexpr std::string_view open_usage = R"(Usage: conclave cluster open [flags]
-
-  Undoes `conclave cluster secure` step by step, without downtime. Afterwards any client that can
-  reach the cluster can read and change everything. Tokens and policies are kept, and apply again
-  when the cluster is next secured.
-
-  To allow requests without a token again but keep TLS, use -until known.
-
-      $ conclave cluster open -until known)";
 
 constexpr std::size_t secret_bytes_max = 4'096;
 constexpr Nanos timeout_default = std::chrono::minutes(5);
@@ -96,15 +71,15 @@ struct StepOptions {
   bool asks = true;
 };
 
-std::vector<FlagSpec> step_flags(std::string_view end) {
-  return {{"dry-run", true, "print the plan without changing anything"},
-          {"yes", true, "do not ask for confirmation"},
-          {"until", false, fmt::format("name of the step to stop at [{}]", end)},
-          {"timeout", false, "how long to wait for the nodes at each step [5m]"}};
+std::vector<FlagSpec> step_flags(std::string_view end, std::vector<FlagSpec> own = {}) {
+  own.insert(own.begin(), {{"dry-run", true, "print the plan without changing anything"},
+                           {"yes", true, "do not ask for confirmation"},
+                           {"until", false, fmt::format("name of the step to stop at [{}]", end)},
+                           {"timeout", false, "how long to wait for the nodes at each step [5m]"}});
+  return own;
 }
 
 Result<StepOptions> read_step_options(const ParsedFlags& flags, SecurityStep end) {
-  if (!flags.positionals().empty()) return refuse("Too many arguments (expected 0)");
   const std::string word = flags.value("until").value_or(std::string(api::step_text(end)));
   const auto target = api::parse_step(word);
   if (!target) {
@@ -211,10 +186,9 @@ struct TokenSink {
 
 /// Bootstraps ACLs if needed, and returns a client whose token may manage them.
 Result<AgentClient> bootstrap(const AgentClient& client, const TokenSink& sink) {
-  const auto answer = client.call("PUT", "/v1/acl/bootstrap");
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->status == 200) {
-    CONCLAVE_TRY_ASSIGN(const auto token, decode_answer<api::JsonValue>(answer->body));
+  CONCLAVE_TRY_ASSIGN(const auto answer, client.call("PUT", "/v1/acl/bootstrap"));
+  if (answer.status == 200) {
+    CONCLAVE_TRY_ASSIGN(const auto token, decode_answer<api::JsonValue>(answer.body));
     const api::JsonValue* secret = token.find("SecretID");
     if (secret == nullptr || secret->if_string() == nullptr) {
       return fail(ErrorCode::failed, "the bootstrap response has no SecretID");
@@ -223,8 +197,8 @@ Result<AgentClient> bootstrap(const AgentClient& client, const TokenSink& sink) 
     return client.with_token(*secret->if_string());
   }
   // 401 means that this server has not enabled ACLs yet, so it requires no token.
-  if (answer->status == 401) return client;
-  if (answer->status != 403) return std::unexpected(unexpected_response(*answer));
+  if (answer.status == 401) return client;
+  if (answer.status != 403) return std::unexpected(unexpected_response(answer));
   if (client.has_token()) return client;
   if (std::string saved = sink.saved_secret(); !saved.empty())
     return client.with_token(std::move(saved));
@@ -343,90 +317,113 @@ int secure_cluster(Terminal& terminal, const AgentClient& operator_client, Secur
   return exit_ok;
 }
 
-}  // namespace
-
-int run_cluster_secure(Terminal& terminal, const Arguments& arguments) {
-  std::vector<FlagSpec> flags = step_flags("closed");
-  flags.push_back({"hide-services", true, "require a token to discover nodes and services"});
-  flags.push_back(
-      {"token-sink-file", false, "write the management token to this file instead of printing it"});
-  auto command = begin_client_command(terminal, secure_usage, std::move(flags), arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto steps = read_step_options(*command.flags, SecurityStep::closed);
-  if (!steps) return complain(terminal, steps.error().message);
-  const SecurePlan plan{.steps = *steps,
-                        .sink = {terminal, command.flags->value("token-sink-file").value_or("")},
-                        .hides_services = command.flags->is_on("hide-services")};
-  const auto report = read_security_report(*command.client);
-  const auto step = report ? step_of(*report) : std::unexpected(report.error());
-  if (!step) return complain(terminal, printable(step.error().message));
-  if (*step >= steps->target) {
-    terminal.out << fmt::format("The cluster has already reached step '{}': nothing to do.\n",
-                                api::step_text(*step));
+Result<int> run_cluster_secure(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto steps, read_step_options(call.flags, SecurityStep::closed));
+  const SecurePlan plan{.steps = steps,
+                        .sink = {call.terminal, call.flags.text("token-sink-file")},
+                        .hides_services = call.flags.is_on("hide-services")};
+  CONCLAVE_TRY_ASSIGN(const auto report, read_security_report(call.client()));
+  CONCLAVE_TRY_ASSIGN(const auto step, step_of(report));
+  if (step >= steps.target) {
+    call.out << fmt::format("The cluster has already reached step '{}': nothing to do.\n",
+                            api::step_text(step));
     return exit_ok;
   }
-  if (const auto safe = check_links_survive_securing(*command.client);
-      !safe && *step == SecurityStep::open) {
-    return complain(terminal, safe.error().message);
+  if (const auto safe = check_links_survive_securing(call.client());
+      !safe && step == SecurityStep::open) {
+    return std::unexpected(safe.error());
   }
-  show_plan(terminal, *report, *step, plan);
-  if (steps->is_dry) return exit_ok;
-  terminal.out << "\n";
-  if (steps->asks && !is_confirmed(terminal, "Proceed?")) {
-    terminal.out << "Nothing was changed.\n";
+  show_plan(call.terminal, report, step, plan);
+  if (steps.is_dry) return exit_ok;
+  call.out << "\n";
+  if (steps.asks && !is_confirmed(call.terminal, "Proceed?")) {
+    call.out << "Nothing was changed.\n";
     return exit_failed;
   }
-  if (const auto writable = plan.sink.prepare(); !writable) {
-    return complain(terminal, printable(writable.error().message));
-  }
+  CONCLAVE_TRY(plan.sink.prepare());
   // Some nodes may not have applied the current step yet.
-  if (*step != SecurityStep::open) {
-    const auto settled = take_step(*command.client, *step, steps->timeout);
-    if (!settled) return stop_at(terminal, *step, settled.error());
+  if (step != SecurityStep::open) {
+    const auto settled = take_step(call.client(), step, steps.timeout);
+    if (!settled) return stop_at(call.terminal, step, settled.error());
   }
-  return secure_cluster(terminal, *command.client, *step, plan);
+  return secure_cluster(call.terminal, call.client(), step, plan);
 }
 
-int run_cluster_open(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, open_usage, step_flags("open"), arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto steps = read_step_options(*command.flags, SecurityStep::open);
-  if (!steps) return complain(terminal, steps.error().message);
-  const auto report = read_security_report(*command.client);
-  const auto step = report ? step_of(*report) : std::unexpected(report.error());
-  if (!step) return complain(terminal, printable(step.error().message));
-  if (*step <= steps->target) {
-    terminal.out << fmt::format("The cluster is already at step '{}': nothing to do.\n",
-                                api::step_text(*step));
+const DeclaredCommand cluster_secure_command({
+    .name = "cluster secure",
+    .summary = "Secure a running cluster: TLS, certificates and ACLs",
+    .help = R"(
+  Secures a running cluster: enables certificates and TLS between all nodes, HTTPS, and access
+  control. It prints its plan and asks for confirmation first. There is no downtime, and no node
+  restarts.
+
+  You can interrupt it at any time. Run it again to continue, or run `conclave cluster open` to roll
+  back. Only the last step affects clients: it denies requests without a token. To give tokens to
+  your applications first, stop before that step with -until known.
+
+      $ conclave cluster secure -dry-run
+      $ conclave cluster secure)",
+    .flags = step_flags("closed",
+                        {{"hide-services", true, "require a token to discover nodes and services"},
+                         {"token-sink-file", false,
+                          "write the management token to this file instead of printing it"}}),
+    .arguments = {.too_many = "Too many arguments (expected 0)"},
+    .run = run_cluster_secure,
+});
+
+Result<int> run_cluster_open(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto steps, read_step_options(call.flags, SecurityStep::open));
+  CONCLAVE_TRY_ASSIGN(const auto report, read_security_report(call.client()));
+  CONCLAVE_TRY_ASSIGN(const auto step, step_of(report));
+  if (step <= steps.target) {
+    call.out << fmt::format("The cluster is already at step '{}': nothing to do.\n",
+                            api::step_text(step));
     return exit_ok;
   }
-  terminal.out << "This will roll back security on the cluster of " << describe_members(*report)
-               << ". There is no downtime, and no node restarts.\n\n";
-  show_steps(terminal, *step, steps->target);
-  terminal.out
+  call.out << "This will roll back security on the cluster of " << describe_members(report)
+           << ". There is no downtime, and no node restarts.\n\n";
+  show_steps(call.terminal, step, steps.target);
+  call.out
       << "\nTokens and policies are kept. To secure the cluster again: conclave cluster secure\n";
-  show_missing(terminal, *report);
-  if (steps->is_dry) return exit_ok;
-  terminal.out << "\n";
-  if (steps->asks && !is_confirmed(terminal, "Proceed?")) {
-    terminal.out << "Nothing was changed.\n";
+  show_missing(call.terminal, report);
+  if (steps.is_dry) return exit_ok;
+  call.out << "\n";
+  if (steps.asks && !is_confirmed(call.terminal, "Proceed?")) {
+    call.out << "Nothing was changed.\n";
     return exit_failed;
   }
   // Rolling back needs permission to manage ACLs, and `cluster secure` may have stopped before it
   // created a token.
-  const auto manager = *step >= SecurityStep::known ? bootstrap(*command.client, {terminal, ""})
-                                                    : Result<AgentClient>(*command.client);
-  if (!manager) return stop_at(terminal, *step, manager.error());
-  for (SecurityStep at = *step; at > steps->target; at = before(at)) {
-    terminal.out << text_of(at).opening << " ... " << std::flush;
-    if (const auto done = take_step(*manager, before(at), steps->timeout); !done) {
-      return stop_at(terminal, before(at), done.error());
+  const auto manager = step >= SecurityStep::known ? bootstrap(call.client(), {call.terminal, ""})
+                                                   : Result<AgentClient>(call.client());
+  if (!manager) return stop_at(call.terminal, step, manager.error());
+  for (SecurityStep at = step; at > steps.target; at = before(at)) {
+    call.out << text_of(at).opening << " ... " << std::flush;
+    if (const auto done = take_step(*manager, before(at), steps.timeout); !done) {
+      return stop_at(call.terminal, before(at), done.error());
     }
-    terminal.out << "done\n";
+    call.out << "done\n";
   }
-  if (steps->target == SecurityStep::open)
-    terminal.out << "\nThe cluster is open: security is disabled.\n";
+  if (steps.target == SecurityStep::open)
+    call.out << "\nThe cluster is open: security is disabled.\n";
   return exit_ok;
 }
 
+const DeclaredCommand cluster_open_command({
+    .name = "cluster open",
+    .summary = "Undo `cluster secure`",
+    .help = R"(
+  Undoes `conclave cluster secure` step by step, without downtime. Afterwards any client that can
+  reach the cluster can read and change everything. Tokens and policies are kept, and apply again
+  when the cluster is next secured.
+
+  To allow requests without a token again but keep TLS, use -until known.
+
+      $ conclave cluster open -until known)",
+    .flags = step_flags("open"),
+    .arguments = {.too_many = "Too many arguments (expected 0)"},
+    .run = run_cluster_open,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,13 +1,13 @@
 #include "cli/commands/cluster/cluster_steps.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <thread>
 #include <utility>
 
 #include "api/codec/writer.h"
 #include "api/model/security_step.h"
-#include "base/run/clock.h"
+#include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
@@ -28,39 +28,31 @@ std::string finish_names(std::string names, std::size_t count) {
   return names;
 }
 
-/// Outcome of a request. Unless `is_final` is set, a failure can be retried.
-struct Try {
-  Result<void> result;
-  bool is_final = false;
-};
-
-Try request_step(const AgentClient& client, api::SecurityStep step) {
-  api::ClientRequest request =
-      client.request("PUT", security_path, {},
-                     api::to_json(api::SecurityChange{std::string(api::step_text(step))}));
-  request.timeout = request_max;
-  const auto answer = client.send(request);
-  if (!answer) return {std::unexpected(answer.error())};
-  if (answer->status == 200) return {};
-  return {std::unexpected(unexpected_response(*answer)), answer->status < 500};
+/// Sends `change` whenever the cluster's report says that it `is_due`, until `pending` finds
+/// nothing in the report to wait for. After `timeout`, the error says what was still pending.
+Result<void> change_security(const AgentClient& client, const api::SecurityChange& change,
+                             Nanos timeout, auto is_due, auto pending) {
+  const auto attempt = [&]() -> Result<void> {
+    CONCLAVE_TRY_ASSIGN(auto report, read_security_report(client));
+    while (is_due(report)) {
+      CONCLAVE_TRY(client.call_ok("PUT", security_path, {}, api::to_json(change)));
+      CONCLAVE_TRY_ASSIGN(report, read_security_report(client));
+    }
+    std::string why = pending(report);
+    return why.empty() ? Result<void>() : fail(ErrorCode::unavailable, std::move(why));
+  };
+  return poll_while({.pause = poll_interval, .timeout = timeout}, attempt,
+                    [](const Result<void>& done) { return !done && !is_rejection(done.error()); });
 }
 
 }  // namespace
 
 Result<api::SecurityReport> read_security_report(const AgentClient& client) {
-  api::ClientRequest request = client.request("GET", security_path);
-  request.timeout = request_max;
-  CONCLAVE_TRY_ASSIGN(const api::ClientResponse answer, client.send(request));
-  if (answer.status == 404) {
-    return fail(ErrorCode::denied,
-                "this cluster does not support `cluster secure` yet: upgrade all servers to this "
-                "version first");
-  }
-  if (answer.status >= 400 && answer.status < 500) {
-    return fail(ErrorCode::denied, unexpected_response(answer).message);
-  }
-  if (answer.status != 200) return std::unexpected(unexpected_response(answer));
-  return decode_answer<api::SecurityReport>(answer.body);
+  auto report = client.with_timeout(request_max).get<api::SecurityReport>(security_path);
+  if (report || report.error().code != ErrorCode::not_found) return report;
+  return refuse(
+      "this cluster does not support `cluster secure` yet: upgrade all servers to this version "
+      "first");
 }
 
 Result<api::SecurityStep> step_of(const api::SecurityReport& report) {
@@ -91,30 +83,27 @@ std::string lagging_nodes(const api::SecurityReport& report) {
 }
 
 Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nanos timeout) {
-  const Clock& clock = system_clock();
-  const Nanos deadline = clock.boot_now() + timeout;
-  for (;;) {
-    std::string waits_for;
-    const auto report = read_security_report(client);
-    if (!report) {
-      if (report.error().code == ErrorCode::denied) return std::unexpected(report.error());
-      waits_for = report.error().message;
-    } else if (report->step != api::step_text(target)) {
-      const Try attempt = request_step(client, target);
-      if (attempt.is_final) return attempt.result;
-      if (attempt.result) continue;
-      waits_for = attempt.result.error().message;
-    } else if (report->is_done) {
-      return {};
-    } else {
-      waits_for = lagging_nodes(*report);
-    }
-    if (clock.boot_now() >= deadline) {
-      return fail(ErrorCode::unavailable,
-                  waits_for.empty() ? "some nodes have not responded yet" : waits_for);
-    }
-    std::this_thread::sleep_for(poll_interval);
-  }
+  const std::string step(api::step_text(target));
+  const auto is_due = [&](const api::SecurityReport& report) { return report.step != step; };
+  const auto pending = [](const api::SecurityReport& report) -> std::string {
+    if (report.is_done) return "";
+    const std::string lagging = lagging_nodes(report);
+    return lagging.empty() ? "some nodes have not responded yet" : lagging;
+  };
+  return change_security(client.with_timeout(request_max), {step}, timeout, is_due, pending);
+}
+
+Result<void> advance_rotation(const AgentClient& client, std::string_view from, std::string_view to,
+                              Nanos timeout) {
+  const auto is_due = [&](const api::SecurityReport& report) {
+    return report.rotation == from && report.rotation_waits_for.empty();
+  };
+  const auto pending = [](const api::SecurityReport& report) -> std::string {
+    if (report.rotation_waits_for.empty()) return "";
+    return fmt::format("waiting for a new certificate on {}",
+                       fmt::join(report.rotation_waits_for, ", "));
+  };
+  return change_security(client, {.rotation = std::string(to)}, timeout, is_due, pending);
 }
 
 }  // namespace conclave::cli

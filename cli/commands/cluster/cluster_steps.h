@@ -12,7 +12,7 @@
 
 namespace conclave::cli {
 
-/// Calls GET /v1/operator/security. Fails with ErrorCode::denied if retrying cannot help.
+/// Calls GET /v1/operator/security. Retrying cannot help if the error is_rejection().
 Result<api::SecurityReport> read_security_report(const AgentClient& client);
 /// Returns the cluster's current target step.
 Result<api::SecurityStep> step_of(const api::SecurityReport& report);
@@ -25,5 +25,8 @@ std::string lagging_nodes(const api::SecurityReport& report);
 /// Moves the cluster to `target`, an adjacent step, and waits until every live node has applied it.
 /// Retries while servers are unreachable. After `timeout`, the error says what is still pending.
 Result<void> take_step(const AgentClient& client, api::SecurityStep target, Nanos timeout);
+/// Like take_step(), but moves a CA rotation from one phase to the next.
+Result<void> advance_rotation(const AgentClient& client, std::string_view from, std::string_view to,
+                              Nanos timeout);
 
 }  // namespace conclave::cli

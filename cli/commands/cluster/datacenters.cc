@@ -8,41 +8,10 @@
 #include "api/model/security_report.h"
 #include "base/core/printable.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view link_token_usage = R"(Usage: conclave cluster link-token [flags]
-
-  Creates a token with which one other datacenter links to this one. Both keep their own CA and
-  keys. The other copies this one's policies, roles and global tokens. The token is shown only once.
-
-      $ conclave cluster link-token -ttl 1h)";
-
-constexpr std::string_view link_usage = R"(Usage: conclave cluster link [flags] TOKEN
-
-  Links this datacenter to the one that created the token; "-" reads it from standard input. Only
-  that one needs an open port. If their ACL objects clash, the command lists the clashes and stops.
-  Nothing is deleted.
-
-      $ conclave cluster link -plan TOKEN
-      $ conclave cluster link TOKEN)";
-
-constexpr std::string_view unlink_usage = R"(Usage: conclave cluster unlink [flags] DATACENTER
-
-  Removes a datacenter from this one and all others, whether it runs or not. No data is deleted.
-  Run it again for datacenters that were down.
-
-      $ conclave cluster unlink dc3)";
-
-constexpr std::string_view move_primary_usage =
-    R"(Usage: conclave cluster move-primary [flags] DATACENTER
-
-  Makes that datacenter the owner of policies, roles and global tokens, in place of the present
-  primary. It overrides primary_datacenter. Run it again for datacenters that were down.
-
-      $ conclave cluster move-primary dc2)";
 
 /// Linking may have to try several addresses.
 constexpr Nanos operation_timeout = std::chrono::minutes(2);
@@ -54,12 +23,8 @@ Result<std::string> operate_in(const AgentClient& client, const std::string& dat
   std::vector<AgentClient::Query> query;
   if (is_plan) query.push_back({.name = "plan", .value = "", .bare = true});
   const AgentClient there = datacenter.empty() ? client : client.in_datacenter(datacenter);
-  api::ClientRequest request = there.request(method, path, std::move(query), std::move(body));
-  request.timeout = operation_timeout;
-  CONCLAVE_TRY_ASSIGN(api::ClientResponse response, there.send(request));
-  if (response.status == 200) return std::move(response.body);
-  return fail(response.status == 404 ? ErrorCode::not_found : ErrorCode::failed,
-              printable(unexpected_response(response).message));
+  return there.with_timeout(operation_timeout)
+      .expect_ok(method, path, std::move(query), std::move(body));
 }
 
 Result<api::LinkPlan> link_with(const AgentClient& client, const api::LinkRequest& request,
@@ -88,7 +53,7 @@ std::vector<std::string> move_order(Terminal& terminal, const AgentClient& clien
     const bool is_apart = (other != report.datacenters.end() && !other->shares_tokens) ||
                           (its && its->primary.empty());
     if (name != primary && is_apart) continue;
-    if (name != primary && !its && its.error().message.contains("ACL not found")) {
+    if (name != primary && !its && its.error().reason == Reason::token_not_found) {
       terminal.err << printable(name) << " does not know this token, and keeps its primary.\n";
       continue;
     }
@@ -99,6 +64,158 @@ std::vector<std::string> move_order(Terminal& terminal, const AgentClient& clien
   for (const auto& one : order) names.push_back(std::get<std::string>(one));
   return names;
 }
+
+Result<int> run_cluster_link_token(const Invocation& call) {
+  const api::LinkTokenRequest request{call.flags.text("ttl"), call.flags.is_on("independent")};
+  CONCLAVE_TRY_ASSIGN(
+      const auto body,
+      operate_in(call.client(), "", "POST", "/v1/operator/link-token", api::to_json(request)));
+  CONCLAVE_TRY_ASSIGN(const auto made, decode_answer<api::NewJoinToken>(body));
+  call.out << printable(made.token) << "\n";
+  call.err << "Valid for one datacenter until " << printable(made.expires)
+           << ". There: conclave cluster link TOKEN\n";
+  return exit_ok;
+}
+
+const DeclaredCommand cluster_link_token_command({
+    .name = "cluster link-token",
+    .summary = "Create a token with which another datacenter links to this one",
+    .help = R"(
+  Creates a token with which one other datacenter links to this one. Both keep their own CA and
+  keys. The other copies this one's policies, roles and global tokens. The token is shown only once.
+
+      $ conclave cluster link-token -ttl 1h)",
+    .flags = {{"ttl", false, "how long the token can be used, e.g. 1h [24h]"},
+              {"independent", true, "do not let the other datacenter copy ACL objects"}},
+    .run = run_cluster_link_token,
+});
+
+Result<int> run_cluster_link(const Invocation& call) {
+  api::LinkRequest request{call.arguments.front(), call.flags.is_on("independent")};
+  if (request.token == "-") std::getline(call.terminal.in, request.token);
+  CONCLAVE_TRY_ASSIGN(const auto plan, link_with(call.client(), request, true));
+  const std::string other = printable(plan.datacenter);
+  call.out << (plan.copies_tokens
+                   ? fmt::format(
+                         "{0} becomes the primary: its policies, roles and global tokens become "
+                         "valid here. The tokens of this datacenter stay, as local tokens.\n",
+                         other)
+                   : "No ACL objects change.\n");
+  for (const std::string& clash : plan.clashes) {
+    call.out << "Clash: " << printable(clash) << "\n";
+  }
+  if (call.flags.is_on("plan")) return exit_ok;
+  if (!plan.clashes.empty() && !call.flags.is_on("accept-clashes")) {
+    return refuse("Not linked. Rename what clashes, or use -accept-clashes.");
+  }
+  CONCLAVE_TRY(link_with(call.client(), request, false));
+  call.out << "Linked to " << other << ".\n";
+  return exit_ok;
+}
+
+const DeclaredCommand cluster_link_command({
+    .name = "cluster link",
+    .summary = "Link this datacenter to another one, with a link token",
+    .synopsis = "[flags] TOKEN",
+    .help = R"(
+  Links this datacenter to the one that created the token; "-" reads it from standard input. Only
+  that one needs an open port. If their ACL objects clash, the command lists the clashes and stops.
+  Nothing is deleted.
+
+      $ conclave cluster link -plan TOKEN
+      $ conclave cluster link TOKEN)",
+    .flags = {{"plan", true, "only show what would happen"},
+              {"accept-clashes", true, "link although ACL objects clash"},
+              {"independent", true, "do not copy the other datacenter's ACL objects"}},
+    .arguments = between(1, 1, "Expected one argument: the link token"),
+    .run = run_cluster_link,
+});
+
+Result<int> run_cluster_unlink(const Invocation& call) {
+  const std::string& removed = call.arguments.front();
+  CONCLAVE_TRY_ASSIGN(const auto report, read_federation_report(call.client()));
+  if (removed == report.primary && !report.datacenters.empty() && !call.flags.is_on("force")) {
+    return refuse(printable(removed) +
+                  " is the primary: run `conclave cluster move-primary` first, or use -force");
+  }
+  // A link is cut when either end has been told, so those that pass requests on come late.
+  std::vector<std::string> names = names_in(report);
+  std::ranges::sort(names, {}, [&](const std::string& name) {
+    const bool is_hub =
+        std::ranges::count(report.datacenters, name, &api::DatacenterStatus::via) > 0;
+    return std::tuple(name == report.datacenter, is_hub, name == removed, name);
+  });
+  int exit_code = exit_ok;
+  bool is_known = false;
+  for (const std::string& name : names) {
+    const auto done = operate_in(call.client(), name, "DELETE",
+                                 "/v1/operator/datacenters/" + escape_path(removed), "");
+    is_known = is_known || done;
+    if (done || done.error().code == ErrorCode::not_found) continue;
+    call.err << printable(name) << " was not told: " << done.error().message << "\n";
+    if (name != removed || name == report.datacenter) exit_code = exit_failed;
+  }
+  if (exit_code != exit_ok) return exit_code;
+  if (!is_known) return refuse("There is no datacenter " + in_quotes(removed));
+  call.out << "Unlinked " << printable(removed) << ".\n";
+  return exit_ok;
+}
+
+const DeclaredCommand cluster_unlink_command({
+    .name = "cluster unlink",
+    .summary = "Remove a datacenter from all others",
+    .synopsis = "[flags] DATACENTER",
+    .help = R"(
+  Removes a datacenter from this one and all others, whether it runs or not. No data is deleted.
+  Run it again for datacenters that were down.
+
+      $ conclave cluster unlink dc3)",
+    .flags = {{"force", true,
+               "also unlink the primary; the others keep their copies of its ACL objects"}},
+    .arguments = between(1, 1, "Expected one argument: the datacenter"),
+    .run = run_cluster_unlink,
+});
+
+Result<int> run_cluster_move_primary(const Invocation& call) {
+  const api::PrimaryRequest request{call.arguments.front(), call.flags.is_on("force")};
+  CONCLAVE_TRY_ASSIGN(const auto report, read_federation_report(call.client()));
+  const auto names = move_order(call.terminal, call.client(), report, request.datacenter);
+  if (names.empty() || names.back() != request.datacenter) {
+    return refuse("There is no datacenter " + in_quotes(request.datacenter));
+  }
+  int exit_code = exit_ok;
+  for (const bool is_plan : {true, false}) {
+    for (const std::string& name : names) {
+      const auto done = operate_in(call.client(), name, "PUT", "/v1/operator/primary",
+                                   api::to_json(request), is_plan);
+      const bool is_vital = !request.is_forced || name == request.datacenter;
+      if (done || (is_plan && !is_vital)) continue;
+      call.err << printable(name) << ": " << done.error().message << "\n";
+      if (is_plan) return refuse("Nothing was changed.");
+      if (is_vital) exit_code = exit_failed;
+    }
+  }
+  if (exit_code == exit_ok) {
+    call.out << "The primary is now " << printable(request.datacenter) << ".\n";
+  }
+  return exit_code;
+}
+
+const DeclaredCommand cluster_move_primary_command({
+    .name = "cluster move-primary",
+    .summary = "Make another datacenter the owner of global ACL objects",
+    .synopsis = "[flags] DATACENTER",
+    .help = R"(
+  Makes that datacenter the owner of policies, roles and global tokens, in place of the present
+  primary. It overrides primary_datacenter. Run it again for datacenters that were down.
+
+      $ conclave cluster move-primary dc2)",
+    .flags =
+        {{"force", true,
+          "go on without datacenters that are down; changes that were not copied yet are lost"}},
+    .arguments = between(1, 1, "Expected one argument: the datacenter"),
+    .run = run_cluster_move_primary,
+});
 
 }  // namespace
 
@@ -120,7 +237,7 @@ Result<void> check_links_survive_securing(const AgentClient& client) {
 }
 
 Result<void> check_own_datacenter(const AgentClient& client, const ParsedFlags& flags) {
-  const std::string asked = flags.value("datacenter").value_or("");
+  const std::string asked = flags.text("datacenter");
   if (asked.empty()) return {};
   const auto names = client.get<std::vector<std::string>>("/v1/catalog/datacenters");
   if (!names || names->empty() || names->front() == asked) return {};
@@ -162,142 +279,6 @@ bool show_mirrors(std::ostream& out, const api::FederationReport& report) {
   out << align_columns(std::move(rows));
   return std::ranges::all_of(report.mirrors,
                              [](const auto& mirror) { return mirror.status == "following"; });
-}
-
-int run_cluster_link_token(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, link_token_usage,
-      {{"ttl", false, "how long the token can be used, e.g. 1h [24h]"},
-       {"independent", true, "do not let the other datacenter copy ACL objects"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto alone = refuse_arguments(*command.flags); !alone) {
-    return complain(terminal, alone.error().message);
-  }
-  const api::LinkTokenRequest request{command.flags->value("ttl").value_or(""),
-                                      command.flags->is_on("independent")};
-  const auto body =
-      operate_in(*command.client, "", "POST", "/v1/operator/link-token", api::to_json(request));
-  const auto made = body ? decode_answer<api::NewJoinToken>(*body) : std::unexpected(body.error());
-  if (!made) return complain(terminal, made.error().message);
-  terminal.out << printable(made->token) << "\n";
-  terminal.err << "Valid for one datacenter until " << printable(made->expires)
-               << ". There: conclave cluster link TOKEN\n";
-  return exit_ok;
-}
-
-int run_cluster_link(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, link_usage,
-      {{"plan", true, "only show what would happen"},
-       {"accept-clashes", true, "link although ACL objects clash"},
-       {"independent", true, "do not copy the other datacenter's ACL objects"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const ParsedFlags& flags = *command.flags;
-  if (flags.positionals().size() != 1) {
-    return complain(terminal, "Expected one argument: the link token");
-  }
-  api::LinkRequest request{flags.positionals().front(), flags.is_on("independent")};
-  if (request.token == "-") std::getline(terminal.in, request.token);
-  const auto plan = link_with(*command.client, request, true);
-  if (!plan) return complain(terminal, plan.error().message);
-  const std::string other = printable(plan->datacenter);
-  terminal.out
-      << (plan->copies_tokens
-              ? fmt::format("{0} becomes the primary: its policies, roles and global tokens become "
-                            "valid here. The tokens of this datacenter stay, as local tokens.\n",
-                            other)
-              : "No ACL objects change.\n");
-  for (const std::string& clash : plan->clashes) {
-    terminal.out << "Clash: " << printable(clash) << "\n";
-  }
-  if (flags.is_on("plan")) return exit_ok;
-  if (!plan->clashes.empty() && !flags.is_on("accept-clashes")) {
-    return complain(terminal, "Not linked. Rename what clashes, or use -accept-clashes.");
-  }
-  if (const auto done = link_with(*command.client, request, false); !done) {
-    return complain(terminal, done.error().message);
-  }
-  terminal.out << "Linked to " << other << ".\n";
-  return exit_ok;
-}
-
-int run_cluster_unlink(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, unlink_usage,
-      {{"force", true, "also unlink the primary; the others keep their copies of its ACL objects"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (command.flags->positionals().size() != 1) {
-    return complain(terminal, "Expected one argument: the datacenter");
-  }
-  const std::string& removed = command.flags->positionals().front();
-  const auto report = read_federation_report(*command.client);
-  if (!report) return complain(terminal, printable(report.error().message));
-  if (removed == report->primary && !report->datacenters.empty() &&
-      !command.flags->is_on("force")) {
-    return complain(
-        terminal, printable(removed) +
-                      " is the primary: run `conclave cluster move-primary` first, or use -force");
-  }
-  // A link is cut when either end has been told, so those that pass requests on come late.
-  std::vector<std::string> names = names_in(*report);
-  std::ranges::sort(names, {}, [&](const std::string& name) {
-    const bool is_hub =
-        std::ranges::count(report->datacenters, name, &api::DatacenterStatus::via) > 0;
-    return std::tuple(name == report->datacenter, is_hub, name == removed, name);
-  });
-  int exit_code = exit_ok;
-  bool is_known = false;
-  for (const std::string& name : names) {
-    const auto done = operate_in(*command.client, name, "DELETE",
-                                 "/v1/operator/datacenters/" + escape_path(removed), "");
-    is_known = is_known || done;
-    if (done || done.error().code == ErrorCode::not_found) continue;
-    terminal.err << printable(name) << " was not told: " << done.error().message << "\n";
-    if (name != removed || name == report->datacenter) exit_code = exit_failed;
-  }
-  if (exit_code != exit_ok) return exit_code;
-  if (!is_known) return complain(terminal, "There is no datacenter " + in_quotes(removed));
-  terminal.out << "Unlinked " << printable(removed) << ".\n";
-  return exit_ok;
-}
-
-int run_cluster_move_primary(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, move_primary_usage,
-      {{"force", true,
-        "go on without datacenters that are down; changes that were not copied yet are lost"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (command.flags->positionals().size() != 1) {
-    return complain(terminal, "Expected one argument: the datacenter");
-  }
-  const api::PrimaryRequest request{command.flags->positionals().front(),
-                                    command.flags->is_on("force")};
-  const auto report = read_federation_report(*command.client);
-  if (!report) return complain(terminal, printable(report.error().message));
-  const auto names = move_order(terminal, *command.client, *report, request.datacenter);
-  if (names.empty() || names.back() != request.datacenter) {
-    return complain(terminal, "There is no datacenter " + in_quotes(request.datacenter));
-  }
-  int exit_code = exit_ok;
-  for (const bool is_plan : {true, false}) {
-    for (const std::string& name : names) {
-      const auto done = operate_in(*command.client, name, "PUT", "/v1/operator/primary",
-                                   api::to_json(request), is_plan);
-      const bool is_vital = !request.is_forced || name == request.datacenter;
-      if (done || (is_plan && !is_vital)) continue;
-      terminal.err << printable(name) << ": " << done.error().message << "\n";
-      if (is_plan) return complain(terminal, "Nothing was changed.");
-      if (is_vital) exit_code = exit_failed;
-    }
-  }
-  if (exit_code == exit_ok) {
-    terminal.out << "The primary is now " << printable(request.datacenter) << ".\n";
-  }
-  return exit_code;
 }
 
 }  // namespace conclave::cli

@@ -2,29 +2,19 @@
 
 #include <algorithm>
 #include <chrono>
-#include <ostream>
 #include <tuple>
 
 #include "api/model/agent_member.h"
 #include "api/model/operator.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
 
 using api::AgentMember;
-
-constexpr std::string_view members_usage = R"(Usage: conclave members [flags]
-
-  Lists the members of the cluster, servers first, with their address and state: alive, leaving,
-  left or failed. The progress of servers that are still receiving their data goes to standard
-  error. Exits with 2 if no member matches.
-
-      $ conclave members -status='failed|left')";
 
 std::string tag(const AgentMember& member, const std::string& name) {
   const auto at = member.tags.find(name);
@@ -66,56 +56,29 @@ std::vector<std::string> detailed_row(const AgentMember& member) {
 /// For requests that only add to the table of members.
 constexpr Nanos extra_max = std::chrono::seconds(2);
 
-/// The answer to a GET, or an empty T.
-template <class T>
-T ask(Terminal& terminal, const AgentClient& client, const std::string& path,
-      std::vector<AgentClient::Query> query = {}) {
-  api::ClientRequest request = client.request("GET", path, std::move(query));
-  request.timeout = extra_max;
-  const auto response = terminal.http(request);
-  if (!response || response->status != 200) return {};
-  return decode_answer<T>(response->body).value_or(T{});
-}
-
 /// Only the leader knows the progress; it is asked only if there is a server without a vote.
 void show_joining_servers(Terminal& terminal, const AgentClient& client) {
-  const auto raft = ask<api::RaftConfiguration>(terminal, client, "/v1/operator/raft/configuration",
-                                                {{.name = "stale", .value = "", .bare = true}});
-  if (std::ranges::all_of(raft.servers, &api::RaftServer::voter)) return;
-  const auto state = ask<api::AutopilotState>(terminal, client, "/v1/operator/autopilot/state");
-  for (const auto& [id, server] : state.servers) {
+  const auto raft = client.get<api::RaftConfiguration>(
+      "/v1/operator/raft/configuration", {{.name = "stale", .value = "", .bare = true}});
+  if (!raft || std::ranges::all_of(raft->servers, &api::RaftServer::voter)) return;
+  const auto state = client.get<api::AutopilotState>("/v1/operator/autopilot/state");
+  if (!state) return;
+  for (const auto& [id, server] : state->servers) {
     if (!server.percent_received) continue;
     terminal.err << printable(server.name) << " is joining: " << *server.percent_received
                  << "% of the data received\n";
   }
 }
 
-}  // namespace
-
-int run_members(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, members_usage,
-      {{"detailed", true, "show all tags"},
-       {"status", false, "only members whose status matches this regular expression [.*]"},
-       {"wan", true, "list the servers of all datacenters"},
-       {"segment", false, "accepted without effect"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const std::string pattern = command.flags->value("status").value_or(".*");
+Result<int> run_members(const Invocation& call) {
+  const std::string pattern = call.flags.value("status").value_or(".*");
   const RE2 status(pattern, RE2::Quiet);
-  if (!status.ok()) {
-    terminal.err << "Failed to compile status regexp: " << status.error() << "\n";
-    return exit_failed;
-  }
+  if (!status.ok()) return refuse("Failed to compile status regexp: " + status.error());
   std::vector<AgentClient::Query> query = {{"segment", "_all"}};
-  if (command.flags->is_on("wan")) query.push_back({"wan", "1"});
-  auto body = command.client->expect_ok("GET", "/v1/agent/members", std::move(query));
-  auto members = body ? decode_answer<std::vector<AgentMember>>(*body)
-                      : Result<std::vector<AgentMember>>(std::unexpected(body.error()));
-  if (!members) {
-    terminal.err << "Error retrieving members: " << members.error().message << "\n";
-    return exit_failed;
-  }
+  if (call.flags.is_on("wan")) query.push_back({"wan", "1"});
+  auto members =
+      call.client().ask<std::vector<AgentMember>>("GET", "/v1/agent/members", std::move(query));
+  if (!members) return fail("Error retrieving members", members.error());
   std::erase_if(*members, [&](const AgentMember& member) {
     return !RE2::PartialMatch(std::string(status_text(member)), status);
   });
@@ -123,7 +86,7 @@ int run_members(Terminal& terminal, const Arguments& arguments) {
   std::ranges::sort(*members, [](const AgentMember& a, const AgentMember& b) {
     return std::tuple(!is_server(a), a.name) < std::tuple(!is_server(b), b.name);
   });
-  const bool detailed = command.flags->is_on("detailed");
+  const bool detailed = call.flags.is_on("detailed");
   std::vector<std::vector<std::string>> rows;
   rows.push_back(detailed ? std::vector<std::string>{"Node", "Address", "Status", "Tags"}
                           : std::vector<std::string>{"Node", "Address", "Status", "Type", "Build",
@@ -131,9 +94,27 @@ int run_members(Terminal& terminal, const Arguments& arguments) {
   for (const AgentMember& member : *members) {
     rows.push_back(detailed ? detailed_row(member) : standard_row(member));
   }
-  terminal.out << align_columns(rows);
-  show_joining_servers(terminal, *command.client);
+  call.out << align_columns(rows);
+  show_joining_servers(call.terminal, call.client().with_timeout(extra_max));
   return exit_ok;
 }
 
+const DeclaredCommand members_command({
+    .name = "members",
+    .summary = "List the members of the cluster",
+    .help = R"(
+  Lists the members of the cluster, servers first, with their address and state: alive, leaving,
+  left or failed. The progress of servers that are still receiving their data goes to standard
+  error. Exits with 2 if no member matches.
+
+      $ conclave members -status='failed|left')",
+    .flags = {{"detailed", true, "show all tags"},
+              {"status", false, "only members whose status matches this regular expression [.*]"},
+              {"wan", true, "list the servers of all datacenters"},
+              {"segment", false, "accepted without effect"}},
+    .arguments = any_arguments,
+    .run = run_members,
+});
+
+}  // namespace
 }  // namespace conclave::cli

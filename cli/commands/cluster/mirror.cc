@@ -1,132 +1,125 @@
 // `conclave mirror`
 
-#include <fmt/format.h>
-#include <thread>
-
 #include "api/codec/writer.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/file.h"
 #include "cli/commands/cluster/datacenters.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
+#include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view mirror_add_usage =
-    R"(Usage: conclave mirror add [flags] -from DATACENTER SUBJECT...
+constexpr Polling mirror_polling{.pause = std::chrono::milliseconds(100), .attempts_max = 1200};
 
+int await_mirror(Terminal& terminal, const AgentClient& client, const std::string& source) {
+  const auto is_other = [&](const api::MirrorStatus& one) { return one.datacenter != source; };
+  const auto read_mirror = [&] {
+    auto report = read_federation_report(client);
+    if (report) std::erase_if(report->mirrors, is_other);
+    return report;
+  };
+  const auto report = poll_while(mirror_polling, read_mirror, [](const auto& seen) {
+    return seen && !seen->mirrors.empty() && seen->mirrors.front().status == "loading";
+  });
+  if (!report) {
+    terminal.out << "The mirror was set up, but its progress cannot be shown: "
+                 << printable(report.error().message) << "\n";
+    return exit_ok;
+  }
+  return show_mirrors(terminal.out, *report) ? exit_ok : exit_failed;
+}
+
+Result<std::string> change_mirror(const Invocation& call, const std::string& method) {
+  api::MirrorRequest request{call.arguments, call.flags.text("source-token"),
+                             call.flags.is_on("overwrite")};
+  if (const auto path = call.flags.value("source-token-file")) {
+    CONCLAVE_TRY_ASSIGN(const std::string text, read_file(*path));
+    request.token = trim_spaces(text);
+  }
+  const std::string source = escape_path(call.flags.text("from"));
+  return call.client().expect_ok(method, "/v1/operator/mirror/" + source, {},
+                                 api::to_json(request));
+}
+
+const FlagSpec mirror_source_flag{"from", false, "the datacenter that owns the data",
+                                  "-from must name a datacenter"};
+const FlagSpec source_token_flag{
+    "source-token", false,
+    "token with which the mirror reads there; the servers store it encrypted"};
+const FlagSpec source_token_file_flag{"source-token-file", false, "file that contains that token"};
+
+Result<int> run_mirror_add(const Invocation& call) {
+  CONCLAVE_TRY(change_mirror(call, "PUT"));
+  return await_mirror(call.terminal, call.client(), call.flags.text("from"));
+}
+
+const DeclaredCommand mirror_add_command({
+    .name = "mirror add",
+    .summary = "Copy keys and services of another datacenter, and keep them current",
+    .synopsis = "[flags] -from DATACENTER SUBJECT...",
+    .help = R"(
   Copies keys and services of another datacenter, and keeps them current. They can be read here
   while it is down. A subject is kv:PREFIX* or service:NAME. Returns when they have been copied.
 
-      $ conclave mirror add -from dc1 'kv:config/*' service:payments)";
+      $ conclave mirror add -from dc1 'kv:config/*' service:payments)",
+    .flags = {mirror_source_flag,
+              source_token_flag,
+              source_token_file_flag,
+              {"overwrite", true, "replace local keys below a new prefix"}},
+    .arguments = {1, any_number, "Expected a subject: kv:PREFIX* or service:NAME"},
+    .run = run_mirror_add,
+});
 
-constexpr std::string_view mirror_resync_usage =
-    R"(Usage: conclave mirror resync [flags] -from DATACENTER
-
+const DeclaredCommand mirror_resync_command({
+    .name = "mirror resync",
+    .summary = "Restart a mirror that has stopped",
+    .synopsis = "[flags] -from DATACENTER",
+    .help = R"(
   Restarts a mirror that has stopped, or gives it another token. It becomes a copy of what the
   source has now, so mirrored keys that the source no longer has are deleted.
 
-      $ conclave mirror resync -from dc1)";
+      $ conclave mirror resync -from dc1)",
+    .flags = {mirror_source_flag, source_token_flag, source_token_file_flag},
+    .arguments = {.too_many = "Too many arguments (expected 0)"},
+    .run = run_mirror_add,
+});
 
-constexpr std::string_view mirror_remove_usage =
-    R"(Usage: conclave mirror remove [flags] -from DATACENTER [SUBJECT...]
-
-  Stops mirroring these subjects, or all. Keys stay, as ordinary keys of this datacenter.
-
-      $ conclave mirror remove -from dc1 service:payments)";
-
-constexpr std::string_view mirror_list_usage = R"(Usage: conclave mirror list [flags]
-
-  Lists the mirrors with their age. Exits with 2 if one is not following its source.
-
-      $ conclave mirror list)";
-
-constexpr int mirror_polls_max = 1200;
-constexpr auto mirror_poll_interval = std::chrono::milliseconds(100);
-
-int await_mirror(Terminal& terminal, const AgentClient& client, const std::string& source) {
-  for (int polls = 1;; ++polls) {
-    auto report = read_federation_report(client);
-    if (!report) {
-      terminal.out << "The mirror was set up, but its progress cannot be shown: "
-                   << printable(report.error().message) << "\n";
-      return exit_ok;
-    }
-    std::erase_if(report->mirrors,
-                  [&](const api::MirrorStatus& one) { return one.datacenter != source; });
-    const bool is_loading = !report->mirrors.empty() && report->mirrors.front().status == "loading";
-    if (!is_loading || polls == mirror_polls_max) {
-      return show_mirrors(terminal.out, *report) ? exit_ok : exit_failed;
-    }
-    std::this_thread::sleep_for(mirror_poll_interval);
-  }
-}
-
-enum class MirrorAction : std::uint8_t { add, resync, remove };
-
-int change_mirror(Terminal& terminal, const Arguments& arguments, MirrorAction action,
-                  std::string_view usage) {
-  std::vector<FlagSpec> specs{{"from", false, "the datacenter that owns the data"}};
-  if (action != MirrorAction::remove) {
-    specs.push_back({"source-token", false,
-                     "token with which the mirror reads there; the servers store it encrypted"});
-    specs.push_back({"source-token-file", false, "file that contains that token"});
-  }
-  if (action == MirrorAction::add) {
-    specs.push_back({"overwrite", true, "replace local keys below a new prefix"});
-  }
-  auto command = begin_client_command(terminal, usage, std::move(specs), arguments);
-  if (command.exit_code) return *command.exit_code;
-  const ParsedFlags& flags = *command.flags;
-  const std::string source = flags.value("from").value_or("");
-  if (source.empty()) return complain(terminal, "-from must name a datacenter");
-  api::MirrorRequest request{flags.positionals(), flags.value("source-token").value_or(""),
-                             flags.is_on("overwrite")};
-  if (action == MirrorAction::add && request.subjects.empty()) {
-    return complain(terminal, "Expected a subject: kv:PREFIX* or service:NAME");
-  }
-  if (action == MirrorAction::resync && !request.subjects.empty()) {
-    return complain(terminal, "Too many arguments (expected 0)");
-  }
-  if (const auto path = flags.value("source-token-file")) {
-    const auto text = read_file(*path);
-    if (!text) return complain(terminal, text.error().message);
-    request.token = trim_spaces(*text);
-  }
-  const auto done = command.client->expect_ok(action == MirrorAction::remove ? "DELETE" : "PUT",
-                                              "/v1/operator/mirror/" + escape_path(source), {},
-                                              api::to_json(request));
-  if (!done) return complain(terminal, printable(done.error().message));
-  if (action != MirrorAction::remove) return await_mirror(terminal, *command.client, source);
-  terminal.out << "No longer mirrored. Copies of keys stay, and can be written here.\n";
+Result<int> run_mirror_remove(const Invocation& call) {
+  CONCLAVE_TRY(change_mirror(call, "DELETE"));
+  call.out << "No longer mirrored. Copies of keys stay, and can be written here.\n";
   return exit_ok;
 }
 
+const DeclaredCommand mirror_remove_command({
+    .name = "mirror remove",
+    .summary = "Stop mirroring",
+    .synopsis = "[flags] -from DATACENTER [SUBJECT...]",
+    .help = R"(
+  Stops mirroring these subjects, or all. Keys stay, as ordinary keys of this datacenter.
+
+      $ conclave mirror remove -from dc1 service:payments)",
+    .flags = {mirror_source_flag},
+    .arguments = any_arguments,
+    .run = run_mirror_remove,
+});
+
+Result<int> run_mirror_list(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto report, read_federation_report(call.client()));
+  if (report.mirrors.empty()) call.out << "There are no mirrors.\n";
+  return show_mirrors(call.out, report) ? exit_ok : exit_nothing_matched;
+}
+
+const DeclaredCommand mirror_list_command({
+    .name = "mirror list",
+    .summary = "List the mirrors",
+    .help = R"(
+  Lists the mirrors with their age. Exits with 2 if one is not following its source.
+
+      $ conclave mirror list)",
+    .run = run_mirror_list,
+});
+
 }  // namespace
-
-int run_mirror_add(Terminal& terminal, const Arguments& arguments) {
-  return change_mirror(terminal, arguments, MirrorAction::add, mirror_add_usage);
-}
-
-int run_mirror_resync(Terminal& terminal, const Arguments& arguments) {
-  return change_mirror(terminal, arguments, MirrorAction::resync, mirror_resync_usage);
-}
-
-int run_mirror_remove(Terminal& terminal, const Arguments& arguments) {
-  return change_mirror(terminal, arguments, MirrorAction::remove, mirror_remove_usage);
-}
-
-int run_mirror_list(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, mirror_list_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto alone = refuse_arguments(*command.flags); !alone) {
-    return complain(terminal, alone.error().message);
-  }
-  const auto report = read_federation_report(*command.client);
-  if (!report) return complain(terminal, printable(report.error().message));
-  if (report->mirrors.empty()) terminal.out << "There are no mirrors.\n";
-  return show_mirrors(terminal.out, *report) ? exit_ok : exit_nothing_matched;
-}
-
 }  // namespace conclave::cli

@@ -1,15 +1,12 @@
 #include <fmt/format.h>
 
-#include <ostream>
-
 #include "api/codec/indent.h"
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
 #include "api/model/operator.h"
 #include "base/core/duration.h"
 #include "base/core/printable.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
@@ -78,34 +75,10 @@ Result<void> apply_flag(const ConfigFlag& flag, const std::string& value,
                                                   flag.name, read.error().message));
 }
 
-constexpr std::string_view get_config_usage =
-    R"(Usage: conclave operator autopilot get-config [flags]
-
-  Shows the configuration of autopilot, which `set-config` changes.)";
-
-constexpr std::string_view set_config_usage =
-    R"(Usage: conclave operator autopilot set-config [flags]
-
-  Changes the configuration of autopilot. Settings without a flag keep their value. If another
-  client changes the configuration at the same time, the command fails and changes nothing.
-
-      $ conclave operator autopilot set-config -cleanup-dead-servers=false)";
-
-constexpr std::string_view state_usage = R"(Usage: conclave operator autopilot state [flags]
-
-  Shows the health of the servers, and how many of them may fail before the quorum is lost.)";
-
-}  // namespace
-
-int run_operator_autopilot_get_config(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, get_config_usage, {}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto config = command.client->get<api::AutopilotSettings>(configuration_path);
-  if (!config) {
-    terminal.err << "Error querying Autopilot configuration: " << config.error().message << "\n";
-    return exit_failed;
-  }
-  terminal.out << fmt::format(
+Result<int> run_operator_autopilot_get_config(const Invocation& call) {
+  const auto config = call.client().get<api::AutopilotSettings>(configuration_path);
+  if (!config) return fail("Error querying Autopilot configuration", config.error());
+  call.out << fmt::format(
       "CleanupDeadServers = {}\nLastContactThreshold = {}\nMaxTrailingLogs = {}\nMinQuorum = {}\n"
       "ServerStabilizationTime = {}\nRedundancyZoneTag = \"{}\"\nDisableUpgradeMigration = {}\n"
       "UpgradeMigrationTag = \"{}\"\n",
@@ -115,76 +88,79 @@ int run_operator_autopilot_get_config(Terminal& terminal, const Arguments& argum
   return exit_ok;
 }
 
-int run_operator_autopilot_set_config(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, set_config_usage,
-      {{"cleanup-dead-servers", true, "remove failed servers automatically"},
-       {"last-contact-threshold", false,
-        "a server with no leader contact for longer than this is unhealthy, e.g. 200ms"},
-       {"max-trailing-logs", false,
-        "a server that is more than this many log entries behind is unhealthy"},
-       {"min-quorum", false, "do not remove failed servers if fewer voters than this would remain"},
-       {"server-stabilization-time", false,
-        "how long a new server must be healthy before it becomes a voter"},
-       {"redundancy-zone-tag", false,
-        "node_meta key with a server's zone; each zone gets one voter"},
-       {"disable-upgrade-migration", true, "stored without effect"},
-       {"upgrade-version-tag", false, "stored without effect"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto alone = refuse_arguments(*command.flags); !alone) {
-    return complain(terminal, alone.error().message);
-  }
-  auto config = command.client->get<api::AutopilotConfig>(configuration_path);
-  if (!config) {
-    terminal.err << "Error querying Autopilot configuration: " << config.error().message << "\n";
-    return exit_failed;
-  }
+const DeclaredCommand operator_autopilot_get_config_command({
+    .name = "operator autopilot get-config",
+    .summary = "Show autopilot's configuration",
+    .help = R"(
+  Shows the configuration of autopilot, which `set-config` changes.)",
+    .arguments = any_arguments,
+    .run = run_operator_autopilot_get_config,
+});
+
+Result<int> run_operator_autopilot_set_config(const Invocation& call) {
+  auto config = call.client().get<api::AutopilotConfig>(configuration_path);
+  if (!config) return fail("Error querying Autopilot configuration", config.error());
   for (const ConfigFlag& flag : config_flags) {
-    const auto value = command.flags->value(flag.name);
+    const auto value = call.flags.value(flag.name);
     if (!value) continue;
-    if (const auto applied = apply_flag(flag, *value, *config); !applied) {
-      terminal.err << applied.error().message << "\n";
-      return exit_failed;
-    }
+    CONCLAVE_TRY(apply_flag(flag, *value, *config));
   }
-  auto done = command.client->expect_ok("PUT", configuration_path,
-                                        {{"cas", std::to_string(config->modify_index)}},
-                                        api::to_json(api::settings_of(*config)));
-  if (!done) {
-    terminal.err << "Error setting Autopilot configuration: " << done.error().message << "\n";
-    return exit_failed;
-  }
+  auto done = call.client().expect_ok("PUT", configuration_path,
+                                      {{"cas", std::to_string(config->modify_index)}},
+                                      api::to_json(api::settings_of(*config)));
+  if (!done) return fail("Error setting Autopilot configuration", done.error());
   if (!done->contains("true")) {
-    terminal.err << "Configuration could not be atomically updated, please try again\n";
-    return exit_failed;
+    return refuse("Configuration could not be atomically updated, please try again");
   }
-  terminal.out << "Configuration updated!\n";
+  call.out << "Configuration updated!\n";
   return exit_ok;
 }
 
-int run_operator_autopilot_state(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, state_usage,
-                                      {{"format", false, "pretty or json [pretty]"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const std::string format = command.flags->value("format").value_or("pretty");
-  if (format != "pretty" && format != "json") {
-    terminal.err << "Unknown format: " << format << ", must be one of: json|pretty\n";
-    return exit_failed;
-  }
-  auto body = command.client->expect_ok("GET", "/v1/operator/autopilot/state");
-  auto state = body ? decode_answer<api::AutopilotState>(*body)
-                    : Result<api::AutopilotState>(std::unexpected(body.error()));
-  if (!state) {
-    terminal.err << "Error querying Autopilot state: " << state.error().message << "\n";
-    return exit_failed;
-  }
-  if (format == "json") {
-    terminal.out << api::indent_json(*body);
+const DeclaredCommand operator_autopilot_set_config_command({
+    .name = "operator autopilot set-config",
+    .summary = "Update autopilot's configuration",
+    .help = R"(
+  Changes the configuration of autopilot. Settings without a flag keep their value. If another
+  client changes the configuration at the same time, the command fails and changes nothing.
+
+      $ conclave operator autopilot set-config -cleanup-dead-servers=false)",
+    .flags = {{"cleanup-dead-servers", true, "remove failed servers automatically"},
+              {"last-contact-threshold", false,
+               "a server with no leader contact for longer than this is unhealthy, e.g. 200ms"},
+              {"max-trailing-logs", false,
+               "a server that is more than this many log entries behind is unhealthy"},
+              {"min-quorum", false,
+               "do not remove failed servers if fewer voters than this would remain"},
+              {"server-stabilization-time", false,
+               "how long a new server must be healthy before it becomes a voter"},
+              {"redundancy-zone-tag", false,
+               "node_meta key with a server's zone; each zone gets one voter"},
+              {"disable-upgrade-migration", true, "stored without effect"},
+              {"upgrade-version-tag", false, "stored without effect"}},
+    .run = run_operator_autopilot_set_config,
+});
+
+Result<int> run_operator_autopilot_state(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(auto body, call.client().expect_ok("GET", "/v1/operator/autopilot/state"));
+  CONCLAVE_TRY_ASSIGN(const auto state, decode_answer<api::AutopilotState>(body));
+  if (call.wants_json()) {
+    call.out << api::indent_json(body);
   } else {
-    print_state(terminal.out, *state);
+    print_state(call.out, state);
   }
   return exit_ok;
 }
 
+const DeclaredCommand operator_autopilot_state_command({
+    .name = "operator autopilot state",
+    .summary = "Show the health of the servers",
+    .help = R"(
+  Shows the health of the servers, and how many of them may fail before the quorum is lost.)",
+    .flags = {format_flag("Unknown format: {value}, must be one of: json|pretty")},
+    .arguments = any_arguments,
+    .error_prefix = "Error querying Autopilot state: ",
+    .run = run_operator_autopilot_state,
+});
+
+}  // namespace
 }  // namespace conclave::cli

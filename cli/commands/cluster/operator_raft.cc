@@ -1,34 +1,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ostream>
 
 #include "api/model/operator.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view list_peers_usage = R"(Usage: conclave operator raft list-peers [flags]
-
-  Lists the servers of the quorum: which one leads, which ones vote, and how far each is behind the
-  leader. While there is no leader, use -stale to see what the queried server knows.
-
-      $ conclave operator raft list-peers -stale)";
-
-constexpr std::string_view remove_peer_usage = R"(Usage: conclave operator raft remove-peer [flags]
-
-  Removes a server from the quorum by its ID or address. Use it for servers that are gone for good
-  and that force-leave does not know; for a server that still runs, use `conclave leave` there.
-
-      $ conclave operator raft remove-peer -id=40e4a748-2192-161a-0510-9bf59fe950b5)";
-
-constexpr std::string_view transfer_usage = R"(Usage: conclave operator raft transfer-leader [flags]
-
-  Transfers leadership to another server, for example before the leader's host is restarted. Writes
-  pause for about one round trip.)";
 
 std::vector<std::string> row_of(const api::RaftServer& server, std::uint64_t leader_index) {
   const std::uint64_t behind =
@@ -43,17 +22,10 @@ std::vector<std::string> row_of(const api::RaftServer& server, std::uint64_t lea
           server.leader ? "_" : fmt::format("{} Commits", behind)};
 }
 
-}  // namespace
-
-int run_operator_raft_list_peers(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, list_peers_usage,
-                                      {{"detailed", true, "accepted without effect"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto raft = command.client->get<api::RaftConfiguration>("/v1/operator/raft/configuration");
+Result<int> run_operator_raft_list_peers(const Invocation& call) {
+  const auto raft = call.client().get<api::RaftConfiguration>("/v1/operator/raft/configuration");
   if (!raft) {
-    terminal.err << "Error getting peers: Failed to retrieve raft configuration: "
-                 << raft.error().message << "\n";
-    return exit_failed;
+    return fail("Error getting peers: Failed to retrieve raft configuration", raft.error());
   }
   const auto leader = std::ranges::find(raft->servers, true, &api::RaftServer::leader);
   const std::uint64_t leader_index = leader == raft->servers.end() ? 0 : leader->last_index;
@@ -61,56 +33,69 @@ int run_operator_raft_list_peers(Terminal& terminal, const Arguments& arguments)
                                                  "RaftProtocol", "Commit Index",
                                                  "Trails Leader By"}};
   for (const api::RaftServer& server : raft->servers) rows.push_back(row_of(server, leader_index));
-  terminal.out << align_columns(rows);
+  call.out << align_columns(rows);
   return exit_ok;
 }
 
-int run_operator_raft_remove_peer(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, remove_peer_usage,
-                                      {{"id", false, "id of the server to remove"},
-                                       {"address", false, "\"ip:port\" of the server to remove"}},
-                                      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto alone = refuse_arguments(*command.flags); !alone) {
-    return complain(terminal, alone.error().message);
-  }
-  const std::string id = command.flags->value("id").value_or("");
-  const std::string address = command.flags->value("address").value_or("");
+const DeclaredCommand operator_raft_list_peers_command({
+    .name = "operator raft list-peers",
+    .summary = "List the Raft peers",
+    .help = R"(
+  Lists the servers of the quorum: which one leads, which ones vote, and how far each is behind the
+  leader. While there is no leader, use -stale to see what the queried server knows.
+
+      $ conclave operator raft list-peers -stale)",
+    .flags = {{"detailed", true, "accepted without effect"}},
+    .arguments = any_arguments,
+    .run = run_operator_raft_list_peers,
+});
+
+Result<int> run_operator_raft_remove_peer(const Invocation& call) {
+  const std::string id = call.flags.text("id");
+  const std::string address = call.flags.text("address");
   if (id.empty() == address.empty()) {
-    terminal.err << "Error removing peer: "
-                 << (id.empty() ? "an address or id is required for the peer to remove"
-                                : "cannot give both an address and id")
-                 << "\n";
-    return exit_failed;
+    return refuse(id.empty() ? "an address or id is required for the peer to remove"
+                             : "cannot give both an address and id");
   }
   const std::string name = id.empty() ? "address" : "id";
   const std::string& value = id.empty() ? address : id;
-  auto body = command.client->expect_ok("DELETE", "/v1/operator/raft/peer", {{name, value}});
-  if (!body) {
-    terminal.err << "Error removing peer: " << body.error().message << "\n";
-    return exit_failed;
-  }
-  terminal.out << fmt::format("Removed peer with {} \"{}\"\n", name, value);
+  CONCLAVE_TRY(call.client().expect_ok("DELETE", "/v1/operator/raft/peer", {{name, value}}));
+  call.out << fmt::format("Removed peer with {} \"{}\"\n", name, value);
   return exit_ok;
 }
 
-int run_operator_raft_transfer_leader(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, transfer_usage,
-      {{"id", false, "id of the new leader [the most up-to-date server]"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto alone = refuse_arguments(*command.flags); !alone) {
-    return complain(terminal, alone.error().message);
-  }
+const DeclaredCommand operator_raft_remove_peer_command({
+    .name = "operator raft remove-peer",
+    .summary = "Remove a server from the Raft configuration",
+    .help = R"(
+  Removes a server from the quorum by its ID or address. Use it for servers that are gone for good
+  and that force-leave does not know; for a server that still runs, use `conclave leave` there.
+
+      $ conclave operator raft remove-peer -id=40e4a748-2192-161a-0510-9bf59fe950b5)",
+    .flags = {{"id", false, "id of the server to remove"},
+              {"address", false, "\"ip:port\" of the server to remove"}},
+    .error_prefix = "Error removing peer: ",
+    .run = run_operator_raft_remove_peer,
+});
+
+Result<int> run_operator_raft_transfer_leader(const Invocation& call) {
   std::vector<AgentClient::Query> query;
-  if (const auto id = command.flags->value("id")) query.push_back({"id", *id});
-  auto body = command.client->expect_ok("POST", "/v1/operator/raft/transfer-leader", query);
-  if (!body) {
-    terminal.err << "Error transferring leadership: " << body.error().message << "\n";
-    return exit_failed;
-  }
-  terminal.out << "Success\n";
+  if (const auto id = call.flags.value("id")) query.push_back({"id", *id});
+  auto body = call.client().expect_ok("POST", "/v1/operator/raft/transfer-leader", query);
+  if (!body) return fail("Error transferring leadership", body.error());
+  call.out << "Success\n";
   return exit_ok;
 }
 
+const DeclaredCommand operator_raft_transfer_leader_command({
+    .name = "operator raft transfer-leader",
+    .summary = "Transfer leadership to another server",
+    .help = R"(
+  Transfers leadership to another server, for example before the leader's host is restarted. Writes
+  pause for about one round trip.)",
+    .flags = {{"id", false, "id of the new leader [the most up-to-date server]"}},
+    .run = run_operator_raft_transfer_leader,
+});
+
+}  // namespace
 }  // namespace conclave::cli

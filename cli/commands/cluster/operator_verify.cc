@@ -1,30 +1,16 @@
 #include <fmt/format.h>
-#include <unistd.h>
-
-#include <iostream>
-#include <thread>
 
 #include "api/codec/writer.h"
 #include "api/model/verification.h"
 #include "base/core/printable.h"
 #include "base/run/clock.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
+#include "cli/commands/polling.h"
+#include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view operator_verify_usage = R"(Usage: conclave operator verify [flags]
-
-  Checks that all servers have the same state, and waits for the result. A server that differs
-  from the majority keeps its files as evidence and receives the state again.
-
-  Exit codes: 0 all servers agree; 1 error; 2 a difference or damage was found; 3 some servers
-  could not be checked, or with -status, no verification has ended yet.
-
-      $ conclave operator verify
-      $ conclave operator verify -status -format=json)";
 
 constexpr const char* verification_path = "/v1/operator/verification";
 constexpr int exit_replicas_differ = 2;
@@ -37,44 +23,35 @@ constexpr Nanos verification_outage_max = std::chrono::minutes(2);
 constexpr Nanos verification_refusal_max = std::chrono::seconds(15);
 
 bool is_worth_waiting(const Error& error, Nanos outage) {
-  if (error.message.contains("Permission denied")) return false;
-  const bool is_refused = error.message.contains("connection refused");
+  if (lacks_permission(error)) return false;
+  const bool is_refused = error.reason == Reason::connection_refused;
   return outage < (is_refused ? verification_refusal_max : verification_outage_max);
 }
 
 Result<api::VerificationReport> poll_verification(const AgentClient& client) {
-  api::ClientRequest request = client.request("GET", verification_path);
-  request.timeout = verification_request_timeout;
-  CONCLAVE_TRY_ASSIGN(const api::ClientResponse response, client.send(request));
-  if (response.status != 200) return std::unexpected(unexpected_response(response));
-  return decode_answer<api::VerificationReport>(response.body);
+  return client.with_timeout(verification_request_timeout)
+      .get<api::VerificationReport>(verification_path);
 }
 
 /// Begins a verification, or joins the running one, and returns the report with its verdict.
 Result<api::VerificationReport> verify_and_wait(Terminal& terminal, const AgentClient& client) {
-  CONCLAVE_TRY_ASSIGN(const std::string body, client.expect_ok("PUT", verification_path));
-  Result<api::VerificationReport> report = decode_answer<api::VerificationReport>(body);
+  auto report = client.ask<api::VerificationReport>("PUT", verification_path);
   if (!report || !report->running) return report;
   const std::uint64_t number = report->running->number;
-  const bool is_live = &terminal.err == &std::cerr && ::isatty(STDERR_FILENO) == 1;
-  const auto show = [&](const std::string& line) {
-    if (is_live) terminal.err << "\r\x1b[K" << line << std::flush;
-  };
   Nanos answered_at = system_clock().boot_now();
-  while (!report || !report->last || report->last->number < number) {
-    const Nanos now = system_clock().boot_now();
-    if (report) {
-      answered_at = now;
-      show(fmt::format("Verifying: {}%", report->running ? report->running->percent : 0));
-    } else if (is_worth_waiting(report.error(), now - answered_at)) {
-      show("Verifying: waiting for the server to answer");
-    } else {
-      break;
+  const auto is_pending = [&](const Result<api::VerificationReport>& seen) {
+    if (!seen) {
+      show_status_line(terminal.err, "Verifying: waiting for the server to answer");
+      return is_worth_waiting(seen.error(), system_clock().boot_now() - answered_at);
     }
-    std::this_thread::sleep_for(verification_poll_interval);
-    report = poll_verification(client);
-  }
-  show("");
+    answered_at = system_clock().boot_now();
+    show_status_line(terminal.err,
+                     fmt::format("Verifying: {}%", seen->running ? seen->running->percent : 0));
+    return !seen->last || seen->last->number < number;
+  };
+  report = poll_while(
+      {verification_poll_interval}, [&] { return poll_verification(client); }, is_pending);
+  show_status_line(terminal.err, "");
   return report;
 }
 
@@ -123,31 +100,36 @@ int verification_exit_code(const api::VerificationReport& report) {
   return report.last->result == api::verification_result::passed ? exit_ok : exit_replicas_differ;
 }
 
-}  // namespace
-
-int run_operator_verify(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, operator_verify_usage,
-      {{"format", false, "output format: pretty or json"},
-       {"status", true, "show the last result instead of starting a verification"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto alone = refuse_arguments(*command.flags); !alone) {
-    return complain(terminal, alone.error().message);
-  }
-  const std::string format = command.flags->value("format").value_or("pretty");
-  if (format != "pretty" && format != "json") {
-    return complain(terminal, "-format takes pretty or json, not " + in_quotes(format));
-  }
-  const auto report = command.flags->is_on("status") ? poll_verification(*command.client)
-                                                     : verify_and_wait(terminal, *command.client);
-  if (!report) return complain_of_error(terminal, report.error().message);
-  if (format == "json") {
-    terminal.out << api::to_json(*report) << "\n";
+Result<int> run_operator_verify(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto report, call.flags.is_on("status")
+                                             ? poll_verification(call.client())
+                                             : verify_and_wait(call.terminal, call.client()));
+  if (call.wants_json()) {
+    call.out << api::to_json(report) << "\n";
   } else {
-    print_verification(terminal.out, *report);
+    print_verification(call.out, report);
   }
-  return verification_exit_code(*report);
+  return verification_exit_code(report);
 }
 
+const DeclaredCommand operator_verify_command({
+    .name = "operator verify",
+    .summary = "Check that all servers have the same state",
+    .help = R"(
+  Checks that all servers have the same state, and waits for the result. A server that differs
+  from the majority keeps its files as evidence and receives the state again.
+
+  Exit codes: 0 all servers agree; 1 error; 2 a difference or damage was found; 3 some servers
+  could not be checked, or with -status, no verification has ended yet.
+
+      $ conclave operator verify
+      $ conclave operator verify -status -format=json)",
+    .flags = {format_flag("-format takes pretty or json, not {quoted}",
+                          "output format: pretty or json"),
+              {"status", true, "show the last result instead of starting a verification"}},
+    .error_prefix = "Error! ",
+    .run = run_operator_verify,
+});
+
+}  // namespace
 }  // namespace conclave::cli

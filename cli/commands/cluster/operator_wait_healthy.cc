@@ -1,30 +1,18 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <iostream>
-#include <thread>
 
 #include "api/model/operator.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
+#include "cli/commands/polling.h"
+#include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view operator_wait_healthy_usage =
-    R"(Usage: conclave operator wait-healthy [flags]
-
-  Waits until all servers are healthy voters, and the queried server has caught up with the
-  leader. Run it after each server of a rolling restart. Exit codes: 0 healthy; 1 the token
-  lacks permission; 2 timeout, with the reason on standard error. Progress is shown only on a
-  terminal.
-
-      $ systemctl restart conclave-server && conclave operator wait-healthy)";
 
 constexpr Nanos health_poll_interval = std::chrono::milliseconds(500);
 /// A restarting agent may accept a request and never respond.
@@ -55,78 +43,54 @@ std::string missing(const api::AutopilotHealth& health, const api::JsonValue& se
   return fmt::format("this server is {} entries behind the leader", leader->last_index - index);
 }
 
-/// Sends a GET and decodes the response. Accepts 429, which autopilot returns for an unhealthy
-/// cluster.
-template <class T>
-Result<T> fetch(Terminal& terminal, const AgentClient& client, const std::string& path) {
-  api::ClientRequest request = client.request("GET", path);
-  request.timeout = health_request_timeout;
-  CONCLAVE_TRY_ASSIGN(const api::ClientResponse response, terminal.http(request));
-  if (response.status != 200 && response.status != 429) {
+Result<void> check_cluster_health(const AgentClient& client) {
+  CONCLAVE_TRY_ASSIGN(const auto response, client.call("GET", "/v1/operator/autopilot/health"));
+  // Autopilot reports an unhealthy cluster with status 429.
+  if (response.status != 200 && response.status != 429)
     return std::unexpected(unexpected_response(response));
-  }
-  return decode_answer<T>(response.body);
-}
-
-std::string check_cluster_health(Terminal& terminal, const AgentClient& client) {
-  const auto health =
-      fetch<api::AutopilotHealth>(terminal, client, "/v1/operator/autopilot/health");
-  if (!health) return health.error().message;
+  CONCLAVE_TRY_ASSIGN(const auto health, decode_answer<api::AutopilotHealth>(response.body));
   // Read the leader's index before our own, or a busy leader would always appear to be ahead.
-  const auto self = fetch<api::JsonValue>(terminal, client, "/v1/agent/self");
-  return self ? missing(*health, *self) : self.error().message;
+  CONCLAVE_TRY_ASSIGN(const auto self, client.get<api::JsonValue>("/v1/agent/self"));
+  std::string why = missing(health, self);
+  return why.empty() ? Result<void>() : fail(ErrorCode::unavailable, std::move(why));
 }
 
-/// A progress line that is redrawn in place. It is shown only on a terminal.
-class LiveLine {
- public:
-  explicit LiveLine(std::ostream& err)
-      : err_(err), live_(&err == &std::cerr && ::isatty(STDERR_FILENO) == 1) {}
-  void show(std::string_view text) {
-    if (live_) err_ << "\r\x1b[K" << text << std::flush;
-  }
+Result<int> run_operator_wait_healthy(const Invocation& call) {
+  const auto timeout = parse_duration(call.flags.value("timeout").value_or("5m"));
+  if (!timeout) return fail("-timeout", timeout.error());
+  const AgentClient client = call.client().with_timeout(health_request_timeout);
+  const Nanos began = system_clock().boot_now();
+  const auto is_pending = [&](const Result<void>& seen) {
+    if (seen || lacks_permission(seen.error())) return false;
+    const auto waited = (system_clock().boot_now() - began) / std::chrono::seconds(1);
+    show_status_line(call.err, fmt::format("Waiting ({} s): {}", waited, seen.error().message));
+    return true;
+  };
+  const auto check = [&] { return check_cluster_health(client); };
+  const auto healthy =
+      poll_while({.pause = health_poll_interval, .timeout = *timeout}, check, is_pending);
+  show_status_line(call.err, healthy ? "All servers are healthy.\n" : "");
+  if (healthy) return exit_ok;
+  if (lacks_permission(healthy.error())) return std::unexpected(healthy.error());
+  call.err << "Not healthy after " << format_duration(*timeout) << ": " << healthy.error().message
+           << "\n";
+  return exit_nothing_matched;
+}
 
- private:
-  std::ostream& err_;
-  const bool live_;
-};
+const DeclaredCommand operator_wait_healthy_command({
+    .name = "operator wait-healthy",
+    .summary = "Wait until all servers are healthy and this one has caught up",
+    .help = R"(
+  Waits until all servers are healthy voters, and the queried server has caught up with the
+  leader. Run it after each server of a rolling restart. Exit codes: 0 healthy; 1 the token
+  lacks permission; 2 timeout, with the reason on standard error. Progress is shown only on a
+  terminal.
+
+      $ systemctl restart conclave-server && conclave operator wait-healthy)",
+    .flags = {{"timeout", false, "give up after this long, e.g. 90s [5m]"}},
+    .arguments = {.too_many = "Too many arguments (expected 0)"},
+    .run = run_operator_wait_healthy,
+});
 
 }  // namespace
-
-int run_operator_wait_healthy(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, operator_wait_healthy_usage,
-      {{"timeout", false, "give up after this long, e.g. 90s [5m]"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto timeout = parse_duration(command.flags->value("timeout").value_or("5m"));
-  if (!timeout || !command.flags->positionals().empty()) {
-    terminal.err << (timeout ? "Too many arguments (expected 0)"
-                             : "-timeout: " + timeout.error().message)
-                 << "\n";
-    return exit_failed;
-  }
-  const Clock& clock = system_clock();
-  const Nanos begin = clock.boot_now();
-  LiveLine line(terminal.err);
-  for (;;) {
-    const std::string why = check_cluster_health(terminal, *command.client);
-    const Nanos waited = clock.boot_now() - begin;
-    if (why.empty()) {
-      line.show("All servers are healthy.\n");
-      return exit_ok;
-    }
-    if (why.contains("Permission denied")) {
-      line.show("");
-      return complain(terminal, why);
-    }
-    if (waited >= *timeout) {
-      line.show("");
-      terminal.err << "Not healthy after " << format_duration(*timeout) << ": " << why << "\n";
-      return exit_nothing_matched;
-    }
-    line.show(fmt::format("Waiting ({} s): {}", waited / std::chrono::seconds(1), why));
-    std::this_thread::sleep_for(std::min(health_poll_interval, *timeout - waited));
-  }
-}
-
 }  // namespace conclave::cli

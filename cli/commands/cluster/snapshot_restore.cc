@@ -7,27 +7,16 @@
 
 #include <cerrno>
 #include <filesystem>
-#include <ostream>
 
 #include "api/model/restore_plan.h"
 #include "base/core/printable.h"
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view snapshot_restore_usage = R"(Usage: conclave snapshot restore [flags] FILE
-
-  Replaces the content of the cluster with a snapshot that was saved by `snapshot save` here or
-  by Consul. FILE may be - for standard input. The cluster keeps its members, its CA and the
-  tokens of its nodes. The command reports which tokens are valid afterwards, and what it could
-  not restore.
-
-      $ conclave snapshot restore -dry-run backup.snap
-      $ conclave snapshot restore backup.snap)";
 constexpr std::size_t piece_bytes = 256 << 10;
 
 /// "" at the end of the file.
@@ -92,34 +81,35 @@ void print_plan(std::ostream& out, const api::ClientResponse& response) {
   for (const std::string& note : plan->notes) out << printable(note) << "\n";
 }
 
-int complain_of_restore(Terminal& terminal, const Error& error) {
-  terminal.err << "Error restoring snapshot: " << error.message << "\n";
-  return exit_failed;
+Result<int> run_snapshot_restore(const Invocation& call) {
+  const auto archive = open_snapshot(call.arguments.front());
+  if (!archive) return fail("Error restoring snapshot", archive.error());
+  return restore_archive(call.terminal, call.client(), *archive, call.flags.is_on("dry-run"));
 }
+
+const DeclaredCommand snapshot_restore_command({
+    .name = "snapshot restore",
+    .summary = "Restore the cluster's state from a snapshot",
+    .synopsis = "[flags] FILE",
+    .help = R"(
+  Replaces the content of the cluster with a snapshot that was saved by `snapshot save` here or
+  by Consul. FILE may be - for standard input. The cluster keeps its members, its CA and the
+  tokens of its nodes. The command reports which tokens are valid afterwards, and what it could
+  not restore.
+
+      $ conclave snapshot restore -dry-run backup.snap
+      $ conclave snapshot restore backup.snap)",
+    .flags = {{"dry-run", true, "only show what a restore would do"}},
+    .arguments = {1, 1, "Missing FILE argument", "Too many arguments (expected 1, got {count})"},
+    .run = run_snapshot_restore,
+});
 
 }  // namespace
 
-int run_snapshot_restore(Terminal& terminal, const Arguments& arguments) {
-  auto command =
-      begin_client_command(terminal, snapshot_restore_usage,
-                           {{"dry-run", true, "only show what a restore would do"}}, arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto& words = command.flags->positionals();
-  if (words.size() != 1) {
-    terminal.err << (words.empty()
-                         ? "Missing FILE argument\n"
-                         : fmt::format("Too many arguments (expected 1, got {})\n", words.size()));
-    return exit_failed;
-  }
-  const auto archive = open_snapshot(words.front());
-  if (!archive) return complain_of_restore(terminal, archive.error());
-  return restore_archive(terminal, *command.client, *archive, command.flags->is_on("dry-run"));
-}
-
-int restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
-                    bool is_dry_run) {
+Result<int> restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
+                            bool is_dry_run) {
   const auto response = upload_snapshot(client, archive, is_dry_run, terminal.err);
-  if (!response) return complain_of_restore(terminal, response.error());
+  if (!response) return fail("Error restoring snapshot", response.error());
   terminal.out << (is_dry_run ? "Nothing was changed. A restore would do this:\n"
                               : "Restored snapshot\n");
   if (const std::string_view unused = response->header("x-conclave-unused"); !unused.empty()) {

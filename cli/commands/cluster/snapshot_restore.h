@@ -16,7 +16,7 @@ struct SizedFile {
 };
 
 /// Restores it, or only asks what a restore would do, and prints the result. Returns the exit code.
-int restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
-                    bool is_dry_run);
+Result<int> restore_archive(Terminal& terminal, const AgentClient& client, const SizedFile& archive,
+                            bool is_dry_run);
 
 }  // namespace conclave::cli

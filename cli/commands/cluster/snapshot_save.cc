@@ -1,27 +1,16 @@
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
-#include <ostream>
 
 #include "api/formats/archive/archive_reader.h"
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/progress.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view snapshot_save_usage = R"(Usage: conclave snapshot save [flags] FILE
-
-  Saves a consistent snapshot of the cluster's state to a file and verifies it. With -format=consul
-  the file can be restored by Consul; locks then lose their fencing tokens.
-
-      $ conclave snapshot save backup.snap
-      $ conclave snapshot save -format=consul for-consul.snap)";
 
 /// Writes the archive to a temporary file and verifies it while it arrives.
 Result<api::ArchiveMeta> fetch(const AgentClient& client, const std::string& format,
@@ -49,37 +38,37 @@ Result<api::ArchiveMeta> fetch(const AgentClient& client, const std::string& for
   return meta;
 }
 
-}  // namespace
-
-int run_snapshot_save(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, snapshot_save_usage,
-      {{"format", false, "conclave, or consul for a file that Consul can restore [conclave]"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto& words = command.flags->positionals();
-  if (words.size() != 1) {
-    terminal.err << (words.empty()
-                         ? "Missing FILE argument\n"
-                         : fmt::format("Too many arguments (expected 1, got {})\n", words.size()));
-    return exit_failed;
-  }
-  const std::string& file = words.front();
+Result<int> run_snapshot_save(const Invocation& call) {
+  const std::string& file = call.arguments.front();
   const std::string unverified = file + ".unverified";
-  const auto meta =
-      fetch(*command.client, command.flags->value("format").value_or(""), unverified, terminal.err);
+  const auto meta = fetch(call.client(), call.flags.text("format"), unverified, call.err);
   if (!meta) {
     ::unlink(unverified.c_str());
-    terminal.err << "Error saving snapshot: " << meta.error().message << "\n";
-    return exit_failed;
+    return std::unexpected(meta.error());
   }
   if (std::rename(unverified.c_str(), file.c_str()) != 0) {
-    terminal.err << "Error saving snapshot: "
-                 << fail_errno("rename " + unverified + " to", file, errno).error().message << "\n";
-    return exit_failed;
+    return fail_errno("rename " + unverified + " to", file, errno);
   }
-  terminal.out << "Saved and verified snapshot to index " << meta->index << "\n";
+  call.out << "Saved and verified snapshot to index " << meta->index << "\n";
   return exit_ok;
 }
 
+const DeclaredCommand snapshot_save_command({
+    .name = "snapshot save",
+    .summary = "Save the cluster's state to a file",
+    .synopsis = "[flags] FILE",
+    .help = R"(
+  Saves a consistent snapshot of the cluster's state to a file and verifies it. With -format=consul
+  the file can be restored by Consul; locks then lose their fencing tokens.
+
+      $ conclave snapshot save backup.snap
+      $ conclave snapshot save -format=consul for-consul.snap)",
+    .flags = {{"format", false,
+               "conclave, or consul for a file that Consul can restore [conclave]"}},
+    .arguments = {1, 1, "Missing FILE argument", "Too many arguments (expected 1, got {count})"},
+    .error_prefix = "Error saving snapshot: ",
+    .run = run_snapshot_save,
+});
+
+}  // namespace
 }  // namespace conclave::cli

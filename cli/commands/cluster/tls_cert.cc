@@ -1,32 +1,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ostream>
 
 #include "base/run/clock.h"
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/tls_files.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view certificate_usage =
-    R"(Usage: conclave tls cert create -server|-client|-cli [flags]
-
-  Creates a certificate signed by the CA from `conclave tls ca create`. Servers need a -server
-  certificate: with verify_server_hostname, only its holders may act as servers.
-
-      $ conclave tls cert create -server
-      $ conclave tls cert create -client
-      ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
-      ==> Saved dc1-client-consul-0.pem
-      ==> Saved dc1-client-consul-0-key.pem
-
-Flags:
-
-)";
 
 constexpr std::string_view server_warning =
     "==> WARNING: Server Certificates grants authority to become a\n"
@@ -35,22 +17,6 @@ constexpr std::string_view server_warning =
     "    that are not server nodes. Store them as securely as CA keys.\n";
 
 constexpr std::uint64_t days_of_certificate = 365;
-
-std::vector<FlagSpec> certificate_flags() {
-  return {
-      {"additional-dnsname", false, "additional DNS name for the certificate; may be repeated"},
-      {"additional-ipaddress", false, "additional IP address for the certificate; may be repeated"},
-      {"ca", false, "CA certificate file [<domain>-agent-ca.pem]"},
-      {"cli", true, "create a certificate for the CLI"},
-      {"client", true, "create a certificate for a client agent"},
-      {"days", false, "validity period in days [365]"},
-      {"dc", false, "datacenter [dc1]"},
-      {"domain", false, "domain of the cluster [consul]"},
-      {"key", false, "CA key file [<domain>-agent-ca-key.pem]"},
-      {"node", false, "with -server: name of the node, for <node>.server.<dc>.<domain>"},
-      {"server", true, "create a certificate for a server"},
-  };
-}
 
 /// "server", "client" or "cli"; "" if not exactly one of them is given.
 std::string kind_of(const ParsedFlags& flags) {
@@ -116,27 +82,44 @@ Result<void> create_certificate(const std::string& kind, const ParsedFlags& flag
   return save(created, free_names(fmt::format("{}-{}-{}", dc, kind, domain)), out);
 }
 
-}  // namespace
-
-int run_tls_cert_create(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = certificate_flags();
-  const auto flags = parse_flags(specs, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n" << certificate_usage << describe_flags(specs);
-    return exit_failed;
-  }
-  if (flags->help()) {
-    terminal.out << certificate_usage << describe_flags(specs);
-    return exit_ok;
-  }
-  if (!flags->positionals().empty()) {
-    return complain(terminal, "Unexpected extra argument: " + flags->positionals().front());
-  }
-  const std::string kind = kind_of(*flags);
-  if (kind.empty()) return complain(terminal, "Please provide either -server, -client, or -cli");
-  if (kind != "server" && flags->value("node")) return complain(terminal, "-node requires -server");
-  const auto done = create_certificate(kind, *flags, terminal.out);
-  return done ? exit_ok : complain(terminal, done.error().message);
+Result<int> run_tls_cert_create(const Invocation& call) {
+  const std::string kind = kind_of(call.flags);
+  if (kind.empty()) return refuse("Please provide either -server, -client, or -cli");
+  if (kind != "server" && call.flags.value("node")) return refuse("-node requires -server");
+  CONCLAVE_TRY(create_certificate(kind, call.flags, call.out));
+  return exit_ok;
 }
 
+const DeclaredCommand tls_cert_create_command({
+    .name = "tls cert create",
+    .summary = "Create a certificate for a server, an agent or the command line",
+    .synopsis = "-server|-client|-cli [flags]",
+    .help = R"(
+  Creates a certificate signed by the CA from `conclave tls ca create`. Servers need a -server
+  certificate: with verify_server_hostname, only its holders may act as servers.
+
+      $ conclave tls cert create -server
+      $ conclave tls cert create -client
+      ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
+      ==> Saved dc1-client-consul-0.pem
+      ==> Saved dc1-client-consul-0-key.pem)",
+    .flags = {{"additional-dnsname", false,
+               "additional DNS name for the certificate; may be repeated"},
+              {"additional-ipaddress", false,
+               "additional IP address for the certificate; may be repeated"},
+              {"ca", false, "CA certificate file [<domain>-agent-ca.pem]"},
+              {"cli", true, "create a certificate for the CLI"},
+              {"client", true, "create a certificate for a client agent"},
+              {"days", false, "validity period in days [365]"},
+              {"dc", false, "datacenter [dc1]"},
+              {"domain", false, "domain of the cluster [consul]"},
+              {"key", false, "CA key file [<domain>-agent-ca-key.pem]"},
+              {"node", false, "with -server: name of the node, for <node>.server.<dc>.<domain>"},
+              {"server", true, "create a certificate for a server"}},
+    .arguments = {.too_many = "Unexpected extra argument: {value}"},
+    .needs_client = false,
+    .run = run_tls_cert_create,
+});
+
+}  // namespace
 }  // namespace conclave::cli

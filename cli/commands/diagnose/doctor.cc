@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
-#include <ostream>
 #include <system_error>
 
 #include "api/codec/indent.h"
@@ -19,23 +18,13 @@
 #include "base/core/text.h"
 #include "base/run/clock.h"
 #include "base/run/file.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/datacenters.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/diagnose/doctor_backups.h"
 #include "cli/commands/diagnose/doctor_rules.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view doctor_usage = R"(Usage: conclave doctor [flags]
-
-  Reports problems with the cluster and this host, most urgent first, each with a command to fix or
-  investigate it. Checks configuration, disk space, clocks, certificates, versions, servers,
-  services, backups and replica verification. Exit codes: 0 no problems, 2 problems found.
-
-      $ conclave doctor
-      $ conclave doctor -servers -http-addr=10.0.0.1:8500)";
 
 /// An unhealthy agent may accept a request and never respond.
 constexpr Nanos doctor_timeout = std::chrono::seconds(10);
@@ -96,26 +85,20 @@ class Examination {
 
  private:
   Result<api::ClientResponse> send_get(const AgentClient& client, const std::string& path) {
-    api::ClientRequest request = client.request("GET", path);
-    request.timeout = doctor_timeout;
-    return terminal_.http(request);
+    return client.with_timeout(doctor_timeout).call("GET", path);
   }
 
   /// Queries the agent and decodes the response. If that fails, `what` names the missing data in
   /// the report.
   template <class T>
   std::optional<T> read(const std::string& path, std::string_view what) {
-    const auto response = send_get(client_, path);
-    // Older versions lack some endpoints.
-    if (response && response->status == 404) return std::nullopt;
-    auto decoded = !response ? Result<T>(std::unexpected(response.error()))
-                   : response->status != 200
-                       ? Result<T>(std::unexpected(unexpected_response(*response)))
-                       : decode_answer<T>(response->body);
+    auto decoded = client_.with_timeout(doctor_timeout).get<T>(path);
     if (decoded) return std::move(*decoded);
+    // Older versions lack some endpoints.
+    if (decoded.error().code == ErrorCode::not_found) return std::nullopt;
     facts_.failed_reads.push_back({.what = std::string(what),
                                    .why = decoded.error().message,
-                                   .is_denied = response && response->status == 403});
+                                   .is_denied = decoded.error().code == ErrorCode::denied});
     return std::nullopt;
   }
 
@@ -256,43 +239,44 @@ class Examination {
   std::string id_;
 };
 
-}  // namespace
-
-int run_doctor(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, doctor_usage,
-      {{"servers", true, "also query the other servers over HTTP, on the port of -http-addr"},
-       {"config", false, "configuration file or directory of this host [/etc/conclave]"},
-       {"data-dir", false, "data directory of this host [the agent's]"},
-       {"format", false, "pretty or json [pretty]"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto own = check_own_datacenter(*command.client, *command.flags); !own) {
-    return complain(terminal, own.error().message);
-  }
-  const std::string format = command.flags->value("format").value_or("pretty");
-  if (format != "pretty" && format != "json") {
-    return complain(terminal, "-format must be pretty or json");
-  }
-  if (!command.flags->positionals().empty()) {
-    return complain(terminal, "Too many arguments (expected 0)");
-  }
-  const DoctorFacts facts = Examination(terminal, *command.client, *command.flags).run();
+Result<int> run_doctor(const Invocation& call) {
+  CONCLAVE_TRY(check_own_datacenter(call.client(), call.flags));
+  const DoctorFacts facts = Examination(call.terminal, call.client(), call.flags).run();
   const std::vector<Finding> findings = diagnose(facts);
-  if (format == "json") {
-    terminal.out << api::indent_json(api::to_json(findings));
+  if (call.wants_json()) {
+    call.out << api::indent_json(api::to_json(findings));
   } else if (findings.empty()) {
-    terminal.out << "No problems found: " << summary_of(facts) << ".\n";
+    call.out << "No problems found: " << summary_of(facts) << ".\n";
   }
-  if (format == "pretty") {
+  if (!call.wants_json()) {
     for (const Finding& finding : findings) {
-      terminal.out << fmt::format("{} {}\n    {}\n", finding.is_urgent ? "!" : "-", finding.problem,
-                                  finding.command);
+      call.out << fmt::format("{} {}\n    {}\n", finding.is_urgent ? "!" : "-", finding.problem,
+                              finding.command);
     }
-    if (facts.backups) terminal.out << backup_line(*facts.backups) << '\n';
-    if (facts.verification) terminal.out << verification_line(*facts.verification) << '\n';
+    if (facts.backups) call.out << backup_line(*facts.backups) << '\n';
+    if (facts.verification) call.out << verification_line(*facts.verification) << '\n';
   }
   return findings.empty() ? exit_ok : exit_nothing_matched;
 }
 
+const DeclaredCommand doctor_command({
+    .name = "doctor",
+    .summary = "Find problems in the cluster and suggest fixes",
+    .help = R"(
+  Reports problems with the cluster and this host, most urgent first, each with a command to fix or
+  investigate it. Checks configuration, disk space, clocks, certificates, versions, servers,
+  services, backups and replica verification. Exit codes: 0 no problems, 2 problems found.
+
+      $ conclave doctor
+      $ conclave doctor -servers -http-addr=10.0.0.1:8500)",
+    .flags = {{"servers", true,
+               "also query the other servers over HTTP, on the port of -http-addr"},
+              {"config", false, "configuration file or directory of this host [/etc/conclave]"},
+              {"data-dir", false, "data directory of this host [the agent's]"},
+              format_flag("-format must be pretty or json")},
+    .arguments = {.too_many = "Too many arguments (expected 0)"},
+    .run = run_doctor,
+});
+
+}  // namespace
 }  // namespace conclave::cli

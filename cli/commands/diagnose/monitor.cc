@@ -1,21 +1,12 @@
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
-#include <ostream>
 
 #include "api/http/client.h"
 #include "base/run/loop.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view monitor_usage = R"(Usage: conclave monitor [flags]
-
-  Shows the agent's log as it is written, until interrupted. The level does not depend on the
-  agent's own log level. If the output cannot keep up, lines are dropped, and a line says how many.
-
-      $ conclave monitor -log-level=debug)";
 
 /// A timeout longer than any agent runs.
 constexpr Nanos no_end = std::chrono::hours(24) * 365 * 10;
@@ -66,26 +57,33 @@ class MonitorRun {
   bool interrupted_ = false;
 };
 
-}  // namespace
-
-int run_monitor(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, monitor_usage,
-      {{"log-level", false, "lowest level to show: trace, debug, info, warn or error [info]"},
-       {"log-json", true, "print one JSON object per line"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
+Result<int> run_monitor(const Invocation& call) {
   std::vector<AgentClient::Query> query = {
-      {"loglevel", command.flags->value("log-level").value_or("info")}};
-  if (command.flags->is_on("log-json")) query.push_back({"logjson", "true"});
-  api::ClientRequest request =
-      command.client->request("GET", "/v1/agent/monitor", std::move(query));
+      {"loglevel", call.flags.value("log-level").value_or("info")}};
+  if (call.flags.is_on("log-json")) query.push_back({"logjson", "true"});
+  api::ClientRequest request = call.client().request("GET", "/v1/agent/monitor", std::move(query));
   request.timeout = no_end;
   Loop loop("monitor");
-  MonitorRun run(loop, terminal, std::move(request));
+  MonitorRun run(loop, call.terminal, std::move(request));
   loop.spawn("monitor", run.run());
   loop.run();
   return run.exit_code();
 }
 
+const DeclaredCommand monitor_command({
+    .name = "monitor",
+    .summary = "Stream the agent's log",
+    .help = R"(
+  Shows the agent's log as it is written, until interrupted. The level does not depend on the
+  agent's own log level. If the output cannot keep up, lines are dropped, and a line says how many.
+
+      $ conclave monitor -log-level=debug)",
+    .flags = {{"log-level", false,
+               "lowest level to show: trace, debug, info, warn or error [info]"},
+              {"log-json", true, "print one JSON object per line"}},
+    .arguments = any_arguments,
+    .run = run_monitor,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,14 +1,11 @@
 // `conclave top`: polls the agent and shows the activity between polls.
 
-#include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
-#include <iostream>
-#include <ostream>
 
 #include "api/etcd/reports.h"
 #include "api/zookeeper/reports.h"
@@ -17,20 +14,11 @@
 #include "base/run/sleep.h"
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/cluster/datacenters.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/diagnose/top_screen.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view top_usage = R"(Usage: conclave top [flags]
-
-  Shows the leader and servers, rates and latencies, the most written keys, the busiest writers, and
-  critical checks. The screen refreshes until interrupted. Rates and latencies are those of the
-  queried agent.
-
-      $ conclave top
-      $ conclave top -once -interval=10s)";
 
 constexpr Nanos interval_min = std::chrono::milliseconds(100);
 /// Request timeout, so that an unresponsive agent does not freeze the screen.
@@ -81,11 +69,10 @@ class TopRun {
   }
 
   Task<Result<void>> poll_metrics() {
-    const auto answer = co_await agent_.get("/metrics", {}, answer_max);
-    if (!answer) co_return std::unexpected(answer.error());
+    CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await agent_.get("/metrics", {}, answer_max));
     const Nanos now = system_clock().boot_now();
     MetricsInterval& metrics = facts_.metrics;
-    metrics.before = std::exchange(metrics.now, MetricReadings(answer->body));
+    metrics.before = std::exchange(metrics.now, MetricReadings(answer.body));
     metrics.between = now - std::exchange(polled_at_, now);
     co_await poll_changes();
     co_return Result<void>{};
@@ -158,31 +145,14 @@ class TopRun {
   TopFacts facts_;
 };
 
-}  // namespace
-
-int run_top(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, top_usage,
-      {{"once", true, "print one screen and exit; the default without a terminal"},
-       {"interval", false, "refresh interval [2s; with -once 1s]"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto own = check_own_datacenter(*command.client, *command.flags); !own) {
-    return complain(terminal, own.error().message);
-  }
-  if (!command.flags->positionals().empty()) {
-    return complain(terminal, "Too many arguments (expected 0)");
-  }
-  const bool is_terminal = &terminal.out == &std::cout && ::isatty(STDOUT_FILENO) == 1;
-  const bool once = command.flags->is_on("once") || !is_terminal;
-  const auto interval =
-      parse_duration(command.flags->value("interval").value_or(once ? "1s" : "2s"));
-  if (!interval || *interval < interval_min) {
-    return complain(terminal, interval ? "-interval must be at least 100ms"
-                                       : "-interval: " + interval.error().message);
-  }
+Result<int> run_top(const Invocation& call) {
+  CONCLAVE_TRY(check_own_datacenter(call.client(), call.flags));
+  const bool once = call.flags.is_on("once") || !call.terminal.is_screen;
+  const auto interval = parse_duration(call.flags.value("interval").value_or(once ? "1s" : "2s"));
+  if (!interval) return fail("-interval", interval.error());
+  if (*interval < interval_min) return refuse("-interval must be at least 100ms");
   Loop loop("top");
-  TopRun run(loop, terminal, *command.client, {.interval = *interval, .once = once});
+  TopRun run(loop, call.terminal, call.client(), {.interval = *interval, .once = once});
   // An interrupt is the normal way to exit, so it counts as success.
   int exit_code = exit_ok;
   loop.spawn("top", run.run(&exit_code));
@@ -190,4 +160,21 @@ int run_top(Terminal& terminal, const Arguments& arguments) {
   return exit_code;
 }
 
+const DeclaredCommand top_command({
+    .name = "top",
+    .summary = "Show a live view of leader, rates, latencies and critical checks",
+    .help = R"(
+  Shows the leader and servers, rates and latencies, the most written keys, the busiest writers, and
+  critical checks. The screen refreshes until interrupted. Rates and latencies are those of the
+  queried agent.
+
+      $ conclave top
+      $ conclave top -once -interval=10s)",
+    .flags = {{"once", true, "print one screen and exit; the default without a terminal"},
+              {"interval", false, "refresh interval [2s; with -once 1s]"}},
+    .arguments = {.too_many = "Too many arguments (expected 0)"},
+    .run = run_top,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <ostream>
 #include <set>
 
 #include "api/model/agent_member.h"
@@ -12,25 +11,15 @@
 #include "base/core/similar.h"
 #include "base/core/text.h"
 #include "base/run/clock.h"
-#include "cli/commands/client_flags.h"
 #include "cli/commands/cluster/datacenters.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/diagnose/why_sentences.h"
 #include "cli/commands/humanize.h"
 
 namespace conclave::cli {
 namespace {
 
-constexpr std::string_view why_usage = R"(Usage: conclave why [flags] NAME
-
-  Explains in one paragraph why a service or node is critical, who holds a key or lock, or why
-  something is missing. If the name matches several types, each is explained; -type selects one.
-  Exits with 2 if nothing has that name.
-
-      $ conclave why web
-      $ conclave why -type=node host-7
-      $ conclave why backup/shop)";
-
+constexpr const char* why_name_expected = "Specify exactly one service, node, key or lock";
 constexpr Nanos why_timeout = std::chrono::seconds(15);
 
 /// Maximum number of subjects in one history query.
@@ -55,8 +44,8 @@ struct Meaning {
 
 class Inquiry {
  public:
-  Inquiry(Terminal& terminal, const AgentClient& client, std::string name)
-      : terminal_(terminal), client_(client), name_(std::move(name)) {
+  Inquiry(const AgentClient& client, std::string name)
+      : client_(client.with_timeout(why_timeout)), name_(std::move(name)) {
     context_.agent = client_.address();
     context_.now = system_clock().wall_now();
   }
@@ -115,20 +104,15 @@ class Inquiry {
       if (!subject.ends_with('*')) query.push_back({"on", subject});
     }
     if (query.size() == 2) return;
-    api::ClientRequest request = client_.request("GET", "/v1/stream", std::move(query));
-    request.timeout = why_timeout;
-    const auto response = terminal_.http(request);
-    context_.events.clear();
-    if (response && response->status == 200) context_.events = read_events(response->body);
+    context_.events =
+        read_events(client_.expect_ok("GET", "/v1/stream", std::move(query)).value_or(""));
   }
 
   /// Fetches and decodes `path`; nullopt if it does not exist or access is denied.
   template <class T>
   Result<std::optional<T>> find(const std::string& path,
                                 std::vector<AgentClient::Query> query = {}) {
-    api::ClientRequest request = client_.request("GET", path, std::move(query));
-    request.timeout = why_timeout;
-    CONCLAVE_TRY_ASSIGN(const api::ClientResponse response, terminal_.http(request));
+    CONCLAVE_TRY_ASSIGN(const auto response, client_.call("GET", path, std::move(query)));
     if (response.status == 403) is_hidden_ = true;
     if (response.status == 403 || response.status == 404) return std::nullopt;
     if (response.status != 200) return std::unexpected(unexpected_response(response));
@@ -211,38 +195,23 @@ class Inquiry {
     return is_used ? why_lock(*found, context_) : "";
   }
 
-  Terminal& terminal_;
-  const AgentClient& client_;
+  const AgentClient client_;
   const std::string name_;
   WhyContext context_;
   bool is_hidden_ = false;
 };
 
-}  // namespace
-
-int run_why(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(terminal, why_usage,
-                                      {{"type", false, "service, node, key or lock [all of them]"}},
-                                      arguments);
-  if (command.exit_code) return *command.exit_code;
-  if (const auto own = check_own_datacenter(*command.client, *command.flags); !own) {
-    return complain(terminal, own.error().message);
-  }
-  const auto& names = command.flags->positionals();
-  const std::string type = command.flags->value("type").value_or("");
-  constexpr std::array<std::string_view, 5> types = {"", "service", "node", "key", "lock"};
-  if (std::ranges::find(types, type) == types.end()) {
-    return complain(terminal, "-type must be service, node, key or lock");
-  }
-  if (names.size() != 1 || names.front().empty()) {
-    return complain(terminal, "Specify exactly one service, node, key or lock");
-  }
-  Inquiry inquiry(terminal, *command.client, names.front());
+Result<int> run_why(const Invocation& call) {
+  CONCLAVE_TRY(check_own_datacenter(call.client(), call.flags));
+  const auto& names = call.arguments;
+  const std::string type = call.flags.text("type");
+  if (names.front().empty()) return refuse(why_name_expected);
+  Inquiry inquiry(call.client(), names.front());
   const auto meanings = inquiry.explain(type);
-  if (!meanings) return complain(terminal, printable("Error: " + meanings.error().message));
+  if (!meanings) return fail("Error", meanings.error());
   const std::string name = printable(in_quotes(names.front()));
   if (meanings->empty()) {
-    terminal.out << fmt::format(
+    call.out << fmt::format(
         "There is no {} called {}{}.{}\n", type.empty() ? "service, node, key or lock" : type, name,
         inquiry.is_hidden() ? " visible to this token" : "", inquiry.suggestion());
     return exit_nothing_matched;
@@ -250,12 +219,33 @@ int run_why(Terminal& terminal, const Arguments& arguments) {
   if (meanings->size() > 1) {
     std::vector<std::string> kinds;
     for (const Meaning& meaning : *meanings) kinds.push_back("a " + std::string(meaning.type));
-    terminal.out << fmt::format("{} is {}.\n\n", name, in_words(kinds));
+    call.out << fmt::format("{} is {}.\n\n", name, in_words(kinds));
   }
   for (const Meaning& meaning : *meanings) {
-    terminal.out << (&meaning == &meanings->front() ? "" : "\n") << meaning.paragraph << "\n";
+    call.out << (&meaning == &meanings->front() ? "" : "\n") << meaning.paragraph << "\n";
   }
   return exit_ok;
 }
 
+const DeclaredCommand why_command({
+    .name = "why",
+    .summary = "Explain the state of a service, node, key or lock",
+    .synopsis = "[flags] NAME",
+    .help = R"(
+  Explains in one paragraph why a service or node is critical, who holds a key or lock, or why
+  something is missing. If the name matches several types, each is explained; -type selects one.
+  Exits with 2 if nothing has that name.
+
+      $ conclave why web
+      $ conclave why -type=node host-7
+      $ conclave why backup/shop)",
+    .flags = {{.name = "type",
+               .help = "service, node, key or lock [all of them]",
+               .choices = {"", "service", "node", "key", "lock"},
+               .if_invalid = "-type must be service, node, key or lock"}},
+    .arguments = between(1, 1, why_name_expected),
+    .run = run_why,
+});
+
+}  // namespace
 }  // namespace conclave::cli

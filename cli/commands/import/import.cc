@@ -1,44 +1,17 @@
 #include <fmt/format.h>
 
 #include <csignal>
-#include <ostream>
-#include <thread>
 
 #include "base/core/printable.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/import/consul/import_catalog.h"
 #include "cli/commands/import/consul/import_keys.h"
 #include "cli/commands/import/consul/import_run.h"
 #include "cli/commands/import/etcd/etcd_store.h"
+#include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view import_usage = R"(Usage: conclave import [flags] ADDRESS [DESTINATION]
-
-  Copies the cluster at ADDRESS to this agent's cluster over the HTTP API: keys with their flags,
-  prepared queries, and catalog nodes without an agent. It then keeps copying changes until you
-  press Ctrl-C, copies what is still missing, compares both clusters and lists every difference. The
-  old cluster is never modified; its token needs read access to all of this data.
-
-  Agents bring their services and checks when they join the new cluster. Sessions and locks are not
-  copied: clients must acquire them again.
-
-      $ conclave import -dry-run http://old-consul:8500
-      $ conclave import http://old-consul:8500
-
-  With etcd://HOST:PORT (etcds:// for TLS), it copies an etcd with its revisions and leases to the
-  etcd port at DESTINATION [etcd://127.0.0.1:2379], which must be empty and refuses writes until the
-  import has finished. If DESTINATION is a real etcd, keys are copied once and get new revisions.
-
-      $ conclave import etcd://old-etcd:2379
-
-  With the word zookeeper, it reads a ZooKeeper server's files. `conclave import zookeeper -h` says
-  more.
-
-      $ conclave import zookeeper /var/lib/zookeeper
-
-  Exit codes: 0 no differences, 2 differences found, 1 error.)";
 
 /// Wait time of blocking queries to the old cluster. It also bounds the reaction time to Ctrl-C.
 constexpr Nanos change_wait = std::chrono::seconds(2);
@@ -80,21 +53,21 @@ class Import {
   /// Copies changes until Ctrl-C, retrying while either cluster is unreachable. Stops if the token
   /// loses a permission, and before a mass deletion.
   Result<void> keep_in_sync() {
-    for (unsigned waits = 1; !is_finish_requested(); ++waits) {
-      const Result<std::uint64_t> changes = sync_once(waits % waits_per_catalog == 0);
-      if (!changes) {
-        const ErrorCode code = changes.error().code;
-        if (code == ErrorCode::denied || code == ErrorCode::conflict)
-          return std::unexpected(changes.error());
-        terminal_.err << changes.error().message << "; retrying" << std::endl;
-        std::this_thread::sleep_for(change_wait);
-      } else if (*changes > 0) {
-        terminal_.out << fmt::format("{} copied; in sync with {}", counted(*changes, "change"),
+    unsigned waits = 0;
+    const auto sync = [&]() -> Result<void> {
+      while (!is_finish_requested()) {
+        CONCLAVE_TRY_ASSIGN(const auto changes, sync_once(++waits % waits_per_catalog == 0));
+        if (changes == 0) continue;
+        terminal_.out << fmt::format("{} copied; in sync with {}", counted(changes, "change"),
                                      from_)
                       << std::endl;
       }
-    }
-    return {};
+      return {};
+    };
+    return poll_while({change_wait}, sync, [&](const Result<void>& done) {
+      return !done && done.error().code != ErrorCode::denied &&
+             done.error().code != ErrorCode::conflict && announce_retry(terminal_, done.error());
+    });
   }
 
   /// Returns a summary such as "12 keys, 1 node and 0 prepared queries".
@@ -178,63 +151,85 @@ Result<int> run(Terminal& terminal, Import& job, const std::string& from, bool o
   return exit_differs;
 }
 
-int import_failed(Terminal& terminal, const Error& error) {
-  terminal.err << "Error importing: " << error.message << "\n";
-  return exit_failed;
-}
-
-}  // namespace
-
-int run_import(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, import_usage,
-      {{"from-token", false, "token for the old cluster [the value of -token]"},
-       {"from-user", false, "NAME:PASSWORD for the old etcd [$CONCLAVE_IMPORT_FROM_USER]"},
-       {"from-ca-file", false, "CA of the old etcd [the value of -ca-file]"},
-       {"from-client-cert", false,
-        "client certificate for the old etcd [the value of -client-cert]"},
-       {"from-client-key", false, "its key [the value of -client-key]"},
-       {"user", false, "NAME:PASSWORD for the etcd DESTINATION [$CONCLAVE_IMPORT_USER]"},
-       {"finish", true, "open the etcd port at ADDRESS with what an unfinished import has copied"},
-       {"prefix", false, "copy only keys with this prefix; not from etcd"},
-       {"once", true, "copy and compare once, without watching for changes"},
-       {"allow-mass-deletion", true,
-        "keep syncing even if more than half of the copied data is deleted"},
-       {"overwrite", true, "from ZooKeeper: replace nodes that clients have written"},
-       {"dry-run", true, "only count the changes, write nothing"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const ParsedFlags& flags = *command.flags;
-  if (!flags.positionals().empty() && flags.positionals().front() == "zookeeper") {
-    Arguments others = arguments;
-    others.erase(others.end() - std::ssize(flags.positionals()));
-    return run_import_zookeeper(terminal, others);
+Result<int> run_import(const Invocation& call) {
+  const ParsedFlags& flags = call.flags;
+  if (!call.arguments.empty() && call.arguments.front() == "zookeeper") {
+    Arguments others = call.command_line;
+    others.erase(others.end() - std::ssize(call.arguments));
+    return run_command(import_zookeeper_command, call.terminal, others);
   }
-  if (flags.is_on("overwrite")) return complain(terminal, "-overwrite is only for ZooKeeper");
+  if (flags.is_on("overwrite")) return complain(call.terminal, "-overwrite is only for ZooKeeper");
   if (flags.is_on("finish") ||
-      (!flags.positionals().empty() && is_etcd_address(flags.positionals().front()))) {
-    const Result<int> code = import_from_etcd(terminal, flags);
-    return code ? *code : import_failed(terminal, code.error());
+      (!call.arguments.empty() && is_etcd_address(call.arguments.front()))) {
+    return import_from_etcd(call.terminal, flags);
   }
-  if (flags.positionals().size() != 1) {
-    terminal.err << "Expected the address of the old cluster, such as http://old-consul:8500\n";
-    return exit_failed;
+  if (call.arguments.size() != 1) {
+    return complain(call.terminal,
+                    "Expected the address of the old cluster, such as http://old-consul:8500");
   }
-  const std::string& from = flags.positionals().front();
+  const std::string& from = call.arguments.front();
   std::vector<FlagValue> from_flags = flags.values();
   std::erase_if(from_flags, [](const FlagValue& flag) { return flag.name == "datacenter"; });
   from_flags.push_back({"http-addr", from});
   if (const auto token = flags.value("from-token")) from_flags.push_back({"token", *token});
-  const auto options = read_client_options(ParsedFlags(from_flags, {}, false), terminal);
-  if (!options) return import_failed(terminal, options.error());
+  CONCLAVE_TRY_ASSIGN(const auto options,
+                      read_client_options(ParsedFlags(from_flags, {}, false), call.terminal));
   const bool dry_run = flags.is_on("dry-run");
-  Import job(terminal,
-             {AgentClient(terminal, *options),
-              *command.client,
+  Import job(call.terminal,
+             {AgentClient(call.terminal, options),
+              call.client(),
               {.dry_run = dry_run, .allows_mass_deletion = flags.is_on("allow-mass-deletion")}},
-             from, flags.value("prefix").value_or(""));
-  const Result<int> code = run(terminal, job, from, flags.is_on("once"), dry_run);
-  return code ? *code : import_failed(terminal, code.error());
+             from, flags.text("prefix"));
+  return run(call.terminal, job, from, flags.is_on("once"), dry_run);
 }
 
+const DeclaredCommand import_command({
+    .name = "import",
+    .summary = "Copy the data of a Consul, Conclave, etcd or ZooKeeper cluster",
+    .synopsis = "[flags] ADDRESS [DESTINATION]",
+    .help = R"(
+  Copies the cluster at ADDRESS to this agent's cluster over the HTTP API: keys with their flags,
+  prepared queries, and catalog nodes without an agent. It then keeps copying changes until you
+  press Ctrl-C, copies what is still missing, compares both clusters and lists every difference. The
+  old cluster is never modified; its token needs read access to all of this data.
+
+  Agents bring their services and checks when they join the new cluster. Sessions and locks are not
+  copied: clients must acquire them again.
+
+      $ conclave import -dry-run http://old-consul:8500
+      $ conclave import http://old-consul:8500
+
+  With etcd://HOST:PORT (etcds:// for TLS), it copies an etcd with its revisions and leases to the
+  etcd port at DESTINATION [etcd://127.0.0.1:2379], which must be empty and refuses writes until the
+  import has finished. If DESTINATION is a real etcd, keys are copied once and get new revisions.
+
+      $ conclave import etcd://old-etcd:2379
+
+  With the word zookeeper, it reads a ZooKeeper server's files. `conclave import zookeeper -h` says
+  more.
+
+      $ conclave import zookeeper /var/lib/zookeeper
+
+  Exit codes: 0 no differences, 2 differences found, 1 error.)",
+    .flags = {{"from-token", false, "token for the old cluster [the value of -token]"},
+              {"from-user", false, "NAME:PASSWORD for the old etcd [$CONCLAVE_IMPORT_FROM_USER]"},
+              {"from-ca-file", false, "CA of the old etcd [the value of -ca-file]"},
+              {"from-client-cert", false,
+               "client certificate for the old etcd [the value of -client-cert]"},
+              {"from-client-key", false, "its key [the value of -client-key]"},
+              {"user", false, "NAME:PASSWORD for the etcd DESTINATION [$CONCLAVE_IMPORT_USER]"},
+              {"finish", true,
+               "open the etcd port at ADDRESS with what an unfinished import has copied"},
+              {"prefix", false, "copy only keys with this prefix; not from etcd"},
+              {"once", true, "copy and compare once, without watching for changes"},
+              {"allow-mass-deletion", true,
+               "keep syncing even if more than half of the copied data is deleted"},
+              {"overwrite", true, "from ZooKeeper: replace nodes that clients have written"},
+              {"dry-run", true, "only count the changes, write nothing"}},
+    .arguments = any_arguments,
+    .error_prefix = "Error importing: ",
+    .run = run_import,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,21 +1,10 @@
 #include <fmt/format.h>
 
-#include <ostream>
-
-#include "base/core/printable.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
+#include "cli/commands/data_argument.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view kv_delete_usage = R"(Usage: conclave kv delete [flags] KEY or PREFIX
-
-  Deletes a key, or with -recurse every key that begins with PREFIX. Deleting a key that does not
-  exist is not an error.
-
-      $ conclave kv delete app/limit
-      $ conclave kv delete -recurse app/)";
 
 /// What is wrong with the flags, "" when nothing is.
 std::string_view contradiction(const ParsedFlags& flags) {
@@ -28,44 +17,45 @@ std::string_view contradiction(const ParsedFlags& flags) {
   return "";
 }
 
-}  // namespace
-
-int run_kv_delete(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, kv_delete_usage,
-      {{"cas", true, "delete only if the key's ModifyIndex equals -modify-index"},
-       {"modify-index", false, "the expected ModifyIndex; for -cas"},
-       {"recurse", true, "delete all keys under the prefix"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const ParsedFlags& flags = *command.flags;
-  const auto& words = flags.positionals();
+Result<int> run_kv_delete(const Invocation& call) {
+  const ParsedFlags& flags = call.flags;
   const bool recurse = flags.is_on("recurse");
-  if (words.empty()) return complain_of_error(terminal, "Missing KEY argument");
-  if (words.size() > 1) {
-    return complain_of_error(terminal,
-                             fmt::format("Too many arguments (expected 1, got {})", words.size()));
-  }
-  std::string key = words.front();
-  if (key.starts_with('/')) key.erase(0, 1);
-  if (key.empty() && !recurse) return complain_of_error(terminal, "Missing KEY argument");
+  const std::string key = key_argument(call);
+  if (key.empty() && !recurse) return refuse("Missing KEY argument");
   const std::string_view wrong = contradiction(flags);
-  if (!wrong.empty()) return complain_of_error(terminal, wrong);
+  if (!wrong.empty()) return refuse(std::string(wrong));
 
   std::vector<AgentClient::Query> query;
   if (recurse) query.push_back({.name = "recurse", .value = "", .bare = true});
   if (flags.is_on("cas")) query.push_back({"cas", *flags.value("modify-index")});
-  auto body = command.client->expect_ok("DELETE", "/v1/kv/" + escape_path(key), std::move(query));
-  if (!body) {
-    return complain_of_error(terminal,
-                             fmt::format("Did not delete key {}: {}", key, body.error().message));
-  }
+  auto body = call.client().expect_ok("DELETE", "/v1/kv/" + escape_path(key), std::move(query));
+  if (!body) return fail(fmt::format("Did not delete key {}", key), body.error());
   if (flags.is_on("cas") && !body->contains("true")) {
-    return complain_of_error(terminal, fmt::format("Did not delete key {}: CAS failed", key));
+    return refuse(fmt::format("Did not delete key {}: CAS failed", key));
   }
-  terminal.out << (recurse ? "Success! Deleted keys with prefix: " : "Success! Deleted key: ")
-               << key << "\n";
+  call.out << (recurse ? "Success! Deleted keys with prefix: " : "Success! Deleted key: ") << key
+           << "\n";
   return exit_ok;
 }
 
+const DeclaredCommand kv_delete_command({
+    .name = "kv delete",
+    .summary = "Delete a key, or all keys under a prefix",
+    .synopsis = "[flags] KEY or PREFIX",
+    .help = R"(
+  Deletes a key, or with -recurse every key that begins with PREFIX. Deleting a key that does not
+  exist is not an error.
+
+      $ conclave kv delete app/limit
+      $ conclave kv delete -recurse app/)",
+    .flags = {{"cas", true, "delete only if the key's ModifyIndex equals -modify-index"},
+              {"modify-index", false, "the expected ModifyIndex; for -cas"},
+              {"recurse", true, "delete all keys under the prefix"}},
+    .arguments = {1, 1, "Error! Missing KEY argument",
+                  "Error! Too many arguments (expected 1, got {count})"},
+    .error_prefix = "Error! ",
+    .run = run_kv_delete,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,20 +1,11 @@
-#include <ostream>
-
 #include "api/codec/writer.h"
 #include "api/model/kv.h"
 #include "base/core/text.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
+#include "cli/commands/data_argument.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view kv_export_usage = R"(Usage: conclave kv export [flags] [PREFIX]
-
-  Writes all pairs below PREFIX, or all pairs, to standard output as a JSON array that `kv import`
-  reads. Values are in base64, so any bytes are preserved. Locks and indexes are not exported.
-
-      $ conclave kv export config/ > config.json)";
 
 /// Indented with tabs, as in Consul's tool.
 void print_pair(std::ostream& out, const api::KvEntry& entry, bool last) {
@@ -23,47 +14,44 @@ void print_pair(std::ostream& out, const api::KvEntry& entry, bool last) {
       << (last ? "\n" : ",\n");
 }
 
-}  // namespace
-
-int run_kv_export(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, kv_export_usage,
-      {{"at", false, "export as of an earlier revision, time, or relative time such as -10m"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto& words = command.flags->positionals();
-  if (words.size() > 1) {
-    terminal.err << "Error! Too many arguments (expected 1, got " << words.size() << ")\n";
-    return exit_failed;
-  }
-  std::string prefix = words.empty() ? "" : words.front();
-  if (prefix.starts_with('/')) prefix.erase(0, 1);
+Result<int> run_kv_export(const Invocation& call) {
+  const std::string prefix = key_argument(call);
   std::vector<AgentClient::Query> query = {{.name = "recurse", .value = "", .bare = true}};
-  if (const auto at = command.flags->value("at")) query.push_back({"at", *at});
-  auto response = command.client->call("GET", "/v1/kv/" + escape_path(prefix), std::move(query));
-  Result<std::vector<api::KvEntry>> entries;
-  if (!response) {
-    entries = std::unexpected(response.error());
-  } else if (response->status == 200) {
-    entries = decode_answer<std::vector<api::KvEntry>>(response->body);
-  } else if (response->status != 404 || response->header("x-consul-index").empty()) {
-    // Without an index, a 404 is a proxy's or that of a wrong path.
-    entries = std::unexpected(unexpected_response(*response));
-  }
-  if (!entries) {
-    terminal.err << "Error querying Consul agent: " << entries.error().message << "\n";
-    return exit_failed;
-  }
-  if (entries->empty()) {
-    terminal.out << "[]\n";
+  if (const auto at = call.flags.value("at")) query.push_back({"at", *at});
+  CONCLAVE_TRY_ASSIGN(auto response,
+                      call.client().call("GET", "/v1/kv/" + escape_path(prefix), std::move(query)));
+  // Without an index, a 404 is a proxy's or that of a wrong path.
+  const bool is_empty = response.status == 404 && !response.header("x-consul-index").empty();
+  if (response.status != 200 && !is_empty) return std::unexpected(unexpected_response(response));
+  if (is_empty) response.body = "[]";
+  CONCLAVE_TRY_ASSIGN(const auto entries, decode_answer<std::vector<api::KvEntry>>(response.body));
+  if (entries.empty()) {
+    call.out << "[]\n";
     return exit_ok;
   }
-  terminal.out << "[\n";
-  for (const api::KvEntry& entry : *entries) {
-    print_pair(terminal.out, entry, &entry == &entries->back());
+  call.out << "[\n";
+  for (const api::KvEntry& entry : entries) {
+    print_pair(call.out, entry, &entry == &entries.back());
   }
-  terminal.out << "]\n";
+  call.out << "]\n";
   return exit_ok;
 }
 
+const DeclaredCommand kv_export_command({
+    .name = "kv export",
+    .summary = "Export keys and values as JSON",
+    .synopsis = "[flags] [PREFIX]",
+    .help = R"(
+  Writes all pairs below PREFIX, or all pairs, to standard output as a JSON array that `kv import`
+  reads. Values are in base64, so any bytes are preserved. Locks and indexes are not exported.
+
+      $ conclave kv export config/ > config.json)",
+    .flags = {{"at", false,
+               "export as of an earlier revision, time, or relative time such as -10m"}},
+    .arguments = between(0, 1, "Error! Too many arguments (expected 1, got {count})"),
+    .error_prefix = "Error querying Consul agent: ",
+    .run = run_kv_export,
+});
+
+}  // namespace
 }  // namespace conclave::cli

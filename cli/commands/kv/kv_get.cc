@@ -1,25 +1,13 @@
 #include <fmt/format.h>
 
-#include <ostream>
-
 #include "api/model/kv.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
+#include "cli/commands/data_argument.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view kv_get_usage = R"(Usage: conclave kv get [flags] [KEY or PREFIX]
-
-  Prints the value of a key. With -recurse it prints all pairs below a prefix as `key:value`, one
-  per line; with -keys only their names, cut after the next separator like a directory listing.
-
-      $ conclave kv get app/limit
-      $ conclave kv get -detailed app/limit
-      $ conclave kv get -at=-10m app/limit
-      $ conclave kv get -keys app/)";
 
 std::string shown_value(const api::KvEntry& entry, bool base64) {
   return base64 ? encode_base64(entry.value.data) : entry.value.data;
@@ -37,108 +25,61 @@ void print_detailed(std::ostream& out, const api::KvEntry& entry, bool base64) {
       << fmt::format("{:<17}{}\n", "Value", shown_value(entry, base64));
 }
 
-int failed(Terminal& terminal, const Error& error) {
-  terminal.err << "Error querying Consul agent: " << error.message << "\n";
-  return exit_failed;
-}
-
-/// The body of a GET, nullopt for a 404.
-Result<std::optional<std::string>> fetch(const AgentClient& client, const ParsedFlags& flags,
-                                         const std::string& key,
-                                         std::vector<AgentClient::Query> query) {
-  if (const auto at = flags.value("at")) query.push_back({"at", *at});
-  auto response = client.call("GET", "/v1/kv/" + escape_path(key), std::move(query));
-  if (!response) return std::unexpected(response.error());
-  if (response->status == 404) return std::nullopt;
-  if (response->status != 200) return std::unexpected(unexpected_response(*response));
-  return std::move(response->body);
-}
-
-int print_keys(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags,
-               const std::string& key) {
-  const std::string separator = flags.value("separator").value_or("/");
-  auto body = fetch(client, flags, key,
-                    {{.name = "keys", .value = "", .bare = true}, {"separator", separator}});
-  if (!body) return failed(terminal, body.error());
-  if (!*body) return exit_ok;
-  auto keys = decode_answer<std::vector<std::string>>(**body);
-  if (!keys) return failed(terminal, keys.error());
-  for (const std::string& one : *keys) terminal.out << printable(one) << "\n";
-  return exit_ok;
-}
-
-int print_tree(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags,
-               const std::string& key) {
-  auto body = fetch(client, flags, key, {{.name = "recurse", .value = "", .bare = true}});
-  if (!body) return failed(terminal, body.error());
-  if (!*body) return exit_ok;
-  auto entries = decode_answer<std::vector<api::KvEntry>>(**body);
-  if (!entries) return failed(terminal, entries.error());
-  const bool base64 = flags.is_on("base64");
-  bool first = true;
-  for (const api::KvEntry& entry : *entries) {
-    if (flags.is_on("detailed")) {
-      if (!first) terminal.out << "\n";
-      print_detailed(terminal.out, entry, base64);
+Result<int> run_kv_get(const Invocation& call) {
+  const std::string key = key_argument(call);
+  const bool keys = call.flags.is_on("keys");
+  const bool recurse = call.flags.is_on("recurse");
+  if (key.empty() && !keys && !recurse)
+    return complain(call.terminal, "Error! Missing KEY argument");
+  const std::string path = "/v1/kv/" + escape_path(key);
+  std::vector<AgentClient::Query> query;
+  if (keys || recurse) query.push_back({.name = keys ? "keys" : "recurse", .bare = true});
+  if (keys) query.push_back({"separator", call.flags.value("separator").value_or("/")});
+  if (const auto at = call.flags.value("at")) query.push_back({"at", *at});
+  if (keys) {
+    CONCLAVE_TRY_ASSIGN(const auto names,
+                        call.client().get_or_empty<std::vector<std::string>>(path, query));
+    for (const std::string& name : names) call.out << printable(name) << "\n";
+    return exit_ok;
+  }
+  CONCLAVE_TRY_ASSIGN(const auto entries,
+                      call.client().get_or_empty<std::vector<api::KvEntry>>(path, query));
+  if (entries.empty() && !recurse)
+    return complain(call.terminal, "Error! No key exists at: " + key);
+  const bool base64 = call.flags.is_on("base64");
+  for (const api::KvEntry& entry : entries) {
+    if (call.flags.is_on("detailed")) {
+      if (&entry != &entries.front()) call.out << "\n";
+      print_detailed(call.out, entry, base64);
     } else {
-      terminal.out << printable(entry.key) << ":" << shown_value(entry, base64) << "\n";
+      call.out << (recurse ? printable(entry.key) + ":" : "") << shown_value(entry, base64) << "\n";
     }
-    first = false;
   }
   return exit_ok;
 }
 
-int print_one(Terminal& terminal, const AgentClient& client, const ParsedFlags& flags,
-              const std::string& key) {
-  auto body = fetch(client, flags, key, {});
-  if (!body) return failed(terminal, body.error());
-  std::vector<api::KvEntry> entries;
-  if (*body) {
-    auto decoded = decode_answer<std::vector<api::KvEntry>>(**body);
-    if (!decoded) return failed(terminal, decoded.error());
-    entries = std::move(*decoded);
-  }
-  if (entries.empty()) {
-    terminal.err << "Error! No key exists at: " << key << "\n";
-    return exit_failed;
-  }
-  if (flags.is_on("detailed")) {
-    print_detailed(terminal.out, entries.front(), flags.is_on("base64"));
-  } else {
-    terminal.out << shown_value(entries.front(), flags.is_on("base64")) << "\n";
-  }
-  return exit_ok;
-}
+const DeclaredCommand kv_get_command({
+    .name = "kv get",
+    .summary = "Show a key, or all keys under a prefix",
+    .synopsis = "[flags] [KEY or PREFIX]",
+    .help = R"(
+  Prints the value of a key. With -recurse it prints all pairs below a prefix as `key:value`, one
+  per line; with -keys only their names, cut after the next separator like a directory listing.
+
+      $ conclave kv get app/limit
+      $ conclave kv get -detailed app/limit
+      $ conclave kv get -at=-10m app/limit
+      $ conclave kv get -keys app/)",
+    .flags = {{"at", false, "read as of an earlier revision, time, or relative time such as -10m"},
+              {"base64", true, "print values in base64"},
+              {"detailed", true, "also print the key's metadata"},
+              {"keys", true, "list only the key names under a prefix"},
+              {"recurse", true, "list all keys and values under a prefix"},
+              {"separator", false, "with -keys, list key names only up to this separator [/]"}},
+    .arguments = between(0, 1, "Error! Too many arguments (expected 1, got {count})"),
+    .error_prefix = "Error querying Consul agent: ",
+    .run = run_kv_get,
+});
 
 }  // namespace
-
-int run_kv_get(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, kv_get_usage,
-      {{"at", false, "read as of an earlier revision, time, or relative time such as -10m"},
-       {"base64", true, "print values in base64"},
-       {"detailed", true, "also print the key's metadata"},
-       {"keys", true, "list only the key names under a prefix"},
-       {"recurse", true, "list all keys and values under a prefix"},
-       {"separator", false, "with -keys, list key names only up to this separator [/]"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const auto& words = command.flags->positionals();
-  if (words.size() > 1) {
-    terminal.err << fmt::format("Error! Too many arguments (expected 1, got {})\n", words.size());
-    return exit_failed;
-  }
-  std::string key = words.empty() ? "" : words.front();
-  if (key.starts_with('/')) key.erase(0, 1);
-  const bool keys = command.flags->is_on("keys");
-  const bool recurse = command.flags->is_on("recurse");
-  if (key.empty() && !keys && !recurse) {
-    terminal.err << "Error! Missing KEY argument\n";
-    return exit_failed;
-  }
-  if (keys) return print_keys(terminal, *command.client, *command.flags, key);
-  if (recurse) return print_tree(terminal, *command.client, *command.flags, key);
-  return print_one(terminal, *command.client, *command.flags, key);
-}
-
 }  // namespace conclave::cli

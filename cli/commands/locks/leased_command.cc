@@ -50,8 +50,7 @@ Task<Result<LeasedCommand::End>> LeasedCommand::run(ProcessOptions process, Leas
   co_await confirm_lease(&lease);
   End end = End::lost;
   if (lost_because_.empty()) {
-    const Result<void> started = start(std::move(process), grace);
-    if (!started) co_return std::unexpected(started.error());
+    CONCLAVE_CO_TRY(start(std::move(process), grace));
     phase_ = Phase::running;
     loop_.spawn("renew", keep_renewing(std::move(lease), runs_));
     end = co_await supervise(grace);

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <csignal>
 #include <cstring>
-#include <ostream>
 #include <string>
 #include <vector>
 
@@ -13,24 +12,10 @@
 #include "base/core/text.h"
 #include "cli/commands/agent_tasks.h"
 #include "cli/commands/child_command.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view limit_usage =
-    R"(Usage: conclave limit [flags] NAME -- COMMAND [ARGUMENT...]
-
-  Rate-limits COMMAND across the cluster: it starts as soon as fewer than -n commands with this NAME
-  have started within the last -per. Waiters are served in order. The exit code is that of the
-  command; 124 if it could not start in time; 125 if anything else went wrong.
-
-  With -burst the limit is a token bucket: up to -burst commands may start at once after an idle
-  period, then -n per -per, evenly spaced.
-
-      $ conclave limit -n=5 mails -- ./send-mail ann@example.com
-      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder -- ./look-up Berlin
-      $ conclave limit -n=10 -burst=50 sms -- ./send-sms 555-0100)";
 
 /// Returns the time that the token bucket needs to refill one token.
 Result<Nanos> refill_time(const std::string& count, const std::string& period) {
@@ -57,69 +42,75 @@ Result<api::ClientResponse> await_admission(const Terminal& terminal, const Agen
   return answer;
 }
 
-}  // namespace
-
-int run_limit(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, limit_usage,
-      {{"n", false, "number of starts allowed per period [1]"},
-       {"per", false, "length of the period, at least 1s [1s]"},
-       {"burst", false, "token bucket size: number of starts allowed at once"},
-       {"timeout", false, "give up if the command cannot start within this time [24h]"},
-       {"no-wait", true, "give up at once if the command cannot start, like -timeout=0"},
-       conflict_exit_flag,
-       {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"}},
-      arguments);
-  if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
-  const ParsedFlags& flags = *command.flags;
-  const auto& words = flags.positionals();
-  const auto refuse_run = [&](std::string_view why) {
-    terminal.err << why << "\n";
-    return exit_not_run;
-  };
-  if (words.size() < 2) return refuse_run("NAME and COMMAND must be specified");
-  const auto name = api::parse_name(words.front(), api::NameOf::lock);
-  if (!name) return refuse_run(name.error().message);
-  const auto line = read_command_line(flags, terminal);
-  if (!line) return refuse_run(line.error().message);
-  const auto conflict_exit_code = read_conflict_exit_code(flags);
-  if (!conflict_exit_code) return refuse_run(conflict_exit_code.error().message);
-  const auto timeout =
-      parse_duration(flags.is_on("no-wait") ? "0s" : flags.value("timeout").value_or("24h"));
-  if (!timeout) return refuse_run(timeout.error().message);
+Result<int> run_limit(const Invocation& call) {
+  const ParsedFlags& flags = call.flags;
+  CONCLAVE_TRY_ASSIGN(const auto name, api::parse_name(call.arguments.front(), api::NameOf::lock));
+  CONCLAVE_TRY_ASSIGN(const auto line, read_command_line(flags, call.terminal));
+  CONCLAVE_TRY_ASSIGN(const auto conflict_exit_code, read_conflict_exit_code(flags));
+  CONCLAVE_TRY_ASSIGN(
+      const auto timeout,
+      parse_duration(flags.is_on("no-wait") ? "0s" : flags.value("timeout").value_or("24h")));
   // At least one attempt, however short the timeout.
-  const Nanos wait = std::clamp<Nanos>(*timeout, std::chrono::milliseconds(1), server_wait_max);
+  const Nanos wait = std::clamp<Nanos>(timeout, std::chrono::milliseconds(1), server_wait_max);
 
   const std::string count = flags.value("n").value_or("1");
   std::string time = flags.value("per").value_or("1s");
   const auto burst = flags.value("burst");
   if (burst) {
-    const auto refill = refill_time(count, time);
-    if (!refill) return refuse_run(refill.error().message);
-    time = std::to_string(refill->count()) + "ns";
+    CONCLAVE_TRY_ASSIGN(const auto refill, refill_time(count, time));
+    time = std::to_string(refill.count()) + "ns";
   }
 
   const auto admission =
-      await_admission(terminal, *command.client, "/v1/lock/" + escape_path(*name),
+      await_admission(call.terminal, call.client(), "/v1/lock/" + escape_path(name),
                       {{"limit", burst.value_or(count)}, {burst ? "refill" : "ttl", time}}, wait);
   if (!admission && admission.error().code == ErrorCode::exists) {
-    terminal.err << "not started: rate limit exceeded\n";
-    return *conflict_exit_code;
+    call.err << "not started: rate limit exceeded\n";
+    return conflict_exit_code;
   }
-  if (!admission) return refuse_run(admission.error().message);
-  if (admission->status != 200) return refuse_run(unexpected_response(*admission).message);
+  if (!admission) return std::unexpected(admission.error());
+  if (admission->status != 200) return std::unexpected(unexpected_response(*admission));
 
   // exec() the command, so that its exit code and signals are those of this process.
-  const std::vector<std::string>& argv = line->argv;
+  const std::vector<std::string>& argv = line.argv;
   std::vector<char*> pointers;
   for (const std::string& word : argv) pointers.push_back(const_cast<char*>(word.c_str()));
   pointers.push_back(nullptr);
-  terminal.out.flush();
+  call.out.flush();
   std::signal(SIGPIPE, SIG_DFL);  // The command would inherit our SIG_IGN.
   ::execvp(pointers.front(), pointers.data());
   const int error = errno;
-  terminal.err << "cannot run " << argv.front() << ": " << std::strerror(error) << "\n";
-  return line->exit_code_for({error == ENOENT ? ErrorCode::not_found : ErrorCode::io, ""});
+  call.err << "cannot run " << argv.front() << ": " << std::strerror(error) << "\n";
+  return line.exit_code_for({error == ENOENT ? ErrorCode::not_found : ErrorCode::io, ""});
 }
 
+const DeclaredCommand limit_command({
+    .name = "limit",
+    .summary = "Run a command under a cluster-wide rate limit",
+    .synopsis = "[flags] NAME -- COMMAND [ARGUMENT...]",
+    .help = R"(
+  Rate-limits COMMAND across the cluster: it starts as soon as fewer than -n commands with this NAME
+  have started within the last -per. Waiters are served in order. The exit code is that of the
+  command; 124 if it could not start in time; 125 if anything else went wrong.
+
+  With -burst the limit is a token bucket: up to -burst commands may start at once after an idle
+  period, then -n per -per, evenly spaced.
+
+      $ conclave limit -n=5 mails -- ./send-mail ann@example.com
+      $ conclave limit -n=100 -per=1h -timeout=1m api/geocoder -- ./look-up Berlin
+      $ conclave limit -n=10 -burst=50 sms -- ./send-sms 555-0100)",
+    .flags = {{"n", false, "number of starts allowed per period [1]"},
+              {"per", false, "length of the period, at least 1s [1s]"},
+              {"burst", false, "token bucket size: number of starts allowed at once"},
+              {"timeout", false, "give up if the command cannot start within this time [24h]"},
+              {"no-wait", true, "give up at once if the command cannot start, like -timeout=0"},
+              conflict_exit_flag,
+              {"shell", true,
+               "run the command with $SHELL or /bin/sh, unless it follows -- [true]"}},
+    .arguments = {2, any_number, "NAME and COMMAND must be specified"},
+    .failure_code = child_not_run,
+    .run = run_limit,
+});
+
+}  // namespace
 }  // namespace conclave::cli

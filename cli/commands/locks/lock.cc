@@ -5,7 +5,6 @@
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 #include <memory>
-#include <ostream>
 
 #include "api/rest/names.h"
 #include "base/core/text.h"
@@ -13,48 +12,13 @@
 #include "base/run/file.h"
 #include "base/run/sleep.h"
 #include "cli/commands/child_command.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/locks/lock_claim.h"
 #include "cli/commands/locks/lock_run.h"
 #include "cli/commands/locks/lock_session.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view lock_usage =
-    R"(Usage: conclave lock [flags] PREFIX -- COMMAND [ARGUMENT...]
-       conclave lock [flags] PREFIX SHELL_COMMAND...
-
-  Runs COMMAND while holding the lock below PREFIX, so that only one such command runs at a time in
-  the whole cluster (or up to N of them, with -n=N). It waits for the lock, runs the command with
-  CONSUL_LOCK_HELD=true in its environment, and releases the lock when the command exits. If the
-  lock is lost first, because the cluster cannot be reached or the session was destroyed, the
-  command gets SIGTERM, and SIGKILL after 5 seconds, so that it does not run beside the next holder.
-  SIGINT and SIGTERM to this program end the command in the same way.
-
-  The arguments after -- are executed directly. Without --, they are joined and passed to a
-  shell.
-
-  The command also gets CONCLAVE_LOCK_FENCE (not with -n), a number that grows with every new
-  holder. Pass it to the resource that the lock protects, and have the resource refuse numbers
-  smaller than one it has seen. Then a holder that was suspended while it lost the lock does no
-  harm.
-
-      $ conclave lock backup/shop -- pg_dump -f /backup/shop shop
-      $ conclave lock -timeout=10s -child-exit-code migrate -- ./migrate.sh
-      $ conclave lock -n=3 builders -- make -j4
-
-  With -fair, waiting programs get the lock in the order in which they asked, the next one at once
-  when it is released. Fair locks are separate from locks taken without -fair: the two kinds do not
-  exclude each other. The exit code is then that of the command; 124 if another client has the lock;
-  125 if the cluster is unavailable, the lock was lost, or anything else went wrong; 126 or 127 if
-  the command cannot be started. Such a lock has no session: it lasts for -ttl, and is renewed. The
-  command is also ended if this program is killed or suspended. CONCLAVE_LOCK is the name of the
-  lock.
-
-      $ conclave lock -fair -timeout=1m deploy/shop -- ./deploy.sh
-      $ conclave lock -fair -no-wait -with=db/shop backup -- ./backup.sh
-      $ conclave lock -fair -text="$(hostname):8080" leaders/shop -- ./serve)";
 
 constexpr Nanos wait_at_once_max = std::chrono::seconds(15);
 /// Between attempts while a lock-delay is in force, as api.DefaultLockRetryTime.
@@ -279,8 +243,8 @@ Result<void> read_fair_options(const ParsedFlags& flags, LockOptions& options) {
   CONCLAVE_TRY_ASSIGN(options.prefix, api::parse_name(options.prefix, api::NameOf::lock));
   CONCLAVE_TRY_ASSIGN(options.ttl, read_lease_time(flags));
   CONCLAVE_TRY_ASSIGN(options.conflict_exit_code, read_conflict_exit_code(flags));
-  options.text = flags.value("text").value_or("");
-  options.label = flags.value("label").value_or("");
+  options.text = flags.text("text");
+  options.label = flags.text("label");
   options.with = flags.all("with");
   options.is_shared = flags.is_on("shared");
   options.waits = !flags.is_on("no-wait");
@@ -292,24 +256,21 @@ Result<void> read_fair_options(const ParsedFlags& flags, LockOptions& options) {
 
 Result<LockOptions> read_options(const ParsedFlags& flags, const Terminal& terminal) {
   LockOptions options;
-  const auto bad = [](std::string_view sentence) {
-    return fail(ErrorCode::bad_request, std::string(sentence));
-  };
   options.holders_max = parse_u64(flags.value("n").value_or("1")).value_or(0);
-  if (options.holders_max == 0) return bad("Lock holder limit must be positive");
+  if (options.holders_max == 0) return refuse("Lock holder limit must be positive");
   const auto retries = parse_u64(flags.value("monitor-retry").value_or("3"));
-  if (!retries) return bad("-monitor-retry must be a number, 0 or greater");
+  if (!retries) return refuse("-monitor-retry must be a number, 0 or greater");
   options.monitor_retries = *retries;
   const auto& words = flags.positionals();
-  if (words.size() < 2) return bad("Key prefix and child command must be specified");
+  if (words.size() < 2) return refuse("Key prefix and child command must be specified");
   options.prefix = words.front();
   if (options.prefix.starts_with('/')) options.prefix.erase(0, 1);
   CONCLAVE_TRY_ASSIGN(options.command, read_command_line(flags, terminal));
   const auto older = flags.value("try");
   CONCLAVE_TRY_ASSIGN(options.timeout,
                       parse_duration(flags.value("timeout").value_or(older.value_or("0s"))));
-  if (options.timeout < Nanos{0}) return bad("Timeout must be positive");
-  options.name = flags.value("name").value_or("");
+  if (options.timeout < Nanos{0}) return refuse("Timeout must be positive");
+  options.name = flags.text("name");
   if (options.name.empty() && !flags.is_on("fair")) {
     const auto command = words.begin() + (options.command.is_literal ? 2 : 1);
     options.name = fmt::format("Consul lock for '{}' at '{}'", fmt::join(command, words.end(), " "),
@@ -320,18 +281,20 @@ Result<LockOptions> read_options(const ParsedFlags& flags, const Terminal& termi
   options.child_exit_code = flags.is_on("child-exit-code");
   if (flags.is_on("fair")) CONCLAVE_TRY(read_fair_options(flags, options));
   for (const std::string name : fair_flags) {
-    if (!flags.is_on("fair") && !flags.value(name).value_or("").empty())
-      return bad("-" + name + " needs -fair");
+    if (!flags.is_on("fair") && !flags.text(name).empty())
+      return refuse("-" + name + " needs -fair");
   }
   return options;
 }
 
+/// Looks for the word -fair, because the flags may be too wrong to parse.
+int lock_failure_code(const Arguments& command_line) {
+  return std::ranges::count(command_line, "-fair") > 0 ? exit_not_run : exit_failed;
+}
+
 int run_under_lock(Terminal& terminal, const AgentClient& client, const LockOptions& options) {
   const auto node = client.node_name_if_allowed();
-  if (!node) {
-    terminal.err << "Error querying Consul agent: " << node.error().message << "\n";
-    return exit_failed;
-  }
+  if (!node) return complain(terminal, "Error querying Consul agent: " + node.error().message);
   int exit_code = exit_failed;
   Loop loop("lock");
   LockRun run(loop, terminal, client, options);
@@ -339,6 +302,77 @@ int run_under_lock(Terminal& terminal, const AgentClient& client, const LockOpti
   loop.run();
   return exit_code;
 }
+
+Result<int> run_lock(const Invocation& call) {
+  const bool is_fair = call.flags.is_on("fair");
+  auto options = read_options(call.flags, call.terminal);
+  if (!options)
+    return complain(call.terminal, options.error().message, is_fair ? exit_not_run : exit_failed);
+  return (is_fair ? run_under_fair_lock : run_under_lock)(call.terminal, call.client(), *options);
+}
+
+const DeclaredCommand lock_command({
+    .name = "lock",
+    .summary = "Run a command while holding a lock",
+    .synopsis = "[flags] PREFIX -- COMMAND [ARGUMENT...]\n"
+                "       conclave lock [flags] PREFIX SHELL_COMMAND...",
+    .help = R"(
+  Runs COMMAND while holding the lock below PREFIX, so that only one such command runs at a time in
+  the whole cluster (or up to N of them, with -n=N). It waits for the lock, runs the command with
+  CONSUL_LOCK_HELD=true in its environment, and releases the lock when the command exits. If the
+  lock is lost first, because the cluster cannot be reached or the session was destroyed, the
+  command gets SIGTERM, and SIGKILL after 5 seconds, so that it does not run beside the next holder.
+  SIGINT and SIGTERM to this program end the command in the same way.
+
+  The arguments after -- are executed directly. Without --, they are joined and passed to a
+  shell.
+
+  The command also gets CONCLAVE_LOCK_FENCE (not with -n), a number that grows with every new
+  holder. Pass it to the resource that the lock protects, and have the resource refuse numbers
+  smaller than one it has seen. Then a holder that was suspended while it lost the lock does no
+  harm.
+
+      $ conclave lock backup/shop -- pg_dump -f /backup/shop shop
+      $ conclave lock -timeout=10s -child-exit-code migrate -- ./migrate.sh
+      $ conclave lock -n=3 builders -- make -j4
+
+  With -fair, waiting programs get the lock in the order in which they asked, the next one at once
+  when it is released. Fair locks are separate from locks taken without -fair: the two kinds do not
+  exclude each other. The exit code is then that of the command; 124 if another client has the lock;
+  125 if the cluster is unavailable, the lock was lost, or anything else went wrong; 126 or 127 if
+  the command cannot be started. Such a lock has no session: it lasts for -ttl, and is renewed. The
+  command is also ended if this program is killed or suspended. CONCLAVE_LOCK is the name of the
+  lock.
+
+      $ conclave lock -fair -timeout=1m deploy/shop -- ./deploy.sh
+      $ conclave lock -fair -no-wait -with=db/shop backup -- ./backup.sh
+      $ conclave lock -fair -text="$(hostname):8080" leaders/shop -- ./serve)",
+    .flags =
+        {{"n", false, "maximum number of holders; more than 1 makes it a semaphore [1]"},
+         {"name", false,
+          "session name, or holder name with -fair [command and prefix; with -fair, the node]"},
+         {"timeout", false,
+          "give up if the lock is not acquired within this time, e.g. 10s [0s: never]"},
+         {"try", false, "deprecated alias of -timeout"},
+         {"monitor-retry", false,
+          "without -fair: retries, 1s apart, before an unreachable lock counts as lost [3]"},
+         {"child-exit-code", true, "exit with 2 if the command fails"},
+         {"fair", true, "wait in FIFO order, and exit with the command's exit code"},
+         {"text", false, "with -fair: value to publish while holding the lock, such as an address"},
+         {"label", false, "with -fair: the holder's name in errors and lists"},
+         {"no-wait", true, "with -fair: give up at once if the lock is taken"},
+         {"shared", true, "with -fair: share the lock with other holders that use -shared"},
+         {"with", false, "with -fair: another lock to take at the same time; can be repeated"},
+         {"ttl", false,
+          "with -fair: if this host fails, the lock is released after this time [20s]"},
+         conflict_exit_flag,
+         {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
+         {"pass-stdin", true, "pass standard input to a command that is given without --"},
+         {"verbose", true, "print each step"}},
+    .arguments = any_arguments,
+    .failure_code = lock_failure_code,
+    .run = run_lock,
+});
 
 }  // namespace
 
@@ -359,43 +393,6 @@ ProcessOptions locked_process(const LockOptions& options, const std::string& fen
     process.own_group = !open_file("/dev/tty", O_RDONLY);
   }
   return process;
-}
-
-int run_lock(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, lock_usage,
-      {{"n", false, "maximum number of holders; more than 1 makes it a semaphore [1]"},
-       {"name", false,
-        "session name, or holder name with -fair [command and prefix; with -fair, the node]"},
-       {"timeout", false,
-        "give up if the lock is not acquired within this time, e.g. 10s [0s: never]"},
-       {"try", false, "deprecated alias of -timeout"},
-       {"monitor-retry", false,
-        "without -fair: retries, 1s apart, before an unreachable lock counts as lost [3]"},
-       {"child-exit-code", true, "exit with 2 if the command fails"},
-       {"fair", true, "wait in FIFO order, and exit with the command's exit code"},
-       {"text", false, "with -fair: value to publish while holding the lock, such as an address"},
-       {"label", false, "with -fair: the holder's name in errors and lists"},
-       {"no-wait", true, "with -fair: give up at once if the lock is taken"},
-       {"shared", true, "with -fair: share the lock with other holders that use -shared"},
-       {"with", false, "with -fair: another lock to take at the same time; can be repeated"},
-       {"ttl", false, "with -fair: if this host fails, the lock is released after this time [20s]"},
-       conflict_exit_flag,
-       {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
-       {"pass-stdin", true, "pass standard input to a command that is given without --"},
-       {"verbose", true, "print each step"}},
-      arguments);
-  if (command.exit_code == exit_ok) return exit_ok;
-  const bool is_fair =
-      command.flags ? command.flags->is_on("fair") : std::ranges::count(arguments, "-fair") > 0;
-  const int exit_refused = is_fair ? exit_not_run : exit_failed;
-  if (command.exit_code) return exit_refused;
-  auto options = read_options(*command.flags, terminal);
-  if (!options) {
-    terminal.err << options.error().message << "\n";
-    return exit_refused;
-  }
-  return (is_fair ? run_under_fair_lock : run_under_lock)(terminal, *command.client, *options);
 }
 
 }  // namespace conclave::cli

@@ -57,16 +57,15 @@ class KeyClaim final : public Claim {
 
   Task<Result<bool>> still_held(std::uint64_t* index, Nanos wait) override {
     AgentTasks::Query consistent = {{.name = "consistent", .value = "", .bare = true}};
-    const auto reading = co_await read(std::move(consistent), *index, wait);
-    if (!reading) co_return std::unexpected(reading.error());
-    *index = reading->index;
-    co_return reading->entry && reading->entry->session == session_;
+    CONCLAVE_CO_TRY_ASSIGN(const auto reading, co_await read(std::move(consistent), *index, wait));
+    *index = reading.index;
+    co_return reading.entry&& reading.entry->session == session_;
   }
 
   Task<Result<void>> release() override {
     // The answer is false if it was lost already, which is fine.
-    const auto released = co_await agent_.change("PUT", path_, with_session("release"));
-    if (!released) co_return fail("failed to release lock", released.error());
+    CONCLAVE_CO_TRY(in_context("failed to release lock",
+                               co_await agent_.change("PUT", path_, with_session("release"))));
     co_return Result<void>();
   }
 
@@ -90,13 +89,12 @@ class KeyClaim final : public Claim {
   }
 
   Task<Result<Reading>> read(AgentTasks::Query query, std::uint64_t index, Nanos wait) {
-    auto found = co_await agent_.get_newer(path_, std::move(query), index, wait);
-    if (!found) co_return std::unexpected(found.error());
-    Reading reading{.entry = std::nullopt, .index = found->index, .fence = found->fence};
-    if (!found->exists) co_return reading;
-    auto entries = api::decode_body<std::vector<api::KvEntry>>(found->body);
-    if (!entries) co_return std::unexpected(entries.error());
-    if (!entries->empty()) reading.entry = std::move(entries->front());
+    CONCLAVE_CO_TRY_ASSIGN(auto found,
+                           co_await agent_.get_newer(path_, std::move(query), index, wait));
+    Reading reading{.entry = std::nullopt, .index = found.index, .fence = found.fence};
+    if (!found.exists) co_return reading;
+    CONCLAVE_CO_TRY_ASSIGN(auto entries, api::decode_body<std::vector<api::KvEntry>>(found.body));
+    if (!entries.empty()) reading.entry = std::move(entries.front());
     co_return reading;
   }
 

@@ -32,46 +32,42 @@ class SemaphoreClaim final : public Claim {
   }
 
   Task<Result<Attempt>> attempt(std::uint64_t index, Nanos wait) override {
-    auto seen = co_await list({}, &index, wait);
-    if (!seen) co_return std::unexpected(seen.error());
-    auto& holders = seen->record.holders;
+    CONCLAVE_CO_TRY_ASSIGN(auto seen, co_await list({}, &index, wait));
+    auto& holders = seen.record.holders;
     if (holders.contains(session_)) co_return Attempt{Attempt::Kind::held};
     if (holders.size() >= limit_) co_return Attempt{Attempt::Kind::taken, index};
     holders[session_] = true;
-    const auto written = co_await write(seen->record, seen->modify_index);
+    const auto written = co_await write(seen.record, seen.modify_index);
     if (!written) co_return fail("failed to update lock", written.error());
     co_return Attempt{*written ? Attempt::Kind::held : Attempt::Kind::raced};
   }
 
   Task<Result<bool>> still_held(std::uint64_t* index, Nanos wait) override {
     AgentTasks::Query consistent = {{.name = "consistent", .value = "", .bare = true}};
-    const auto seen = co_await list(std::move(consistent), index, wait);
-    if (!seen) co_return std::unexpected(seen.error());
-    co_return seen->record.holders.contains(session_);
+    CONCLAVE_CO_TRY_ASSIGN(const auto seen, co_await list(std::move(consistent), index, wait));
+    co_return seen.record.holders.contains(session_);
   }
 
   Task<Result<void>> release() override {
     for (;;) {
       std::uint64_t index = 0;
-      auto seen = co_await list({}, &index, Nanos());
-      if (!seen) co_return std::unexpected(seen.error());
-      if (seen->record.holders.erase(session_) == 0) break;
-      const auto written = co_await write(seen->record, seen->modify_index);
+      CONCLAVE_CO_TRY_ASSIGN(auto seen, co_await list({}, &index, Nanos()));
+      if (seen.record.holders.erase(session_) == 0) break;
+      const auto written = co_await write(seen.record, seen.modify_index);
       if (!written) co_return fail("failed to update lock", written.error());
       if (*written) break;
     }
-    const auto removed = co_await agent_.change("DELETE", path_of(prefix_ + session_));
-    if (!removed) co_return fail("failed to remove contender entry", removed.error());
+    CONCLAVE_CO_TRY(in_context("failed to remove contender entry",
+                               co_await agent_.change("DELETE", path_of(prefix_ + session_))));
     co_return Result<void>();
   }
 
   Task<Result<CleanUp>> clean_up() override {
     std::uint64_t index = 0;
-    const auto seen = co_await list({}, &index, Nanos());
-    if (!seen) co_return std::unexpected(seen.error());
-    if (seen->modify_index == 0) co_return CleanUp::done;
-    if (!seen->record.holders.empty()) co_return CleanUp::in_use;
-    AgentTasks::Query unchanged = {{"cas", std::to_string(seen->modify_index)}};
+    CONCLAVE_CO_TRY_ASSIGN(const auto seen, co_await list({}, &index, Nanos()));
+    if (seen.modify_index == 0) co_return CleanUp::done;
+    if (!seen.record.holders.empty()) co_return CleanUp::in_use;
+    AgentTasks::Query unchanged = {{"cas", std::to_string(seen.modify_index)}};
     const auto removed = co_await agent_.change("DELETE", path_of(key_), std::move(unchanged));
     if (!removed) co_return fail("failed to remove semaphore", removed.error());
     co_return removed->contains("true") ? CleanUp::done : CleanUp::in_use;
@@ -88,9 +84,9 @@ class SemaphoreClaim final : public Claim {
     *index = found->index;
     std::vector<api::KvEntry> entries;
     if (found->exists) {
-      auto decoded = api::decode_body<std::vector<api::KvEntry>>(found->body);
-      if (!decoded) co_return std::unexpected(decoded.error());
-      entries = std::move(*decoded);
+      CONCLAVE_CO_TRY_ASSIGN(auto decoded,
+                             api::decode_body<std::vector<api::KvEntry>>(found->body));
+      entries = std::move(decoded);
     }
     co_return read_semaphore(entries, prefix_, limit_);
   }
@@ -98,10 +94,10 @@ class SemaphoreClaim final : public Claim {
   Task<Result<bool>> write(SemaphoreRecord record, std::uint64_t modify_index) {
     AgentTasks::Query query = {{"flags", std::to_string(semaphore_flags)},
                                {"cas", std::to_string(modify_index)}};
-    const auto answer =
-        co_await agent_.change("PUT", path_of(key_), std::move(query), api::to_json(record));
-    if (!answer) co_return std::unexpected(answer.error());
-    co_return answer->contains("true");
+    CONCLAVE_CO_TRY_ASSIGN(
+        const auto answer,
+        co_await agent_.change("PUT", path_of(key_), std::move(query), api::to_json(record)));
+    co_return answer.contains("true");
   }
 
   AgentTasks& agent_;

@@ -20,11 +20,10 @@ Task<Result<void>> LockSession::create(std::string name, std::string behavior) {
   object.add("Name", name).add("TTL", format_duration(ttl)).add("Behavior", behavior);
   object.end();
   acknowledged_ = clock_.boot_now();
-  const auto answer = co_await agent_.change("PUT", "/v1/session/create", {}, std::move(body));
-  if (!answer) co_return std::unexpected(answer.error());
-  const auto created = api::decode_body<api::JsonValue>(*answer);
-  if (!created) co_return std::unexpected(created.error());
-  const api::JsonValue* id = created->find("ID");
+  CONCLAVE_CO_TRY_ASSIGN(const auto answer,
+                         co_await agent_.change("PUT", "/v1/session/create", {}, std::move(body)));
+  CONCLAVE_CO_TRY_ASSIGN(const auto created, api::decode_body<api::JsonValue>(answer));
+  const api::JsonValue* id = created.find("ID");
   if (id == nullptr || id->if_string() == nullptr) {
     co_return fail(ErrorCode::failed, "the response of /v1/session/create has no ID");
   }
@@ -55,8 +54,7 @@ Task<std::string> LockSession::keep() {
 }
 
 Task<Result<void>> LockSession::destroy() {
-  const auto done = co_await agent_.change("PUT", "/v1/session/destroy/" + id_);
-  if (!done) co_return std::unexpected(done.error());
+  CONCLAVE_CO_TRY(co_await agent_.change("PUT", "/v1/session/destroy/" + id_));
   co_return Result<void>();
 }
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
-#include <ostream>
 #include <utility>
 
 #include "api/model/lock.h"
@@ -17,32 +16,11 @@
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/commands/columns.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/locks/lock_run.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view once_usage =
-    R"(Usage: conclave once -per PERIOD [flags] NAME -- COMMAND [ARGUMENT...]
-       conclave once -list [NAME]
-       conclave once -forget NAME
-
-  Put the same line into the crontab or timer of every host. The first host in each period runs
-  COMMAND, and the others exit with 124. Periods are aligned to UTC, using the host's clock: with
-  -per 24h they start at midnight. Runs never overlap: a new run waits for the previous one.
-
-  If the command fails or its host dies, it is not run again in that period. With -retry, the other
-  hosts wait for the outcome, and the next one runs the command if it failed.
-
-  The exit code is that of the command; 124 if another host has the run; 125 if the cluster is
-  unavailable, the lock was lost, or anything else went wrong; 126 or 127 if the command cannot be
-  started. The command runs under the lock NAME, as with `conclave lock -fair`, and CONCLAVE_PERIOD
-  in its environment is the start of the period.
-
-      $ conclave once -per 24h backup/shop -- ./backup.sh
-      $ conclave once -per 1h -retry reports -- ./report.sh --hourly
-      $ conclave once -list backup/shop)";
 
 constexpr Nanos once_pause = std::chrono::milliseconds(500);
 /// How long to keep retrying while the cluster is unavailable.
@@ -98,15 +76,14 @@ class OnceRun {
     using namespace api::run_states;
     for (;;) {
       const Nanos asked_at = clock_.boot_now();
-      const auto answer = co_await request_run();
-      if (!answer) co_return std::unexpected(answer.error());
-      const std::string text(trim_spaces(answer->body));
-      if (answer->status == 200) {
+      CONCLAVE_CO_TRY_ASSIGN(const auto answer, co_await request_run());
+      const std::string text(trim_spaces(answer.body));
+      if (answer.status == 200) {
         co_return Lease{
             "/v1/lock/" + name_ + "/renew", {{"fence", text}}, options_.lock.ttl, asked_at};
       }
-      const std::string_view state = answer->header("x-conclave-run");
-      if (state.empty()) co_return std::unexpected(unexpected_response(*answer));
+      const std::string_view state = answer.header("x-conclave-run");
+      if (state.empty()) co_return fail(ErrorCode::failed, unexpected_response(answer).message);
       if (state == busy || (state == running && options_.retries)) {
         co_await await_free_lock();
         if (time_left() > Nanos{}) continue;
@@ -198,9 +175,8 @@ Result<OnceOptions> read_once_options(const ParsedFlags& flags, const Terminal& 
   CONCLAVE_TRY_ASSIGN(lock.command, read_command_line(flags, terminal));
   if (!lock.command.is_literal) return refuse("Put -- between NAME and COMMAND");
   if (!flags.value("per")) return refuse("Missing -per: the length of a period, such as 24h");
-  CONCLAVE_TRY_ASSIGN(options.per, parse_duration_with_days(*flags.value("per")));
-  CONCLAVE_TRY_ASSIGN(options.offset,
-                      parse_duration_with_days(flags.value("offset").value_or("0s")));
+  CONCLAVE_TRY_ASSIGN(options.per, parse_duration(*flags.value("per")));
+  CONCLAVE_TRY_ASSIGN(options.offset, parse_duration(flags.value("offset").value_or("0s")));
   if (options.per < std::chrono::seconds(1) || options.per > std::chrono::days(366)) {
     return refuse("-per must be between 1s and 366d");
   }
@@ -212,7 +188,7 @@ Result<OnceOptions> read_once_options(const ParsedFlags& flags, const Terminal& 
   CONCLAVE_TRY_ASSIGN(lock.timeout, parse_duration(flags.value("timeout").value_or("0s")));
   CONCLAVE_TRY_ASSIGN(lock.ttl, read_lease_time(flags));
   CONCLAVE_TRY_ASSIGN(lock.conflict_exit_code, read_conflict_exit_code(flags));
-  lock.label = flags.value("label").value_or("");
+  lock.label = flags.text("label");
   lock.verbose = flags.is_on("verbose");
   options.retries = flags.is_on("retry");
   return options;
@@ -268,29 +244,52 @@ Result<int> manage_jobs(Terminal& terminal, const AgentClient& client, const Par
   return exit_ok;
 }
 
-}  // namespace
-
-int run_once(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, once_usage,
-      {{"per", false, "the length of a period, such as 5m, 24h or 7d"},
-       {"offset", false,
-        "shift the start of periods from UTC by this much; weeks start on Thursday [0s]"},
-       {"retry", true, "take over if this period's run fails or its host dies"},
-       {"timeout", false, "give up waiting after this time [0s: when the period ends]"},
-       {"ttl", false, "if this host fails, its run is considered lost after this time [20s]"},
-       {"label", false, "this host's name in the list of runs [the agent's node]"},
-       conflict_exit_flag,
-       {"verbose", true, "print why the command was not run"},
-       {"list", true, "show the last run of each job, or the last runs of NAME"},
-       {"forget", true, "delete job NAME and its runs, so it no longer counts missed periods"}},
-      arguments);
-  if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
-  const ParsedFlags& flags = *command.flags;
-  const bool manages = flags.is_on("list") || flags.is_on("forget");
-  const Result<int> code = (manages ? manage_jobs : run_once_job)(terminal, *command.client, flags);
-  if (!code) terminal.err << code.error().message << "\n";
-  return code.value_or(manages ? exit_failed : exit_not_run);
+Result<int> run_once(const Invocation& call) {
+  const bool manages = call.flags.is_on("list") || call.flags.is_on("forget");
+  if (!manages) return run_once_job(call.terminal, call.client(), call.flags);
+  const Result<int> code = manage_jobs(call.terminal, call.client(), call.flags);
+  return code ? *code : complain(call.terminal, code.error().message);
 }
 
+const DeclaredCommand once_command({
+    .name = "once",
+    .summary = "Run a command on one host, once per period",
+    .synopsis = "-per PERIOD [flags] NAME -- COMMAND [ARGUMENT...]\n"
+                "       conclave once -list [NAME]\n"
+                "       conclave once -forget NAME",
+    .help = R"(
+  Put the same line into the crontab or timer of every host. The first host in each period runs
+  COMMAND, and the others exit with 124. Periods are aligned to UTC, using the host's clock: with
+  -per 24h they start at midnight. Runs never overlap: a new run waits for the previous one.
+
+  If the command fails or its host dies, it is not run again in that period. With -retry, the other
+  hosts wait for the outcome, and the next one runs the command if it failed.
+
+  The exit code is that of the command; 124 if another host has the run; 125 if the cluster is
+  unavailable, the lock was lost, or anything else went wrong; 126 or 127 if the command cannot be
+  started. The command runs under the lock NAME, as with `conclave lock -fair`, and CONCLAVE_PERIOD
+  in its environment is the start of the period.
+
+      $ conclave once -per 24h backup/shop -- ./backup.sh
+      $ conclave once -per 1h -retry reports -- ./report.sh --hourly
+      $ conclave once -list backup/shop)",
+    .flags = {{"per", false, "the length of a period, such as 5m, 24h or 7d"},
+              {"offset", false,
+               "shift the start of periods from UTC by this much; weeks start on Thursday [0s]"},
+              {"retry", true, "take over if this period's run fails or its host dies"},
+              {"timeout", false, "give up waiting after this time [0s: when the period ends]"},
+              {"ttl", false,
+               "if this host fails, its run is considered lost after this time [20s]"},
+              {"label", false, "this host's name in the list of runs [the agent's node]"},
+              conflict_exit_flag,
+              {"verbose", true, "print why the command was not run"},
+              {"list", true, "show the last run of each job, or the last runs of NAME"},
+              {"forget", true,
+               "delete job NAME and its runs, so it no longer counts missed periods"}},
+    .arguments = any_arguments,
+    .failure_code = child_not_run,
+    .run = run_once,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -1,32 +1,15 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
-#include <ostream>
 #include <utility>
 
 #include "api/rest/names.h"
 #include "base/run/sleep.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/locks/leased_command.h"
 
 namespace conclave::cli {
 namespace {
-
-constexpr std::string_view queue_take_usage =
-    R"(Usage: conclave queue take [flags] QUEUE -- COMMAND [ARGUMENT...]
-
-  Takes a task and runs COMMAND with the task on standard input. If the command succeeds, the task
-  is done; if it fails, the task is redelivered after a backoff. The lease is renewed while the
-  command runs. If renewal fails or this program is killed, the command is stopped, and the task is
-  redelivered when the lease expires. SIGINT, SIGTERM and SIGHUP also stop the command; the task is
-  then returned without counting an attempt, whatever the exit code.
-
-  The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
-  wrong, or another worker has taken over the task. With -all it is 0 when there are no more tasks,
-  and standard error says how many attempts failed.
-
-      $ conclave queue take -wait=1h mails -- sendmail ann@example.com
-      $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4')";
 
 constexpr Nanos take_again_after = std::chrono::seconds(1);
 /// With -all, a cluster outage is tolerated for -wait, but at least this long.
@@ -136,10 +119,9 @@ class TakeRun {
 Result<TakeOptions> read_take_options(const ParsedFlags& flags, const Terminal& terminal) {
   TakeOptions options;
   const auto& words = flags.positionals();
-  if (words.size() < 2) return refuse("QUEUE and COMMAND must be specified");
   CONCLAVE_TRY_ASSIGN(options.queue, api::parse_name(words.front(), api::NameOf::queue));
   CONCLAVE_TRY_ASSIGN(options.command, read_command_line(flags, terminal));
-  options.worker = flags.value("worker").value_or("");
+  options.worker = flags.text("worker");
   options.all = flags.is_on("all");
   CONCLAVE_TRY_ASSIGN(options.wait, parse_duration(flags.value("wait").value_or("0s")));
   CONCLAVE_TRY_ASSIGN(options.lease, parse_duration(flags.value("lease").value_or("30s")));
@@ -148,30 +130,44 @@ Result<TakeOptions> read_take_options(const ParsedFlags& flags, const Terminal& 
   return options;
 }
 
-}  // namespace
-
-int run_queue_take(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, queue_take_usage,
-      {{"all", true, "keep taking tasks until the queue is empty"},
-       {"lease", false, "if this host fails, the task is redelivered after this time [30s]"},
-       {"shell", true, "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
-       {"wait", false, "how long to wait for a task, up to 24h [0s]"},
-       {"worker", false, "worker name shown in task lists"}},
-      arguments);
-  if (command.exit_code) return command.exit_code == exit_ok ? exit_ok : exit_not_run;
-  auto options = read_take_options(*command.flags, terminal);
-  if (!options) {
-    terminal.err << options.error().message << "\n";
-    return exit_not_run;
-  }
-  terminal.out.flush();
+Result<int> run_queue_take(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(auto options, read_take_options(call.flags, call.terminal));
+  call.out.flush();
   int exit_code = exit_not_run;
   Loop loop("queue take");
-  TakeRun run(loop, terminal, *command.client, std::move(*options));
+  TakeRun run(loop, call.terminal, call.client(), std::move(options));
   loop.spawn("queue take", run.run(&exit_code));
   loop.run();
   return exit_code;
 }
 
+const DeclaredCommand queue_take_command({
+    .name = "queue take",
+    .summary = "Take a task and run a command for it",
+    .synopsis = "[flags] QUEUE -- COMMAND [ARGUMENT...]",
+    .help = R"(
+  Takes a task and runs COMMAND with the task on standard input. If the command succeeds, the task
+  is done; if it fails, the task is redelivered after a backoff. The lease is renewed while the
+  command runs. If renewal fails or this program is killed, the command is stopped, and the task is
+  redelivered when the lease expires. SIGINT, SIGTERM and SIGHUP also stop the command; the task is
+  then returned without counting an attempt, whatever the exit code.
+
+  The exit code is that of the command; 124 if there was no task in time; 125 if anything else went
+  wrong, or another worker has taken over the task. With -all it is 0 when there are no more tasks,
+  and standard error says how many attempts failed.
+
+      $ conclave queue take -wait=1h mails -- sendmail ann@example.com
+      $ conclave queue take -all -wait=24h films -- sh -c './convert > film-$CONCLAVE_TASK.mp4')",
+    .flags = {{"all", true, "keep taking tasks until the queue is empty"},
+              {"lease", false, "if this host fails, the task is redelivered after this time [30s]"},
+              {"shell", true,
+               "run the command with $SHELL or /bin/sh, unless it follows -- [true]"},
+              {"wait", false, "how long to wait for a task, up to 24h [0s]"},
+              {"worker", false, "worker name shown in task lists"}},
+    .arguments = {2, any_number, "QUEUE and COMMAND must be specified"},
+    .failure_code = child_not_run,
+    .run = run_queue_take,
+});
+
+}  // namespace
 }  // namespace conclave::cli

@@ -172,7 +172,7 @@ TEST_F(AgentCommands, catalog_services_shows_sorted_names_and_tags) {
 }
 
 TEST_F(AgentCommands, every_command_explains_itself) {
-  for (const Command& command : client_commands()) {
+  for (const Command& command : declared_commands()) {
     Arguments words;
     std::istringstream name{std::string(command.name)};
     for (std::string word; name >> word;) words.push_back(word);

@@ -25,7 +25,7 @@ class AgentShell : public testing::Test {
                       [this](const api::ClientRequest& request) { return answer(request); },
                       api::http_call,
                       [this](const std::string&) { return configuration_; }};
-    return dispatch(client_commands(), "conclave", terminal, arguments);
+    return dispatch(declared_commands(), "conclave", terminal, arguments);
   }
   std::string out() const { return out_.str(); }
   std::string err() const { return err_.str(); }

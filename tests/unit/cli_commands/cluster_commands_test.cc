@@ -30,7 +30,7 @@ class ClusterShell : public testing::Test {
                         return answer(request);
                       }};
     arguments.insert(arguments.begin(), "cluster");
-    return dispatch(client_commands(), "conclave", terminal, arguments);
+    return dispatch(declared_commands(), "conclave", terminal, arguments);
   }
 
   std::string out() const { return out_.str(); }

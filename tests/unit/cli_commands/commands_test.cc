@@ -164,7 +164,8 @@ TEST_F(Shell, reload_and_leave_say_what_they_did) {
   EXPECT_EQ(out(), "Configuration reload triggered\n");
   EXPECT_EQ(run({"leave"}), 0);
   EXPECT_EQ(out(), "Graceful leave complete\n");
-  answer_ = fail(ErrorCode::io, R"(Put "http://127.0.0.1:8500/v1/agent/leave": EOF)");
+  answer_ = fail(ErrorCode::io, Reason::connection_closed,
+                 R"(Put "http://127.0.0.1:8500/v1/agent/leave": EOF)");
   EXPECT_EQ(run({"leave"}), 0);
   EXPECT_EQ(run({"reload"}), 1);
 }

@@ -26,7 +26,7 @@ class OperatorShell : public testing::Test {
                         if (answers_.size() > 1) answers_.pop_front();
                         return next;
                       }};
-    return dispatch(client_commands(), "conclave", terminal, arguments);
+    return dispatch(declared_commands(), "conclave", terminal, arguments);
   }
   void answer(int status, std::string body) {
     answers_.clear();

@@ -32,7 +32,7 @@ class Shell : public testing::Test {
                         next_answers_.pop_front();
                         return next;
                       }};
-    return dispatch(client_commands(), "conclave", terminal, arguments);
+    return dispatch(declared_commands(), "conclave", terminal, arguments);
   }
   void answer(int status, std::string body) {
     api::ClientResponse response;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/formats/archive/archive_writer.h"
-#include "cli/offline/commands.h"
+#include "cli/commands/command.h"
 #include "daemon/snapshot/snapshot_output.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/store/memory_rows.h"
@@ -38,7 +38,10 @@ class SnapshotInspect : public testing::Test {
     std::ostringstream out;
     std::ostringstream err;
     Terminal terminal{in, out, err, {}, {}};
-    EXPECT_EQ(run_snapshot_inspect(terminal, {"-format=json", archive()}), exit_ok) << err.str();
+    EXPECT_EQ(dispatch(declared_commands(), "conclave", terminal,
+                       {"snapshot", "inspect", "-format=json", archive()}),
+              exit_ok)
+        << err.str();
     return out.str();
   }
 

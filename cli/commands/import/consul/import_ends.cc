@@ -4,29 +4,30 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 
 #include "api/acl/built_in.h"
 #include "api/codec/writer.h"
 #include "api/model/acl.h"
 #include "base/core/printable.h"
 #include "base/core/text.h"
+#include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
 
 /// The pause doubles with each attempt: 13 s in all.
-constexpr std::chrono::milliseconds first_retry_pause(100);
-constexpr int call_attempts_max = 8;
+constexpr Polling import_retries{
+    .pause = std::chrono::milliseconds(100), .pause_max = Nanos::max(), .attempts_max = 8};
 /// Deleting more than this many objects at once, if also over half, needs -allow-mass-deletion.
 constexpr std::size_t mass_deletion_min = 10;
 /// Suffix for a probe name that only a prefix rule can match.
 constexpr std::string_view any_name = "any-name-for-conclave-import";
 
 bool is_temporary(const api::ClientResponse& response) {
-  const int status = response.status;
-  return status == 429 || status == 502 || status == 503 || status == 504 ||
-         (status == 500 && response.body.contains("No cluster leader"));
+  if (response.status < 429) return false;
+  const Error error = unexpected_response(response);
+  return error.code == ErrorCode::too_many || error.code == ErrorCode::unavailable ||
+         error.reason == Reason::no_leader;
 }
 
 /// An element of the response of /v1/internal/acl/authorize.
@@ -55,16 +56,13 @@ Result<api::ClientResponse> ImportEnds::call(Side side, const std::string& metho
                                              const std::string& path, const Query& query,
                                              const std::string& body) const {
   const AgentClient& client = side == Side::from ? from_ : to_;
-  auto pause = first_retry_pause;
-  for (int attempt = 1;; ++attempt, pause *= 2) {
-    auto response = client.call(method, path, query, body);
+  const auto send = [&] { return client.call(method, path, query, body); };
+  return poll_while(import_retries, send, [&](const Result<api::ClientResponse>& response) {
     if (response && side == Side::from) has_answered_ = true;
     // Fail fast on a wrong address. Never retry a write without a response: it may have been
     // applied.
-    const bool is_transient = response ? is_temporary(*response) : has_answered_ && method == "GET";
-    if (!is_transient || attempt == call_attempts_max) return response;
-    std::this_thread::sleep_for(pause);
-  }
+    return response ? is_temporary(*response) : has_answered_ && method == "GET";
+  });
 }
 
 Result<ImportEnds::Answer> ImportEnds::read(Side side, const std::string& path, Query query) const {
@@ -73,11 +71,7 @@ Result<ImportEnds::Answer> ImportEnds::read(Side side, const std::string& path, 
       fmt::format("read {} of the {} cluster", path, side == Side::from ? "old" : "new");
   const auto index = parse_u64(response.header("x-consul-index"));
   const bool is_absent_key = response.status == 404 && index && path.starts_with("/v1/kv/");
-  if (response.status != 200 && !is_absent_key) {
-    Error error = unexpected_response(response);
-    if (response.status == 403) error.code = ErrorCode::denied;
-    return fail(doing, error);
-  }
+  if (response.status != 200 && !is_absent_key) return fail(doing, unexpected_response(response));
   if (!index && !path.starts_with("/v1/status/") && !path.starts_with("/v1/agent/")) {
     return fail(
         ErrorCode::failed,
@@ -96,8 +90,9 @@ Result<void> ImportEnds::write(const std::string& method, const std::string& pat
   if (options_.dry_run) return {};
   const auto response = call(Side::to, method, path, query, body);
   if (!response) return fail("write " + path, response.error());
-  if (response->status != 200) return fail("write " + path, unexpected_response(*response));
-  return {};
+  if (response->status == 200) return {};
+  // A sync retries a rejected write, whereas `denied` or `conflict` would end it.
+  return fail(ErrorCode::failed, "write " + path + ": " + unexpected_response(*response).message);
 }
 
 Result<bool> ImportEnds::may_read(std::string_view resource, const std::string& name) const {
@@ -110,11 +105,8 @@ Result<bool> ImportEnds::may_read(std::string_view resource, const std::string& 
   question += "]";
   CONCLAVE_TRY_ASSIGN(const auto response,
                       call(Side::from, "POST", "/v1/internal/acl/authorize", {}, question));
-  if (response.status != 200) {
-    Error error = unexpected_response(response);
-    if (response.status == 403) error.code = ErrorCode::denied;
-    return fail("check the token's permissions in the old cluster", error);
-  }
+  if (response.status != 200)
+    return fail("check the token's permissions in the old cluster", unexpected_response(response));
   CONCLAVE_TRY_ASSIGN(const auto answers, decode_answer<std::vector<Authorization>>(response.body));
   return answers.size() == 1 && answers.front().allow;
 }
@@ -122,7 +114,8 @@ Result<bool> ImportEnds::may_read(std::string_view resource, const std::string& 
 Result<ImportEnds::Visibility> ImportEnds::check_visibility(const std::string& prefix) const {
   CONCLAVE_TRY_ASSIGN(const auto self, call(Side::from, "GET", "/v1/acl/token/self"));
   const auto policies = decode_answer<OwnToken>(self.body).value_or(OwnToken{}).policies;
-  const bool is_off = self.status == 401 && self.body.contains("ACL support disabled");
+  const bool is_off =
+      self.status == 401 && unexpected_response(self).reason == Reason::acls_disabled;
   // Require the management policy to be the only one, since another policy could deny access.
   const bool manages = self.status == 200 && policies.size() == 1 &&
                        policies.front().id == api::management_policy_id;

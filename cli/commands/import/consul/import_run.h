@@ -24,5 +24,10 @@ bool is_finish_requested();
 
 /// `conclave import etcd://...` (import_etcd.cc). Returns the exit code.
 Result<int> import_from_etcd(Terminal& terminal, const ParsedFlags& flags);
+/// `conclave import zookeeper`. `import` runs it, because flags may precede the word `zookeeper`.
+extern const Command import_zookeeper_command;
+
+/// Prints that the import will retry after `error`, and returns true.
+bool announce_retry(Terminal& terminal, const Error& error);
 
 }  // namespace conclave::cli

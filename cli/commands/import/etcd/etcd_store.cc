@@ -6,6 +6,7 @@
 #include "api/etcd/errors.h"
 #include "api/etcd/interval.h"
 #include "base/core/host_port.h"
+#include "base/core/reason_text.h"
 
 namespace conclave::cli {
 namespace {
@@ -72,7 +73,7 @@ Error EtcdStore::error_of(const api::GrpcStatus& status) const {
   const bool needs_credentials = status == status_of(EtcdError::user_empty) ||
                                  status == status_of(EtcdError::permission_denied);
   const char* const hint = needs_credentials ? "; see -from-user, -from-token, -user and -token"
-                           : status.message.contains("larger than max")
+                           : reason_of_text(status.message) == Reason::value_too_large
                                ? "; the destination needs a higher etcd.max_request_bytes"
                                : "";
   return {code, address_ + ": " + status.message + hint};

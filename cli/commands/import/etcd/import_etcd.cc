@@ -4,7 +4,6 @@
 #include <chrono>
 #include <csignal>
 #include <ostream>
-#include <thread>
 #include <type_traits>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "base/run/clock.h"
 #include "cli/commands/client_flags.h"
 #include "cli/commands/import/etcd/etcd_copy.h"
+#include "cli/commands/polling.h"
 
 namespace conclave::cli {
 namespace {
@@ -30,10 +30,9 @@ Result<EtcdStore> open_store(Terminal& terminal, const ParsedFlags& flags,
   const bool is_source = !prefix.empty();
   const auto user =
       terminal.environment(is_source ? "CONCLAVE_IMPORT_FROM_USER" : "CONCLAVE_IMPORT_USER");
-  EtcdCredentials credentials{
-      .user = flags.value(prefix + "user").value_or(user.value_or("")),
-      .token = is_source ? flags.value("from-token").value_or("") : options.token,
-      .tls = options.tls};
+  EtcdCredentials credentials{.user = flags.value(prefix + "user").value_or(user.value_or("")),
+                              .token = is_source ? flags.text("from-token") : options.token,
+                              .tls = options.tls};
   TlsOptions& tls = credentials.tls;
   tls.ca_file = flags.value(prefix + "ca-file").value_or(tls.ca_file);
   tls.certificate_file = flags.value(prefix + "client-cert").value_or(tls.certificate_file);
@@ -41,16 +40,17 @@ Result<EtcdStore> open_store(Terminal& terminal, const ParsedFlags& flags,
   return EtcdStore::open(address, std::move(credentials));
 }
 
+bool is_outage(const auto& result) {
+  return !result && result.error().code == ErrorCode::unavailable;
+}
+
 /// Repeats a step while a cluster is unavailable, or its history moves on.
 template <class Step>
 std::invoke_result_t<Step&> with_retries(Terminal& terminal, Step step) {
-  for (int attempt = 1;; ++attempt) {
-    auto result = step();
-    if (result || result.error().code != ErrorCode::unavailable || attempt == etcd_attempts_max)
-      return result;
-    terminal.err << printable(result.error().message) << "; retrying" << std::endl;
-    std::this_thread::sleep_for(etcd_retry_pause);
-  }
+  const auto repeats = [&](const auto& result) {
+    return is_outage(result) && announce_retry(terminal, result.error());
+  };
+  return poll_while({.pause = etcd_retry_pause, .attempts_max = etcd_attempts_max}, step, repeats);
 }
 
 Result<void> follow_etcd(Terminal& terminal, EtcdMirror& mirror) {
@@ -60,23 +60,26 @@ Result<void> follow_etcd(Terminal& terminal, EtcdMirror& mirror) {
       << "Copying further changes. Stop the old cluster's clients, then press Ctrl-C to finish."
       << std::endl;
   std::uint64_t unreported = 0;
-  for (Nanos next_report{}; !is_finish_requested(); std::this_thread::sleep_for(follow_pause)) {
-    const Result<std::uint64_t> changes = mirror.catch_up();
-    if (!changes && changes.error().code != ErrorCode::unavailable)
-      return std::unexpected(changes.error());
-    if (!changes) {
-      terminal.err << printable(changes.error().message) << "; retrying" << std::endl;
-      std::this_thread::sleep_for(etcd_retry_pause);
-      continue;
+  Nanos next_report{};
+  const auto repeats = [&](const Result<std::uint64_t>& changes) {
+    return is_outage(changes) && !is_finish_requested() &&
+           announce_retry(terminal, changes.error());
+  };
+  const auto catch_up = [&] {
+    return poll_while({etcd_retry_pause}, [&] { return mirror.catch_up(); }, repeats);
+  };
+  const auto last = poll_while({follow_pause}, catch_up, [&](const auto& changes) {
+    unreported += changes.value_or(0);
+    if (unreported > 0 && system_clock().boot_now() >= next_report) {
+      terminal.out << fmt::format("{} copied; at revision {}",
+                                  counted(std::exchange(unreported, 0), "change"),
+                                  mirror.revision())
+                   << std::endl;
+      next_report = system_clock().boot_now() + report_period;
     }
-    unreported += *changes;
-    if (unreported == 0 || system_clock().boot_now() < next_report) continue;
-    terminal.out << fmt::format("{} copied; at revision {}",
-                                counted(std::exchange(unreported, 0), "change"), mirror.revision())
-                 << std::endl;
-    next_report = system_clock().boot_now() + report_period;
-  }
-  return {};
+    return changes && !is_finish_requested();
+  });
+  return last || is_outage(last) ? Result<void>() : std::unexpected(last.error());
 }
 
 /// The revisions at which both ends must be equal.

@@ -158,8 +158,8 @@ Result<ZooKeeperData> read_zookeeper_data(const std::string& data_dir, const std
   Progress progress(err, "Reading the log");
   for (std::size_t i = 0; i < logs.size(); ++i) {
     if (i + 1 < logs.size() && logs[i + 1].zxid <= tree.zxid() + 1) continue;
-    if (const auto done = replay_log_file(logs[i], tree, data.transactions, progress); !done)
-      return fail(logs[i].path, done.error());
+    CONCLAVE_TRY(
+        in_context(logs[i].path, replay_log_file(logs[i], tree, data.transactions, progress)));
   }
   data.last_zxid = tree.zxid();
   CONCLAVE_TRY_ASSIGN(data.content, std::move(tree).finish());

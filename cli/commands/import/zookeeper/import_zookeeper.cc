@@ -3,20 +3,17 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <chrono>
-#include <ostream>
 #include <span>
-#include <thread>
 #include <utility>
 
 #include "api/codec/writer.h"
 #include "api/zookeeper/acl.h"
 #include "api/zookeeper/path.h"
-#include "base/core/printable.h"
-#include "cli/commands/client_flags.h"
-#include "cli/commands/commands.h"
+#include "cli/commands/command.h"
 #include "cli/commands/humanize.h"
 #include "cli/commands/import/consul/import_run.h"
 #include "cli/commands/import/zookeeper/data_directory.h"
+#include "cli/commands/polling.h"
 #include "cli/commands/progress.h"
 
 namespace conclave::cli {
@@ -24,27 +21,16 @@ namespace {
 
 namespace zk = api::zookeeper;
 
-constexpr std::string_view import_zookeeper_usage =
-    R"(Usage: conclave import zookeeper [flags] DIR [LOGDIR]
-
-  Replaces the nodes and sessions behind the ZooKeeper port with those in a ZooKeeper server's
-  files. DIR is its dataDir, and LOGDIR its dataLogDir if that is another directory. The files are
-  only read. Every Stat, ACL, sequence counter and session is kept.
-
-  Import once while ZooKeeper runs. Then stop it, and import again from the server with the highest
-  zxid, which writes only what differs. The port closes every connection during an import.
-
-      $ conclave import zookeeper -dry-run /var/lib/zookeeper
-      $ conclave import zookeeper /var/lib/zookeeper)";
-
 /// Well below the server's limit, so that other writes do not wait long. A larger node goes alone.
 constexpr std::size_t zk_batch_bytes = 1 << 20;
 /// What an entry of an ACL is counted as, besides its id.
 constexpr std::size_t zk_acl_entry_bytes = 32;
 /// The pause doubles up to its maximum: 33 s in all.
-constexpr std::chrono::milliseconds zk_first_pause(100);
-constexpr std::chrono::milliseconds zk_pause_max(3000);
-constexpr int zk_attempts_max = 16;
+constexpr Polling zk_retries{.pause = std::chrono::milliseconds(100),
+                             .pause_max = std::chrono::seconds(3),
+                             .attempts_max = 16};
+constexpr std::string_view zk_directories_expected =
+    "Expected flags, then ZooKeeper's dataDir, and optionally its dataLogDir";
 
 std::size_t acl_id_bytes(const zk::ImportedNode& node) {
   std::size_t bytes = 0;
@@ -130,20 +116,15 @@ class TreeUpload {
  private:
   /// Each request of an import may be repeated, so an unknown outcome is retried too.
   Result<std::string> put_with_retries(const std::string& body) {
-    auto pause = zk_first_pause;
-    for (int attempt = 1;; ++attempt, pause = std::min(2 * pause, zk_pause_max)) {
-      auto response = client_.call("PUT", "/v1/zookeeper/import", {}, body);
-      has_answered_ = has_answered_ || response.has_value();
-      if (response && response->status == 200) return std::move(response->body);
-      const Error error = response ? unexpected_response(*response) : response.error();
+    const auto put = [&] { return client_.expect_ok("PUT", "/v1/zookeeper/import", {}, body); };
+    return poll_while(zk_retries, put, [&](const Result<std::string>& text) {
+      has_answered_ = has_answered_ || text || text.error().code != ErrorCode::io;
       // An agent that has never answered is probably at another address.
-      const bool is_transient =
-          response ? response->status == 429 || (response->status >= 500 && response->status <= 504)
-                   : has_answered_;
-      if (!is_transient || attempt == zk_attempts_max) return std::unexpected(error);
-      terminal_.err << printable(error.message) << "; retrying" << std::endl;
-      std::this_thread::sleep_for(pause);
-    }
+      if (text || !has_answered_) return false;
+      const Error& error = text.error();
+      return (!is_rejection(error) || error.code == ErrorCode::too_many) &&
+             announce_retry(terminal_, error);
+    });
   }
 
   Terminal& terminal_;
@@ -190,7 +171,7 @@ Result<void> import_zookeeper_files(Terminal& terminal, const ParsedFlags& flags
   if (done) done = upload.send_sessions(data.content.sessions);
   if (done) done = upload.send({.finishes_at = data.finishes_at});
   if (!done) {
-    if (done.error().message.contains("no import is under way")) return done;
+    if (done.error().reason == Reason::no_import) return done;
     return fail(done.error().code,
                 done.error().message + "; the port stays closed until an import has finished");
   }
@@ -201,22 +182,34 @@ Result<void> import_zookeeper_files(Terminal& terminal, const ParsedFlags& flags
   return {};
 }
 
+Result<int> run_import_zookeeper(const Invocation& call) {
+  if (call.arguments.back().starts_with('-'))
+    return complain(call.terminal, zk_directories_expected);
+  CONCLAVE_TRY(import_zookeeper_files(call.terminal, call.flags, call.client()));
+  return exit_ok;
+}
+
 }  // namespace
 
-int run_import_zookeeper(Terminal& terminal, const Arguments& arguments) {
-  auto command = begin_client_command(
-      terminal, import_zookeeper_usage,
-      {{"overwrite", true, "import even if clients have written since the last import"},
-       {"dry-run", true, "only read and check the files"}},
-      arguments);
-  if (command.exit_code) return *command.exit_code;
-  const std::vector<std::string>& words = command.flags->positionals();
-  if (words.empty() || words.size() > 2 || words.back().starts_with('-')) {
-    return complain(terminal,
-                    "Expected flags, then ZooKeeper's dataDir, and optionally its dataLogDir");
-  }
-  const Result<void> done = import_zookeeper_files(terminal, *command.flags, *command.client);
-  return done ? exit_ok : complain(terminal, "Error importing: " + printable(done.error().message));
-}
+const Command import_zookeeper_command{
+    .name = "import zookeeper",
+    .summary = "Copy the data files of a ZooKeeper server",
+    .synopsis = "[flags] DIR [LOGDIR]",
+    .help = R"(
+  Replaces the nodes and sessions behind the ZooKeeper port with those in a ZooKeeper server's
+  files. DIR is its dataDir, and LOGDIR its dataLogDir if that is another directory. The files are
+  only read. Every Stat, ACL, sequence counter and session is kept.
+
+  Import once while ZooKeeper runs. Then stop it, and import again from the server with the highest
+  zxid, which writes only what differs. The port closes every connection during an import.
+
+      $ conclave import zookeeper -dry-run /var/lib/zookeeper
+      $ conclave import zookeeper /var/lib/zookeeper)",
+    .flags = {{"overwrite", true, "import even if clients have written since the last import"},
+              {"dry-run", true, "only read and check the files"}},
+    .arguments = between(1, 2, zk_directories_expected),
+    .error_prefix = "Error importing: ",
+    .run = run_import_zookeeper,
+};
 
 }  // namespace conclave::cli

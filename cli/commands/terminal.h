@@ -1,0 +1,33 @@
+#pragma once
+
+/// Everything outside the program that a command may touch. Tests supply their own.
+
+#include <functional>
+#include <iosfwd>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/http/client.h"
+#include "base/core/result.h"
+#include "base/run/loop.h"
+
+namespace conclave::cli {
+
+struct Terminal {
+  std::istream& in;
+  std::ostream& out;
+  std::ostream& err;
+  /// An environment variable, nullopt when it is not set.
+  std::function<std::optional<std::string>(std::string_view name)> environment;
+  /// One HTTP request.
+  std::function<Result<api::ClientResponse>(const api::ClientRequest&)> http;
+  /// The same on a loop, for commands that do several things at once.
+  std::function<Task<Result<api::ClientResponse>>(Loop&, api::ClientRequest)> http_task =
+      api::http_call;
+  /// Why an agent would refuse this configuration file or directory of this host.
+  std::function<Result<void>(const std::string& path)> check_configuration = {};
+  bool is_screen = false;  ///< `out` is a terminal, not a pipe or a file.
+};
+
+}  // namespace conclave::cli

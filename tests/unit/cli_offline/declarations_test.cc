@@ -1,0 +1,118 @@
+// Tests that are generated from the declarations of cli/commands and cli/offline, which this
+// program both links. A counter replaces each command's function.
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <sstream>
+
+#include "cli/commands/command.h"
+
+namespace conclave::cli::declarations_test {
+
+std::vector<std::string> command_names() {
+  std::vector<std::string> names;
+  for (const Command& command : declared_commands()) names.push_back(command.name);
+  return names;
+}
+
+class Declaration : public testing::TestWithParam<std::string> {
+ protected:
+  Declaration() {
+    command_.run = [this](const Invocation& call) {
+      EXPECT_EQ(call.agent != nullptr, command_.needs_client);
+      ++runs_;
+      return result_;
+    };
+  }
+
+  /// Dispatches the command with its required flags, then `flags`, then `count` arguments.
+  int run(const Arguments& flags, std::size_t count) {
+    Arguments words;
+    std::istringstream name(command_.name);
+    for (std::string word; name >> word;) words.push_back(word);
+    for (const FlagSpec& flag : command_.flags) {
+      if (!flag.if_missing.empty()) words.push_back("-" + flag.name + "=x");
+    }
+    words.insert(words.end(), flags.begin(), flags.end());
+    words.insert(words.end(), count, "{word}");
+    runs_ = 0;
+    out_.str("");
+    err_.str("");
+    std::istringstream in;
+    Terminal terminal{in, out_, err_, [](std::string_view) { return std::nullopt; }, {}};
+    return dispatch({&command_, 1}, "conclave", terminal, words);
+  }
+
+  void expect_rejected(const Arguments& flags, std::size_t count) {
+    SCOPED_TRACE(testing::PrintToString(std::pair(flags, count)));
+    EXPECT_EQ(run(flags, count), command_.failure_code({}));
+    EXPECT_EQ(runs_, 0);
+    EXPECT_EQ(out_.str(), "");
+    EXPECT_GT(err_.str().size(), 1U);
+  }
+
+  static constexpr int own_code = 42;
+  Command command_ = *std::ranges::find(declared_commands(), GetParam(), &Command::name);
+  const std::size_t min_ = command_.arguments.min;
+  Result<int> result_ = own_code;
+  int runs_ = 0;
+  std::ostringstream out_;
+  std::ostringstream err_;
+};
+
+TEST_P(Declaration, its_name_hides_no_other_command) {
+  for (const Command& other : declared_commands())
+    EXPECT_FALSE(other.name.starts_with(command_.name + " ")) << other.name;
+}
+
+TEST_P(Declaration, help_describes_every_flag_and_runs_nothing) {
+  EXPECT_EQ(run({"-h"}, 0), exit_ok);
+  EXPECT_EQ(runs_, 0);
+  EXPECT_NE(command_.summary, "");
+  EXPECT_TRUE(command_.help.empty() || command_.help.starts_with("\n  "));
+  EXPECT_EQ(out_.str().contains("\n  -http-addr="), command_.needs_client);
+  std::set<std::string> names;
+  for (const FlagSpec& flag : command_.flags) {
+    EXPECT_TRUE(names.insert(flag.name).second) << flag.name;
+    EXPECT_TRUE(!flag.help.empty() && out_.str().contains(flag.help)) << flag.name;
+  }
+}
+
+TEST_P(Declaration, it_runs_only_with_a_declared_number_of_arguments) {
+  for (std::size_t count = 0; count <= 3; ++count) {
+    if (count < min_ || count > command_.arguments.max) {
+      expect_rejected({}, count);
+    } else {
+      EXPECT_EQ(run({}, count), own_code) << err_.str();
+    }
+  }
+}
+
+TEST_P(Declaration, it_runs_only_with_valid_flags) {
+  expect_rejected({"-no-such-flag"}, min_);
+  expect_rejected({"-http-addr=ftp://localhost"}, min_);
+  for (const FlagSpec& flag : command_.flags) {
+    const std::string prefix = "-" + flag.name + "=";
+    if (!flag.if_missing.empty()) expect_rejected({prefix}, min_);
+    if (!flag.choices.empty()) expect_rejected({prefix + "{other}"}, min_);
+    for (const std::string_view choice : flag.choices)
+      EXPECT_EQ(run({prefix + std::string(choice)}, min_), own_code) << choice;
+  }
+}
+
+TEST_P(Declaration, an_error_is_printed_as_one_escaped_line) {
+  result_ = refuse("a\n\x1b");
+  EXPECT_NE(command_.failure_code({}), exit_ok);
+  EXPECT_EQ(run({}, min_), command_.failure_code({}));
+  EXPECT_EQ(err_.str(), std::string(command_.error_prefix) + "a\\n\\x1b\n");
+}
+
+INSTANTIATE_TEST_SUITE_P(All, Declaration, testing::ValuesIn(command_names()));
+
+TEST(Declarations, commands_that_no_code_refers_to_are_linked) {
+  for (const char* name : {"acl token list", "kv get", "operator recover", "queue take", "why"})
+    EXPECT_EQ(std::ranges::count(command_names(), name), 1) << name;
+}
+
+}  // namespace conclave::cli::declarations_test
