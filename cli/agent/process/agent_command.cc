@@ -80,21 +80,10 @@ Result<ClusterPart> read_cluster_part(const std::string& data_dir) {
                      .token = security.token};
 }
 
-}  // namespace
-
-int run_agent(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = agent_flag_specs();
-  auto flags = parse_flags(specs, arguments);
-  if (!flags) return refuse_to_start(terminal, flags.error().message);
-  if (flags->help()) {
-    terminal.out << "Usage: conclave agent [flags]\n\n" << describe_flags(specs);
-    return exit_ok;
-  }
-  if (!flags->positionals().empty()) {
-    return refuse_to_start(terminal, "Unexpected extra argument: " + flags->positionals().front());
-  }
+int run_agent(const Invocation& call) {
+  Terminal& terminal = call.terminal;
   std::vector<GivenFlag> given;
-  for (const FlagValue& value : flags->values()) given.push_back({value.name, value.value});
+  for (const FlagValue& value : call.flags.values()) given.push_back({value.name, value.value});
   const LoadConfig load = [given](const std::string& data_dir) {
     auto loaded = load_agent_config(given, host_facts(), [&](const std::string& configured) {
       return read_cluster_part(data_dir.empty() ? configured : data_dir);
@@ -103,7 +92,8 @@ int run_agent(Terminal& terminal, const Arguments& arguments) {
     return loaded;
   };
   auto config = load("");
-  if (!config) return refuse_to_start(terminal, config.error().message, flags->is_on("log-json"));
+  if (!config)
+    return refuse_to_start(terminal, config.error().message, call.flags.is_on("log-json"));
   const bool json = config->log_json;
   if (auto unit = check_unit(terminal, *config); !unit) {
     return refuse_to_start(terminal, unit.error().message, json);
@@ -125,43 +115,51 @@ int run_agent(Terminal& terminal, const Arguments& arguments) {
   return *code;
 }
 
+int run_validate(const Invocation& call) {
+  const auto warnings =
+      validate_config_paths(call.arguments, call.flags.text("config-format"), host_facts());
+  if (!warnings)
+    return complain(call.terminal, "Config validation failed: " + warnings.error().message);
+  if (call.flags.is_on("quiet")) return exit_ok;
+  for (const std::string& warning : *warnings) call.err << warning << "\n";
+  call.out << "Configuration is valid!\n";
+  return exit_ok;
+}
+
+const DeclaredCommand validate_command({
+    .name = "validate",
+    .summary = "Check configuration files",
+    .synopsis = "[flags] FILE_OR_DIRECTORY...",
+    .help = R"(
+  Reads configuration files as an agent does and reports the first error. Nothing is
+  started.)",
+    .flags = {{"quiet", true, "print nothing if the configuration is valid"},
+              {"config-format", false,
+               "format of all files regardless of their extension: hcl or json"}},
+    .arguments = {1, any_number, "Must specify at least one config file or directory"},
+    .needs_client = false,
+    .flags_heading = "",
+    .flag_error = "{error}\n",
+    .run = run_validate,
+});
+
+}  // namespace
+
+Command agent_command() {
+  return {.name = "agent",
+          .summary = "Run an agent",
+          .flags = agent_flag_specs(),
+          .arguments = {.too_many = "==> Unexpected extra argument: {value}"},
+          .needs_client = false,
+          .flags_heading = "",
+          .flag_error = "==> {error}\n",
+          .run = run_agent};
+}
+
 Result<void> check_configuration(const std::string& path) {
   const std::array paths = {path};
   CONCLAVE_TRY(validate_config_paths(paths, "", host_facts()));
   return {};
-}
-
-int run_validate(Terminal& terminal, const Arguments& arguments) {
-  const std::vector<FlagSpec> specs = {
-      {"quiet", true, "print nothing if the configuration is valid"},
-      {"config-format", false, "format of all files regardless of their extension: hcl or json"}};
-  auto flags = parse_flags(specs, arguments);
-  if (!flags) {
-    terminal.err << flags.error().message << "\n";
-    return exit_failed;
-  }
-  if (flags->help()) {
-    terminal.out
-        << "Usage: conclave validate [flags] FILE_OR_DIRECTORY...\n\n"
-           "  Reads configuration files as an agent does and reports the first error. Nothing is\n"
-           "  started.\n\n"
-        << describe_flags(specs);
-    return exit_ok;
-  }
-  if (flags->positionals().empty()) {
-    terminal.err << "Must specify at least one config file or directory\n";
-    return exit_failed;
-  }
-  const auto warnings = validate_config_paths(
-      flags->positionals(), flags->value("config-format").value_or(""), host_facts());
-  if (!warnings) {
-    terminal.err << "Config validation failed: " << warnings.error().message << "\n";
-    return exit_failed;
-  }
-  if (flags->is_on("quiet")) return exit_ok;
-  for (const std::string& warning : *warnings) terminal.err << warning << "\n";
-  terminal.out << "Configuration is valid!\n";
-  return exit_ok;
 }
 
 }  // namespace conclave::cli

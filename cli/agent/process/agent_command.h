@@ -13,8 +13,8 @@
 
 namespace conclave::cli {
 
-CommandFunction run_agent;
-CommandFunction run_validate;
+/// main() declares this command, because its flags come from the tables of another library.
+Command agent_command();
 
 /// Why an agent would refuse this file or directory of this host, as `validate` says it.
 Result<void> check_configuration(const std::string& path);
