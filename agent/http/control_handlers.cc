@@ -6,6 +6,7 @@
 #include "agent/http/handlers.h"
 #include "agent/http/parameters.h"
 #include "api/codec/reader.h"
+#include "api/http/reason_header.h"
 #include "api/model/field.h"
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
@@ -103,7 +104,9 @@ Task<api::Response> force_leave(AgentContext* context, CallerRequest request, st
 }
 
 Task<api::Response> set_token(AgentContext* context, CallerRequest request, std::string rest) {
-  if (!is_access_on(*context)) co_return api::text_response(401, "ACL support disabled");
+  if (!is_access_on(*context))
+    co_return api::with_reason(Reason::acls_disabled,
+                               api::text_response(401, "ACL support disabled"));
   auto update = api::decode_body<TokenUpdate>(request.body);
   if (!update) co_return api::text_response(400, update.error().message);
   const std::optional<TokenUse> use = token_use_named(rest);

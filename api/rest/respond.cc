@@ -1,5 +1,6 @@
 #include "api/rest/respond.h"
 #include "api/codec/json_string.h"
+#include "api/http/reason_header.h"
 
 #include <utility>
 
@@ -23,7 +24,7 @@ Response text_response(int status, std::string text) {
 }
 
 Response error_response(const Error& error) {
-  return text_response(http_status(error.code), error.message);
+  return with_reason(error.reason, text_response(http_status(error.code), error.message));
 }
 
 Response failure_as_event(std::string_view message) {

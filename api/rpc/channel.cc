@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/core/reason_text.h"
 #include "base/net/dial.h"
 #include "base/run/clock.h"
 
@@ -11,6 +12,11 @@ namespace conclave::api {
 namespace {
 
 using Milliseconds = std::chrono::milliseconds;
+
+std::unexpected<Error> error_of(const RpcFrame& frame) {
+  const Reason reason = frame.reason != Reason::none ? frame.reason : reason_of_text(frame.bytes);
+  return fail(frame.code, reason, std::string(frame.bytes));
+}
 
 }  // namespace
 
@@ -62,9 +68,10 @@ Task<Result<RpcReply>> Channel::call(std::shared_ptr<Channel> self, RpcMethod me
     const bool is_unsent = self->outbox_.withdraw(id);
     self->outbox_.push_now({.kind = RpcFrameKind::cancel, .id = id});
     if (self->stream_ != nullptr) self->stream_->wake();
-    call.answer = fail(is_unsent ? ErrorCode::io : ErrorCode::unknown_outcome,
-                       fmt::format("rpc error calling {}: no response within {} ms", self->address_,
-                                   std::chrono::ceil<Milliseconds>(timeout).count()));
+    call.answer =
+        fail(is_unsent ? ErrorCode::io : ErrorCode::unknown_outcome, Reason::peer_unreachable,
+             fmt::format("rpc error calling {}: no response within {} ms", self->address_,
+                         std::chrono::ceil<Milliseconds>(timeout).count()));
   }
   if (!*call.answer) self->setting_->failed.add();
   co_return std::move(*call.answer);
@@ -116,6 +123,7 @@ Task<Result<void>> Channel::connect() {
   if (setting_->met) setting_->met(*other);
   stream->set_frame_limit(rpc_frame_bytes_max);
   stream_ = stream;
+  outbox_.push_now({.kind = RpcFrameKind::cancel, .id = rpc_reads_reasons_id});
   stream_->set_source([weak = weak_from_this()](std::string& out) {
     if (const auto self = weak.lock()) self->outbox_.fill(out);
   });
@@ -166,8 +174,8 @@ Result<void> Channel::take(std::string_view bytes) {
         outbox_.push({.kind = RpcFrameKind::cancel, .id = rpc_goodbye_id}, {});  // After the calls.
         stream_->wake();
       }
-      end_body(frame.id, fail(frame.code, std::string(frame.bytes)));
-      answer(frame.id, fail(frame.code, std::string(frame.bytes)));
+      end_body(frame.id, error_of(frame));
+      answer(frame.id, error_of(frame));
       return {};
     case RpcFrameKind::pong:
       return {};
@@ -216,8 +224,9 @@ void Channel::fail_all(const Error& error) {
   // Callers may make new calls when they are answered.
   for (const auto& [id, call] : std::exchange(calls_, {})) {
     const bool is_unsent = outbox_.withdraw(id);
-    call->answer = fail(is_unsent ? ErrorCode::io : ErrorCode::unknown_outcome,
-                        fmt::format("rpc error calling {}: {}", address_, error.message));
+    call->answer =
+        fail(is_unsent ? ErrorCode::io : ErrorCode::unknown_outcome, Reason::peer_unreachable,
+             fmt::format("rpc error calling {}: {}", address_, error.message));
     call->timer.cancel();
   }
   for (const auto& [id, body] : std::exchange(bodies_, {})) {

@@ -14,6 +14,7 @@ Duplex::Duplex(const std::shared_ptr<RpcSetting>& setting, RpcHandlerTable handl
   channel_->is_duplex_ = true;
   channel_->last_id_ = has_dialled ? 1 : 0;
   channel_->stream_ = stream_;
+  channel_->outbox_.push_now({.kind = RpcFrameKind::cancel, .id = rpc_reads_reasons_id});
   stream_->set_frame_limit(rpc_frame_bytes_max);
   stream_->set_meter(setting->meter());
 }

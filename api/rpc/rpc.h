@@ -38,6 +38,7 @@ enum class RpcMethod : std::uint8_t {
   backup_duty = 24,              ///< daemon/backup/assignment.h.
   replica_digest = 25,           ///< daemon/verification.
   recent_metrics = 26,           ///< daemon/trends.
+  remove_server = 27,  ///< An operator's request, passed on to the leader; daemon/members.
 };
 
 /// The caller, as it introduced itself.
@@ -50,6 +51,7 @@ struct RpcPeer {
   bool is_certified = false;
   /// It may act as a server, as far as certificates are asked for.
   bool may_serve = true;
+  bool reads_reasons = false;  ///< False for releases before 0.4.0.
 };
 
 /// Makes calls. Connections are opened when needed, reused, and closed when idle.

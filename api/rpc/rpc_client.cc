@@ -115,14 +115,16 @@ Task<Result<RpcReply>> RpcClient::call_until(std::string address, RpcMethod meth
   CONCLAVE_ASSERT_WHY(state_->setting->loop.is_here(),
                       "calls must be made on the client's event loop");
   if (state_->setting->stopped) {
-    return failed_call({ErrorCode::io, "rpc error calling " + address + ": this node is stopping"});
+    return failed_call({ErrorCode::io, "rpc error calling " + address + ": this node is stopping",
+                        Reason::peer_unreachable});
   }
   auto channel = state_->channel_to(address);
   if (channel == nullptr) {
     return failed_call(
         {ErrorCode::too_many,
          fmt::format("rpc error calling {}: too many open connections ({} other addresses)",
-                     address, state_->setting->options.addresses_max)});
+                     address, state_->setting->options.addresses_max),
+         Reason::peer_unreachable});
   }
   return Channel::call(std::move(channel), method, std::move(body), timeout, std::move(cancel));
 }

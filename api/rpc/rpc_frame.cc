@@ -19,6 +19,9 @@ constexpr std::array wire_codes = {
     ErrorCode::exists,      ErrorCode::conflict,
 };
 
+/// Added to an error's code if a byte with its Reason follows.
+constexpr std::uint8_t reason_follows = 0x80;
+
 std::uint8_t wire_code(ErrorCode code) {
   const auto at = std::ranges::find(wire_codes, code);
   CONCLAVE_ASSERT_WHY(at != wire_codes.end(), "every error code must have a wire number");
@@ -63,7 +66,11 @@ void append_rpc_frame(std::string& out, const RpcFrame& frame) {
   if (has_id(frame.kind)) append_varint(out, frame.id);
   if (frame.kind == RpcFrameKind::call) append_u8(out, static_cast<std::uint8_t>(frame.method));
   if (has_size(frame.kind)) append_varint(out, frame.size);
-  if (frame.kind == RpcFrameKind::error) append_u8(out, wire_code(frame.code));
+  if (frame.kind == RpcFrameKind::error) {
+    const bool has_reason = frame.reason != Reason::none;
+    append_u8(out, wire_code(frame.code) | (has_reason ? reason_follows : 0));
+    if (has_reason) append_u8(out, std::to_underlying(frame.reason));
+  }
   if (has_bytes(frame.kind)) out.append(frame.bytes);
   seal_frame(out, begin, 0);
 }
@@ -78,7 +85,11 @@ Result<RpcFrame> decode_rpc_frame(std::string_view body) {
   if (has_id(frame.kind)) frame.id = in.varint();
   if (frame.kind == RpcFrameKind::call) frame.method = static_cast<RpcMethod>(in.u8());
   if (has_size(frame.kind)) frame.size = in.varint();
-  if (frame.kind == RpcFrameKind::error) frame.code = error_code(in.u8());
+  if (frame.kind == RpcFrameKind::error) {
+    const std::uint8_t code = in.u8();
+    frame.code = error_code(code % reason_follows);
+    if (code >= reason_follows) frame.reason = static_cast<Reason>(in.u8());
+  }
   frame.bytes = in.rest();
   if (!in.ok() || !is_sound(frame)) {
     return fail(ErrorCode::corrupt, "the peer sent a malformed frame");

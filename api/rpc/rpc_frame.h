@@ -36,6 +36,10 @@ inline constexpr std::uint64_t rpc_window_bytes = std::uint64_t{256} * 1024;
 /// frame with it replies that no more calls follow. Nodes of 0.2.0 and earlier ignore both.
 inline constexpr std::uint64_t rpc_goodbye_id = 0;
 
+/// No call has this ID either. A cancel frame with it says that the caller can decode reasons.
+/// Nodes before 0.4.0 ignore that frame.
+inline constexpr std::uint64_t rpc_reads_reasons_id = UINT64_MAX;
+
 struct RpcFrame {
   RpcFrameKind kind = RpcFrameKind::ping;
   std::uint64_t id = 0;    ///< Of the call; ascends on a connection, from 1.
@@ -43,6 +47,7 @@ struct RpcFrame {
   std::uint64_t size = 0;  ///< Of the whole request, reply or body; or of the window.
   ErrorCode code = ErrorCode::failed;
   std::string_view bytes;  ///< A piece, or an error's sentence.
+  Reason reason = Reason::none;
 };
 
 /// Appends a whole frame.

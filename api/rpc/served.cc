@@ -30,6 +30,7 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::backup_duty:
     case RpcMethod::replica_digest:
     case RpcMethod::recent_metrics:
+    case RpcMethod::remove_server:
     case RpcMethod::bootstrap:
     case RpcMethod::snapshot_file:
     case RpcMethod::pass_security:
@@ -120,6 +121,7 @@ Result<void> Served::take(std::string_view bytes) {
       return begin(frame);
     case RpcFrameKind::cancel:
       if (frame.id == rpc_goodbye_id) may_call_ = false;
+      if (frame.id == rpc_reads_reasons_id) peer_.reads_reasons = true;
       if (auto given_up = running_.extract(frame.id)) given_up.mapped()->abandon();
       inbox_.drop(frame.id);
       outbox_.withdraw(frame.id);
@@ -197,7 +199,8 @@ void Served::reply(std::uint64_t id, Result<std::string> result) {
   if (running_.erase(id) == 0 || !stream_->is_open()) return;
   const RpcOptions& options = setting_->options;
   if (!result) {
-    return refuse_call(id, result.error().code, std::move(result.error().message));
+    return refuse_call(id, result.error().code, std::move(result.error().message),
+                       result.error().reason);
   }
   if (result->size() > options.body_bytes_max) {
     return refuse_call(id, ErrorCode::too_large,
@@ -279,9 +282,13 @@ void Served::send_piece(const RpcFrame& head, std::string bytes, DepartingBody& 
   stream_->wake();
 }
 
-void Served::refuse_call(std::uint64_t id, ErrorCode code, std::string text) {
+void Served::refuse_call(std::uint64_t id, ErrorCode code, std::string text, Reason reason) {
   text.resize(std::min(text.size(), rpc_piece_bytes_max));
-  outbox_.push_now({.kind = RpcFrameKind::error, .id = id, .code = code, .bytes = text});
+  outbox_.push_now({.kind = RpcFrameKind::error,
+                    .id = id,
+                    .code = code,
+                    .bytes = text,
+                    .reason = peer_.reads_reasons ? reason : Reason::none});
   stream_->wake();
 }
 

@@ -57,12 +57,13 @@ class Served : public std::enable_shared_from_this<Served> {
                               std::shared_ptr<CallEnd> end);
   Task<bool> wait_for_room(DepartingBody* body);
   void send_piece(const RpcFrame& head, std::string bytes, DepartingBody& body);
-  void refuse_call(std::uint64_t id, ErrorCode code, std::string text);
+  void refuse_call(std::uint64_t id, ErrorCode code, std::string text,
+                   Reason reason = Reason::none);
 
   const std::shared_ptr<RpcSetting> setting_;
   const std::shared_ptr<const RpcHandlerTable> handlers_;
   const std::shared_ptr<FramedStream> stream_;
-  const RpcPeer peer_;
+  RpcPeer peer_;
   Outbox outbox_;
   Inbox inbox_;
   std::map<std::uint64_t, std::shared_ptr<CallEnd>> running_;  ///< Calls whose caller waits.

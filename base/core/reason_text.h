@@ -1,7 +1,7 @@
 #pragma once
 
-/// Recovers the Reason of an error that arrived as text alone, from a release before 0.4.0 or from
-/// Consul. This is the only place that matches on the wording of an error.
+/// Reasons as text: their names in the HTTP API, and the wording that stands for them where an
+/// error has no name.
 
 #include <string_view>
 
@@ -9,6 +9,18 @@
 
 namespace conclave {
 
+/// The value of the header X-Conclave-Reason; "" if the API has no name for the reason.
+std::string_view reason_name(Reason reason);
+/// Reason::none for an unknown name.
+Reason reason_named(std::string_view name);
+
+/// Recovers the reason of an error in a format that has only its text: a response of Consul or of a
+/// release before 0.4.0, or a stored outcome. This is the only place that matches on wording.
 Reason reason_of_text(std::string_view text);
+
+/// Consul's clients match on this text.
+inline std::unexpected<Error> no_leader() {
+  return fail(ErrorCode::no_leader, Reason::no_leader, "No cluster leader");
+}
 
 }  // namespace conclave

@@ -7,6 +7,7 @@
 #include "api/model/agent_catalog.h"
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
+#include "base/core/reason_text.h"
 #include "base/run/clock.h"
 #include "base/run/run_on.h"
 #include "base/run/sleep.h"
@@ -65,7 +66,7 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   with->writes += write;
   if (may_go_elsewhere && !co_await find_leader(&with->main, &with->replica)) {
     with->writes -= write;
-    co_return fail(ErrorCode::io, std::string(api::no_cluster_leader));
+    co_return fail(ErrorCode::io, Reason::no_leader, std::string(api::no_cluster_leader));
   }
   // A request from a server is served here; one from an agent may be forwarded to the leader.
   if (call.node.empty()) call.request.headers.push_back({std::string(forwarded_mark), "1"});
@@ -119,7 +120,7 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
     if (system_clock().boot_now() >= deadline) break;
     co_await sleep_for(loop_, leader_poll_interval);
   }
-  co_return api::error_response({ErrorCode::no_leader, "No cluster leader"});
+  co_return api::error_response(no_leader().error());
 }
 
 Task<Result<api::Response>> LeaderForwarder::ask(std::string address, api::Request request,

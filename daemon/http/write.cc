@@ -10,7 +10,6 @@
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/assert.h"
-#include "base/core/reason_text.h"
 #include "base/core/text.h"
 #include "daemon/http/parameters.h"
 #include "daemon/state/kv.h"
@@ -117,14 +116,15 @@ Result<Command> with_time(const api::Request& request, Command command) {
 
 api::Response fenced_refusal(const Outcome& outcome) {
   const std::string& what = outcome.txn_errors.front().what;
-  const Reason reason = reason_of_text(what);
+  const Reason reason = outcome.txn_errors.front().reason;
   // The same answer as for the write without a fence.
   if (reason == Reason::index_mismatch || reason == Reason::key_not_found) {
     return api::json_response("false");
   }
-  if (what.contains(" is mirrored from datacenter ")) return api::text_response(409, what);
-  if (reason == Reason::lock_not_held) return api::text_response(409, what + "\n");
-  return api::error_response({ErrorCode::failed, what});
+  if (reason == Reason::mirrored) return api::error_response({ErrorCode::conflict, what, reason});
+  if (reason == Reason::lock_not_held)
+    return api::error_response({ErrorCode::conflict, what + "\n", reason});
+  return api::error_response({ErrorCode::failed, what, reason});
 }
 
 }  // namespace conclave::daemon

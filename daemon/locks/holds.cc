@@ -62,8 +62,14 @@ class LocalLockCalls final : public api::LockCalls {
     requester_.audit = nullptr;  // The audit entry lives only as long as the request.
     const auto outcome = co_await commit(&context_, &requester, std::move(command));
     if (!outcome) {
-      if (outcome.error().message != invalid_session_text(lease))
+      if (outcome.error().reason != Reason::session_not_found)
         co_return std::unexpected(outcome.error());
+      // Either the client's own session has ended, or the lease has.
+      if (hold.is_lasting && !take.session.empty()) {
+        CONCLAVE_CO_TRY(co_await await_barrier(&context_, &requester, {}));
+        if (!can_keep_holds(whole_state(context_).rows(), take.session))
+          co_return std::unexpected(outcome.error());
+      }
       co_return fail(ErrorCode::not_found, "the lease of this connection has expired");
     }
     if (outcome->fence == 0) {

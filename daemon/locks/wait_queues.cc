@@ -193,7 +193,7 @@ class WaitQueue : public std::enable_shared_from_this<WaitQueue> {
   static Task<void> give_back(AccessContext* context, std::string queue, Outcome taken) {
     co_await commit_as_server(context, {.body = ChangeTask{.verb = TaskVerb::leave,
                                                            .queue = std::move(queue),
-                                                           .task = taken.fence,
+                                                           .task = taken.task_number(),
                                                            .taken = taken.revision},
                                         .request_id = {}});
   }
@@ -266,18 +266,19 @@ Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken) {
     CONCLAVE_CO_TRY(co_await await_barrier(context, nullptr, api::ReadOptions{}));
   }
   const ReadSnapshot snapshot = whole_state(*context);
-  const auto task = find_task(snapshot.rows(), taken.fence);
+  const auto task = find_task(snapshot.rows(), taken.task_number());
   if (!task || task->state != TaskState::taken || task->taken != taken.revision) {
     co_return fail(ErrorCode::conflict,
                    "the task that this request took has since been requeued or finished");
   }
-  co_return TakenTask{.id = taken.fence,
+  co_return TakenTask{.id = taken.task_number(),
                       .attempt = taken.revision,
-                      .body = read_task_body(snapshot.rows(), taken.fence)};
+                      .body = read_task_body(snapshot.rows(), taken.task_number())};
 }
 
 std::unexpected<Error> no_task(const std::string& queue) {
-  return fail(ErrorCode::not_found, "queue " + in_quotes(queue) + " has no ready tasks");
+  return fail(ErrorCode::not_found, Reason::queue_rejected,
+              "queue " + in_quotes(queue) + " has no ready tasks");
 }
 
 }  // namespace conclave::daemon

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/model/record.h"
+#include "daemon/command/outcome_reasons.h"
 #include "daemon/replica/leader_calls.h"
 #include "daemon/replica/proposer.h"
 
@@ -38,7 +39,16 @@ Error never_answered() {
 }
 
 Error error_in(const ProposeAnswer& answer) {
-  return {to_error_code(answer.refusal), answer.message};
+  return {to_error_code(answer.refusal), answer.message, answer.reason};
+}
+
+ProposeAnswers with_reasons(ProposeAnswers all) {
+  if (all.has_reasons) return all;
+  for (ProposeAnswer& answer : all.answers) {
+    answer.reason = reason_of_text(answer.message);
+    answer.outcome = std::move(answer.outcome).transform(with_reasons_from_text);
+  }
+  return all;
 }
 
 Result<ProposeAnswers> read_answers(const Result<std::string>& reply, std::size_t expected) {
@@ -48,7 +58,7 @@ Result<ProposeAnswers> read_answers(const Result<std::string>& reply, std::size_
   if (!reply && reply.error().code != ErrorCode::corrupt) return std::unexpected(reply.error());
   if (reply) {
     Result<ProposeAnswers> answers = api::decode_record<ProposeAnswers>(*reply);
-    if (answers && answers->answers.size() == expected) return answers;
+    if (answers && answers->answers.size() == expected) return with_reasons(*std::move(answers));
   }
   // The call was sent, so an unreadable reply leaves the outcome unknown.
   return fail(ErrorCode::unknown_outcome,

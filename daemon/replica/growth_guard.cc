@@ -57,7 +57,7 @@ Result<void> GrowthGuard::admit(const Command& command, std::uint64_t bytes) {
   const auto refusal = refusal_ ? refusal_ : judge();
   if (!refusal) return {};
   grown_bytes_ -= bytes;
-  return fail(ErrorCode::failed, "write refused: " + *refusal);
+  return fail(ErrorCode::failed, Reason::no_space, "write refused: " + *refusal);
 }
 
 }  // namespace conclave::daemon

@@ -70,21 +70,24 @@ struct ProposeAnswer {
   std::optional<Outcome> outcome;
   Refusal refusal = Refusal::no_leader;
   std::string message;
+  Reason reason = Reason::none;
 
   static constexpr auto fields() {
     using api::field;
-    return api::FieldTable{field(1, "Outcome", &ProposeAnswer::outcome),
-                           field(2, "Refusal", &ProposeAnswer::refusal),
-                           field(3, "Message", &ProposeAnswer::message)};
+    return api::FieldTable{
+        field(1, "Outcome", &ProposeAnswer::outcome), field(2, "Refusal", &ProposeAnswer::refusal),
+        field(3, "Message", &ProposeAnswer::message), field(4, "Reason", &ProposeAnswer::reason)};
   }
 };
 
 /// One for each command, in their order.
 struct ProposeAnswers {
   std::vector<ProposeAnswer> answers;
+  bool has_reasons = false;  ///< False if the leader or the caller is older than 0.4.0.
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "Answers", &ProposeAnswers::answers)};
+    return api::FieldTable{api::field(1, "Answers", &ProposeAnswers::answers),
+                           api::field(2, "HasReasons", &ProposeAnswers::has_reasons)};
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include "api/model/record.h"
 #include "base/core/assert.h"
+#include "daemon/command/outcome_reasons.h"
 
 namespace conclave::daemon {
 namespace {
@@ -41,6 +42,7 @@ class PeerCalls::Batch {
       }
     } else {
       answer.refusal = to_refusal(result.error().code);
+      answer.reason = result.error().reason;
       answer.message = std::move(result).error().message;
     }
     CONCLAVE_ASSERT(open_ > 0);
@@ -58,15 +60,15 @@ class PeerCalls::Batch {
 };
 
 void PeerCalls::connect(api::RpcHandlers& handlers) {
-  handlers.add(api::RpcMethod::propose, [this](const api::RpcPeer&, std::string body) {
-    return answer_propose(std::move(body));
+  handlers.add(api::RpcMethod::propose, [this](const api::RpcPeer& peer, std::string body) {
+    return answer_propose(std::move(body), peer.reads_reasons);
   });
   handlers.add(api::RpcMethod::read_index, [this](const api::RpcPeer&, std::string body) {
     return answer_read_index(std::move(body));
   });
 }
 
-Task<Result<std::string>> PeerCalls::answer_propose(std::string body) {
+Task<Result<std::string>> PeerCalls::answer_propose(std::string body, bool with_reasons) {
   Result<ProposeCall> call = api::decode_record<ProposeCall>(body);
   if (!call || call->commands.empty()) {
     co_return fail(ErrorCode::bad_request, "the request contains no commands");
@@ -81,8 +83,15 @@ Task<Result<std::string>> PeerCalls::answer_propose(std::string body) {
   auto waiting = boost::asio::async_initiate<const boost::asio::use_awaitable_t<Executor>,
                                              void(Result<ProposeAnswers>)>(
       std::move(initiate), boost::asio::use_awaitable_t<Executor>{}, std::move(*call));
-  const Result<ProposeAnswers> answers = co_await std::move(waiting);
+  Result<ProposeAnswers> answers = co_await std::move(waiting);
   if (!answers) co_return std::unexpected(answers.error());
+  answers->has_reasons = with_reasons;
+  if (!with_reasons) {
+    for (ProposeAnswer& answer : answers->answers) {
+      answer.reason = Reason::none;
+      answer.outcome = std::move(answer.outcome).transform(without_reasons);
+    }
+  }
   co_return api::encode_record(*answers);
 }
 

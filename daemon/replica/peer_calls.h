@@ -22,7 +22,7 @@ class PeerCalls {
  private:
   class Batch;
 
-  Task<Result<std::string>> answer_propose(std::string body);
+  Task<Result<std::string>> answer_propose(std::string body, bool with_reasons);
   void accept(ProposeCall call, Caller<ProposeAnswers> caller);
   Task<Result<std::string>> answer_read_index(std::string body);
 

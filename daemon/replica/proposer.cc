@@ -10,6 +10,7 @@
 
 #include "api/model/record.h"
 #include "base/core/assert.h"
+#include "base/core/reason_text.h"
 #include "base/run/log.h"
 #include "daemon/state/state_machine.h"
 
@@ -34,8 +35,8 @@ std::uint64_t level_of(const ProposedEntry& entry) {
   return level;
 }
 
-/// The error for a proposal dropped from the queue. Uses `text` only if nothing was applied.
-Error undone_error(const Proposal& proposal, const char* text) {
+/// The error for a proposal dropped from the queue. Returns `undone` only if nothing was applied.
+Error undone_error(const Proposal& proposal, Error undone) {
   if (proposal.first_outcome) {
     return {ErrorCode::unknown_outcome,
             "leadership was lost during a multi-step delete: the next leader will complete it"};
@@ -45,7 +46,7 @@ Error undone_error(const Proposal& proposal, const char* text) {
             "the leader was lost before it responded and no new leader was found in time; the "
             "write may or may not have been applied: retry with the same request id"};
   }
-  return {ErrorCode::no_leader, text};
+  return undone;
 }
 
 }  // namespace
@@ -147,7 +148,7 @@ Result<void> Proposer::admit_level(std::uint64_t needed) const {
   if (context_.feature_level >= needed) return {};
   if (feature_wanted_) feature_wanted_(needed);
   return fail(
-      ErrorCode::failed,
+      ErrorCode::failed, Reason::feature_level_too_low,
       "write refused: not every server is known to run a version that supports this operation");
 }
 
@@ -266,7 +267,7 @@ void Proposer::expire_proposals(Nanos now) {
   if (!answers) {
     auto late = [now](const Proposal& proposal) { return proposal.deadline <= now; };
     for (Proposal& proposal : proposals_.remove_queued(late)) {
-      Error error = undone_error(proposal, "No cluster leader");
+      Error error = undone_error(proposal, no_leader().error());
       refuse(std::move(proposal), std::move(error));
     }
   }
@@ -283,7 +284,8 @@ void Proposer::refuse_outdated() {
     return proposal.office != raft::Term{} && (!leads || proposal.office != term);
   };
   for (Proposal& proposal : proposals_.remove_queued(outdated)) {
-    Error error = undone_error(proposal, "this server is no longer the leader");
+    Error error =
+        undone_error(proposal, {ErrorCode::no_leader, "this server is no longer the leader"});
     refuse(std::move(proposal), std::move(error));
   }
 }

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/core/reason_text.h"
 #include "base/core/text.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
@@ -51,9 +50,8 @@ Task<Result<Outcome>> propose(AccessContext* context, Command&& command) {
 Result<Outcome> refusal_or(Result<Outcome> outcome) {
   if (outcome.has_value() && !outcome->error.empty()) {
     const ErrorCode code = outcome->is_conflict ? ErrorCode::conflict : ErrorCode::failed;
-    outcome = fail(code, std::move(outcome->error));
+    outcome = fail(code, outcome->reason, std::move(outcome->error));
   }
-  if (!outcome.has_value()) outcome.error().reason = reason_of_text(outcome.error().message);
   return outcome;
 }
 

@@ -173,6 +173,12 @@ KvRefusal write_kv(Step& step, const KvOp& op) {
   }
 }
 
+Reason refusal_reason(KvRefusal refusal) {
+  if (refusal == KvRefusal::stale) return Reason::index_mismatch;
+  if (refusal == KvRefusal::no_entry) return Reason::key_not_found;
+  return refusal == KvRefusal::unknown_session ? Reason::session_not_found : Reason::none;
+}
+
 std::string refusal_error(const KvOp& op, KvRefusal refusal) {
   switch (refusal) {
     case KvRefusal::no_key:
@@ -243,12 +249,14 @@ void arm_lock_delay(Step& step, const std::string& key, std::uint64_t until_ms) 
 Outcome apply(const KvOp& op, const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   Step step(rows, time);
   if (std::string error = mirror_objection(rows, op); !error.empty()) {
-    return step.finish({.error = std::move(error), .is_conflict = true}, changes);
+    return step.finish({.error = std::move(error), .is_conflict = true, .reason = Reason::mirrored},
+                       changes);
   }
   // Every check comes before the first write, so no overlay is needed.
   const KvRefusal refusal = write_kv(step, op);
   Outcome outcome;
   outcome.error = refusal_error(op, refusal);
+  if (!outcome.error.empty()) outcome.reason = refusal_reason(refusal);
   outcome.done = refusal == KvRefusal::none;
   run_removals(step);
   if (outcome.done && op.verb == KvVerb::lock) {

@@ -52,6 +52,7 @@ std::string mirror_objection(const ReadRows& rows, const KvOp& op);
 
 /// The error text if the request itself was wrong; "" if only its condition did not hold.
 std::string refusal_error(const KvOp& op, KvRefusal refusal);
+Reason refusal_reason(KvRefusal refusal);
 
 /// Deletes an entry with that session and that end: row, tombstone, lock, deadline.
 void erase_entry(Step& step, const std::string& key, const std::string& session,

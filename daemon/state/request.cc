@@ -1,6 +1,7 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/command/outcome_reasons.h"
 #include "daemon/state/commands.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
@@ -46,13 +47,13 @@ void forget_oldest(Rows& rows, Meta& meta, std::uint64_t now_ms) {
 std::optional<Outcome> stored_outcome(const ReadRows& rows, const std::string& request_id) {
   const auto request = read_row<RequestRow>(rows, request_key(request_id));
   if (!request) return std::nullopt;
-  return decode_row<Outcome>(request->outcome);
+  return with_reasons_from_text(decode_row<Outcome>(request->outcome));
 }
 
 void store_outcome(Rows& rows, const std::string& request_id, const Outcome& outcome,
                    const ApplyTime& time) {
   Meta meta = read_meta(rows);
-  std::string record = api::encode_record(outcome);
+  std::string record = api::encode_record(without_reasons(outcome));
   if (record.size() > request_outcome_bytes_max) {
     record = api::encode_record(without_results(outcome));
   }

@@ -67,7 +67,8 @@ Outcome apply(const Command& command, const ApplyTime& time, Rows& rows, ChangeS
     if (!command.lock.empty() && !find_holder(rows, command.lock, command.fence)) {
       return {.error = not_held_text(command.lock, command.fence),
               .revision = stored_revision(rows),
-              .is_conflict = true};
+              .is_conflict = true,
+              .reason = Reason::lock_not_held};
     }
     return visit_body([&](const auto& body) { return apply(body, with_author, rows, changes); },
                       command.body);

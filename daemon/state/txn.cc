@@ -53,8 +53,8 @@ class Collector {
     catalog_results_.push_back(std::move(result));
   }
   bool is_full() const { return places() >= txn_results_max || bytes_ >= txn_results_bytes_max; }
-  void error(std::uint64_t op_index, std::string what) {
-    errors_.push_back({.op_index = op_index, .what = std::move(what)});
+  void error(std::uint64_t op_index, std::string what, Reason reason = Reason::none) {
+    errors_.push_back({.op_index = op_index, .what = std::move(what), .reason = reason});
   }
   bool has_errors() const { return !errors_.empty(); }
 
@@ -144,11 +144,12 @@ void read_one(const ReadRows& rows, const KvOp& op, std::uint64_t op_index, Coll
   if (op.key.empty()) return collector.error(op_index, "Must provide key");
   if (op.verb == KvVerb::check_fence) {
     if (find_holder(rows, op.key, op.index)) return;
-    return collector.error(op_index, not_held_text(op.key, op.index));
+    return collector.error(op_index, not_held_text(op.key, op.index), Reason::lock_not_held);
   }
   const auto entry = find_kv(rows, op.key);
   if (std::string what = failed_check(op, entry); !what.empty()) {
-    return collector.error(op_index, std::move(what));
+    return collector.error(op_index, std::move(what),
+                           op.verb == KvVerb::get ? Reason::key_not_found : Reason::none);
   }
   const bool with_value = op.verb == KvVerb::get || op.verb == KvVerb::get_or_empty;
   if (entry) {
@@ -160,7 +161,7 @@ void read_one(const ReadRows& rows, const KvOp& op, std::uint64_t op_index, Coll
 
 void write_one(Step& step, const KvOp& op, std::uint64_t op_index, Collector& collector) {
   if (std::string error = mirror_objection(step.rows(), op); !error.empty()) {
-    return collector.error(op_index, std::move(error));
+    return collector.error(op_index, std::move(error), Reason::mirrored);
   }
   KvRefusal refusal = write_kv(step, op);
   run_removals(step);
@@ -169,7 +170,7 @@ void write_one(Step& step, const KvOp& op, std::uint64_t op_index, Collector& co
     refusal = KvRefusal::too_many_keys;
   }
   if (refusal != KvRefusal::none) {
-    return collector.error(op_index, refused_write(op, refusal));
+    return collector.error(op_index, refused_write(op, refusal), refusal_reason(refusal));
   }
   if (op.verb == KvVerb::remove || op.verb == KvVerb::remove_cas || is_about_a_tree(op.verb)) {
     return;

@@ -44,7 +44,7 @@ Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* cl
   if (lease && lease->is_long()) {
     const EtcdChange change = EtcdRenew{request.id};
     const auto outcome = co_await commit_change(keyspace, client, &change);
-    if (!outcome && outcome.error() != status_of(EtcdError::lease_not_found))
+    if (!outcome && outcome.error().code != GrpcCode::not_found)
       co_return std::unexpected(outcome.error());
     is_renewed = outcome.has_value();
   } else if (lease) {

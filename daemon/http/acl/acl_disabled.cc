@@ -3,13 +3,15 @@
 #include <string>
 #include <vector>
 
+#include "api/http/reason_header.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 
 namespace conclave::daemon {
 
 Task<api::Response> acl::disabled(ServerContext*, Requester, api::Request, std::string) {
-  return answered(api::text_response(401, "ACL support disabled"));
+  return answered(
+      api::with_reason(Reason::acls_disabled, api::text_response(401, "ACL support disabled")));
 }
 
 Task<api::Response> acl::removed(ServerContext*, Requester, api::Request request, std::string) {

@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "api/codec/writer.h"
+#include "api/http/reason_header.h"
 #include "base/core/text.h"
 #include "base/core/utc.h"
 #include "base/run/sleep.h"
@@ -29,7 +30,9 @@ namespace {
 constexpr Nanos acl_poll_interval = std::chrono::milliseconds(200);
 constexpr ReadStyle acl_style{};
 
-api::Response disabled() { return api::text_response(401, "ACL support disabled"); }
+api::Response disabled() {
+  return api::with_reason(Reason::acls_disabled, api::text_response(401, "ACL support disabled"));
+}
 
 /// The result of one ACL read.
 struct AclFound {

@@ -6,6 +6,7 @@
 
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
+#include "api/http/reason_header.h"
 #include "api/http/target.h"
 #include "api/model/operator.h"
 #include "base/core/parse_bool.h"
@@ -70,8 +71,9 @@ std::vector<std::string> sharers_of_keys(const ServerContext& context,
 Task<Result<std::string>> ask_for_keys(ServerContext* context, api::Request request) {
   const Nanos deadline = context->clock.boot_now() + agents_wait_max;
   for (;;) {
-    auto body = co_await body_of(co_await context->ask_self(request), keyring_bytes_max);
-    const bool is_early = !body && body.error().message.contains("not all agents have the key");
+    api::Response response = co_await context->ask_self(request);
+    const bool is_early = api::reason_of(response) == Reason::key_not_distributed;
+    auto body = co_await body_of(std::move(response), keyring_bytes_max);
     if (!is_early || context->clock.boot_now() >= deadline) co_return body;
     co_await sleep_for(context->loop, std::chrono::seconds(1));
   }

@@ -242,8 +242,12 @@ Outcome arrive(Step& step, const TakeLock& command, std::vector<std::string> loc
 }  // namespace
 
 Outcome take_lock(Step& step, const TakeLock& command) {
-  if (std::string error = lock_error(step.rows(), command); !error.empty()) {
+  if (std::string error = lock_error(command); !error.empty()) {
     return {.error = std::move(error)};
+  }
+  for (const std::string& session : {command.session, command.waits_by}) {
+    if (!session.empty() && !can_keep_holds(step.rows(), session))
+      return {.error = invalid_session_text(session), .reason = Reason::session_not_found};
   }
   std::vector<std::string> locks = command.locks;
   std::ranges::sort(locks);

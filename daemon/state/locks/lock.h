@@ -54,7 +54,7 @@ inline constexpr std::uint64_t refill_us_max = 24ull * 3600 * 1000 * 1000;
 /// The error message for a TakeLock whose session does not exist.
 std::string invalid_session_text(const std::string& session);
 /// Returns the command's validation error, or "" if it is valid.
-std::string lock_error(const ReadRows& rows, const TakeLock& command);
+std::string lock_error(const TakeLock& command);
 std::string lock_error(const RenewLock& command);
 /// Validates a token-bucket request. Returns "" if it is valid or is not for a bucket.
 std::string bucket_error(const TakeLock& command);

@@ -21,7 +21,7 @@ std::string ttl_error(std::uint64_t ttl_ms) {
 
 }  // namespace
 
-std::string lock_error(const ReadRows& rows, const TakeLock& command) {
+std::string lock_error(const TakeLock& command) {
   if (command.locks.empty()) return "Must name a lock";
   if (command.locks.size() > request_locks_max) {
     return "At most " + std::to_string(request_locks_max) + " locks can be taken at a time";
@@ -45,12 +45,7 @@ std::string lock_error(const ReadRows& rows, const TakeLock& command) {
   if (command.refill_us == 0 && command.session.empty() == (command.ttl_ms == 0)) {
     return "A lock lasts either as long as a session or for a time";
   }
-  if (std::string error = ttl_error(command.ttl_ms); !error.empty()) return error;
-  for (const std::string& session : {command.session, command.waits_by}) {
-    const bool is_missing = !session.empty() && !can_keep_holds(rows, session);
-    if (is_missing) return invalid_session_text(session);
-  }
-  return {};
+  return ttl_error(command.ttl_ms);
 }
 
 std::string lock_error(const RenewLock& command) {

@@ -75,7 +75,9 @@ Outcome apply_change(Tree& tree, const ZkImport& change) {
     summary.has_client_writes = false;
   } else if (!summary.is_importing) {
     if (change.finishes_at != 0 && meta.revision > change.finishes_at) return {.done = true};
-    return {.error = "no import is under way: run it again", .is_conflict = true};
+    return {.error = "no import is under way: run it again",
+            .is_conflict = true,
+            .reason = Reason::no_import};
   }
   for (const std::string& locator : change.removed) erase_at(tree, locator);
   for (const ImportedNode& node : change.nodes) import_node(tree, node);

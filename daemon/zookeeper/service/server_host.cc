@@ -4,7 +4,6 @@
 #include <boost/asio/post.hpp>
 
 #include "api/audit/entry.h"
-#include "base/core/reason_text.h"
 #include "base/run/random.h"
 #include "daemon/request/contact.h"
 #include "daemon/tables/row.h"
@@ -47,7 +46,6 @@ class RequestAudit final : public Audit {
 
 Task<void> await_outcome(Task<Result<Outcome>> proposal, Host::Done<Outcome> done) {
   auto outcome = co_await std::move(proposal);
-  if (!outcome) outcome.error().reason = reason_of_text(outcome.error().message);
   done(std::move(outcome));
 }
 

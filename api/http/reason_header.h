@@ -1,0 +1,21 @@
+#pragma once
+
+/// Error responses name their Reason in a header, so that no client has to match on the body.
+
+#include <string_view>
+
+#include "api/http/message.h"
+#include "base/core/result.h"
+
+namespace conclave::api {
+
+inline constexpr std::string_view reason_header = "X-Conclave-Reason";
+
+/// Adds the header if the reason has a name.
+Response with_reason(Reason reason, Response response);
+
+/// `header` is "" if the response has none, as with Consul and older releases.
+Reason reason_of(std::string_view header, std::string_view body);
+Reason reason_of(const Response& response);
+
+}  // namespace conclave::api
