@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -13,6 +14,7 @@
 #include "api/audit/entry.h"
 #include "api/http/held_upload.h"
 #include "api/rest/respond.h"
+#include "api/rpc/cancel_relay.h"
 #include "api/rpc/repeat.h"
 #include "api/zookeeper/import.h"
 
@@ -82,7 +84,8 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
   if (request.path == "/v1/stream") {
     co_return co_await relay_stream(&context->link, &context->streams, std::move(request));
   }
-  co_return co_await context->link.call_until(std::move(request), nullptr);
+  const api::CancelRelay relay(co_await boost::asio::this_coro::executor, request.cancellation);
+  co_return co_await context->link.call_until(std::move(request), relay.call());
 }
 
 std::vector<api::Method> every_method() {

@@ -1,7 +1,7 @@
 #pragma once
 
 /// The one gate for client requests of every protocol: overload shedding, rate limits and the audit
-/// log. One object for each loop and listener; loop thread only.
+/// log. Copies share one measurement of the loop's delay. Loop thread only.
 
 #include <memory>
 #include <optional>
@@ -52,13 +52,16 @@ class Admission {
     return audit_ == nullptr && delay_.takes_all() && (limits_ == nullptr || !limits_->is_on());
   }
   /// Call for every request, because overload is measured only while requests arrive.
-  void note_request(const Executor& here) { delay_.note_request(here); }
+  void note_request(const Executor& here) {
+    if (limits_ != nullptr) delay_.set_limits({.bulk = limits_->overload_delay()});
+    delay_.note_request(here);
+  }
 
  private:
   std::optional<Refusal> refuse(const Call& call) const;
 
-  AuditLog* const audit_ = AuditLog::of_process();
-  RequestLimits* const limits_ = RequestLimits::of_process();
+  AuditLog* audit_ = AuditLog::of_process();
+  RequestLimits* limits_ = RequestLimits::of_process();
   LoopDelay delay_;
 };
 

@@ -23,9 +23,10 @@ struct Call {
   std::string_view event_type;  ///< The audit line's `type`: "HTTPEvent".
   std::string_view operation;   ///< "PUT"
   std::string_view endpoint;    ///< "/v1/kv/a"; never a secret.
-  std::string_view address;     ///< The client's IP; "" = a node of the cluster, or a UNIX socket.
-  std::string_view token;
-  std::string_view certificate;  ///< Subject of the client's certificate.
+  std::string_view address =
+      {};                       ///< The client's IP; "" = a node of the cluster, or a UNIX socket.
+  std::string_view token = {};  ///< The key of the rate limit per token.
+  std::string_view certificate = {};  ///< Subject of the client's certificate.
 };
 
 }  // namespace conclave::api

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "api/admission/call.h"
+#include "api/admission/options.h"
 #include "base/core/duration.h"
 #include "base/run/loop.h"
 
@@ -17,9 +18,9 @@ namespace conclave::api {
 /// Loop delays at which each class of request is shed. Only tens of thousands of simultaneous
 /// requests cause this much delay.
 struct DelayLimits {
-  Nanos bulk = std::chrono::seconds(3);
-  Nanos reads = std::chrono::seconds(6);
-  Nanos writes = std::chrono::seconds(12);
+  Nanos bulk = RequestLimitOptions{}.overload_delay;
+  Nanos reads = 2 * bulk;
+  Nanos writes = 4 * bulk;
 };
 
 /// Decides from a series of delay samples which requests to shed. Pure.
@@ -27,6 +28,7 @@ class DelayJudge {
  public:
   explicit DelayJudge(DelayLimits limits) : limits_(limits) {}
 
+  void set_limits(DelayLimits limits) { limits_ = limits; }
   void add(Nanos delay);
   /// Returns the lowest priority that is still accepted. Shedding starts only if the last few
   /// samples all exceed a limit, because a single long stall is already over when it is measured.
@@ -35,7 +37,7 @@ class DelayJudge {
  private:
   static constexpr std::size_t remembered = 3;
 
-  const DelayLimits limits_;
+  DelayLimits limits_;
   Nanos last_[remembered]{};
   std::size_t next_ = 0;
 };
@@ -45,6 +47,7 @@ class LoopDelay {
  public:
   explicit LoopDelay(DelayLimits limits = {});
 
+  void set_limits(DelayLimits limits) { state_->judge.set_limits(limits); }
   bool takes_all() const { return state_->taken == Urgency::bulk; }
   bool takes(Urgency urgency) const { return urgency <= state_->taken; }
   /// Call on the loop for each request; keeps the measurement running for a while.
@@ -65,7 +68,7 @@ class LoopDelay {
   static Task<void> keep_measuring(std::shared_ptr<State> state);
 
   /// Shared because coroutine frames left in a loop at its destruction may outlive this object.
-  const std::shared_ptr<State> state_;
+  std::shared_ptr<State> state_;
 };
 
 }  // namespace conclave::api

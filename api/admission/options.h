@@ -1,8 +1,10 @@
 #pragma once
 
-/// Rate limit settings: the configuration key `limits.request_limits`.
+/// The settings `limits.request_limits` and `limits.overload_delay`.
 
 #include <cstdint>
+
+#include "base/core/duration.h"
 
 namespace conclave::api {
 
@@ -23,6 +25,8 @@ struct RequestLimitOptions {
   RequestRates all;
   RequestRates address;  ///< Per client: an IPv4 address or an IPv6 /64.
   RequestRates token;    ///< Per token.
+  /// The queueing delay at which load shedding begins, whatever the mode.
+  Nanos overload_delay = std::chrono::seconds(3);
 };
 
 }  // namespace conclave::api

@@ -64,6 +64,7 @@ void RequestLimits::configure(const RequestLimitOptions& options) {
   const std::scoped_lock lock(mutex_);
   options_ = options;
   sources_.clear();
+  overload_delay_.store(options.overload_delay);
   is_on_.store(options.mode != LimitMode::disabled);
 }
 

@@ -42,6 +42,7 @@ class RequestLimits {
   void configure(const RequestLimitOptions& options);
   /// False if rate limiting is disabled.
   bool is_on() const { return is_on_.load(std::memory_order_relaxed); }
+  Nanos overload_delay() const { return overload_delay_.load(std::memory_order_relaxed); }
   /// ErrorCode::too_many for a call over a limit. `now` is from Clock::boot_now().
   std::optional<Refusal> refuse(const Call& call, Nanos now);
   /// Counts a request that was shed because its loop is overloaded (loop_delay.h).
@@ -63,6 +64,7 @@ class RequestLimits {
 
   const std::uint64_t seed_;
   std::atomic<bool> is_on_{false};
+  std::atomic<Nanos> overload_delay_{RequestLimitOptions{}.overload_delay};
   std::mutex mutex_;
   // Guarded by mutex_:
   RequestLimitOptions options_;

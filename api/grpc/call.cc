@@ -7,6 +7,7 @@
 
 #include "api/codec/gzip.h"
 #include "base/core/bytes.h"
+#include "base/core/text.h"
 
 namespace conclave::api {
 namespace {
@@ -30,6 +31,18 @@ std::string escape_grpc_message(std::string_view text) {
 
 bool is_grpc(const Request& request) {
   return request.header("content-type").starts_with(grpc_type);
+}
+
+Nanos grpc_timeout(std::string_view header) {
+  using namespace std::chrono_literals;
+  constexpr std::pair<char, Nanos> units[] = {{'H', 1h},  {'M', 1min}, {'S', 1s},
+                                              {'m', 1ms}, {'u', 1us},  {'n', 1ns}};
+  for (const auto& [letter, unit] : units) {
+    if (!header.ends_with(letter)) continue;
+    const auto count = parse_i64(header.substr(0, header.size() - 1));
+    if (count && *count >= 0 && *count <= Nanos::max() / unit) return *count * unit;
+  }
+  return Nanos::max();
 }
 
 std::string_view name_of(GrpcCode code) {

@@ -25,6 +25,8 @@ enum class Encoding : std::uint8_t { protobuf, json };
 inline constexpr std::size_t grpc_prefix_bytes = 5;
 
 bool is_grpc(const Request& request);
+/// Parses the header grpc-timeout, such as "100m". Nanos::max() if it is absent or malformed.
+Nanos grpc_timeout(std::string_view header);
 /// As Go prints it: "PermissionDenied".
 std::string_view name_of(GrpcCode code);
 /// The status that the gateway gives to an error.

@@ -91,6 +91,7 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
       Task<Response> work = self->hand_over(*parser);
       parser.reset();
       Response response = co_await std::move(work);
+      self->transport_.cancel_at_end({});
       latency.observe(self->server_->clock.boot_now() - began);
       if (self->closed_) break;
       next = self->write(response);
@@ -144,6 +145,8 @@ Task<Response> Connection::hand_over(RequestParser& parser) {
   http11_ = parser.http11();
   parser.request().client_address = client_.address();
   parser.request().client_certificate = transport_.client_certificate();
+  parser.request().cancellation = CancelToken(phase_since_);
+  transport_.cancel_at_end(parser.request().cancellation);
   enter(Phase::handling, phase_since_);
   return server_->handler.handle(std::move(parser.request()));
 }

@@ -124,6 +124,7 @@ void Exchange::consume(std::size_t bytes) {
 
 void Exchange::cancel() {
   is_cancelled = true;
+  request.cancellation.cancel();
   on_output = nullptr;
   consume(unsent().size());
   wake();

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/run/cancel_token.h"
 #include "base/run/loop.h"
 
 namespace conclave::api {
@@ -60,6 +61,7 @@ struct Request {
   std::string client_certificate;
   /// What the audit log is going to say of this request, while it is answered; nullptr: nothing.
   AuditEntry* audit = nullptr;
+  CancelToken cancellation = {};
 
   /// Value of the first parameter of that name; nullopt when absent, "" when it has no value.
   std::optional<std::string_view> parameter(std::string_view name) const;

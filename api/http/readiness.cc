@@ -57,10 +57,16 @@ void ReadySocket::close() {
   stop_waiting();
 }
 
+void ReadySocket::cancel_at_end(CancelToken token) {
+  cancelled_at_end_ = std::move(token);
+  if (ended_) cancelled_at_end_.cancel();
+}
+
 void ReadySocket::report_input(std::uint32_t events) {
   if ((events & ~static_cast<std::uint32_t>(EPOLLOUT)) == 0) return;
   readable_ = true;
   if ((events & (EPOLLRDHUP | EPOLLHUP)) != 0) ended_ = true;
+  if (ended_) cancelled_at_end_.cancel();
   if (reader_) std::exchange(reader_, nullptr)({});
 }
 

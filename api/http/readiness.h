@@ -12,6 +12,7 @@
 #include <span>
 #include <vector>
 
+#include "base/run/cancel_token.h"
 #include "base/run/loop.h"
 
 namespace conclave::api {
@@ -40,6 +41,8 @@ class ReadySocket {
   void wait_to_write(Callback callback);
   /// Records whether the last read may have left data. If so, wait_to_read() completes at once.
   void note_rest(bool may_have_more) { readable_ = may_have_more || ended_; }
+  /// Cancels the token when the peer closes its side, or now if it has. Replaces an earlier token.
+  void cancel_at_end(CancelToken token);
   void stop_waiting();
   void close();
 
@@ -54,6 +57,7 @@ class ReadySocket {
   int descriptor_;
   bool readable_ = false;
   bool ended_ = false;  ///< The peer has closed; epoll reports this only once.
+  CancelToken cancelled_at_end_;
   Callback reader_;
   std::unique_ptr<Callback> writer_;  ///< Rarely set: most writes fit in the socket buffer.
 };

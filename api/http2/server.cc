@@ -13,6 +13,7 @@
 #include "api/http/target.h"
 #include "api/http2/fields.h"
 #include "base/core/assert.h"
+#include "base/run/clock.h"
 
 namespace conclave::api {
 namespace {
@@ -122,6 +123,7 @@ int Http2Server::on_begin(nghttp2_session*, const nghttp2_frame* frame, void* us
   const auto exchange = std::make_shared<Exchange>(server.loop_.executor());
   exchange->request.client_address = server.peer_.address;
   exchange->request.client_certificate = server.peer_.certificate;
+  exchange->request.cancellation = CancelToken(system_clock().boot_now());
   exchange->request.headers.reserve(8);
   exchange->is_stopping = server.is_stopping_;
   exchange->on_output = [&server, id = frame->hd.stream_id] { server.note_output(id); };

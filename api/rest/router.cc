@@ -206,7 +206,8 @@ Router::Match Router::find(std::string_view path, Method method) const {
 Task<Response> Router::handle(Request request) {
   if (admission_.admits_all()) return dispatch(std::move(request));
   const std::string endpoint = audited_path(request.path);
-  auto [refusal, audit] = admission_.admit(call_of(request, endpoint));
+  const Call call = call_of(request, endpoint);
+  auto [refusal, audit] = admit_ ? admit_(request, call) : admission_.admit(call);
   request.audit = audit.entry();
   Task<Response> work =
       refusal ? answer(refusal_response(*refusal), {}) : dispatch(std::move(request));
@@ -229,6 +230,7 @@ Task<Response> Router::dispatch(Request request) {
 }
 
 Task<Response> Router::answer(Response response, Form form) {
+  admission_.note_request(co_await boost::asio::this_coro::executor);
   finish(response, form);
   co_return response;
 }

@@ -63,6 +63,12 @@ class Router final : public HttpServer::Handler {
   explicit Router(RouterOptions options);
   /// Replaces the options; they apply to requests under way too. Requires: as above. Loop thread.
   void reconfigure(RouterOptions options);
+  /// On a server, requests pass the admission that all ports of the loop share. `admit` calls it.
+  using Admit = std::function<Admitted(const Request& request, const Call& call)>;
+  void admit_through(const Admission& shared, Admit admit) {
+    admission_ = shared;
+    admit_ = std::move(admit);
+  }
   /// Several routes may share a pattern; they then share the Allow header.
   void add(Route route);
 
@@ -106,6 +112,7 @@ class Router final : public HttpServer::Handler {
   bool may_write(const Request& request) const;
 
   Admission admission_;
+  Admit admit_;
   RouterOptions options_;
   std::vector<Route> routes_;
   /// Routes by the word after /v1/, longest pattern first: indexes into routes_.

@@ -76,9 +76,8 @@ Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* reque
     CONCLAVE_CO_TRY_ASSIGN(auto body, prepare(*context, *requester, need, change));
     if (body.objects.empty() && body.removed.empty()) co_return body;
     // Already authorized by prepare(): logins and bootstrap must work without acl:write.
-    CONCLAVE_CO_TRY_ASSIGN(
-        const auto outcome,
-        co_await commit_decided(context, requester, {.body = body, .request_id = {}}));
+    CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit(context, requester, {.body = body},
+                                                               {.is_authorized = true}));
     if (!outcome.done) continue;
     complete_written(whole_state(*context).rows(), body, outcome.revision);
     co_return body;

@@ -62,7 +62,7 @@ Task<Result<void>> make_root(ServerContext* context) {
   if (!made.has_value()) co_return std::unexpected(std::move(made).error());
   SetCaRoot body{{.name = root_name, .trust_domain = std::move(trust_domain)}};
   show_as(body.root, std::move(*made));
-  auto outcome = co_await commit_as_server(context, {.body = std::move(body), .request_id = {}});
+  auto outcome = co_await commit(context, as_server, {.body = std::move(body), .request_id = {}});
   if (!outcome.has_value()) co_return std::unexpected(std::move(outcome).error());
   co_return Result<void>{};
 }

@@ -175,7 +175,7 @@ Task<api::Response> commit_body(ServerContext* context, Requester requester, api
     if (!objection.empty()) co_return api::text_response(500, std::move(objection));
   }
   const auto outcome =
-      co_await commit_in_order(context, &requester, std::move(*command), std::move(*place));
+      co_await commit(context, &requester, std::move(*command), {.place = &*place});
   if (!outcome) co_return api::error_response(outcome.error());
   if (outcome->done) co_return api::json_response("true");
   api::Response late = api::json_response("false");

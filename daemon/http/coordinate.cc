@@ -17,6 +17,7 @@
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
 #include "daemon/read/small_tables.h"
+#include "daemon/request/path.h"
 
 namespace conclave::daemon {
 
@@ -60,7 +61,7 @@ Task<void> write_later(ServerContext* context) {
   for (auto& [node, update] : gathered.updates) command.updates.push_back(std::move(update));
   const std::size_t count = command.updates.size();
   const auto outcome =
-      co_await commit_as_server(context, {.body = std::move(command), .request_id = {}});
+      co_await commit(context, as_server, {.body = std::move(command), .request_id = {}});
   if (!outcome.has_value()) {
     log_warn("coordinate", "dropped {} coordinate updates: {}", count, outcome.error().message);
   }
@@ -106,22 +107,23 @@ api::Response coordinates_disabled() {
 
 Task<api::Response> coordinate::update(ServerContext* context, Requester requester,
                                        api::Request request, std::string) {
-  if (!context->settings->coordinates) return answered(coordinates_disabled());
+  if (!context->settings->coordinates) co_return coordinates_disabled();
   auto parsed = parse_update(*context, request);
-  if (!parsed.has_value()) return refuse_or_pass_on(context, std::move(request), parsed.error());
+  if (!parsed.has_value())
+    co_return co_await refuse_or_pass_on(context, std::move(request), parsed.error());
   const auto allowed =
-      check_permission(*context, requester, api::Resource::node, api::Level::write, parsed->node);
-  if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
+      co_await authorize_write(context, &requester, api::Resource::node, parsed->node);
+  if (!allowed.has_value()) co_return api::error_response(allowed.error());
   GatheredCoordinates& gathered = context->coordinates;
   const std::string node = to_lower_ascii(parsed->node);
   if (gathered.updates.size() >= coordinate_updates_max && !gathered.updates.contains(node)) {
-    return refused(ErrorCode::too_many, "too many coordinate updates at once");
+    co_return co_await refused(ErrorCode::too_many, "too many coordinate updates at once");
   }
   gathered.updates[node] = std::move(*parsed);
   if (!std::exchange(gathered.is_scheduled, true)) {
     context->loop.spawn("coordinate updates", write_later(context));
   }
-  return answered(api::empty_response());
+  co_return api::empty_response();
 }
 
 Task<api::Response> coordinate::nodes(ServerContext* context, Requester requester,

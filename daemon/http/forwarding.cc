@@ -97,6 +97,8 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
   const bool was_forwarded = !request.header(forwarded_mark).empty();
   request.headers.push_back({std::string(api::takes_body_header), "1"});
   while (true) {
+    if (const auto wanted = request.cancellation.check(system_clock().boot_now()); !wanted)
+      co_return api::error_response(wanted.error());
     const LeaderInfo leader = replica_.leader();
     if (leader.is_leader || was_forwarded) {
       co_return co_await (*handler)(std::move(request), std::move(rest));

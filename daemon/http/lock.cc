@@ -21,6 +21,7 @@
 #include "daemon/read/lock_read.h"
 #include "daemon/read/small_tables.h"
 #include "daemon/request/authorization/permissions.h"
+#include "daemon/request/path.h"
 #include "daemon/request/sessions.h"
 #include "daemon/state/locks/lock.h"
 #include "daemon/tables/locks.h"
@@ -198,28 +199,31 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
 Task<api::Response> lock::take(ServerContext* context, Requester requester, api::Request request,
                                std::string name) {
   auto acquire = parse_acquire(*context, request, std::move(name));
-  if (!acquire.has_value()) return answered(api::error_response(acquire.error()));
-  const auto allowed = check_session_permission(*context, requester, acquire->take.session);
-  if (!allowed.has_value()) return answered(api::error_response(allowed.error()));
+  if (!acquire.has_value()) co_return api::error_response(acquire.error());
+  const auto allowed = co_await authorize(context, &requester, [&] {
+    return check_session_permission(*context, requester, acquire->take.session);
+  });
+  if (!allowed.has_value()) co_return api::error_response(allowed.error());
   auto command = make_command(request, acquire->take);
-  if (!command.has_value()) return answered(api::error_response(command.error()));
+  if (!command.has_value()) co_return api::error_response(command.error());
   if (acquire->waits() && !command->lock.empty()) {
-    return refused(ErrorCode::bad_request, "?lock and ?wait are mutually exclusive");
+    co_return co_await refused(ErrorCode::bad_request, "?lock and ?wait are mutually exclusive");
   }
   if (acquire->is_lasting() && !acquire->waits()) {
     if (command->request_id.empty()) command->request_id = ticket_of(request);
-    return take_at_once(context, std::move(requester), std::move(*command));
+    co_return co_await take_at_once(context, std::move(requester), std::move(*command));
   }
   if (!command->request_id.empty()) {
-    return refused(ErrorCode::bad_request,
-                   "a request ID cannot be used for a lock that is tied to the connection: use it "
-                   "with ?ttl or ?session and without ?wait");
+    co_return co_await refused(
+        ErrorCode::bad_request,
+        "a request ID cannot be used for a lock that is tied to the connection: use it "
+        "with ?ttl or ?session and without ?wait");
   }
   auto calls = lock_calls(*context, std::move(requester), std::move(*command), acquire->waits());
   const std::string_view lease = request.header(api::lease_header);
   if (is_connection_lease(lease))
-    return take_for_agent(std::move(calls), std::string(lease), ticket_of(request));
-  return take_for_connection(context, std::move(calls), acquire->wait);
+    co_return co_await take_for_agent(std::move(calls), std::string(lease), ticket_of(request));
+  co_return co_await take_for_connection(context, std::move(calls), acquire->wait);
 }
 
 Task<api::Response> lock::release(ServerContext* context, Requester requester, api::Request request,

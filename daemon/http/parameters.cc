@@ -13,7 +13,6 @@
 #include "base/core/parse_bool.h"
 #include "base/core/text.h"
 #include "daemon/locks/legacy_names.h"
-#include "daemon/request/admitted.h"
 
 namespace conclave::daemon {
 
@@ -105,12 +104,14 @@ Requester requester_of(const api::Request& request, const ServerSettings& settin
           .translates = agent.empty() ? settings.translates_addresses
                                       : !request.header(api::translate_header).empty(),
           .reads_mirror = !request.header(mirror_header).empty(),
-          .audit = request.audit};
+          .audit = request.audit,
+          .cancellation = request.cancellation};
 }
 
 Result<void> check_scope(const AccessContext& context, const Requester& requester,
                          const api::Request& request) {
-  CONCLAVE_TRY(route(context, requester));
+  if (!requester.reads_mirror)
+    CONCLAVE_TRY(api::check_datacenter(requester.datacenter, context.settings->datacenter));
   return check_enterprise(request);
 }
 

@@ -22,6 +22,7 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/cluster_state.h"
 #include "daemon/request/contact.h"
+#include "daemon/request/path.h"
 #include "daemon/state/locks/queue.h"
 
 namespace conclave::daemon {
@@ -206,8 +207,7 @@ Task<api::Response> queue::take(ServerContext* context, Requester requester, api
   }
   const auto wait = duration_of(request, "wait", Nanos{}, task_wait_max);
   if (!wait.has_value()) co_return api::error_response(wait.error());
-  const auto allowed =
-      check_permission(*context, requester, api::Resource::key, api::Level::write, name);
+  const auto allowed = co_await authorize_write(context, &requester, api::Resource::key, name);
   if (!allowed.has_value()) co_return api::error_response(allowed.error());
 
   auto command = make_command(request, take);

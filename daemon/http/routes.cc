@@ -19,6 +19,7 @@
 #include "daemon/http/parameters.h"
 #include "daemon/http/read.h"
 #include "daemon/request/authorization/permissions.h"
+#include "daemon/request/path.h"
 
 namespace conclave::daemon {
 
@@ -357,18 +358,20 @@ bool needs_current_token(const Endpoint& endpoint, const api::Request& request) 
   return permission != none && permission != parts && !request.has_parameter("stale");
 }
 
-/// A follower may not have applied the write that made the token, and a secondary datacenter may
-/// not have copied it.
+/// Whether this server would deny the request as a whole, perhaps only because it lags.
+bool would_deny(const Endpoint& endpoint, ServerContext& context, const Requester& requester) {
+  if (!context.settings->acl.enabled || requester.reads_mirror) return false;
+  return (!requester.token.empty() && !grant_now(context, requester)) ||
+         !check_whole(endpoint.need.permission, context, requester);
+}
+
 Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext* context,
                                         Requester requester, api::Request request,
                                         std::string rest) {
-  if (needs_current_token(*endpoint, request)) {
-    const auto barrier = co_await await_barrier(context, &requester, api::ReadOptions{});
-    if (!barrier) co_return api::error_response(barrier.error());
-  }
-  if (is_secondary(*context) && !grant_now(*context, requester)) {
-    co_await await_copied_token(context, &requester);
-  }
+  const auto current = co_await catch_up(
+      context, &requester,
+      needs_current_token(*endpoint, request) ? Consistency::standard : Consistency::stale);
+  if (!current) co_return api::error_response(current.error());
   co_return co_await check_and_handle(endpoint, context, std::move(requester), std::move(request),
                                       std::move(rest));
 }
@@ -379,11 +382,7 @@ api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& c
     Requester requester = requester_of(request, *at->settings);
     if (row->need.permission == none) requester.token.clear();
     if (row->scope == Scope::here) requester.datacenter.clear();
-    const bool may_be_new = at->settings->acl.enabled && !requester.token.empty() &&
-                            !requester.reads_mirror &&
-                            (needs_current_token(*row, request) || is_secondary(*at));
-    const auto handle =
-        may_be_new && !grant_now(*at, requester) ? catch_up_and_handle : check_and_handle;
+    const auto handle = would_deny(*row, *at, requester) ? catch_up_and_handle : check_and_handle;
     return handle(row, at, std::move(requester), std::move(request), std::move(rest));
   };
   if (endpoint.by == AnsweredBy::any_server) return here;
@@ -430,6 +429,10 @@ void add_endpoints(api::Router& router, ServerContext& context,
 }
 
 void add_server_routes(api::Router& router, ServerContext& context) {
+  router.admit_through(context.admission,
+                       [at = &context](const api::Request& request, const api::Call& call) {
+                         return admit(*at, requester_of(request, *at->settings), call);
+                       });
   add_endpoints(router, context, server_endpoints);
 }
 

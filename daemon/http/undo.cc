@@ -14,6 +14,7 @@
 #include "daemon/http/handlers.h"
 #include "daemon/http/read.h"
 #include "daemon/http/write.h"
+#include "daemon/request/path.h"
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {
@@ -152,8 +153,8 @@ Task<Result<std::uint64_t>> commit_batch(ServerContext* context, const Requester
   CONCLAVE_CO_TRY_ASSIGN(auto command, make_command(*request, std::move(txn)));
   // A retried request plans only the remaining keys, so its batches differ and need new IDs.
   if (request->has_parameter("batches")) command.request_id = random_uuid();
-  CONCLAVE_CO_TRY_ASSIGN(const auto outcome,
-                         co_await commit_any_size(context, requester, std::move(command)));
+  CONCLAVE_CO_TRY_ASSIGN(const auto outcome, co_await commit(context, requester, std::move(command),
+                                                             {.is_any_size = true}));
   if (outcome.txn_errors.empty()) co_return static_cast<std::uint64_t>(keys);
   co_return fail(ErrorCode::conflict, outcome.txn_errors.front().what);
 }
@@ -168,8 +169,7 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   const auto seen = parse_uint(request.parameter("seen").value_or("0"));
   if (!seen) co_return api::text_response(400, seen.error().message);
   // The permission on each changed key is checked later, at commit.
-  const auto allowed =
-      check_permission(*context, requester, api::Resource::key, api::Level::write, prefix);
+  const auto allowed = co_await authorize_write(context, &requester, api::Resource::key, prefix);
   if (!allowed) co_return api::error_response(allowed.error());
   const auto barrier = co_await await_barrier(context, &requester, {});
   if (!barrier) co_return api::error_response(barrier.error());
@@ -177,6 +177,7 @@ Task<api::Response> history::undo(ServerContext* context, Requester requester, a
   const auto plan =
       co_await evaluate_anywhere(context, &requester, query_identity(request), std::move(query));
   if (plan->error) co_return api::error_response(*plan->error);
+  requester.cancellation = {};  // A disconnect must not leave the prefix half reverted.
   std::uint64_t undone = 0;
   for (Batches batches(plan->body); batches.has_more();) {
     auto keys = co_await commit_batch(context, &requester, &request, &batches);

@@ -39,7 +39,7 @@ Task<Result<std::string>> open_connection_lease(AccessContext* context) {
                                   .behavior = "release",
                                   .ttl = ttl}};
   }
-  CONCLAVE_CO_TRY(co_await commit_as_server(context, std::move(command)));
+  CONCLAVE_CO_TRY(co_await commit(context, as_server, std::move(command)));
   co_return id;
 }
 

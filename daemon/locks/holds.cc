@@ -30,7 +30,7 @@ std::string what_it_waited_for(const ReadRows& rows, const LockHold& hold) {
 Task<Result<std::string>> release_hold(AccessContext* context, LockHold hold) {
   std::string refusal = what_it_waited_for(whole_state(*context).rows(), hold);
   ReleaseLock release{.lock = hold.lock, .fence = hold.fence, .hold = hold.number};
-  CONCLAVE_CO_TRY(co_await commit_as_server(context, {.body = std::move(release)}));
+  CONCLAVE_CO_TRY(co_await commit(context, as_server, {.body = std::move(release)}));
   co_return refusal;
 }
 
@@ -40,7 +40,10 @@ class LocalLockCalls final : public api::LockCalls {
       : context_(context),
         requester_(std::move(requester)),
         command_(std::move(command)),
-        waits_(waits) {}
+        waits_(waits) {
+    // After a disconnect, the take must still end with a known outcome, so that it can be released.
+    requester_.cancellation = {};
+  }
 
   Task<Result<LockHold>> take(std::string lease, std::string id) override {
     TakeLock take = *body_as<TakeLock>(command_.body);
@@ -168,7 +171,7 @@ Task<Result<bool>> confirm_hold(AccessContext* context, Requester requester, Loc
 
 Task<Result<std::string>> release_hold_for_agent(AccessContext* context, const Requester* requester,
                                                  LockHold hold) {
-  CONCLAVE_CO_TRY(co_await await_barrier(context, requester, api::ReadOptions{}));
+  CONCLAVE_CO_TRY(co_await await_barrier(context, as_server, api::ReadOptions{}));
   const auto lock_request = find_lock_request(whole_state(*context).rows(), hold.fence);
   const Hold* known = lock_request ? lock_request->hold(hold.number) : nullptr;
   const bool is_its_own = known != nullptr && is_connection_lease(hold.lease) &&

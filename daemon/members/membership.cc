@@ -42,6 +42,9 @@ Membership::Membership(JobRunner& jobs, api::Rpc& rpc, api::RpcHandlers& handler
   handlers.add(RpcMethod::leave, [this](api::RpcPeer peer, std::string body) {
     return on_leave(std::move(peer), std::move(body));
   });
+  handlers.add(RpcMethod::remove_server, [this](const api::RpcPeer&, std::string id) {
+    return on_remove_server(std::move(id));
+  });
   handlers.add(api::renew_node, [this](api::RpcPeer peer, std::string body) {
     return passing_.on_renew(std::move(peer), std::move(body));
   });

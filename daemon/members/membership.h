@@ -74,6 +74,8 @@ class Membership final : public ClusterOperations {
   template <class T>
   Task<T> on_main(Task<T> task);
   Task<Result<std::string>> on_join(api::RpcPeer peer, std::string body);
+  Task<Result<std::string>> on_remove_server(std::string id);
+  Task<Result<void>> remove_at_leader(std::string id);
   Task<Result<std::string>> on_leave(api::RpcPeer peer, std::string body);
   Result<void> check_leave(const api::RpcPeer& peer, const LeaveRequest& request);
   Task<Result<void>> let_go(LeaveRequest request);

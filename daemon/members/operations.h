@@ -59,6 +59,7 @@ class ClusterOperations {
   virtual Task<RaftConfigurationView> raft_configuration() = 0;
   // The following are the leader's: ErrorCode::no_leader elsewhere.
   /// One of the two is given; a server that is not in the configuration is an ErrorCode::failed.
+  /// A follower passes a removal by `id` on to the leader.
   virtual Task<Result<void>> remove_peer(std::string id, std::string address) = 0;
   /// "" = to whom has most of the log.
   virtual Task<Result<void>> transfer_leadership(std::string id) = 0;

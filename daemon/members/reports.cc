@@ -52,8 +52,29 @@ Task<Result<AutopilotReport>> Membership::autopilot_report() {
   return run_on(parts_.main, report_on_main());
 }
 
+Task<Result<std::string>> Membership::on_remove_server(std::string id) {
+  CONCLAVE_CO_TRY(co_await duties_.remove_peer(std::move(id), ""));
+  co_return "";
+}
+
+Task<Result<void>> Membership::remove_at_leader(std::string id) {
+  // This is longer than the leader's own wait for a quorum.
+  static constexpr Nanos timeout = std::chrono::seconds(35);
+  const auto done = co_await call_leader(
+      parts_.jobs, parts_.replica, {}, [&] { return on_remove_server(id); },
+      [&](std::string leader, Nanos) {
+        return parts_.rpc.call(std::move(leader), api::RpcMethod::remove_server, id, timeout);
+      });
+  if (done) co_return Result<void>();
+  if (done.error().code != ErrorCode::not_found) co_return std::unexpected(done.error());
+  co_return fail(ErrorCode::failed,
+                 "the leader runs a release before 0.4.0: send this request to the leader, or use "
+                 "`conclave operator raft remove-peer`");
+}
+
 Task<Result<void>> Membership::remove_peer(std::string id, std::string address) {
-  auto work = duties_.remove_peer(std::move(id), std::move(address));
+  auto work =
+      id.empty() ? duties_.remove_peer("", std::move(address)) : remove_at_leader(std::move(id));
   if (parts_.main.is_here()) return work;
   return run_on(parts_.main, std::move(work));
 }

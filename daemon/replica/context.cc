@@ -33,6 +33,8 @@ ReplicaMetrics::ReplicaMetrics(Metrics& metrics)
                                      "Commands refused by the quota or for lack of disk space")),
       refused_full(metrics.counter("conclave.replica.refused_full",
                                    "Commands refused because too many were waiting")),
+      cancelled(metrics.counter("conclave.replica.cancelled",
+                                "Commands dropped because their clients had stopped waiting")),
       forwarded(metrics.counter("conclave.replica.forwarded",
                                 "Commands forwarded to the leader, including retries")),
       forward_calls(metrics.counter("conclave.replica.forward_calls",

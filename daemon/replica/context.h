@@ -28,6 +28,7 @@ struct ReplicaMetrics {
   Counter& candidacies;
   Counter& refused_growth;
   Counter& refused_full;
+  Counter& cancelled;
   Counter& forwarded;
   Counter& forward_calls;
   Counter& forward_failed;

@@ -56,10 +56,11 @@ Proposer::Proposer(ReplicaContext& context)
       forwarder_(context, *this, proposals_),
       growth_(context.options.quota_bytes, context.options.free_space_min_bytes) {}
 
-Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader,
-                                        std::unique_ptr<AgentWrite> place) {
+Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader, CancelToken cancellation,
+                                        const AgentWrite* place) {
   Proposal proposal;
-  proposal.place = std::move(place);
+  proposal.cancellation = std::move(cancellation);
+  if (place != nullptr) proposal.place = std::make_unique<AgentWrite>(*place);
   // Older versions stop when they find an unknown field in the log.
   if (context_.feature_level < history_level) command.by.clear();
   proposal.encoded = api::encode_record(command);
@@ -179,10 +180,21 @@ void Proposer::flush_at_end_of_iteration() {
 
 void Proposer::flush() {
   if (context_.stopped || context_.host == nullptr) return;
+  drop_cancelled(context_.clock.boot_now());
   if (context_.leading) {
     append_queued();
   } else {
     forwarder_.forward_queued();
+  }
+}
+
+/// A client that has given up may have written a newer value through another server since.
+void Proposer::drop_cancelled(Nanos now) {
+  const auto is_cancelled = [now](const Proposal& one) { return !one.cancellation.check(now); };
+  for (Proposal& proposal : proposals_.remove_queued(is_cancelled)) {
+    context_.metrics.cancelled.add();
+    Error error = undone_error(proposal, proposal.cancellation.check(now).error());
+    refuse(std::move(proposal), std::move(error));
   }
 }
 
@@ -253,6 +265,7 @@ void Proposer::finish(Proposal&& proposal, Outcome outcome) {
 }
 
 void Proposer::expire(Nanos now) {
+  drop_cancelled(now);
   expire_proposals(now);
   forwarder_.expire_doubts(now);
 }

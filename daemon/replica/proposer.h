@@ -26,8 +26,8 @@ class Proposer {
 
   /// Any loop. `as_leader`: fail unless this server is, and stays, the leader of the current term.
   /// `place`: the sequence number of an agent's write, or nullptr.
-  Task<Result<Outcome>> propose(Command command, bool as_leader,
-                                std::unique_ptr<AgentWrite> place = {});
+  Task<Result<Outcome>> propose(Command command, bool as_leader, CancelToken cancellation = {},
+                                const AgentWrite* place = nullptr);
 
   /// Sets the callback for when a command is refused because it needs a higher feature level.
   void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {
@@ -73,6 +73,7 @@ class Proposer {
   Result<void> admit_level(std::uint64_t needed) const;
   bool is_late(Proposal& proposal);
   void enqueue(Proposal&& proposal);
+  void drop_cancelled(Nanos now);
   void append_queued();
   void expire_proposals(Nanos now);
 

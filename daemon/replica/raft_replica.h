@@ -12,7 +12,7 @@
 ///   Host host(Node(...), log, replica, peers); replica.start(host); main.run(); replica.stop();
 /// start() may come long after begin(), or never: a server that has no cluster yet lets callers
 /// wait for one up to rpc_hold_timeout, and answers stale reads from what it has. Everything runs
-/// on main except propose(), propose_as_leader(), propose_in_order(), read_permit(),
+/// on main except propose(), propose_as_leader(), propose_for_client(), read_permit(),
 /// read_permit_now() and leader(), which any loop may call.
 ///
 /// On a server that does not lead, commands go to the leader, and reads ask it how far this server
@@ -101,9 +101,9 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   Task<Result<Outcome>> propose_as_leader(Command command) override {
     return proposer_.propose(std::move(command), true);
   }
-  Task<Result<Outcome>> propose_in_order(Command command, AgentWrite place) override {
-    return proposer_.propose(std::move(command), false,
-                             std::make_unique<AgentWrite>(std::move(place)));
+  Task<Result<Outcome>> propose_for_client(Command command, CancelToken cancellation,
+                                           const AgentWrite* place) override {
+    return proposer_.propose(std::move(command), false, std::move(cancellation), place);
   }
   void forget_agent(const std::string& node_id) override { proposer_.forget_agent(node_id); }
   Task<Result<ReadPermit>> read_permit(Consistency consistency) override {

@@ -13,6 +13,7 @@
 
 #include "api/model/consistency.h"
 #include "base/core/result.h"
+#include "base/run/cancel_token.h"
 #include "base/run/loop.h"
 #include "daemon/command/command.h"
 #include "daemon/state/change_set.h"
@@ -57,9 +58,12 @@ class Replica {
   virtual Task<Result<Outcome>> propose_as_leader(Command command) {
     return propose(std::move(command));
   }
-  /// For what an agent says about its node. If a later write of the same agent has arrived already,
-  /// nothing is done: Outcome::done is false, and the agent must go on after number Outcome::fence.
-  virtual Task<Result<Outcome>> propose_in_order(Command command, AgentWrite /*place*/) {
+  /// Proposes a client's command. Once `cancellation` fails, the command is neither appended nor
+  /// sent to a leader. `place` is set for what an agent says about its node. If a later write of
+  /// the same agent has arrived already, Outcome::done is false, and the agent must go on after
+  /// Outcome::latest_agent_write().
+  virtual Task<Result<Outcome>> propose_for_client(Command command, CancelToken /*cancellation*/,
+                                                   const AgentWrite* /*place*/) {
     return propose(std::move(command));
   }
   /// On the leader: the agent is gone; writes that it sent before are refused from now on. Main.

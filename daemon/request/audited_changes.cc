@@ -121,7 +121,7 @@ class Changes {
     std::visit([this](const auto& change) { note_etcd(change); }, command.change);
   }
 
-  /// Clients' writes are noted request by request (zookeeper/server_host.cc).
+  /// Clients' writes are noted request by request (daemon/zookeeper/service/server_host.cc).
   void note(const ZkCommand& command) {
     if (const auto* identity = std::get_if<ZkSetIdentity>(&command.change))
       add(identity->removes ? "zookeeper.identity.delete" : "zookeeper.identity.write",

@@ -25,6 +25,7 @@
 #include "daemon/request/cached_read.h"
 #include "daemon/request/guarded.h"
 #include "daemon/request/options.h"
+#include "daemon/request/requester.h"
 #include "daemon/request/watch/hub.h"
 #include "daemon/store/store.h"
 
@@ -66,7 +67,9 @@ struct AccessContext {
   Rng rng;
   Guarded<SessionRenewals> renewals;
   std::shared_ptr<Seal> seal = nullptr;  ///< Not null if ACLs are enabled.
-  api::Admission admission = {};         ///< For protocols without a router: admitted.h.
+  api::Admission admission = {};         ///< Shared by all ports on this loop.
+  /// In a secondary datacenter, waits until the requester's token is copied from the primary.
+  std::function<Task<void>(const Requester*)> await_token_copy = nullptr;
   CachedReads cached_reads = {};
   TokenCache grants = {};
   Counter& reads = metrics.counter("consul.rpc.query", "Read queries started.");

@@ -45,8 +45,8 @@ Task<void> remember_secret(AccessContext* context, std::string secret) {
   auto sealed = context->seal->close(secret);
   if (!sealed) co_return;
   token->sealed_secret.data = std::move(*sealed);
-  co_await commit_as_server(context,
-                            {.body = WriteAcl{.objects = {std::move(*token)}}, .request_id = {}});
+  co_await commit(context, as_server,
+                  {.body = WriteAcl{.objects = {std::move(*token)}}, .request_id = {}});
 }
 
 }  // namespace conclave::daemon

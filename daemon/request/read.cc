@@ -34,12 +34,14 @@ bool try_barrier(AccessContext& context, const Requester& /*requester*/, ReadBar
          !is_too_stale(barrier);
 }
 
-Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* /*requester*/,
+Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* requester,
                                         api::ReadOptions options) {
   ReadBarrier barrier{.options = std::move(options), .permit = {}};
   for (;;) {
     auto permit = co_await context->replica.read_permit(barrier.options.mode);
     if (!permit.has_value()) co_return std::unexpected(std::move(permit).error());
+    if (requester != nullptr)
+      CONCLAVE_CO_TRY(requester->cancellation.check(context->clock.boot_now()));
     barrier.permit = *permit;
     if (!is_too_stale(barrier)) co_return barrier;
     barrier.options.mode = api::Consistency::standard;

@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "base/run/cancel_token.h"
+
 namespace conclave::api {
 struct AuditEntry;  ///< api/audit/entry.h
 }
@@ -13,19 +15,23 @@ namespace conclave::daemon {
 
 struct Requester {
   /// The node that received the request: this server, or the agent that forwarded it.
-  std::string node;
-  std::string node_id;  ///< ID of the forwarding agent, or "".
-  std::string address;  ///< The client's IP address, from its connection.
-  std::string token;    ///< The secret; "" = none.
+  std::string node = {};
+  std::string node_id = {};  ///< ID of the forwarding agent, or "".
+  std::string address = {};  ///< The client's IP address, from its connection.
+  std::string token = {};    ///< The secret; "" = none.
   /// Subject of the client's TLS certificate; "" = none.
   std::string certificate = {};
-  /// The datacenter that the request is for; "" = this one. See route() in admitted.h.
+  /// The datacenter that the request is for; "" = this one.
   std::string datacenter = {};
   bool is_remote = false;     ///< The client asked in another datacenter.
   bool translates = false;    ///< The node that the client asked has translate_wan_addrs.
   bool reads_mirror = false;  ///< A mirror of `datacenter` answers the request.
   /// The request's audit entry, valid while the request is served; nullptr = no audit log.
   api::AuditEntry* audit = nullptr;
+  CancelToken cancellation = {};
+  /// The client's name if its protocol has users of its own: "etcd:alice", or the AccessorID that a
+  /// ZooKeeper identity is bound to. "" = the token names the client.
+  std::string identity = {};
 };
 
 }  // namespace conclave::daemon

@@ -4,6 +4,7 @@
 
 #include "daemon/read/small_tables.h"
 #include "daemon/request/authorization/permissions.h"
+#include "daemon/request/path.h"
 #include "daemon/request/read.h"
 
 namespace conclave::daemon {
@@ -20,7 +21,8 @@ Result<void> check_session_permission(AccessContext& context, const Requester& r
 
 Task<Result<api::Session>> renew_session(AccessContext* context, const Requester* requester,
                                          std::string id) {
-  CONCLAVE_CO_TRY(check_session_permission(*context, *requester, id));
+  CONCLAVE_CO_TRY(co_await authorize(
+      context, requester, [&] { return check_session_permission(*context, *requester, id); }));
   CONCLAVE_CO_TRY_ASSIGN(const auto renewed, co_await Guard::open(context->renewals).renew(id));
   if (renewed) {
     // The leader renewed the session, but this server may have to catch up before reading it.

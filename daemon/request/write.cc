@@ -10,6 +10,7 @@
 #include "daemon/request/authorization/command_permissions.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/key_quotas.h"
+#include "daemon/request/path.h"
 #include "daemon/request/read.h"
 #include "daemon/request/size_limits.h"
 #include "daemon/state/state_machine.h"
@@ -32,19 +33,24 @@ bool is_too_new(AccessContext& context, const Command& command) {
 
 /// Proposes a command that needs a higher feature level. The leader rejects it until it has checked
 /// that all servers support that level, so this function retries.
-Task<Result<Outcome>> propose_new(AccessContext* context, Command command) {
+Task<Result<Outcome>> propose_new(AccessContext* context, Command command, CancelToken cancellation,
+                                  const AgentWrite* place) {
   const Nanos give_up = context->clock.boot_now() + feature_wait_max;
   for (;;) {
     const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
-    auto outcome = co_await Guard::open(context->replica).propose(command);
+    auto outcome =
+        co_await Guard::open(context->replica).propose_for_client(command, cancellation, place);
     if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
     co_await sleep_for(context->loop, feature_poll_interval);
   }
 }
 
-Task<Result<Outcome>> propose(AccessContext* context, Command&& command) {
-  if (is_too_new(*context, command)) return propose_new(context, std::move(command));
-  return Guard::open(context->replica).propose(std::move(command));
+Task<Result<Outcome>> propose(AccessContext* context, Command&& command,
+                              const CancelToken& cancellation = {},
+                              const AgentWrite* place = nullptr) {
+  if (is_too_new(*context, command))
+    return propose_new(context, std::move(command), cancellation, place);
+  return Guard::open(context->replica).propose_for_client(std::move(command), cancellation, place);
 }
 
 Result<Outcome> refusal_or(Result<Outcome> outcome) {
@@ -53,32 +59,6 @@ Result<Outcome> refusal_or(Result<Outcome> outcome) {
     outcome = fail(code, outcome->reason, std::move(outcome->error));
   }
   return outcome;
-}
-
-/// Checks permissions and quotas. Returns the rejection, or nullopt if the command may proceed.
-std::optional<Result<Outcome>> judge(AccessContext& context, const Requester& requester,
-                                     const Command& command) {
-  const CommandBody& body = command.body;
-  note_changes(requester, body);
-  auto refusal = refuse_command(context, requester, command);
-  if (refusal) {
-    note_refusal(requester);
-    return refusal;
-  }
-  KeyQuotas* const quotas = context.settings->key_quotas.get();
-  if (quotas == nullptr) return std::nullopt;
-  const auto cached = context.settings->acl.enabled ? grant_now(context, requester) : CachedGrant{};
-  const std::string token = cached && cached->grant ? cached->grant->accessor_id : "";
-  auto admitted = quotas->admit(whole_state(context).rows(), body, token);
-  if (!admitted) return std::unexpected(std::move(admitted).error());
-  return std::nullopt;
-}
-
-/// The author that the history records for a command.
-std::string author(AccessContext& context, const Requester& requester) {
-  if (!context.settings->acl.enabled) return requester.address;
-  const auto cached = grant_now(context, requester);
-  return cached && cached->grant ? cached->grant->accessor_id : requester.address;
 }
 
 /// Prefixes the request ID with its author, so that two tokens using the same ID do not get each
@@ -107,49 +87,29 @@ Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
   return outcome;
 }
 
-Task<Result<Outcome>> failed_commit(Error error) { co_return std::unexpected(std::move(error)); }
-
 }  // namespace
 
-Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command) {
-  if (auto fits = check_sizes(*context->settings, command.body); !fits) {
-    return failed_commit(std::move(fits).error());
-  }
-  return commit_any_size(context, requester, std::move(command));
-}
-
-Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
-                                      Command command) {
-  if (auto refusal = judge(*context, *requester, command)) {
-    co_return std::move(*refusal);
-  }
-  command.by = author(*context, *requester);
-  scope_request_id(*context, command);
-  co_return shown_to(*context, *requester, co_await propose(context, std::move(command)));
-}
-
-Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
-                                      Command command, AgentWrite place) {
-  CONCLAVE_CO_TRY(check_sizes(*context->settings, command.body));
-  if (auto refusal = judge(*context, *requester, command)) {
-    co_return std::move(*refusal);
-  }
-  command.by = author(*context, *requester);
-  scope_request_id(*context, command);
-  auto outcome =
-      co_await Guard::open(context->replica).propose_in_order(std::move(command), std::move(place));
-  note_outcome(*requester, outcome);
-  co_return refusal_or(std::move(outcome));
-}
-
-Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* requester,
-                                     Command command) {
+Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command,
+                             CommitOptions options) {
+  if (requester == as_server) co_return refusal_or(co_await propose(context, std::move(command)));
+  if (!options.is_any_size) CONCLAVE_CO_TRY(check_sizes(*context->settings, command.body));
   note_changes(*requester, command.body);
-  command.by = author(*context, *requester);
+  if (context->settings->acl.enabled && !options.is_authorized) {
+    std::vector<TxnError> denials;
+    const auto allowed = co_await authorize(
+        context, requester, [&] { return check_command(*context, *requester, command, denials); });
+    if (!allowed && allowed.error().code == ErrorCode::denied && !denials.empty())
+      co_return Outcome{.txn_errors = std::move(denials)};
+    CONCLAVE_CO_TRY(allowed);
+  }
+  command.by = identify(*context, *requester);
+  if (KeyQuotas* const quotas = context->settings->key_quotas.get())
+    CONCLAVE_CO_TRY(quotas->admit(whole_state(*context).rows(), command.body, command.by));
+  if (command.by.empty()) command.by = requester->address;
   scope_request_id(*context, command);
-  auto outcome = co_await propose(context, std::move(command));
-  note_outcome(*requester, outcome);
-  co_return refusal_or(std::move(outcome));
+  co_return shown_to(
+      *context, *requester,
+      co_await propose(context, std::move(command), requester->cancellation, options.place));
 }
 
 std::string server_request_id() { return request_id_separator + random_uuid(); }
@@ -170,10 +130,6 @@ Task<Result<void>> raise_feature_level(AccessContext* context) {
   co_return fail(ErrorCode::failed,
                  "cannot raise the feature level: a server runs an older version or is "
                  "unreachable. Run `conclave doctor` to find it");
-}
-
-Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command) {
-  co_return refusal_or(co_await Guard::open(context->replica).propose(std::move(command)));
 }
 
 Task<std::string> name_conflict(AccessContext* context, const Requester* requester,

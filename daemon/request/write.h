@@ -13,29 +13,29 @@
 
 namespace conclave::daemon {
 
-/// Commits the command and returns its outcome. A failed condition is not an error but an Outcome
-/// with done == false. A command that needs a higher feature level waits a few seconds for it.
-/// Errors, besides those of Replica::propose():
+struct CommitOptions {
+  /// The caller has run its own permission check, which replaces command_permissions.h.
+  bool is_authorized = false;
+  /// Skips the size limits, for an undo of values that were stored under higher ones.
+  bool is_any_size = false;
+  /// Set for an agent's writes about its own node, which must apply in the order sent.
+  const AgentWrite* place = nullptr;
+};
+
+/// The requester of a command that the server commits on its own behalf. Such a command is not
+/// checked, audited or cancelled.
+inline constexpr const Requester* as_server = nullptr;
+
+/// Checks sizes, permissions and quotas, commits the command, and returns its outcome. A failed
+/// condition is not an error but an Outcome with done == false. A command that needs a higher
+/// feature level waits a few seconds for it. Errors, besides those of Replica::propose():
 ///
 ///   - denied: the requester lacks a permission (command_permissions.h);
 ///   - too_large: the command exceeds a limit (size_limits.h);
 ///   - conflict: the lock in Command::lock is lost;
-///   - failed: the state machine rejected the command; the error has its message.
-Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command);
-
-/// Like commit(), but without size limits. Used by undo, which restores previously stored values.
-Task<Result<Outcome>> commit_any_size(AccessContext* context, const Requester* requester,
-                                      Command command);
-/// Like commit(), for an agent's writes about its own node, which must apply in the order sent.
-Task<Result<Outcome>> commit_in_order(AccessContext* context, const Requester* requester,
-                                      Command command, AgentWrite place);
-
-/// Commits a command that the caller has already authorized (daemon/acl/acl_view.h).
-Task<Result<Outcome>> commit_decided(AccessContext* context, const Requester* requester,
-                                     Command command);
-
-/// Commits a command on the server's own behalf, without authorization.
-Task<Result<Outcome>> commit_as_server(AccessContext* context, Command command);
+///   - failed: a quota or the state machine rejected the command; the error has its message.
+Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester, Command command,
+                             CommitOptions options = {});
 
 /// Returns an error message if the catalog has this node name under another node ID, else "". An
 /// agent that was offline may not know yet that its name has been taken.

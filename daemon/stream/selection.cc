@@ -83,18 +83,7 @@ Result<Selection> Selection::parse(const std::vector<std::string>& on, std::stri
   return selection;
 }
 
-Selection Selection::of_keys(KeyRange range) {
-  const ObjectKind& kind = *kind_of(TopicKind::key);
-  Selection selection;
-  selection.kinds_.push_back({&kind, {}});
-  selection.interest_.key_prefixes.push_back(subject_of(kind, range.prefix()));
-  selection.subjects_ = {.begin = subject_of(kind, range.begin),
-                         .end = range.end.empty() ? "" : subject_of(kind, range.end)};
-  return selection;
-}
-
 bool Selection::names(std::string_view subject) const {
-  if (subjects_ && !subjects_->contains(subject)) return false;
   const auto& [topics, prefixes] = interest_;
   return std::ranges::any_of(prefixes, [&](auto& prefix) { return subject.starts_with(prefix); }) ||
          std::ranges::any_of(topics, [&](auto& topic) { return topic.name == subject; });

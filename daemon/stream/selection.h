@@ -3,13 +3,11 @@
 /// The set of objects that a watcher watches, defined by kinds, names and a filter expression. A
 /// change matches if the object is in the set before or after the change.
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/core/result.h"
-#include "daemon/request/key_range.h"
 #include "daemon/request/watch/interest.h"
 #include "daemon/stream/change.h"
 #include "daemon/stream/kind.h"
@@ -24,8 +22,6 @@ class Selection {
   /// `on`: "kv", "kv:app/color", "kv:app/*"; empty = everything. The filter applies to the fields
   /// of each kind; kinds that lack its fields are excluded.
   static Result<Selection> parse(const std::vector<std::string>& on, std::string_view filter);
-
-  static Selection of_keys(KeyRange range);
 
   /// Whether the subject is selected by name, ignoring the filter.
   bool names(std::string_view subject) const;
@@ -46,7 +42,6 @@ class Selection {
 
   Interest interest_;
   std::vector<ChosenKind> kinds_;
-  std::optional<KeyRange> subjects_;  ///< If set, narrows `interest_` to this range.
 };
 
 }  // namespace conclave::daemon

@@ -53,8 +53,11 @@ class Repository(unittest.TestCase):
     def test_protocols_do_not_bypass_access_control(self):
         self.expect_none(seam.unchecked_reads(self.tree))
 
-    def test_a_protocol_needs_no_http(self):
-        self.expect_none(seam.http_below_other_protocols(self.tree))
+    def test_protocols_use_the_request_path(self):
+        self.expect_none(seam.paths_of_their_own(self.tree))
+
+    def test_no_code_branches_on_the_wording_of_an_error(self):
+        self.expect_none(seam.branches_on_wording(self.tree))
 
     def test_folders_hold_one_subject(self):
         self.expect_none(text_rules.crowded_folders(self.tree))

@@ -1,25 +1,30 @@
-"""Protocols reach the state only through daemon/request and the services on it."""
+"""Protocols reach the state and the log only through the request path (daemon/request/path.h)."""
 
 import re
 
-from layers import reach
-from tree import code_of
+from tree import TOP_FOLDERS, code_of
 
-PROTOCOLS = ("daemon/http/", "daemon/dns/", "daemon/etcd/server/", "daemon/zookeeper/server/",
-             "tests/unit/protocol/")
+CODECS = ("daemon/http/", "daemon/dns/", "daemon/etcd/server/", "daemon/zookeeper/server/")
+SERVICES = ("daemon/http/", "daemon/acl/", "daemon/locks/", "daemon/stream/", "daemon/etcd/",
+            "daemon/zookeeper/")
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
-HTTP = ("api/http/", "api/rest/", "daemon/http/")
+OWN_PATH = re.compile(r"Guard::open\([^()]*replica\)|\bapi::Admission\b|\badmission\.admit\(")
+WORDING = re.compile(r"(?:\.|->)message\)?\.(?:starts_with|ends_with|contains|find)\(")
+
+
+def matches(tree, folders, pattern, advice):
+    for path in tree.sources():
+        if path.startswith(folders) and (found := pattern.search(code_of(tree.text(path)))):
+            yield f"{path}: {found.group()} {advice}"
 
 
 def unchecked_reads(tree):
-    for path in tree.sources():
-        if path.startswith(PROTOCOLS) and (found := UNCHECKED.search(code_of(tree.text(path)))):
-            yield f"{path}: {found.group()} bypasses access control; add a named operation"
+    return matches(tree, CODECS, UNCHECKED, "bypasses access control; add a named operation")
 
 
-def http_below_other_protocols(tree):
-    for path in tree.sources():
-        if path.startswith("tests/unit/protocol/"):
-            for included, way in reach(tree, path, {}).items():
-                if included.startswith(HTTP):
-                    yield " includes ".join(way)
+def paths_of_their_own(tree):
+    return matches(tree, SERVICES, OWN_PATH, "bypasses the request path; use admit() or commit()")
+
+
+def branches_on_wording(tree):
+    return matches(tree, TOP_FOLDERS, WORDING, "depends on the wording of an error; use a Reason")

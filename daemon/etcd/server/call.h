@@ -14,15 +14,17 @@
 #include "daemon/members/operations.h"
 #include "daemon/request/list_output.h"
 
+namespace conclave::daemon {
+class SnapshotService;
+}
+
 namespace conclave::daemon::etcd {
 
 /// What the calls of one loop work with.
 struct Services {
   Keyspace& keyspace;
   ClusterOperations& cluster;
-  /// Conclave's own HTTP API in this process, for the operations on the whole cluster. So they need
-  /// the same permissions as there, and reach the leader in the same way.
-  std::function<Task<api::Response>(api::Request)> ask_http;
+  SnapshotService& snapshots;
 };
 
 struct Call {

@@ -126,6 +126,8 @@ Task<GrpcResult<ResponseHeader>> await_turn(Call* call, const LeaderKey* own, co
 }
 
 Task<GrpcResult<CampaignResponse>> take_turn(Call* call, CampaignRequest request, bool is_lock) {
+  // A cancelled call must still find its key and delete it. await_change() ends its wait.
+  call->client.requester.cancellation = {};
   const auto own = co_await enter_queue(call, std::move(request), !is_lock);
   if (!own) co_return passed_on(own.error());
   const auto header = co_await await_turn(

@@ -8,10 +8,10 @@
 #include <variant>
 
 #include "api/formats/archive/archive_reader.h"
-#include "api/http/target.h"
 #include "base/core/hash.h"
 #include "base/core/host_port.h"
 #include "base/run/sleep.h"
+#include "daemon/backup/snapshot_archive.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
@@ -49,29 +49,17 @@ Task<GrpcResult<RaftServerView>> find_server(Call* call, std::uint64_t member_id
   co_return *found;
 }
 
-Task<GrpcResult<api::Response>> ask_conclave(Call* call, api::Method method, std::string target) {
-  api::Request request;
-  request.method = method;
-  request.method_text = method == api::Method::get    ? "GET"
-                        : method == api::Method::post ? "POST"
-                                                      : "DELETE";
-  api::parse_target(target, request);
-  request.client_address = call->client.requester.address;
-  request.client_certificate = call->client.requester.certificate;
-  request.headers.push_back({"x-consul-token", call->client.requester.token});
-  api::Response response = co_await call->services.ask_http(std::move(request));
-  if (response.status == 200) co_return response;
-  if (response.status == 403) co_return fail_with(EtcdError::permission_denied);
-  const auto* text = std::get_if<std::string>(&response.body);
-  co_return api::fail_call(GrpcCode::failed_precondition,
-                           text != nullptr ? *text : "the operation failed");
+/// A cluster operation that the leader has rejected is not worth a retry.
+GrpcStatus operation_status(const Error& error) {
+  if (error.code != ErrorCode::failed) return status_of(error);
+  return {GrpcCode::failed_precondition, error.message};
 }
 
 }  // namespace
 
 Task<GrpcResult<MembersResponse>> list_members(Call* call, MemberListRequest request) {
   if (request.linearizable) {
-    CONCLAVE_CO_TRY(co_await await_leader(call->keyspace()));
+    CONCLAVE_CO_TRY(co_await await_leader(call->keyspace(), &call->client));
   }
   CONCLAVE_CO_TRY(co_await authorize(call->keyspace(), &call->client, needs_identity));
   co_return co_await members_now(call);
@@ -80,8 +68,8 @@ Task<GrpcResult<MembersResponse>> list_members(Call* call, MemberListRequest req
 Task<GrpcResult<MembersResponse>> remove_member(Call* call, MemberId request) {
   CONCLAVE_CO_TRY_ASSIGN(const auto server,
                          co_await find_server(call, request.id, EtcdError::member_not_found));
-  CONCLAVE_CO_TRY(co_await ask_conclave(
-      call, api::Method::del, "/v1/operator/raft/peer?id=" + api::percent_encode(server.id)));
+  const auto done = co_await call->services.cluster.remove_peer(server.id, "");
+  if (!done) co_return std::unexpected(operation_status(done.error()));
   MembersResponse rest = co_await members_now(call);
   std::erase_if(rest.members, [&](const ClusterMember& member) { return member.id == request.id; });
   co_return rest;
@@ -118,22 +106,20 @@ Task<GrpcResult<HeaderResponse>> move_leader(Call* call, MoveLeaderRequest reque
     co_return fail_with(EtcdError::not_leader);
   if (!server.voter) co_return fail_with(EtcdError::bad_transferee);
   if (!server.leader) {
-    CONCLAVE_CO_TRY(co_await ask_conclave(
-        call, api::Method::post,
-        "/v1/operator/raft/transfer-leader?id=" + api::percent_encode(server.id)));
+    const auto done = co_await call->services.cluster.transfer_leadership(server.id);
+    if (!done) co_return std::unexpected(operation_status(done.error()));
   }
   co_return HeaderResponse{call->keyspace()->header()};
 }
 
 Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {
-  if (auto allowed =
-          co_await authorize_cluster_operation(call->keyspace(), &call->client, api::Resource::acl);
-      !allowed)
-    co_return allowed;
-  CONCLAVE_CO_TRY_ASSIGN(const auto backup,
-                         co_await ask_conclave(call, api::Method::get, "/v1/snapshot"));
+  CONCLAVE_CO_TRY(
+      co_await authorize_cluster_operation(call->keyspace(), &call->client, api::Resource::acl));
+  CONCLAVE_CO_TRY(co_await await_leader(call->keyspace(), &call->client));
+  const auto archive = co_await save_archive(&call->services.snapshots, &call->services.cluster,
+                                             false, call->client.began);
+  if (!archive) co_return std::unexpected(operation_status(archive.error()));
   co_await finish_audit(call, {});
-  api::BodyStream& archive = *std::get<std::unique_ptr<api::BodyStream>>(backup.body);
   Sha256 digest;
   // The size is not known in advance. Clients look only at whether anything remains.
   SnapshotResponse part{.header = call->keyspace()->header(),
@@ -141,7 +127,7 @@ Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {
                         .version = std::string(api_version)};
   for (std::uint64_t size = 0; part.remaining_bytes != 0; size += part.blob.size()) {
     if (auto room = co_await await_room(call); !room) co_return room;
-    Result<std::string> piece = co_await archive.next();
+    Result<std::string> piece = archive->writer->next();
     if (!piece) co_return std::unexpected(status_of(piece.error()));
     const bool is_last = piece->empty();
     part.blob = is_last ? std::string(-size % api::etcd_block_bytes, '\0') : std::move(*piece);

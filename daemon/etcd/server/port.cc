@@ -7,8 +7,9 @@
 #include "api/http2/server.h"
 #include "api/rest/origins.h"
 #include "daemon/etcd/server/probes.h"
-#include "daemon/request/admitted.h"
+#include "daemon/etcd/service/authorization.h"
 #include "daemon/request/contact.h"
+#include "daemon/request/path.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -88,17 +89,17 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
         .finish({GrpcCode::unimplemented, "unknown method " + request.path});
   }
   const Nanos began = context.clock.boot_now();
+  request.cancellation.expire_after(api::grpc_timeout(request.header("grpc-timeout")));
   Call call{.services = services_,
             .grpc = {exchange,
                      encoding,
                      method->shape != Shape::unary,
                      message_bytes_max(),
                      {&received_bytes_, &sent_bytes_}},
-            .client = {.requester = {.node = {},
-                                     .node_id = {},
-                                     .address = request.client_address,
+            .client = {.requester = {.address = request.client_address,
                                      .token = token_in(request),
-                                     .certificate = request.client_certificate},
+                                     .certificate = request.client_certificate,
+                                     .cancellation = request.cancellation},
                        .encoding = encoding,
                        .began = context.clock.wall_now()},
             .needs_leader = request.header("hasleader") == "true" ||
@@ -117,19 +118,20 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
 
 std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
   AccessContext& context = services_.keyspace.context;
-  context.admission.note_request(context.loop.executor());
-  if (!context.admission.admits_all()) {
-    const std::string_view name = method.path.substr(method.path.rfind('/') + 1);
-    api::Admitted admitted = admit(context, call.client.requester,
-                                   {.urgency = method.urgency,
-                                    .writes = method.is_write,
-                                    .event_type = "EtcdEvent",
-                                    .name = std::string(name),
-                                    .target = std::string(method.path)});
-    call.audit = std::move(admitted.audit);
-    call.client.requester.audit = call.audit.entry();
-    if (admitted.refusal) return status_of(admitted.refusal->error);
-  }
+  Requester& requester = call.client.requester;
+  // Verifying a user's token costs an HMAC, which only rate limits and the audit log need here.
+  if (!context.admission.admits_all())
+    requester.identity = identity_of(services_.keyspace, call.client);
+  auto [refusal, audit] = admit(context, requester,
+                                {.urgency = method.urgency,
+                                 .writes = method.is_write,
+                                 .is_always_audited = method.is_write,
+                                 .event_type = "EtcdEvent",
+                                 .operation = method.path.substr(method.path.rfind('/') + 1),
+                                 .endpoint = method.path});
+  call.audit = std::move(audit);
+  requester.audit = call.audit.entry();
+  if (refusal) return status_of(refusal->error);
   if (call.needs_leader && !is_in_contact(context.replica)) return status_of(EtcdError::no_leader);
   return std::nullopt;
 }

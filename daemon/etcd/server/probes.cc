@@ -52,7 +52,7 @@ bool is_excluded(const api::Request& request, std::string_view name) {
 
 Task<bool> can_read_linearizably(Keyspace* keyspace) {
   co_return !keyspace->facts.awaits_upgrade && is_in_contact(keyspace->context.replica) &&
-      co_await await_leader(keyspace);
+      co_await await_leader(keyspace, nullptr);
 }
 
 Task<void> serve_health(Keyspace* keyspace, api::Exchange* exchange) {

@@ -101,7 +101,7 @@ Task<GrpcResult<void>> WatchStream::handle_requests() {
       call_.grpc.send(WatchResponse{
           .header = keyspace_.header(), .watch_id = cancel_request->watch_id, .canceled = true});
     } else if (progress_request) {
-      CONCLAVE_CO_TRY(co_await await_readable(&keyspace_, true));
+      CONCLAVE_CO_TRY(co_await await_readable(&keyspace_, &call_.client, true));
       ++progress_requests_;
       progress_revision_ = keyspace_.summary().revision;
     }
@@ -111,7 +111,8 @@ Task<GrpcResult<void>> WatchStream::handle_requests() {
 
 Task<GrpcResult<void>> WatchStream::create(WatchCreateRequest request) {
   if (request.key.empty()) request.key = zero_byte;
-  if (auto ready = co_await await_readable(&keyspace_, true); !ready) co_return ready;
+  if (auto ready = co_await await_readable(&keyspace_, &call_.client, true); !ready)
+    co_return ready;
   const auto caller =
       co_await authorize(&keyspace_, &call_.client, [&](const Rights& rights, const ReadRows&) {
         return rights.covers(PermissionType::read, interval_of(request));

@@ -4,8 +4,8 @@
 #include <utility>
 #include "api/audit/entry.h"
 #include "daemon/etcd/service/credentials.h"
-#include "daemon/etcd/service/reading.h"
 #include "daemon/request/authorization/permissions.h"
+#include "daemon/request/path.h"
 #include "daemon/state/etcd/changes.h"
 
 namespace conclave::daemon::etcd {
@@ -20,7 +20,7 @@ Checked<EtcdPrivilege> privilege_of(AccessContext& context, const Requester& req
                                                                       : EtcdPrivilege::none;
 }
 
-Checked<EtcdCaller> identify(Keyspace& keyspace, const Client& client, const ReadRows& rows) {
+Checked<EtcdCaller> caller_of(Keyspace& keyspace, const Client& client, const ReadRows& rows) {
   const Requester& requester = client.requester;
   const GrantSettings& acl = keyspace.context.settings->acl;
   const AuthState auth = read_auth(rows);
@@ -41,14 +41,25 @@ Checked<EtcdCaller> identify(Keyspace& keyspace, const Client& client, const Rea
   return EtcdCaller{.user = claims->user, .password_epoch = claims->password_epoch};
 }
 
+/// The token of an etcd user means nothing to the primary datacenter, which must not be sent it.
+Requester without_user_token(Requester requester) {
+  if (is_user_token(requester.token)) requester.token.clear();
+  return requester;
+}
+
 }  // namespace
+
+std::string identity_of(Keyspace& keyspace, const Client& client) {
+  const auto caller = caller_of(keyspace, client, whole_state(keyspace.context).rows());
+  return caller && !caller->user.empty() ? "etcd:" + caller->user : "";
+}
 
 Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need) {
   const ReadSnapshot snapshot = whole_state(keyspace.context);
-  Checked<EtcdCaller> caller = identify(keyspace, client, snapshot.rows());
+  Checked<EtcdCaller> caller = caller_of(keyspace, client, snapshot.rows());
   if (!caller) return caller;
   if (client.requester.audit != nullptr && !caller->user.empty())
-    client.requester.audit->accessor_id = "etcd:" + caller->user;
+    client.requester.audit->accessor_id = "etcd:" + caller->user;  // The user may be new.
   const Checked<Rights> rights = rights_of(snapshot.rows(), *caller);
   if (!rights) return std::unexpected(rights.error());
   if (!need(*rights, snapshot.rows())) return std::unexpected(EtcdError::permission_denied);
@@ -57,28 +68,33 @@ Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need
 
 Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need) {
   Checked<EtcdCaller> caller = authorize_now(*keyspace, *client, need);
-  if (!caller) {
-    CONCLAVE_CO_TRY(co_await await_leader(keyspace));
-    caller = authorize_now(*keyspace, *client, need);
-  }
   if (caller) co_return std::move(*caller);
-  if (client->requester.audit != nullptr) client->requester.audit->is_refused = true;
-  co_return fail_with(caller.error());
+  const Requester requester = without_user_token(client->requester);
+  const auto allowed = co_await daemon::authorize(&keyspace->context, &requester, [&] {
+    caller = authorize_now(*keyspace, *client, need);
+    return caller ? Result<void>() : fail(ErrorCode::denied, {});
+  });
+  if (allowed) co_return std::move(*caller);
+  if (allowed.error().code == ErrorCode::denied) co_return fail_with(caller.error());
+  co_return std::unexpected(status_of(allowed.error()));
 }
 
 Task<GrpcResult<void>> authorize_cluster_operation(Keyspace* keyspace, const Client* client,
                                                    api::Resource resource) {
   AccessContext& context = keyspace->context;
-  if (!context.settings->acl.enabled) {
+  if (!context.settings->acl.enabled)
     CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
-  } else if (!check_permission(context, client->requester, resource, api::Level::write)) {
-    if (auto current = co_await await_leader(keyspace); !current) co_return current;
-    if (!check_permission(context, client->requester, resource, api::Level::write)) {
-      co_return api::fail_call(GrpcCode::permission_denied,
-                               status_of(EtcdError::permission_denied).message +
-                                   ": this needs a Conclave token with " +
-                                   std::string(api::resource_name(resource)) + R"( = "write")");
-    }
+  const Requester requester = without_user_token(client->requester);
+  const auto allowed = co_await daemon::authorize(&context, &requester, [&] {
+    return check_permission(context, client->requester, resource, api::Level::write);
+  });
+  if (!allowed && allowed.error().code != ErrorCode::denied)
+    co_return std::unexpected(status_of(allowed.error()));
+  if (!allowed) {
+    co_return api::fail_call(GrpcCode::permission_denied,
+                             status_of(EtcdError::permission_denied).message +
+                                 ": this needs a Conclave token with " +
+                                 std::string(api::resource_name(resource)) + R"( = "write")");
   }
   if (!keyspace->options.is_http_restricted) co_return GrpcResult<void>();
   co_return api::fail_call(

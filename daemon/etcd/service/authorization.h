@@ -5,8 +5,7 @@
 ///   1. With access control, a Conclave token with the rule `etcd` may do what that rule says.
 ///   2. With etcd's authentication, the client is a user, known by its token or certificate.
 ///   3. With access control that denies by default, it needs a trusted certificate, or the
-///   anonymous
-///      token needs the rule.
+///      anonymous token needs the rule.
 ///   4. Otherwise it may do everything.
 
 #include "api/acl/rules.h"
@@ -23,11 +22,13 @@ inline constexpr auto needs_root = [](const Rights& rights, const ReadRows&) {
   return rights.is_root();
 };
 
-/// Judges by this server's state.
+/// "etcd:alice" if the client is one of etcd's users, else "".
+std::string identity_of(Keyspace& keyspace, const Client& client);
+
+/// Authorizes by this server's state, however old that is.
 Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need need);
-/// Like authorize_now(), but before it refuses, it catches up with the leader: the token or the
-/// permission may be new. Without a leader it fails as UNAVAILABLE, because clients take a refusal
-/// as final. Await it at once, because `need` is borrowed.
+/// Runs authorize_now() as the check of daemon::authorize(). Await it at once, because `need` is
+/// borrowed.
 Task<GrpcResult<EtcdCaller>> authorize(Keyspace* keyspace, const Client* client, Need need);
 
 /// For what acts on the whole of Conclave. With access control, it needs the same permission as

@@ -72,11 +72,11 @@ Task<Result<void>> authorize_browsing(Keyspace* keyspace, Requester requester, N
 
 /// `read` is called a second time, on another thread, if it reads too much for the loop.
 Task<Result<void>> browse_rows(Keyspace* keyspace, FunctionRef<void(const ReadRows&)> read) {
-  const auto done = co_await render(keyspace, api::Encoding::protobuf,
-                                    [&](const ReadRows& rows, ResponseWriter&) {
-                                      read(rows);
-                                      return EtcdError::none;
-                                    });
+  const Client server{};
+  const auto done = co_await render(keyspace, &server, [&](const ReadRows& rows, ResponseWriter&) {
+    read(rows);
+    return EtcdError::none;
+  });
   if (!done) co_return fail(ErrorCode::unavailable, done.error().message);
   co_return Result<void>();
 }

@@ -21,11 +21,11 @@ Task<GrpcResult<Events>> read_events(Keyspace* keyspace, const Client* client,
   if (!authorize_now(*keyspace, *client, may_read))
     co_return api::fail_call(GrpcCode::unavailable, "the permissions of this watch have changed");
   EventBatch batch;
-  auto response = co_await render(keyspace, client->encoding,
-                                  [&](const ReadRows& rows, ResponseWriter& writer) {
-                                    batch = write_events(rows, query, writer);
-                                    return EtcdError::none;
-                                  });
+  auto response =
+      co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+        batch = write_events(rows, query, writer);
+        return EtcdError::none;
+      });
   if (!response) co_return std::unexpected(response.error());
   subscription->advance(batch.next);
   co_return Events{batch, std::move(*response)};

@@ -24,6 +24,9 @@ Summary Keyspace::summary() const { return read_summary(whole_state(context).row
 GrpcStatus status_of(const Error& error) {
   if (error.reason == Reason::no_space) return status_of(EtcdError::no_space);
   if (error.reason == Reason::token_not_found) return status_of(EtcdError::invalid_token);
+  if (error.reason == Reason::cancelled) return {GrpcCode::cancelled, "context canceled"};
+  if (error.reason == Reason::deadline_exceeded)
+    return {GrpcCode::deadline_exceeded, error.message};
   switch (error.code) {
     case ErrorCode::denied:
       return status_of(EtcdError::permission_denied);

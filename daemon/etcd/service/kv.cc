@@ -60,7 +60,7 @@ Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
   if (const EtcdError fault = check_range(*range); fault != EtcdError::none)
     co_return fail_with(fault);
   if (!is_readable(*keyspace, range->serializable)) {
-    if (auto ready = co_await await_readable(keyspace, range->serializable); !ready)
+    if (auto ready = co_await await_readable(keyspace, client, range->serializable); !ready)
       co_return ready;
   }
   const auto may_read = [range](const Rights& rights, const ReadRows&) {
@@ -74,20 +74,19 @@ Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
 Task<GrpcResult<ListBody>> read_only_txn(Keyspace* keyspace, const Client* client,
                                          TxnRequest request) {
   if (client->requester.audit != nullptr) client->requester.audit->is_decision = false;
-  CONCLAVE_CO_TRY(co_await await_readable(keyspace, is_serializable(request)));
+  CONCLAVE_CO_TRY(co_await await_readable(keyspace, client, is_serializable(request)));
   const auto caller = co_await authorize(
       keyspace, client,
       [&](const Rights& rights, const ReadRows& rows) { return rights.covers(rows, request); });
   if (!caller) co_return std::unexpected(caller.error());
-  co_return co_await render(
-      keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
-        const Summary summary = read_summary(rows);
-        const Checked<std::string> branches = plan_txn(rows, summary, request);
-        if (!branches) return branches.error();
-        return write_txn(
-            rows, {request, false, {.revision = summary.revision, .branches = *branches}, false},
-            writer);
-      });
+  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+    const Summary summary = read_summary(rows);
+    const Checked<std::string> branches = plan_txn(rows, summary, request);
+    if (!branches) return branches.error();
+    return write_txn(rows,
+                     {request, false, {.revision = summary.revision, .branches = *branches}, false},
+                     writer);
+  });
 }
 
 Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, TxnRequest request,
@@ -102,11 +101,11 @@ Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, Txn
                    outcome.done};
   if (needs_rows(ran) && keyspace->summary().revision < ran.outcome.revision) {
     // Asking the leader is quicker than waiting until it tells of the commit.
-    CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+    CONCLAVE_CO_TRY(co_await await_leader(keyspace, nullptr));
   }
-  co_return co_await render(
-      keyspace, client->encoding,
-      [&](const ReadRows& rows, ResponseWriter& writer) { return write_txn(rows, ran, writer); });
+  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+    return write_txn(rows, ran, writer);
+  });
 }
 
 TxnRequest txn_of(RequestOp op) {
@@ -118,22 +117,21 @@ TxnRequest txn_of(RequestOp op) {
 Task<GrpcResult<ListBody>> hash_at(Keyspace* keyspace, const Client* client, std::int64_t revision,
                                    bool is_of_all) {
   CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
-  CONCLAVE_CO_TRY(co_await await_readable(keyspace, true));
-  co_return co_await render(
-      keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
-        const Summary summary = read_summary(rows);
-        const Checked<Place> at = place_of_revision(summary, revision);
-        if (!at) return at.error();
-        HashResponse response{.header = writer.header(summary.revision)};
-        response.hash = hash_keys(
-            rows, summary, *at, is_of_all ? static_cast<std::uint32_t>(summary.compacted) + 1 : 0);
-        if (!is_of_all) {
-          response.compact_revision = summary.compacted == 0 ? -1 : summary.compacted;
-          response.hash_revision = revision > 0 ? revision : summary.revision;
-        }
-        writer.merge(response);
-        return EtcdError::none;
-      });
+  CONCLAVE_CO_TRY(co_await await_readable(keyspace, client, true));
+  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+    const Summary summary = read_summary(rows);
+    const Checked<Place> at = place_of_revision(summary, revision);
+    if (!at) return at.error();
+    HashResponse response{.header = writer.header(summary.revision)};
+    response.hash = hash_keys(rows, summary, *at,
+                              is_of_all ? static_cast<std::uint32_t>(summary.compacted) + 1 : 0);
+    if (!is_of_all) {
+      response.compact_revision = summary.compacted == 0 ? -1 : summary.compacted;
+      response.hash_revision = revision > 0 ? revision : summary.revision;
+    }
+    writer.merge(response);
+    return EtcdError::none;
+  });
 }
 
 bool is_valid_import(const ImportRequest& request) {
@@ -161,18 +159,17 @@ Task<GrpcResult<ListBody>> range(Keyspace* keyspace, const Client* client, Range
   const std::optional<std::int64_t> count = known_count(*keyspace, request);
   RangePage page;
   std::int64_t revision = 0;
-  auto body = co_await render(
-      keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
-        const Summary summary = read_summary(rows);
-        const Checked<Place> at = place_of_revision(summary, request.revision);
-        if (!at) return at.error();
-        revision = request.revision > 0 ? request.revision : summary.revision;
-        page = write_keys(rows, summary, request, *at, count, writer);
-        writer.merge(RangeResponse{.header = writer.header(summary.revision),
-                                   .more = page.totals.more,
-                                   .count = page.totals.count});
-        return EtcdError::none;
-      });
+  auto body = co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+    const Summary summary = read_summary(rows);
+    const Checked<Place> at = place_of_revision(summary, request.revision);
+    if (!at) return at.error();
+    revision = request.revision > 0 ? request.revision : summary.revision;
+    page = write_keys(rows, summary, request, *at, count, writer);
+    writer.merge(RangeResponse{.header = writer.header(summary.revision),
+                               .more = page.totals.more,
+                               .count = page.totals.count});
+    return EtcdError::none;
+  });
   if (body) remember_count(*keyspace, request, revision, page);
   co_return body;
 }
@@ -196,8 +193,8 @@ Task<GrpcResult<void>> range_in_parts(Keyspace* keyspace, const Client* client,
     RangePage page;
     std::uint64_t bytes = 0;
     bool is_last = false;
-    auto body = co_await render(
-        keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
+    auto body =
+        co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
           const Summary summary = read_summary(rows);
           const Checked<Place> at = place_of_revision(summary, request.revision);
           if (!at) return at.error();

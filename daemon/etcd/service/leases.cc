@@ -30,7 +30,7 @@ Task<GrpcResult<HeaderResponse>> revoke_lease(Keyspace* keyspace, const Client* 
 
 Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* client,
                                             LeaseId request) {
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
   const auto caller =
       co_await authorize(keyspace, client, [&](const Rights& rights, const ReadRows& rows) {
         return rights.covers_lease(PermissionType::write, rows, request.id);
@@ -57,7 +57,7 @@ Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* cl
 
 Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client,
                                         LeaseTimeToLiveRequest request) {
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
   const auto remaining = co_await keyspace->lease_timers.remaining(std::to_string(request.id));
   if (!remaining) co_return std::unexpected(status_of(remaining.error()));
   const auto caller =
@@ -65,25 +65,24 @@ Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client
         return !request.keys || rights.covers_lease(PermissionType::read, rows, request.id);
       });
   if (!caller) co_return std::unexpected(caller.error());
-  co_return co_await render(
-      keyspace, client->encoding, [&](const ReadRows& rows, ResponseWriter& writer) {
-        const auto lease = *remaining ? find_lease(rows, request.id) : std::nullopt;
-        writer.merge(LeaseTimeToLiveResponse{
-            .header = writer.header(read_summary(rows).revision),
-            .id = request.id,
-            .ttl = lease ? std::chrono::floor<std::chrono::seconds>(**remaining).count() : -1,
-            .granted_ttl = lease ? lease->ttl : 0});
-        if (!lease || !request.keys) return EtcdError::none;
-        visit_leased_keys(rows, request.id, [&](std::string_view key) {
-          writer.add(slot_of(&LeaseTimeToLiveResponse::keys), key);
-          return true;
-        });
-        return EtcdError::none;
-      });
+  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+    const auto lease = *remaining ? find_lease(rows, request.id) : std::nullopt;
+    writer.merge(LeaseTimeToLiveResponse{
+        .header = writer.header(read_summary(rows).revision),
+        .id = request.id,
+        .ttl = lease ? std::chrono::floor<std::chrono::seconds>(**remaining).count() : -1,
+        .granted_ttl = lease ? lease->ttl : 0});
+    if (!lease || !request.keys) return EtcdError::none;
+    visit_leased_keys(rows, request.id, [&](std::string_view key) {
+      writer.add(slot_of(&LeaseTimeToLiveResponse::keys), key);
+      return true;
+    });
+    return EtcdError::none;
+  });
 }
 
 Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client, EmptyMessage) {
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
   const auto caller =
       co_await authorize(keyspace, client, [](const Rights& rights, const ReadRows& rows) {
         bool is_covered = true;
@@ -94,15 +93,14 @@ Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client,
         return is_covered;
       });
   if (!caller) co_return std::unexpected(caller.error());
-  co_return co_await render(
-      keyspace, client->encoding, [](const ReadRows& rows, ResponseWriter& writer) {
-        writer.merge(HeaderResponse{writer.header(read_summary(rows).revision)});
-        visit_leases(rows, [&](const LeaseRow& lease) {
-          writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{lease.id});
-          return true;
-        });
-        return EtcdError::none;
-      });
+  co_return co_await render(keyspace, client, [](const ReadRows& rows, ResponseWriter& writer) {
+    writer.merge(HeaderResponse{writer.header(read_summary(rows).revision)});
+    visit_leases(rows, [&](const LeaseRow& lease) {
+      writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{lease.id});
+      return true;
+    });
+    return EtcdError::none;
+  });
 }
 
 }  // namespace conclave::daemon::etcd

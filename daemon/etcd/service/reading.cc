@@ -8,6 +8,7 @@
 
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/metered_rows.h"
+#include "daemon/request/read.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -24,17 +25,23 @@ EtcdError render_into(ListOutput& output, const ReadRows& rows, api::Encoding en
   return fault;
 }
 
-Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, api::Encoding encoding, Render write) {
+Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, const Client* client, Render write) {
   const ResponseHeader ids = keyspace->header(0);
   EtcdError fault = EtcdError::none;
   std::optional<Evaluation> result;
   Condition ended(keyspace->context.loop);
   keyspace->large_reads.submit(
       {.home = keyspace->context.loop,
-       .open = [keyspace] { return Guard::open(keyspace->context.reader).open_lasting(); },
+       .open = [&]() -> std::optional<ReadSnapshot> {
+         auto wanted = client->requester.cancellation.check(keyspace->context.clock.boot_now());
+         if (wanted) return Guard::open(keyspace->context.reader).open_lasting();
+         result = Evaluation::refused(std::move(wanted).error());
+         ended.notify_all();
+         return std::nullopt;
+       },
        .evaluate =
            [&](const ReadRows& rows, ListOutput& output) {
-             fault = render_into(output, rows, encoding, ids, write);
+             fault = render_into(output, rows, client->encoding, ids, write);
              return Evaluation{};
            },
        .done =
@@ -56,11 +63,10 @@ Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, api::Encoding encodi
 
 }  // namespace
 
-Task<GrpcResult<void>> await_leader(Keyspace* keyspace) {
-  ReadPermit permit;
-  if (keyspace->context.replica.read_permit_now(Consistency::standard, permit))
-    co_return GrpcResult<void>();
-  const auto waited = co_await keyspace->context.replica.read_permit(Consistency::standard);
+Task<GrpcResult<void>> await_leader(Keyspace* keyspace, const Client* client) {
+  if (is_readable(*keyspace, false)) co_return GrpcResult<void>();
+  const auto waited = co_await await_barrier(&keyspace->context,
+                                             client == nullptr ? nullptr : &client->requester, {});
   if (!waited) co_return std::unexpected(status_of(waited.error()));
   co_return GrpcResult<void>();
 }
@@ -75,9 +81,10 @@ Task<GrpcResult<void>> await_revision(Keyspace* keyspace, std::int64_t revision)
   co_return GrpcResult<void>();
 }
 
-Task<GrpcResult<void>> await_readable(Keyspace* keyspace, bool is_serializable) {
+Task<GrpcResult<void>> await_readable(Keyspace* keyspace, const Client* client,
+                                      bool is_serializable) {
   return is_serializable ? await_revision(keyspace, keyspace->facts.told_revision)
-                         : await_leader(keyspace);
+                         : await_leader(keyspace, client);
 }
 
 bool is_readable(Keyspace& keyspace, bool is_serializable) {
@@ -86,18 +93,18 @@ bool is_readable(Keyspace& keyspace, bool is_serializable) {
   return keyspace.context.replica.read_permit_now(Consistency::standard, permit);
 }
 
-Task<GrpcResult<ListBody>> render(Keyspace* keyspace, api::Encoding encoding, Render write) {
+Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write) {
   {
     const ReadSnapshot snapshot = whole_state(keyspace->context);
     ListOutput output;
     const MeteredRows rows(snapshot.rows(), output);
-    const EtcdError fault = render_into(output, rows, encoding, keyspace->header(0), write);
+    const EtcdError fault = render_into(output, rows, client->encoding, keyspace->header(0), write);
     if (!rows.are_spent()) {
       if (fault != EtcdError::none) co_return fail_with(fault);
       co_return *output.finish();
     }
   }
-  co_return co_await render_large(keyspace, encoding, write);
+  co_return co_await render_large(keyspace, client, write);
 }
 
 }  // namespace conclave::daemon::etcd

@@ -12,11 +12,13 @@
 namespace conclave::daemon::etcd {
 
 /// Returns when this server has applied everything that was committed before the call.
-Task<GrpcResult<void>> await_leader(Keyspace* keyspace);
+/// `client`: nullptr = the wait cannot be cancelled.
+Task<GrpcResult<void>> await_leader(Keyspace* keyspace, const Client* client);
 /// Returns when this server has applied that revision, for which it waits at most 7 s.
 Task<GrpcResult<void>> await_revision(Keyspace* keyspace, std::int64_t revision);
 /// A serializable read waits only for the revisions that this server has told its clients.
-Task<GrpcResult<void>> await_readable(Keyspace* keyspace, bool is_serializable);
+Task<GrpcResult<void>> await_readable(Keyspace* keyspace, const Client* client,
+                                      bool is_serializable);
 /// True if await_readable() need not be called, which is nearly always so on a leader.
 bool is_readable(Keyspace& keyspace, bool is_serializable);
 
@@ -24,6 +26,6 @@ bool is_readable(Keyspace& keyspace, bool is_serializable);
 /// on the thread for large reads. It must not use the Keyspace.
 using Render = FunctionRef<EtcdError(const ReadRows& rows, ResponseWriter& writer)>;
 /// Checks no permission. Await it at once, because `write` is borrowed.
-Task<GrpcResult<ListBody>> render(Keyspace* keyspace, api::Encoding encoding, Render write);
+Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write);
 
 }  // namespace conclave::daemon::etcd

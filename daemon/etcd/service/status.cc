@@ -57,7 +57,7 @@ Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
     co_return api::fail_call(GrpcCode::invalid_argument, "unknown alarm or action");
   std::vector<AlarmMember> alarms;
   if (request.action == AlarmAction::get) {
-    CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+    CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
     CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_identity));
     alarms = active_alarms(*keyspace);
     std::erase_if(alarms, [&](const AlarmMember& one) {

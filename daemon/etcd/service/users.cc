@@ -69,17 +69,17 @@ Task<GrpcResult<std::string>> token_key(Keyspace* keyspace) {
   if (!stored().empty()) co_return stored();
   const EtcdAuthChange change{.verb = EtcdAuthVerb::set_token_key,
                               .secret = random_bytes(token_key_bytes)};
-  const auto outcome = co_await commit_as_server(&keyspace->context,
-                                                 {.body = EtcdCommand{change}, .request_id = {}});
+  const auto outcome = co_await commit(&keyspace->context, as_server,
+                                       {.body = EtcdCommand{change}, .request_id = {}});
   if (!outcome) co_return std::unexpected(status_of(outcome.error()));
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, nullptr));
   co_return stored();
 }
 
 /// `is_own` says whether a user other than root may read the row.
 Task<GrpcResult<void>> prepare_reading(Keyspace* keyspace, const Client* client,
                                        FunctionRef<bool(const UserRow&)> is_own) {
-  if (auto ready = co_await await_leader(keyspace); !ready) co_return ready;
+  if (auto ready = co_await await_leader(keyspace, client); !ready) co_return ready;
   CONCLAVE_CO_TRY_ASSIGN(const auto caller, co_await authorize(keyspace, client, needs_identity));
   const auto user = find_user(whole_state(keyspace->context).rows(), caller.user);
   if ((user && is_own(*user)) || authorize_now(*keyspace, *client, needs_root))
@@ -104,7 +104,7 @@ Task<GrpcResult<Response>> list_names(Keyspace* keyspace, const Client* client, 
 
 Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Client* client,
                                                     PasswordRequest request) {
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
   if (!read_auth(whole_state(keyspace->context).rows()).is_enabled)
     co_return fail_with(EtcdError::auth_not_enabled);
   api::AuditEntry* const audit = client->requester.audit;
@@ -129,8 +129,9 @@ Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Cl
       sign_token({user->name, user->password_epoch, client->began + token_lifetime}, key)};
 }
 
-Task<GrpcResult<AuthStatusResponse>> auth_status(Keyspace* keyspace, const Client*, EmptyMessage) {
-  CONCLAVE_CO_TRY(co_await await_leader(keyspace));
+Task<GrpcResult<AuthStatusResponse>> auth_status(Keyspace* keyspace, const Client* client,
+                                                 EmptyMessage) {
+  CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
   const AuthState auth = read_auth(whole_state(keyspace->context).rows());
   co_return AuthStatusResponse{keyspace->header(), auth.is_enabled, auth.revision};
 }

@@ -9,6 +9,7 @@
 #include "base/run/sleep.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
+#include "daemon/request/authorization/command_permissions.h"
 #include "daemon/request/write.h"
 #include "daemon/state/etcd/changes.h"
 
@@ -43,13 +44,17 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
   // Also for the methods that only sometimes write.
   api::AuditEntry* const audit = client->requester.audit;
   if (audit != nullptr && !std::holds_alternative<EtcdRenew>(*change)) audit->is_decision = true;
-  CONCLAVE_CO_TRY_ASSIGN(const auto caller, co_await authorize(keyspace, client, is_permitted));
+  const auto caller = co_await authorize(keyspace, client, is_permitted);
+  if (!caller) {
+    note_changes(client->requester, EtcdCommand{*change, {}});
+    co_return std::unexpected(caller.error());
+  }
   if (keyspace->facts.awaits_upgrade)
     co_return api::fail_call(GrpcCode::failed_precondition, std::string(upgrade_needed));
   for (Nanos deadline{};;) {
     auto outcome =
-        co_await commit_decided(&keyspace->context, &client->requester,
-                                {.body = EtcdCommand{*change, caller}, .request_id = {}});
+        co_await commit(&keyspace->context, &client->requester,
+                        {.body = EtcdCommand{*change, *caller}}, {.is_authorized = true});
     if (!outcome) co_return std::unexpected(status_of(outcome.error()));
     if (outcome->etcd.fault == EtcdError::none) {
       if (audit != nullptr && audit->revision != 0)
@@ -68,7 +73,7 @@ Task<GrpcResult<Outcome>> commit_and_apply(Keyspace* keyspace, const Client* cli
                                            EtcdChange change) {
   auto outcome = co_await commit_change(keyspace, client, &change);
   // If the leader is lost now, the change is made all the same.
-  if (outcome) static_cast<void>(co_await await_leader(keyspace));
+  if (outcome) static_cast<void>(co_await await_leader(keyspace, nullptr));
   co_return outcome;
 }
 

@@ -129,6 +129,7 @@ Task<api::Response> change_acl_at_owner(ServerContext* context, const api::Handl
 }
 
 Task<void> await_copied_token(ServerContext* context, const Requester* requester) {
+  if (!context->federation->is_secondary()) co_return;
   const auto view = context->federation->view();
   const api::DatacenterStatus* primary = view->find(view->primary);
   if (primary == nullptr || !primary->is_up) co_return;

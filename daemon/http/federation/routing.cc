@@ -10,6 +10,7 @@
 #include "api/query/options.h"
 #include "api/rest/respond.h"
 #include "api/rest/token.h"
+#include "api/rpc/cancel_relay.h"
 #include "api/rpc/repeat.h"
 #include "daemon/federation/federation.h"
 #include "daemon/http/parameters.h"
@@ -87,7 +88,8 @@ Task<api::Response> pass_on(ServerContext* context, api::Request request) {
   if (!is_carried && api::wait_of(request, {})) {
     co_return api::relay_waiting(context->loop, send, std::move(request));
   }
-  co_return co_await send(std::move(request), nullptr);
+  const api::CancelRelay relay(context->loop.executor(), request.cancellation);
+  co_return co_await send(std::move(request), relay.call());
 }
 
 bool use_mirror(ServerContext& context, std::string_view route, const std::string& rest,

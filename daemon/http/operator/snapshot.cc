@@ -1,4 +1,3 @@
-#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include "api/formats/archive/archive_writer.h"
 #include "api/rest/respond.h"
 #include "base/run/file.h"
+#include "daemon/backup/snapshot_archive.h"
 #include "daemon/etcd/service/browsing.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/operator/snapshot_upload.h"
@@ -31,35 +31,16 @@ namespace {
 /// What was put in place and is not used here, "ConfigEntry 2, FederationState 1".
 constexpr const char* unused_header = "X-Conclave-Unused";
 
-api::ArchiveMeta meta_of(const SnapshotService::Saved& saved,
-                         const RaftConfigurationView& configuration, bool for_consul) {
-  api::ArchiveMeta meta;
-  meta.version = for_consul ? api::ArchiveMeta::consul_version : api::ArchiveMeta::own_version;
-  meta.id = saved.id;
-  meta.index = saved.index;
-  meta.term = saved.term;
-  meta.size = saved.size;
-  meta.configuration_index = configuration.index;
-  for (const RaftServerView& server : configuration.servers) {
-    meta.configuration.servers.push_back(
-        {.suffrage = server.voter ? 0u : 1u, .id = server.id, .address = server.address});
-  }
-  return meta;
-}
-
 /// An archive on its way out; the file stays for as long.
 class ArchiveBody final : public api::BodyStream {
  public:
-  ArchiveBody(api::ArchiveMeta meta, Descriptor state, std::int64_t unix_seconds,
-              std::shared_ptr<void> hold)
-      : writer_(std::move(meta), std::move(state), unix_seconds), hold_(std::move(hold)) {}
+  explicit ArchiveBody(SnapshotArchive archive) : archive_(std::move(archive)) {}
 
-  Task<Result<std::string>> next() override { co_return writer_.next(); }
+  Task<Result<std::string>> next() override { co_return archive_.writer->next(); }
   std::optional<std::uint64_t> length() const override { return std::nullopt; }
 
  private:
-  api::ArchiveWriter writer_;
-  std::shared_ptr<void> hold_;
+  SnapshotArchive archive_;
 };
 
 /// Whether `?format` asks for Consul's own.
@@ -138,19 +119,13 @@ Task<api::Response> snapshot::save(ServerContext* context, Requester requester,
     if (!waited.has_value()) co_return api::error_response(waited.error());
     barrier = std::move(*waited);
   }
-  auto saved =
-      co_await (*for_consul ? context->snapshots->save_for_consul() : context->snapshots->save());
+  auto saved = co_await save_archive(context->snapshots, &context->cluster, *for_consul,
+                                     context->clock.wall_now());
   if (!saved) co_return api::error_response(saved.error());
-  auto file = open_file(saved->path, O_RDONLY);
-  if (!file) co_return api::error_response(file.error());
-  const RaftConfigurationView configuration = co_await context->cluster.raft_configuration();
   api::Response response;
   response.content_type = "application/x-gzip";
   add_read_headers(response, saved->index, barrier, {});
-  const auto now = std::chrono::duration_cast<std::chrono::seconds>(context->clock.wall_now());
-  response.body =
-      std::make_unique<ArchiveBody>(meta_of(*saved, configuration, *for_consul), std::move(*file),
-                                    now.count(), std::move(saved->hold));
+  response.body = std::make_unique<ArchiveBody>(std::move(*saved));
   co_return response;
 }
 

@@ -175,7 +175,7 @@ class CommandRules {
   Result<void> check(const ReapLockDelays&) { return not_for_requesters(); }
   Result<void> check(const SetFeatureLevel&) { return not_for_requesters(); }
   Result<void> check(const SetCaRoot&) { return not_for_requesters(); }
-  /// Authorized by daemon/etcd/service, which uses commit_decided().
+  /// etcd and ZooKeeper run their own permission checks (CommitOptions::is_authorized).
   Result<void> check(const EtcdCommand&) { return not_for_requesters(); }
   Result<void> check(const ZkCommand&) { return not_for_requesters(); }
   Result<void> check(const Restore&) { return not_for_requesters(); }
@@ -294,19 +294,17 @@ bool may_read_result(const api::Grant& grant, const CatalogResult& result) {
 
 }  // namespace
 
-std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
-                                              const Command& command) {
-  if (!context.settings->acl.enabled) return std::nullopt;
-  auto cached = grant_now(context, requester);
-  if (!cached.has_value()) return std::unexpected(std::move(cached).error());
-  CommandRules rules(context, *cached->grant);
-  auto allowed = visit_body([&](const auto& body) { return rules.check(body); }, command.body);
-  if (allowed && !command.lock.empty()) {
-    allowed = cached->grant->check(Resource::key, Level::read, command.lock);
-  }
-  if (!allowed.has_value()) return std::unexpected(std::move(allowed).error());
-  if (rules.errors().empty()) return std::nullopt;
-  return Outcome{.txn_errors = std::move(rules.errors())};
+Result<void> check_command(AccessContext& context, const Requester& requester,
+                           const Command& command, std::vector<TxnError>& denials) {
+  denials.clear();
+  if (!context.settings->acl.enabled) return {};
+  CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
+  CommandRules rules(context, *cached.grant);
+  CONCLAVE_TRY(visit_body([&](const auto& body) { return rules.check(body); }, command.body));
+  if (!command.lock.empty())
+    CONCLAVE_TRY(cached.grant->check(Resource::key, Level::read, command.lock));
+  denials = std::move(rules.errors());
+  return denials.empty() ? Result<void>() : denied();
 }
 
 std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,

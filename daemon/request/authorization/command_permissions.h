@@ -14,10 +14,9 @@
 
 namespace conclave::daemon {
 
-/// Returns nullopt if the command is allowed. Otherwise returns an Error, or for a transaction an
-/// Outcome with one error per denied operation.
-std::optional<Result<Outcome>> refuse_command(AccessContext& context, const Requester& requester,
-                                              const Command& command);
+/// `denials` is set to the denied operations of a transaction.
+Result<void> check_command(AccessContext& context, const Requester& requester,
+                           const Command& command, std::vector<TxnError>& denials);
 
 /// Returns one error per denied operation of the transaction.
 std::vector<TxnError> permission_errors(AccessContext& context, const api::Grant& grant,

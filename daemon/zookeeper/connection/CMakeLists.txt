@@ -1,2 +1,3 @@
 conclave_library(
-  HOT DEPS base_core api_zookeeper daemon_command daemon_store daemon_tables daemon_state)
+  HOT DEPS base_core api_zookeeper daemon_command daemon_store daemon_tables daemon_state
+  daemon_request)

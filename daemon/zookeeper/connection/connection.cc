@@ -55,6 +55,7 @@ void Connection::receive(std::string_view bytes) {
 
 void Connection::end_input() {
   has_input_ended_ = true;
+  batch_cancellation_.cancel();
   if (!is_closed()) wake();
 }
 
@@ -76,6 +77,7 @@ void Connection::close() {
   wake();
   owner_.watches_.remove_all(id_);
   if (owner_.of_session(session_) == this) owner_.by_session_.erase(session_);
+  batch_cancellation_.cancel();
   pending_.clear();
   joining_.reset();
   owner_.all_.erase(id_);
@@ -94,7 +96,8 @@ void Connection::drop(Drop why, std::string_view sentence) {
 
 bool Connection::takes_requests() const {
   return (phase_ == Phase::handshake || phase_ == Phase::serving) && !is_batch_proposed_ &&
-         !sync_ && !is_throttled_ && output_.size() < reply_backlog_bytes_max;
+         !sync_ && catch_up_ != CatchUp::running && !is_throttled_ &&
+         output_.size() < reply_backlog_bytes_max;
 }
 
 void Connection::advance(Nanos until) {
@@ -145,6 +148,7 @@ void Connection::consume(std::string_view frame) {
   consumed_ += length_bytes + frame.size();
   CONCLAVE_ASSERT_WHY(consumed_ <= input_.size(), "only complete frames are consumed");
   ++received_;
+  catch_up_ = CatchUp::none;
   needs_renewal_ = true;
 }
 
@@ -160,7 +164,8 @@ bool Connection::take_request(std::string_view frame) {
   const bool fits =
       pending_.size() < batch_writes_max && batch_bytes_ + frame.size() <= batch_bytes_max;
   if (!pending_.empty() && !(is_logged && fits)) return false;
-  Admission admission = host_.admit(client_, rights(), *request);
+  if (!is_logged && must_catch_up(*request)) return false;
+  Admission admission = admit(*request);
   if (!admission.is_admitted) {
     is_throttled_ = true;
     return false;

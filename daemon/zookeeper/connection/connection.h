@@ -68,6 +68,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     ending,  ///< Takes no more requests, and is closed when all is answered and sent.
     closed,
   };
+  /// Whether this server has caught up with the leader for the next request in the input.
+  enum class CatchUp : std::uint8_t { none, running, done };
   struct Joining {
     ZkConnect command;
     std::string password;
@@ -139,6 +141,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// nullptr: access control is off.
   const Rights* rights();
   bool may(Rights::Need need, std::string_view path);
+  Admission admit(const Request& request);
+  bool would_deny(const Request& request);
+  bool must_catch_up(const Request& request);
   void forget_rights();
   Code add_identity(AuthId id);
   Code authenticate(const Request& request);
@@ -165,6 +170,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::unique_ptr<const Rights> rights_;
   bool are_rights_known_ = false;
   bool was_granted_ = false;
+  CatchUp catch_up_ = CatchUp::none;
   std::string sasl_nonce_;
   std::map<std::string, std::string> sasl_secrets_;  ///< Those that it has proved, by user.
 
@@ -181,6 +187,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<Nanos> unconfirmed_since_;
 
   ZkWrites batch_;
+  CancelToken batch_cancellation_;
   std::size_t batch_bytes_ = 0;
   std::deque<PendingWrite> pending_;  ///< The writes of batch_ that are not answered yet.
   bool is_batch_proposed_ = false;

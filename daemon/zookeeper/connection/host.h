@@ -1,6 +1,6 @@
 #pragma once
 
-/// What ZooKeeper's connections need from the server around them. daemon/request implements it, and
+/// What ZooKeeper's connections need from the server around them. ServerHost implements it, and
 /// so does the simulator. Callbacks run on the same thread, also from inside the call, or never.
 
 #include <cstddef>
@@ -16,24 +16,22 @@
 #include "base/core/duration.h"
 #include "base/core/result.h"
 #include "daemon/command/command.h"
+#include "daemon/request/requester.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/zookeeper/nodes.h"
 
 namespace conclave::daemon::zookeeper {
 
 /// The client of a connection.
-struct Client {
+struct Client : Requester {
   /// With the identities that need no request: `ip`, and `x509` if there is a certificate.
   static Client at(const std::string& address, const std::string& certificate = {}) {
-    Client client{address, certificate, {{{"ip", address}}}};
+    Client client{{.address = address, .certificate = certificate}, {{{"ip", address}}}};
     if (!certificate.empty()) client.credentials.ids.push_back({"x509", certificate});
     return client;
   }
 
-  std::string address;           ///< An IP address.
-  std::string certificate = {};  ///< The subject; "" = none.
   Credentials credentials = {};
-  std::string token = {};  ///< The secret of a Conclave token, if it has sent one.
 };
 
 /// What Conclave's own access control allows a client.
@@ -46,6 +44,8 @@ class Rights {
   virtual bool allow_any_node() const = 0;
   virtual bool allow_monitoring() const = 0;
   virtual bool is_superuser() const = 0;
+  /// The AccessorID of the first token that the client has; "" = it has none.
+  virtual std::string_view accessor_id() const = 0;
 };
 
 /// A request's entry in the audit log. One that is destroyed unfinished has an unknown result.
@@ -80,9 +80,10 @@ class Host {
   /// This server's state. It shows exactly the changes that were published.
   virtual void read(FunctionRef<void(const ReadRows&)> look) = 0;
   /// Reason::no_space means that the command was refused for its size, and not applied.
-  virtual void propose(ZkChange change, Done<Outcome> done) = 0;
-  /// Waits until this server has applied all that was committed before the call.
-  virtual void catch_up(Done<void> done) = 0;
+  virtual void propose(Requester requester, ZkChange change, Done<Outcome> done) = 0;
+  /// Waits until this server has applied all that was committed before the call, and knows the
+  /// client's token.
+  virtual void catch_up(Requester requester, Done<void> done) = 0;
   /// True: a leader with a valid lease has restarted the session's timer after the call.
   virtual void renew(std::uint64_t session, Done<bool> done) = 0;
   virtual bool is_cut_off() const = 0;
@@ -90,8 +91,8 @@ class Host {
   /// nullptr: access control is off. Valid until Connections::forget_rights().
   virtual std::unique_ptr<const Rights> rights_of(const Client& client) = 0;
   virtual std::optional<std::string> sasl_secret_of(std::string_view user) = 0;
-  /// Applies overload shedding and rate limits. `rights` is what rights_of() has returned.
-  virtual Admission admit(const Client& client, const Rights* rights, const Request& request) = 0;
+  /// Applies overload shedding and rate limits.
+  virtual Admission admit(const Client& client, const Request& request) = 0;
 
   virtual void note_write(Nanos latency) = 0;
   virtual void note_drop(const Client& client, Drop why, std::string_view sentence) = 0;

@@ -20,6 +20,7 @@ const Rights* Connection::rights() {
   if (std::exchange(are_rights_known_, true)) return rights_.get();
   rights_ = host_.rights_of(client_);
   client_.credentials.is_superuser = rights_ != nullptr && rights_->is_superuser();
+  client_.identity = rights_ == nullptr ? "" : rights_->accessor_id();
   was_granted_ = was_granted_ || rights_ == nullptr || rights_->allow_any_node();
   return rights_.get();
 }
@@ -27,6 +28,43 @@ const Rights* Connection::rights() {
 bool Connection::may(Rights::Need need, std::string_view path) {
   const Rights* const known = rights();
   return known == nullptr || known->allow(need, path.empty() ? "/" : path);
+}
+
+Admission Connection::admit(const Request& request) {
+  rights();  // This updates the client's identity.
+  return host_.admit(client_, request);
+}
+
+/// Whether Conclave's access control denies any part of the request, by this server's state.
+bool Connection::would_deny(const Request& request) {
+  if (request.opcode == OpCode::sasl) return !sasl_nonce_.empty();  // The password may be new.
+  if (rights() == nullptr) return false;
+  const auto denies = [this](std::string_view path, bool is_subtree) {
+    return !may(is_subtree ? Rights::Need::read_subtree : Rights::Need::read, path);
+  };
+  for (const ReadPart& part : request.reads) {
+    if (denies(part.path, false)) return true;
+  }
+  for (std::size_t list = 0; list < request.restored.paths.size(); ++list) {
+    for (const std::string_view path : request.restored.paths[list]) {
+      if (denies(path, list == RestoredWatches::recursive)) return true;
+    }
+  }
+  const bool is_subtree =
+      request.opcode == OpCode::count_descendants || request.watch_kinds == recursive_watch;
+  return first_denied(request) || (!request.path.empty() && denies(request.path, is_subtree));
+}
+
+/// A request is denied only after this server has caught up, because the token or the rule may be
+/// new. It stays in the input meanwhile. If there is no leader, the next tick tries again.
+bool Connection::must_catch_up(const Request& request) {
+  if (catch_up_ == CatchUp::done || !would_deny(request)) return false;
+  catch_up_ = CatchUp::running;
+  host_.catch_up(client_, then([this](const Result<void>& caught_up) {
+                   catch_up_ = caught_up ? CatchUp::done : CatchUp::none;
+                   is_throttled_ = !caught_up;
+                 }));
+  return true;
 }
 
 void Connection::forget_rights() {

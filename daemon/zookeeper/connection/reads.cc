@@ -223,15 +223,15 @@ Code Connection::restore_watches(const RestoredWatches& restored) {
 }
 
 void Connection::synchronize() {
-  host_.catch_up(then([this](const Result<void>& caught_up) {
-    needs_retry_ = !caught_up;
-    if (needs_retry_) return;
-    Reply reply(output_, sync_->first, owner_.zxid_);
-    append_buffer(output_, sync_->second);
-    reply.end(Code::ok);
-    count_reply();
-    sync_.reset();
-  }));
+  host_.catch_up(client_, then([this](const Result<void>& caught_up) {
+                   needs_retry_ = !caught_up;
+                   if (needs_retry_) return;
+                   Reply reply(output_, sync_->first, owner_.zxid_);
+                   append_buffer(output_, sync_->second);
+                   reply.end(Code::ok);
+                   count_reply();
+                   sync_.reset();
+                 }));
 }
 
 }  // namespace conclave::daemon::zookeeper

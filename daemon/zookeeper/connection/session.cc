@@ -26,7 +26,7 @@ void Connection::shake_hands(std::string_view frame) {
   if (is_new && !owner_.may_open_session(client_.address))
     return drop(Drop::limit, "its address has reached zookeeper.max_sessions_per_client");
   Admission admission;
-  if (is_new) admission = host_.admit(client_, rights(), {.opcode = OpCode::create_session});
+  if (is_new) admission = admit({.opcode = OpCode::create_session});
   is_throttled_ = !admission.is_admitted;
   if (is_throttled_) return;
   const Options& options = owner_.options_;
@@ -44,19 +44,21 @@ void Connection::shake_hands(std::string_view frame) {
   consume(frame);
   phase_ = Phase::joining;
   if (given->last_zxid <= static_cast<std::int64_t>(owner_.zxid_)) return connect();
-  host_.catch_up(then([this](const Result<void>& caught_up) {
-    if (!caught_up) return close();
-    if (joining_->last_zxid <= static_cast<std::int64_t>(owner_.zxid_)) return connect();
-    drop(Drop::ahead, "it has seen zxid " + std::to_string(joining_->last_zxid) +
-                          ", which this cluster has not reached: it comes from another cluster, "
-                          "so restart it, or import that cluster's data");
-  }));
+  host_.catch_up(client_, then([this](const Result<void>& caught_up) {
+                   if (!caught_up) return close();
+                   if (joining_->last_zxid <= static_cast<std::int64_t>(owner_.zxid_))
+                     return connect();
+                   drop(Drop::ahead,
+                        "it has seen zxid " + std::to_string(joining_->last_zxid) +
+                            ", which this cluster has not reached: it comes from another cluster, "
+                            "so restart it, or import that cluster's data");
+                 }));
 }
 
 /// After an error the client tries again. A session that it never learns of expires.
 void Connection::connect() {
   joining_->proposed_at = host_.now();
-  host_.propose(joining_->command, then([this](Result<Outcome> outcome) {
+  host_.propose(client_, joining_->command, then([this](Result<Outcome> outcome) {
                   if (!outcome || !outcome->error.empty()) return close();
                   joining_->outcome = std::move(*outcome);
                 }));
@@ -132,7 +134,7 @@ void Connection::tick(Nanos now) {
   if (unconfirmed_since_ && now - *unconfirmed_since_ > timeout_ / 3)
     return drop(Drop::unconfirmed, "no leader has confirmed its session");
   if (is_late && !was_granted_ && rights() != nullptr && !was_granted_) {
-    host_.propose(ZkExpire{session_, batch_.connection}, [](const Result<Outcome>&) {});
+    host_.propose(client_, ZkExpire{session_, batch_.connection}, [](const Result<Outcome>&) {});
     return drop(Drop::permission, "none of its identities has a `znode` permission");
   }
   if (now - confirmed_from_ >= timeout_ / renewals_per_timeout) renew(now);

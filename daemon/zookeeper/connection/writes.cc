@@ -28,9 +28,19 @@ void Connection::add_write(Request request, std::unique_ptr<Audit> audit, std::s
 
 /// Whichever attempt is applied first counts, and its effects say what it has done.
 void Connection::propose_batch() {
-  if (!std::exchange(is_batch_proposed_, true)) batch_.client = client_.credentials;
-  host_.propose(batch_, then([this, number = batch_.number](const Result<Outcome>& outcome) {
+  if (!std::exchange(is_batch_proposed_, true)) {
+    batch_.client = client_.credentials;
+    // Clients disconnect right after closeSession, and still want their ephemeral nodes gone.
+    const bool closes_session = pending_.back().opcode == OpCode::close_session;
+    batch_cancellation_ = closes_session ? CancelToken() : CancelToken(host_.now());
+    if (has_input_ended_) batch_cancellation_.cancel();
+  }
+  Requester requester = client_;
+  requester.cancellation = batch_cancellation_;
+  host_.propose(std::move(requester), batch_,
+                then([this, number = batch_.number](const Result<Outcome>& outcome) {
                   if (outcome || number != batch_.number) return;
+                  if (!batch_cancellation_.check(host_.now())) return close();
                   needs_retry_ = true;
                   if (outcome.error().reason != Reason::no_space) return;
                   for (ZkWrite& write : batch_.writes) {

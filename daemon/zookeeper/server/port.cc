@@ -53,25 +53,22 @@ Counter& request_counter(Metrics& metrics, const char* kind) {
 
 }  // namespace
 
-Port::Port(const HostParts& parts, std::shared_ptr<const ServerSettings> settings,
-           PortSetting setting)
-    : main_(parts.main),
+Port::Port(AccessContext& context, LeaderTimers& timers, PortSetting setting)
+    : main_(context.loop),
       setting_(std::move(setting)),
       host_(
-          parts, settings, [this] { connections_.run(); },
+          context, timers, [this] { connections_.run(); },
           [this](const Client& client, std::string_view why) { warn(client.address, why); }),
-      connections_(host_, setting_.options, settings->node_name),
+      connections_(host_, setting_.options, context.settings->node_name),
       started_at_(host_.now()),
-      readiness_(std::make_shared<api::Readiness>(parts.main.executor())),
+      readiness_(std::make_shared<api::Readiness>(context.loop.executor())),
       receive_buffer_(receive_buffer_bytes),
-      reads_(request_counter(parts.metrics, "read")),
-      writes_(request_counter(parts.metrics, "write")),
-      events_(parts.metrics.counter("conclave.zookeeper.events", "ZooKeeper watch events sent")) {
+      reads_(request_counter(context.metrics, "read")),
+      writes_(request_counter(context.metrics, "write")),
+      events_(context.metrics.counter("conclave.zookeeper.events", "ZooKeeper watch events sent")) {
   readiness_->watch();
   for (const PortGauge& gauge : port_gauges)
-    gauges_.push_back(&parts.metrics.gauge(gauge.name, gauge.help));
-  parts.replica.on_changes(
-      [this](const std::shared_ptr<const ChangeSet>& changes) { connections_.publish(*changes); });
+    gauges_.push_back(&context.metrics.gauge(gauge.name, gauge.help));
 }
 
 Port::~Port() = default;
@@ -81,8 +78,8 @@ void Port::serve(int descriptor, std::shared_ptr<const ListenerTls> tls) {
   acceptor_.serve(descriptor, std::bind_front(&Port::admit, this, std::move(tls)));
 }
 
-void Port::reconfigure(std::shared_ptr<const ServerSettings> settings) {
-  host_.reconfigure(std::move(settings));
+void Port::reconfigure() {
+  host_.reconfigure();
   connections_.forget_rights();
 }
 
@@ -91,7 +88,7 @@ void Port::admit(const std::shared_ptr<const ListenerTls>& tls, Descriptor accep
   const auto socket = std::make_shared<ClientSocket>(*this, accepted.release(), address_text(peer),
                                                      port_of(peer), tls.get());
   if (!socket->is_within_limit()) {
-    return host_.note_drop({socket->address()}, Drop::limit,
+    return host_.note_drop(Client::at(socket->address()), Drop::limit,
                            "its address has reached zookeeper.max_conns_per_client");
   }
   sockets_.insert(socket);

@@ -40,12 +40,15 @@ struct PortSetting {
 class Port {
  public:
   /// The port subscribes to the replica's changes, so construct it before the replica starts.
-  Port(const HostParts& parts, std::shared_ptr<const ServerSettings> settings, PortSetting setting);
+  Port(AccessContext& context, LeaderTimers& timers, PortSetting setting);
   ~Port();
 
   /// Takes ownership of a listening socket.
   void serve(int descriptor, std::shared_ptr<const ListenerTls> tls);
-  void reconfigure(std::shared_ptr<const ServerSettings> settings);
+  /// Call it after the context's settings have changed.
+  void reconfigure();
+  /// Call it after each applied batch.
+  void publish(const ChangeSet& changes) { connections_.publish(changes); }
   /// Stops accepting, and closes each connection when its writes are answered, or after `grace`.
   Task<void> stop(Nanos grace);
 

@@ -24,8 +24,8 @@ constexpr std::pair<WatchKind, const char*> watch_names[] = {{data_watch, "data"
 }  // namespace
 
 WatchReports::WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers,
-                           const Connections* own, std::string own_name)
-    : main_(main), rpc_(rpc), own_(own), own_name_(std::move(own_name)) {
+                           std::string own_name)
+    : main_(main), rpc_(rpc), own_name_(std::move(own_name)) {
   handlers.add(api::RpcMethod::zookeeper_watches,
                [this](const api::RpcPeer&, std::string body) { return answer(std::move(body)); });
 }

@@ -34,8 +34,9 @@ class WatchReports {
   };
 
   /// `own` is nullptr if this server has no ZooKeeper port. All references outlive this object.
-  WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers, const Connections* own,
-               std::string own_name);
+  WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers, std::string own_name);
+  /// Call it before the server starts, if it has a ZooKeeper port.
+  void attach(const Connections& own) { own_ = &own; }
 
   /// Any loop. The caller has checked the requester's permission.
   Task<WatchesReport> collect(std::vector<Server> servers, WatchQuery query);
@@ -48,7 +49,7 @@ class WatchReports {
 
   Loop& main_;
   api::Rpc& rpc_;
-  const Connections* const own_;
+  const Connections* own_ = nullptr;
   const std::string own_name_;
 };
 

@@ -10,6 +10,7 @@
 #include "base/core/text.h"
 #include "base/core/uuid.h"
 #include "daemon/request/authorization/permissions.h"
+#include "daemon/request/path.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/acl.h"
 #include "daemon/tables/key.h"
@@ -22,18 +23,16 @@ constexpr std::size_t identity_name_bytes_max = 1024;
 constexpr std::uint64_t imported_zxid_max = std::uint64_t{1} << 52;
 constexpr std::uint64_t imported_duration_ms_max = std::uint64_t{1} << 40;
 
-/// Checks the permission, and brings this server's state up to date.
+/// Brings this server's state up to date, and checks the permission.
 Task<Result<void>> begin_administration(AccessContext* context, const Requester* requester) {
-  auto allowed = check_permission(*context, *requester, api::Resource::acl, api::Level::write);
-  if (!allowed) co_return allowed;
-  const auto permit = co_await context->replica.read_permit(Consistency::standard);
-  co_return permit ? Result<void>() : std::unexpected(permit.error());
+  CONCLAVE_CO_TRY(co_await catch_up(context, requester));
+  co_return check_permission(*context, *requester, api::Resource::acl, api::Level::write);
 }
 
 Task<Result<Outcome>> commit_zookeeper(AccessContext* context, const Requester* requester,
                                        ZkChange change) {
-  return commit_decided(context, requester,
-                        {.body = ZkCommand{std::move(change)}, .request_id = {}});
+  return commit(context, requester, {.body = ZkCommand{std::move(change)}},
+                {.is_authorized = true});
 }
 
 /// "" for the schemes that have no password.

@@ -28,8 +28,7 @@ class GrantedRights final : public Rights {
   bool allow_any_node() const override;
   bool allow_monitoring() const override;
   bool is_superuser() const override;
-  /// Of the first grant; "" = there is none.
-  std::string_view accessor_id() const;
+  std::string_view accessor_id() const override;
 
  private:
   bool any(FunctionRef<bool(const api::Permissions&)> holds) const;

@@ -5,7 +5,10 @@
 
 #include "api/audit/entry.h"
 #include "base/run/random.h"
+#include "daemon/request/authorization/permissions.h"
 #include "daemon/request/contact.h"
+#include "daemon/request/path.h"
+#include "daemon/request/write.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/zookeeper/clients.h"
 
@@ -44,14 +47,15 @@ class RequestAudit final : public Audit {
   api::AuditScope scope_;
 };
 
-Task<void> await_outcome(Task<Result<Outcome>> proposal, Host::Done<Outcome> done) {
-  auto outcome = co_await std::move(proposal);
-  done(std::move(outcome));
+/// The connection has checked Conclave's rules, and the state machine checks the nodes' ACLs.
+Task<void> await_outcome(AccessContext* context, Requester requester, ZkChange change,
+                         Host::Done<Outcome> done) {
+  Command command{.body = ZkCommand{std::move(change)}};
+  done(co_await commit(context, &requester, std::move(command), {.is_authorized = true}));
 }
 
-Task<void> await_leader_state(Replica* replica, Host::Done<void> done) {
-  const auto permit = co_await replica->read_permit(Consistency::standard);
-  done(permit ? Result<void>() : std::unexpected(permit.error()));
+Task<void> await_leader_state(AccessContext* context, Requester requester, Host::Done<void> done) {
+  done(co_await catch_up(context, &requester));
 }
 
 Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done<bool> done) {
@@ -60,91 +64,85 @@ Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done
 
 }  // namespace
 
-ServerHost::ServerHost(const HostParts& parts, std::shared_ptr<const ServerSettings> settings,
-                       std::function<void()> run, Warn warn)
-    : parts_(parts),
-      settings_(std::move(settings)),
+ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, std::function<void()> run,
+                       Warn warn)
+    : context_(context),
+      timers_(timers),
       run_(std::move(run)),
       warn_(std::move(warn)),
-      write_time_(parts.metrics.histogram("conclave.zookeeper.write_time",
-                                          "Time from a ZooKeeper write to its reply")) {
+      write_time_(context.metrics.histogram("conclave.zookeeper.write_time",
+                                            "Time from a ZooKeeper write to its reply")) {
   for (std::size_t i = 0; i < drops_.size(); ++i) {
-    drops_[i] = &parts.metrics.counter("conclave.zookeeper.dropped",
-                                       "ZooKeeper connections that this server has closed",
-                                       {{"reason", drop_reasons[i]}});
+    drops_[i] = &context.metrics.counter("conclave.zookeeper.dropped",
+                                         "ZooKeeper connections that this server has closed",
+                                         {{"reason", drop_reasons[i]}});
   }
 }
 
-void ServerHost::reconfigure(std::shared_ptr<const ServerSettings> settings) {
-  settings_ = std::move(settings);
-  grants_.forget();
+void ServerHost::read(FunctionRef<void(const ReadRows&)> look) {
+  look(whole_state(context_).rows());
 }
 
-TreeSummary ServerHost::summary() { return read_summary(parts_.reader.open().rows()); }
+TreeSummary ServerHost::summary() { return read_summary(whole_state(context_).rows()); }
 
-bool ServerHost::is_serving() { return is_in_contact(parts_.replica) && !summary().is_importing; }
+bool ServerHost::is_serving() { return is_in_contact(context_.replica) && !summary().is_importing; }
 
 std::string ServerHost::random_bytes(std::size_t size) { return conclave::random_bytes(size); }
 
 void ServerHost::run_soon() {
-  boost::asio::post(parts_.main.executor(), [this] { run_(); });
+  boost::asio::post(context_.loop.executor(), [this] { run_(); });
 }
 
-void ServerHost::propose(ZkChange change, Done<Outcome> done) {
-  auto proposal = parts_.replica.propose({.body = ZkCommand{std::move(change)}, .request_id = {}});
-  parts_.main.spawn("ZooKeeper write", await_outcome(std::move(proposal), std::move(done)));
+void ServerHost::propose(Requester requester, ZkChange change, Done<Outcome> done) {
+  context_.loop.spawn("ZooKeeper write", await_outcome(&context_, std::move(requester),
+                                                       std::move(change), std::move(done)));
 }
 
-void ServerHost::catch_up(Done<void> done) {
-  parts_.main.spawn("ZooKeeper sync", await_leader_state(&parts_.replica, std::move(done)));
+void ServerHost::catch_up(Requester requester, Done<void> done) {
+  context_.loop.spawn("ZooKeeper sync",
+                      await_leader_state(&context_, std::move(requester), std::move(done)));
 }
 
 void ServerHost::renew(std::uint64_t session, Done<bool> done) {
-  parts_.main.spawn("ZooKeeper renewal", await_renewal(&parts_.timers, session, std::move(done)));
+  context_.loop.spawn("ZooKeeper renewal", await_renewal(&timers_, session, std::move(done)));
 }
 
-bool ServerHost::is_cut_off() const { return daemon::is_cut_off(parts_.replica); }
+bool ServerHost::is_cut_off() const { return daemon::is_cut_off(context_.replica); }
 
 std::unique_ptr<const Rights> ServerHost::rights_of(const Client& client) {
-  if (!settings_->acl.enabled) return nullptr;
+  if (!context_.settings->acl.enabled) return nullptr;
   return std::make_unique<GrantedRights>(
-      grants_.grants_of(parts_.reader.open().rows(), client, settings_->grant_settings(),
-                        parts_.seal, parts_.clock.wall_now()),
-      parts_.clock);
+      grants_.grants_of(whole_state(context_).rows(), client, context_.settings->grant_settings(),
+                        *context_.seal, context_.clock.wall_now()),
+      context_.clock);
 }
 
 std::optional<std::string> ServerHost::sasl_secret_of(std::string_view user) {
-  const auto row =
-      read_row<IdentityRow>(parts_.reader.open().rows(), identity_key("sasl:" + std::string(user)));
-  return row ? parts_.seal.reveal_text(row->secret) : std::nullopt;
+  const auto row = read_row<IdentityRow>(whole_state(context_).rows(),
+                                         identity_key("sasl:" + std::string(user)));
+  return row ? context_.seal->reveal_text(row->secret) : std::nullopt;
 }
 
-Admission ServerHost::admit(const Client& client, const Rights* rights, const Request& request) {
-  admission_.note_request(parts_.main.executor());
-  if (admission_.admits_all() || request.opcode == OpCode::ping) return {};
-  const std::string_view accessor_id =
-      rights == nullptr ? "" : static_cast<const GrantedRights*>(rights)->accessor_id();
+Admission ServerHost::admit(const Client& client, const Request& request) {
+  if (request.opcode == OpCode::ping) return {};
   const bool writes = is_write(request.opcode);
   api::Admitted admitted =
-      admission_.admit({.urgency = request.opcode == OpCode::close_session ? api::Urgency::vital
-                                   : writes                                ? api::Urgency::write
-                                                                           : api::Urgency::read,
-                        .writes = writes,
-                        .is_always_audited = writes,
-                        .event_type = "ZooKeeperEvent",
-                        .operation = opcode_name(request.opcode),
-                        .endpoint = request.ops.empty() ? request.path : request.ops.front().path,
-                        .address = client.address,
-                        .token = accessor_id,
-                        .certificate = client.certificate});
+      daemon::admit(context_, client,
+                    {.urgency = request.opcode == OpCode::close_session ? api::Urgency::vital
+                                : writes                                ? api::Urgency::write
+                                                                        : api::Urgency::read,
+                     .writes = writes,
+                     .is_always_audited = writes,
+                     .event_type = "ZooKeeperEvent",
+                     .operation = opcode_name(request.opcode),
+                     .endpoint = request.ops.empty() ? request.path : request.ops.front().path});
   api::AuditEntry* const entry = admitted.audit.entry();
   if (admitted.refusal || entry == nullptr) return {.is_admitted = !admitted.refusal};
-  entry->accessor_id = accessor_id;
   for (const NodeOp& op : request.ops) {
     const std::string_view action = node_actions[static_cast<std::size_t>(op.verb)];
     if (!action.empty()) entry->changes.push_back({std::string(action), op.path});
   }
-  return {.audit = std::make_unique<RequestAudit>(parts_.main, std::move(admitted.audit))};
+  return {.audit = std::make_unique<RequestAudit>(context_.loop, std::move(admitted.audit))};
 }
 
 void ServerHost::note_write(Nanos latency) {

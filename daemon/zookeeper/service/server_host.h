@@ -1,7 +1,7 @@
 #pragma once
 
-/// Gives ZooKeeper's connections (daemon/zookeeper/connection) the server's state, log, session
-/// timers, access control, admission and audit log. Main thread.
+/// Connects ZooKeeper's connections (daemon/zookeeper/connection) to the request path
+/// (daemon/request/path.h) and to the leader's session timers. Main thread.
 
 #include <array>
 #include <functional>
@@ -17,17 +17,6 @@
 
 namespace conclave::daemon::zookeeper {
 
-/// All of it outlives the host.
-struct HostParts {
-  Loop& main;
-  Replica& replica;
-  Reader& reader;
-  LeaderTimers& timers;
-  const Clock& clock;
-  Metrics& metrics;
-  const Seal& seal;
-};
-
 class ServerHost final : public Host {
  public:
   struct Latencies {
@@ -38,38 +27,37 @@ class ServerHost final : public Host {
   };
   using Warn = std::function<void(const Client& client, std::string_view sentence)>;
 
-  /// `run` is what run_soon() asks for.
-  ServerHost(const HostParts& parts, std::shared_ptr<const ServerSettings> settings,
-             std::function<void()> run, Warn warn);
+  /// `context` is the main loop's. `run` is what run_soon() asks for.
+  ServerHost(AccessContext& context, LeaderTimers& timers, std::function<void()> run, Warn warn);
 
-  void reconfigure(std::shared_ptr<const ServerSettings> settings);
+  /// Call it after the context's settings have changed.
+  void reconfigure() { grants_.forget(); }
   /// It has counts, and nothing about single nodes.
   TreeSummary summary();
   /// Whether sessions can be opened: there is a leader, and no import.
   bool is_serving();
   const Latencies& write_latencies() const { return latencies_; }
 
-  Nanos now() const override { return parts_.clock.boot_now(); }
+  Nanos now() const override { return context_.clock.boot_now(); }
   std::string random_bytes(std::size_t size) override;
   void run_soon() override;
-  void read(FunctionRef<void(const ReadRows&)> look) override { look(parts_.reader.open().rows()); }
-  void propose(ZkChange change, Done<Outcome> done) override;
-  void catch_up(Done<void> done) override;
+  void read(FunctionRef<void(const ReadRows&)> look) override;
+  void propose(Requester requester, ZkChange change, Done<Outcome> done) override;
+  void catch_up(Requester requester, Done<void> done) override;
   void renew(std::uint64_t session, Done<bool> done) override;
   bool is_cut_off() const override;
   std::unique_ptr<const Rights> rights_of(const Client& client) override;
   std::optional<std::string> sasl_secret_of(std::string_view user) override;
-  Admission admit(const Client& client, const Rights* rights, const Request& request) override;
+  Admission admit(const Client& client, const Request& request) override;
   void note_write(Nanos latency) override;
   void note_drop(const Client& client, Drop why, std::string_view sentence) override;
 
  private:
-  const HostParts parts_;
-  std::shared_ptr<const ServerSettings> settings_;
+  AccessContext& context_;
+  LeaderTimers& timers_;
   const std::function<void()> run_;
   const Warn warn_;
   GrantFinder grants_;
-  api::Admission admission_;
   Latencies latencies_;
   Histogram& write_time_;
   std::array<Counter*, 5> drops_{};  ///< By Drop.

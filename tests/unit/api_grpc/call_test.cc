@@ -131,5 +131,12 @@ TEST(GrpcCall, aborts_a_response_that_ends_inside_a_message) {
   EXPECT_EQ(one.trailers(), "");
 }
 
+TEST(GrpcTimeout, is_endless_if_it_is_malformed_or_too_long) {
+  EXPECT_EQ(grpc_timeout("250m"), std::chrono::milliseconds(250));
+  EXPECT_EQ(grpc_timeout("2M"), std::chrono::minutes(2));
+  for (const char* text : {"", "S", "5", "5s", "-1S", "1.5S", "99999999H"})
+    EXPECT_EQ(grpc_timeout(text), Nanos::max()) << text;
+}
+
 }  // namespace
 }  // namespace conclave::api

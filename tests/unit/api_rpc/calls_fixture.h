@@ -56,7 +56,7 @@ inline Task<void> call_into(Rpc* rpc, std::string address, RpcMethod method, std
 
 inline Task<Result<std::string>> echo(RpcPeer peer, std::string body) {
   if (body == "who") body = peer.node_id + " " + peer.name;
-  if (body == "fail") co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (body == "fail") co_return fail(ErrorCode::no_leader, Reason::cut_off, "No cluster leader");
   co_return body;
 }
 

@@ -19,9 +19,10 @@ TEST_F(Calls, are_answered_over_one_connection) {
   EXPECT_EQ(met_by_client, std::vector<std::string>{"server"});
 }
 
-TEST_F(Calls, keep_code_and_sentence_of_errors) {
+TEST_F(Calls, keep_code_reason_and_sentence_of_errors) {
   start();
-  EXPECT_EQ(call("fail").error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ(call("fail").error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::cut_off}));
   EXPECT_EQ(call("x", RpcMethod::snapshot_file).error(),
             (Error{ErrorCode::not_found, "method 9 is not supported here"}));
 }

@@ -12,7 +12,8 @@ class AgentOrderInCluster : public ReplicaClusterTest {
  protected:
   static Task<void> say_into(RaftReplica& replica, Command command, std::uint64_t number,
                              Answer answer) {
-    *answer = co_await replica.propose_in_order(std::move(command), {"n1", number});
+    const AgentWrite place{"n1", number};
+    *answer = co_await replica.propose_for_client(std::move(command), {}, &place);
   }
   /// Sends a write from the agent of node n1 through the given server.
   Answer say(const std::string& server, Command command, std::uint64_t number) {

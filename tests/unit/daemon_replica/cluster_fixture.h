@@ -33,8 +33,9 @@ class MemoryCalls : public api::LastingRpc, public api::RpcHandlers {
   }
   void suspect(const std::string& address, Nanos) override;
   Task<Result<std::string>> answer(api::RpcMethod method, std::string body) {
-    return handlers_.at(method)({}, std::move(body));
+    return handlers_.at(method)(caller, std::move(body));
   }
+  api::RpcPeer caller{.reads_reasons = true};
   /// Calls made by this server.
   std::map<api::RpcMethod, int> made;
 

@@ -149,5 +149,18 @@ TEST(Watches, one_watcher_has_a_limit_that_others_do_not_share) {
   EXPECT_EQ(watches.paths(), 1U);
 }
 
+TEST_F(ConnectionTest, a_disconnect_cancels_a_waiting_batch_unless_it_closes_the_session) {
+  for (const bool closes_session : {false, true}) {
+    const auto client = connect();
+    send(*client, 1, OpCode::create, creating("/a"));
+    if (closes_session) send(*client, 2, OpCode::close_session);
+    const CancelToken cancellation = take_proposal().cancellation;
+    EXPECT_TRUE(cancellation.check(time + cancel_grace));
+    client->end_input();
+    EXPECT_TRUE(cancellation.check(time));
+    EXPECT_EQ(cancellation.check(time + cancel_grace).has_value(), closes_session);
+  }
+}
+
 }  // namespace
 }  // namespace conclave::daemon::zookeeper

@@ -31,6 +31,7 @@ class Rig : public testing::Test, public Host {
   struct Proposed {
     ZkChange change;
     Done<Outcome> done;
+    CancelToken cancellation;
   };
 
   static MemoryRows first_rows() {
@@ -43,10 +44,10 @@ class Rig : public testing::Test, public Host {
   std::string random_bytes(std::size_t size) override { return std::string(size, 'r'); }
   void run_soon() override { wants_run = true; }
   void read(FunctionRef<void(const ReadRows&)> look) override { look(rows); }
-  void propose(ZkChange change, Done<Outcome> done) override {
-    proposed.push_back({std::move(change), std::move(done)});
+  void propose(Requester requester, ZkChange change, Done<Outcome> done) override {
+    proposed.push_back({std::move(change), std::move(done), requester.cancellation});
   }
-  void catch_up(Done<void> done) override { done({}); }
+  void catch_up(Requester, Done<void> done) override { done({}); }
   void renew(std::uint64_t, Done<bool> done) override {
     ++renewals;
     done(has_leader ? Result<bool>(true) : fail(ErrorCode::no_leader, ""));
@@ -54,7 +55,7 @@ class Rig : public testing::Test, public Host {
   bool is_cut_off() const override { return false; }
   std::unique_ptr<const Rights> rights_of(const Client&) override { return nullptr; }
   std::optional<std::string> sasl_secret_of(std::string_view) override { return password_hash; }
-  Admission admit(const Client&, const Rights*, const Request&) override { return {admits}; }
+  Admission admit(const Client&, const Request&) override { return {admits}; }
   void note_write(Nanos) override {}
   void note_drop(const Client&, Drop why, std::string_view) override { drops.push_back(why); }
 

@@ -21,6 +21,9 @@ constexpr KeyRule limits_keys[] = {
      reloads_on_servers, compared_if_set},
     {"limits.kv_max_value_size", CONCLAVE_FIELD(requests.kv_value_bytes_max),
      "maximum size of a value in bytes", size, Range{1, 3 << 20}},
+    {"limits.overload_delay", CONCLAVE_FIELD(request_limits.overload_delay),
+     "Conclave only: the queueing delay at which a node begins to shed load", Range{1ns, 1h},
+     reloads, compared_if_set},
     {"limits.request_limits", any, "limits on [requests per second](#request-limits)", reloads},
     {"limits.rpc_max_conns_per_client", CONCLAVE_FIELD(rpc_max_conns_per_client),
      "maximum number of connections between nodes from one IP address, such as that of a NAT; "

@@ -7,6 +7,7 @@
 #include "base/run/random.h"
 #include "base/run/run_on.h"
 #include "base/run/run_together.h"
+#include "daemon/http/federation/routing.h"
 #include "daemon/http/lock_calls.h"
 #include "daemon/http/routes.h"
 #include "daemon/request/contact.h"
@@ -52,13 +53,14 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   context_.verifier = &shared.verifier;
   context_.trends = &shared.trends;
   context_.ask_self = shared.ask_http;
+  context_.await_token_copy = std::bind_front(daemon::await_copied_token, &context_);
   daemon::add_server_routes(router_, context_);
   if (shared.etcd.options.client_url.empty()) return;
   api::HttpLimits limits = shared.limits;
   limits.client_pool = api::ClientPool::etcd;
   limits.connections_per_client_max =
       static_cast<std::uint32_t>(shared.etcd.options.connections_per_client_max);
-  etcd_port_.emplace(daemon::etcd::Services{keyspace_, shared.cluster, shared.ask_http},
+  etcd_port_.emplace(daemon::etcd::Services{keyspace_, shared.cluster, shared.snapshots},
                      shared.host_names);
   etcd_server_.emplace(loop_, limits, *etcd_port_, shared.metrics);
 }

@@ -57,7 +57,7 @@ struct FrontShared {
   daemon::Verifier& verifier;
   daemon::Trends& trends;
   std::vector<std::string> host_names;
-  /// daemon::ServerContext::ask_self, and daemon::etcd::Services::ask_http.
+  /// daemon::ServerContext::ask_self.
   std::function<Task<api::Response>(api::Request)> ask_http;
 };
 

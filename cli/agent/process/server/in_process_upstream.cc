@@ -7,6 +7,7 @@
 
 #include "api/http/body_stream.h"
 #include "api/rest/respond.h"
+#include "base/run/clock.h"
 #include "base/run/condition.h"
 #include "base/run/run_on.h"
 
@@ -44,7 +45,9 @@ Task<api::Response> InProcessUpstream::call_until(api::Request request,
                                                   std::shared_ptr<api::CallEnd> end) {
   auto wait = std::make_shared<Wait>(front_);
   if (end != nullptr) {
-    end->on_abandoned([front = &front_, wait] {
+    request.cancellation = CancelToken(system_clock().boot_now());
+    end->on_abandoned([front = &front_, wait, cancellation = request.cancellation] {
+      cancellation.cancel();
       front->post([wait] {
         wait->abandoned = true;
         wait->waiter.notify_all();

@@ -53,11 +53,8 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
              {config.replica.quota_bytes, config.replica.free_space_min_bytes},
              identity.node_id,
              [this] { return raft_facts(); }}),
-      zookeeper_port_(make_zookeeper_port(
-          config, identity,
-          {main_, replica_, *reader_, zookeeper_sessions_, clock_, metrics_, *seal_}, raft_)),
       zookeeper_watches_(main_, rpc_client_, rpc_server_,
-                         zookeeper_port_ ? &zookeeper_port_->connections() : nullptr,
+
                          config.node_name),
       feature_demand_(main_, rpc_client_, replica_, raft_, *seal_),
       verifier_({.jobs = jobs,

@@ -83,8 +83,8 @@ class ServerPart final : public agent::Cluster {
   daemon::RaftReplica& replica() { return replica_; }
   daemon::SessionExpiry& leases() { return sessions_; }
   daemon::etcd::KeyspaceJobs& etcd() { return etcd_; }
-  /// nullptr: it is off.
-  daemon::zookeeper::Port* zookeeper_port() { return zookeeper_port_.get(); }
+  daemon::LeaderTimers& zookeeper_timers() { return zookeeper_sessions_; }
+  const daemon::RaftControl& raft_control() const { return raft_; }
   daemon::zookeeper::WatchReports& zookeeper_watches() { return zookeeper_watches_; }
   daemon::Federation& federation() { return federation_; }
   daemon::Backups& backups() { return backups_; }
@@ -181,7 +181,6 @@ class ServerPart final : public agent::Cluster {
   HostControl raft_;
   daemon::etcd::KeyspaceJobs etcd_;
   daemon::ZookeeperExpiry zookeeper_sessions_{job_parts_};
-  const std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;
   daemon::zookeeper::WatchReports zookeeper_watches_;
   daemon::FeatureDemand feature_demand_;
   daemon::Verifier verifier_;

@@ -15,6 +15,7 @@
 #include "cli/agent/process/server/front.h"
 #include "cli/agent/process/server/in_process_upstream.h"
 #include "cli/agent/process/server/server_part.h"
+#include "cli/agent/process/server/zookeeper_part.h"
 #include "daemon/dns/store_directory.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/lock_calls.h"
@@ -37,7 +38,7 @@ class ServerRole final : public Role {
   api::Upstream& upstream() override { return *upstream_; }
   void connect(AgentPart& agent) override;
   Result<void> start() override;
-  std::size_t fronts() const override { return fronts_.size(); }
+  std::size_t fronts() const override { return serving_fronts_; }
   std::vector<Loop*> loops() override;
   void serve(std::vector<std::vector<HttpSocket>> sockets) override;
   void add(std::vector<std::vector<HttpSocket>> sockets) override;
@@ -66,6 +67,8 @@ class ServerRole final : public Role {
   daemon::StoreDirectory dns_directory_;
   DnsPart dns_;
   std::vector<std::unique_ptr<Front>> fronts_;
+  std::size_t serving_fronts_ = 0;  ///< The first so many fronts have sockets.
+  std::unique_ptr<daemon::zookeeper::Port> zookeeper_port_;  ///< nullptr if it is off.
   std::optional<api::Router> upstream_router_;
   std::optional<InProcessUpstream> upstream_;
   std::shared_ptr<daemon::KeyQuotas> quotas_;  ///< nullptr if none are configured. Main thread.
@@ -130,6 +133,15 @@ void ServerRole::build_fronts(RoleParts& parts) {
   for (std::int64_t n = 0; n < config.front_threads; ++n) {
     fronts_.push_back(std::make_unique<Front>(nullptr, "front" + std::to_string(n), shared));
   }
+  serving_fronts_ = fronts_.size();
+  if (zookeeper_addresses(config, parts.identity).has_port()) {
+    // That port runs on the main loop, so it needs a front's context there.
+    if (config.front_threads > 0)
+      fronts_.push_back(std::make_unique<Front>(&parts.main, "main", shared));
+    zookeeper_port_ = make_zookeeper_port(config, parts.identity, fronts_.back()->context(),
+                                          server_->zookeeper_timers(), server_->raft_control());
+    server_->zookeeper_watches().attach(zookeeper_port_->connections());
+  }
   upstream_router_.emplace(api::RouterOptions{});
   daemon::add_server_routes(*upstream_router_, fronts_.front()->context());
   daemon::add_dns_routes(*upstream_router_, fronts_.front()->context());
@@ -177,6 +189,7 @@ void ServerRole::connect(AgentPart& agent) {
     // First: who is told of a change over HTTP may ask DNS next.
     if (dns_.is_on()) dns_directory_.publish(changes);
     for (const auto& front : fronts_) front->publish(changes);
+    if (zookeeper_port_) zookeeper_port_->publish(*changes);
   });
   server_->replica().on_leadership([this, at = &agent](bool leading) {
     if (!leading) return;
@@ -198,13 +211,13 @@ Result<void> ServerRole::start() {
 }
 
 void ServerRole::serve(std::vector<std::vector<HttpSocket>> sockets) {
-  for (std::size_t n = 0; n < fronts_.size(); ++n) {
+  for (std::size_t n = 0; n < serving_fronts_; ++n) {
     std::vector<HttpSocket> own;
     for (HttpSocket& socket : sockets[n]) {
       if (socket.protocol != Protocol::zookeeper) {
         own.push_back(std::move(socket));
       } else if (Descriptor copy(socket.descriptor); n == 0) {  // Only main serves that port.
-        server_->zookeeper_port()->serve(copy.release(), std::move(socket.tls));
+        zookeeper_port_->serve(copy.release(), std::move(socket.tls));
       }
     }
     fronts_[n]->start(std::move(own));
@@ -213,7 +226,7 @@ void ServerRole::serve(std::vector<std::vector<HttpSocket>> sockets) {
 }
 
 void ServerRole::add(std::vector<std::vector<HttpSocket>> sockets) {
-  for (std::size_t n = 0; n < fronts_.size(); ++n) fronts_[n]->add(std::move(sockets[n]));
+  for (std::size_t n = 0; n < serving_fronts_; ++n) fronts_[n]->add(std::move(sockets[n]));
 }
 
 std::vector<Loop*> ServerRole::loops() {
@@ -230,18 +243,17 @@ void ServerRole::reconfigure(const AgentConfig& config) {
   dns_.reconfigure(config.dns);
   dns_directory_.permit(settings, dns_token());
   for (const auto& front : fronts_) front->reconfigure(settings, *options, http_limits(config));
-  main_.post([this, acl = config.acl, backup = config.backup, settings] {
+  main_.post([this, acl = config.acl, backup = config.backup] {
     server_->reconfigure(acl);
     server_->backups().configure(backup);
-    if (auto* port = server_->zookeeper_port()) port->reconfigure(settings);
+    if (zookeeper_port_) zookeeper_port_->reconfigure();
   });
 }
 
 Task<void> ServerRole::stop_fronts(Nanos grace) {
   co_await server_->hand_over();
   co_await dns_.stop();
-  if (auto* port = server_->zookeeper_port())
-    co_await port->stop(std::min(grace, zookeeper_drain_max));
+  if (zookeeper_port_) co_await zookeeper_port_->stop(std::min(grace, zookeeper_drain_max));
   for (const auto& front : fronts_) co_await front->stop(grace);
   co_await server_->settle(grace);
 }

@@ -60,12 +60,13 @@ daemon::Advertisement zookeeper_advertisement(const daemon::ZkAdvertise& address
   return {"zookeeper_address", {.body = daemon::ZkCommand{addresses}}, is_stored, warn};
 }
 
-std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(
-    const AgentConfig& config, const Identity& identity, const daemon::zookeeper::HostParts& parts,
-    const daemon::RaftControl& raft) {
-  if (!zookeeper_addresses(config, identity).has_port()) return nullptr;
+std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(const AgentConfig& config,
+                                                             const Identity& identity,
+                                                             daemon::AccessContext& context,
+                                                             daemon::LeaderTimers& timers,
+                                                             const daemon::RaftControl& raft) {
   return std::make_unique<daemon::zookeeper::Port>(
-      parts, std::make_shared<daemon::ServerSettings>(server_settings(config)),
+      context, timers,
       daemon::zookeeper::PortSetting{
           config.zookeeper, config.ports.zookeeper, config.ports.zookeeper_tls,
           [&raft, self = identity.node_id] { return ensemble_of(raft, self); }});

@@ -17,9 +17,11 @@ daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identit
 /// Publishes those addresses, or removes the stored ones if the port is off.
 daemon::Advertisement zookeeper_advertisement(const daemon::ZkAdvertise& addresses);
 
-/// nullptr if it is off. `raft` outlives the port.
-std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(
-    const AgentConfig& config, const Identity& identity, const daemon::zookeeper::HostParts& parts,
-    const daemon::RaftControl& raft);
+/// The last three arguments outlive the port.
+std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(const AgentConfig& config,
+                                                             const Identity& identity,
+                                                             daemon::AccessContext& context,
+                                                             daemon::LeaderTimers& timers,
+                                                             const daemon::RaftControl& raft);
 
 }  // namespace conclave::cli

@@ -64,12 +64,12 @@ TreeHost::Done<T> TreeHost::with_deadline(Done<T> done) {
   return once;
 }
 
-void TreeHost::propose(daemon::ZkChange change, Done<daemon::Outcome> done) {
+void TreeHost::propose(daemon::Requester, daemon::ZkChange change, Done<daemon::Outcome> done) {
   server_.replica().write({.body = daemon::ZkCommand{std::move(change)}},
                           with_deadline<daemon::Outcome>(std::move(done)));
 }
 
-void TreeHost::catch_up(Done<void> done) {
+void TreeHost::catch_up(daemon::Requester, Done<void> done) {
   if (is(Mutant::zookeeper_syncs_at_once)) return done({});
   server_.replica().permit(Consistency::standard, with_deadline<void>(std::move(done)));
 }
@@ -85,8 +85,7 @@ void TreeHost::renew(std::uint64_t session, Done<bool> done) {
 }
 
 /// Now and then a request is delayed, as by a rate limit.
-daemon::zookeeper::Admission TreeHost::admit(const daemon::zookeeper::Client&,
-                                             const daemon::zookeeper::Rights*, const zk::Request&) {
+daemon::zookeeper::Admission TreeHost::admit(const daemon::zookeeper::Client&, const zk::Request&) {
   return {.is_admitted = !server_.outside().rng.chance(1, 50)};
 }
 

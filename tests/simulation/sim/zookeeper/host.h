@@ -28,8 +28,8 @@ class TreeHost final : public daemon::zookeeper::Host {
   std::string random_bytes(std::size_t size) override;
   void run_soon() override;
   void read(daemon::FunctionRef<void(const daemon::ReadRows&)> look) override;
-  void propose(daemon::ZkChange change, Done<daemon::Outcome> done) override;
-  void catch_up(Done<void> done) override;
+  void propose(daemon::Requester, daemon::ZkChange change, Done<daemon::Outcome> done) override;
+  void catch_up(daemon::Requester, Done<void> done) override;
   void renew(std::uint64_t session, Done<bool> done) override;
   bool is_cut_off() const override;
   std::unique_ptr<const daemon::zookeeper::Rights> rights_of(
@@ -38,7 +38,7 @@ class TreeHost final : public daemon::zookeeper::Host {
   }
   std::optional<std::string> sasl_secret_of(std::string_view) override { return std::nullopt; }
   daemon::zookeeper::Admission admit(const daemon::zookeeper::Client& client,
-                                     const daemon::zookeeper::Rights* rights,
+
                                      const zk::Request& request) override;
   void note_write(Nanos) override {}
   void note_drop(const daemon::zookeeper::Client& client, daemon::zookeeper::Drop why,

@@ -1,0 +1,43 @@
+#pragma once
+
+/// The path of a client's request on a server. HTTP, etcd and ZooKeeper all take these steps:
+///
+///   1. The protocol decodes the request and describes its client as a Requester.
+///   2. admit() identifies the client, sheds load, applies rate limits and begins the audit entry.
+///   3. authorize() runs the protocol's permission check, and catches up before a denial.
+///   4. A read waits in await_barrier() (read.h). A write goes through commit() (write.h), which
+///      checks quotas and proposes. Both drop a request whose client no longer waits.
+///   5. The protocol maps the Error by its code and reason, finishes the audit entry, and responds.
+
+#include <string>
+#include <string_view>
+
+#include "api/admission/admission.h"
+#include "daemon/request/context.h"
+#include "daemon/request/requester.h"
+
+namespace conclave::daemon {
+
+/// The name under which the client is rate-limited, audited and recorded in the history: its
+/// identity, or the AccessorID of its token. "" if it has neither.
+std::string identify(AccessContext& context, const Requester& requester);
+
+/// `call` describes the operation; the client's fields are filled in here.
+api::Admitted admit(AccessContext& context, const Requester& requester, api::Call call);
+
+/// Returns when this server knows every token and permission that existed before the call. It
+/// applies what the leader has committed, unless `mode` is stale. In a secondary datacenter it also
+/// waits for the copy of a token that the primary knows. Without a leader it fails with
+/// ErrorCode::no_leader, because clients take a denial as final.
+Task<Result<void>> catch_up(AccessContext* context, const Requester* requester,
+                            Consistency mode = Consistency::standard);
+
+/// Runs `check`. If that fails, catches up and runs it again. Await it at once, because `check` is
+/// borrowed.
+Task<Result<void>> authorize(AccessContext* context, const Requester* requester,
+                             FunctionRef<Result<void>()> check);
+/// Authorizes a request that needs write permission on one resource.
+Task<Result<void>> authorize_write(AccessContext* context, const Requester* requester,
+                                   api::Resource resource, std::string name = {});
+
+}  // namespace conclave::daemon

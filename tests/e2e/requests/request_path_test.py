@@ -1,0 +1,225 @@
+"""Every case runs against the real ports of HTTP, etcd and ZooKeeper, which must agree.
+
+Oracle: "What all ports have in common" in docs/operations.md.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor, wait
+
+from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET
+from cluster import eventually
+from hosts import HostCluster, enter_own_network
+from protocol_clients import PROTOCOLS
+
+# ZooKeeper's clients know no error for a busy server, so their requests wait instead.
+WAITS = "waits"
+# For each result, what a client of HTTP, etcd and ZooKeeper sees.
+RESULTS = {
+    "ok": ("200", "OK", "ok"),
+    "absent": ("404", "no keys", "NoNode"),
+    "denied": ("403", "PERMISSION_DENIED permission denied", "NoAuth"),
+    "unknown token": ("403 token_not_found", "UNAUTHENTICATED invalid auth token", "NoAuth"),
+    "rate limit": ("429 rate_limited", "RESOURCE_EXHAUSTED too many requests", WAITS),
+    "overload": ("429 overloaded", "RESOURCE_EXHAUSTED too many requests", WAITS),
+    "full disk": ("500 no_space", "RESOURCE_EXHAUSTED mvcc: database space exceeded",
+                  "QuotaExceeded"),
+    "no leader": ("500 no_leader", "UNAVAILABLE request timed out", "ConnectionLoss"),
+}
+BURST = 10  # An idle client may send this many seconds' worth of requests at once.
+WRITE_ALL = 'key_prefix "" { policy = "write" } znode_prefix "" { policy = "write" } etcd = "write"'
+# The ZooKeeper port disconnects a client that has no rule at all.
+WRITE_NONE = 'znode "/elsewhere" { policy = "read" }'
+# With these, no request and no session times out while a case keeps a server from its leader.
+PATIENT = {"performance": {"raft_multiplier": 2, "rpc_hold_timeout": "100s"},
+           "zookeeper": {"max_session_timeout": "120s"}}
+
+
+def metric(server, series):
+    text = server.get("/metrics").text()
+    return sum(float(value) for value in re.findall(rf"(?m)^{series}\S* (\S+)$", text))
+
+
+class RequestPath(unittest.TestCase):
+    def start(self, count=1, prepare=lambda _: None, **config):
+        """Afterwards `server` is the one that clients use: a follower, if there is one."""
+        self.pool = self.enterContext(ThreadPoolExecutor(16))
+        acl = {**CLOSED, "tokens": {**CLOSED["tokens"], "default": MANAGER}}
+        cluster = HostCluster(count, {"acl": acl, "autopilot": {"cleanup_dead_servers": False},
+                                      **config})
+        for member in cluster.members:
+            member.ports |= {"etcd": 2379, "zookeeper": 2181}
+            prepare(member)
+        self.cluster = self.enterContext(cluster)
+        self.server = (cluster.followers() or cluster.members)[0]
+        self.others = [member for member in cluster.members if member is not self.server]
+        self.expect("ok", self.connect(), "write", "known")
+
+    def make(self, what, **members):
+        answer = (self.others or [self.server])[0].put(f"/v1/acl/{what}", members)
+        self.assertEqual(answer.status, 200, answer.text())
+        return answer.json()
+
+    def token(self, rules):
+        policy = self.make("policy", Name=os.urandom(4).hex(), Rules=rules)
+        return self.make("token", Policies=[{"ID": policy["ID"]}])
+
+    def connect(self, secret=MANAGER):
+        clients = [protocol(self.server) for protocol in PROTOCOLS]
+        for client in clients:
+            self.addCleanup(client.close)
+            client.use(secret)
+            client.heartbeat()
+        return clients
+
+    def begin(self, clients, operation, *arguments):
+        return [self.pool.submit(getattr(client, operation), *arguments) for client in clients]
+
+    def finish(self, result, calls):
+        found = tuple(WAITS if expected == WAITS and wait([call], 1).not_done else call.result()
+                      for call, expected in zip(calls, RESULTS[result], strict=True))
+        self.assertEqual(found, RESULTS[result])
+        return calls
+
+    def expect(self, result, clients, operation, *arguments):
+        return self.finish(result, self.begin(clients, operation, *arguments))
+
+    def limit(self, **limits):
+        self.server.extra["limits"] = limits
+        self.server.command()
+        answer = self.server.put("/v1/agent/reload")
+        self.assertEqual(answer.status, 200, answer.text())
+
+    def lose_leader(self):
+        self.server.separate_from(self.others)
+        eventually(lambda: self.server.get("/v1/status/leader").json() == "", "it has a leader")
+
+    def test_a_lagging_server_accepts_a_new_token_and_a_new_rule(self):
+        self.start(3, **PATIENT)
+        widened = self.token(WRITE_NONE)
+        promoted = self.connect(widened["SecretID"])
+        self.expect("denied", promoted, "write", "a")
+        writers, readers = self.connect(), self.connect()
+        self.server.separate_from(self.others)
+        self.make(f"policy/{widened['Policies'][0]['ID']}", Name="widened", Rules=WRITE_ALL)
+        secret = self.token(WRITE_ALL)["SecretID"]
+        for client in writers + readers:
+            client.use(secret)
+        groups = [self.begin(promoted, "write", "a"), self.begin(writers, "write", "b"),
+                  self.begin(readers, "read", "known")]
+        early = wait([call for calls in groups for call in calls], 1).done
+        self.server.reunite_with(self.others)
+        self.assertEqual([call.result() for call in early], [])
+        for calls in groups:
+            self.finish("ok", calls)
+
+    def test_a_revoked_token_stops_working_on_open_connections(self):
+        self.start(performance={"front_threads": 1})
+        token = self.token(WRITE_ALL)
+        clients = self.connect(token["SecretID"])
+        self.expect("ok", clients, "write", "a")
+        self.assertEqual(self.server.delete(f"/v1/acl/token/{token['AccessorID']}").status, 200)
+        self.expect("unknown token", clients, "read", "a")
+        self.expect("unknown token", clients, "write", "b")
+        self.expect("absent", self.connect(), "read", "b")
+
+    def test_a_token_has_one_rate_limit_for_all_ports(self):
+        self.start()
+        clients, neighbours = self.connect(self.token(WRITE_ALL)["SecretID"]), self.connect()
+        self.limit(request_limits={"mode": "enforcing", "token_write_rate": 1})
+        began, accepted = time.monotonic(), 0
+        for client, ok, refusal in zip(clients, RESULTS["ok"], RESULTS["rate limit"], strict=True):
+            found = [client.write(f"a{n}") for n in range(3 if refusal == WAITS else 100)]
+            self.assertEqual({ok, WAITS, *found}, {ok, WAITS, refusal})
+            accepted += found.count(ok)
+        self.assertLessEqual(accepted, BURST + time.monotonic() - began)
+        self.expect("ok", clients, "heartbeat")
+        self.expect("ok", neighbours, "write", "b")
+
+    def test_an_overloaded_server_sheds_writes_and_answers_heartbeats(self):
+        self.start()
+        clients, quiet = self.connect(), self.connect()
+        self.limit(overload_delay="1ns")
+        eventually(lambda: self.server.put("/v1/kv/probe").status == 429, "it sheds nothing")
+        calls = self.expect("overload", clients, "write", "a")
+        self.expect("ok", quiet, "heartbeat")
+        self.limit()
+        self.assertEqual(calls[-1].result(), "ok")
+        self.expect("ok", clients, "write", "b")
+
+    def test_a_full_disk_refuses_writes_and_allows_deletes(self):
+        disk = pathlib.Path("/run/disk")
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=512m", "none", disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", disk], check=True)
+        self.start(3, lambda member: setattr(member, "data_dir", str(disk / member.node)),
+                   storage={"log_segment_bytes": "1MiB", "free_space_min_bytes": "256MiB"})
+        clients = self.connect()
+        with open(disk / "ballast", "wb") as file:
+            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk).free - (100 << 20))
+        eventually(lambda: clients[0].write("probe") == RESULTS["full disk"][0], "it has room")
+        self.expect("full disk", clients, "write", "a")
+        self.expect("ok", clients, "read", "known")
+        self.expect("ok", clients, "delete", "known")
+        (disk / "ballast").unlink()
+        eventually(lambda: clients[0].write("probe") == "200", "it has no room")
+        self.expect("ok", clients, "write", "a")
+
+    def test_without_a_leader_nothing_is_written_and_nothing_is_denied(self):
+        self.start(3, zookeeper={"max_session_timeout": "20s"})
+        groups = [self.connect(secret)
+                  for secret in (MANAGER, self.token(WRITE_NONE)["SecretID"], UNKNOWN_SECRET)]
+        self.lose_leader()
+        for calls in [self.begin(clients, "write", "a") for clients in groups]:
+            self.finish("no leader", calls)
+        eventually(lambda: metric(self.server, "conclave_replica_proposals") == 0, "writes wait")
+        self.server.reunite_with(self.others)
+        self.expect("absent", self.connect(), "read", "a")
+
+    def test_a_cancelled_write_is_not_sent_to_the_next_leader(self):
+        self.start(3, **PATIENT)
+        impatient, patient = self.connect(), self.connect()
+        self.lose_leader()
+        self.begin(impatient, "write", "cancelled")
+        eventually(lambda: metric(self.server, "conclave_replica_proposals") >= len(PROTOCOLS),
+                   "the writes do not wait")
+        calls = self.begin(patient, "write", "awaited")
+        for client in impatient:
+            client.give_up()
+        eventually(lambda: metric(self.server, "conclave_replica_cancelled") == len(PROTOCOLS),
+                   "the writes are not dropped")
+        self.server.reunite_with(self.others)
+        self.finish("ok", calls)
+        self.expect("absent", patient, "read", "cancelled")
+
+    def test_the_audit_log_names_the_client_of_each_write_and_denial(self):
+        self.start(audit={"enabled": True})
+        allowed, denied = self.token(WRITE_ALL), self.token(WRITE_NONE)
+        clients = self.connect(allowed["SecretID"])
+        self.expect("ok", clients, "write", "audited")
+        self.expect("ok", clients, "read", "audited")
+        self.expect("denied", self.connect(denied["SecretID"]), "write", "audited")
+        self.server.stop()
+        text = "".join(path.read_text()
+                       for path in pathlib.Path(self.server.data_dir).rglob("audit-*.json"))
+        entries = [json.loads(line)["payload"] for line in text.splitlines() if "audited" in line]
+        for protocol in PROTOCOLS:
+            found = [(one["allowed"], one["auth"]["accessor_id"], one["changes"][0]["action"],
+                      one["request"]["remote_addr"], "revision" in one)
+                     for one in entries if one["type"] == protocol.audit_type]
+            self.assertEqual(found, [
+                (True, allowed["AccessorID"], protocol.audit_action, "10.77.0.254", True),
+                (False, denied["AccessorID"], protocol.audit_action, "10.77.0.254", False)])
+        for secret in (allowed["SecretID"], denied["SecretID"], "a value"):
+            self.assertNotIn(secret, text)
+
+
+if __name__ == "__main__":
+    enter_own_network()
+    unittest.main()
