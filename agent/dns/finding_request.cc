@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "agent/dns/finding_record.h"
+#include "api/http/reason_header.h"
 #include "api/http/target.h"
 #include "base/core/assert.h"
-#include "base/core/reason_text.h"
 
 namespace conclave::dns {
 namespace {
@@ -59,13 +59,13 @@ api::Request finding_request(std::string_view target, std::string token) {
 }
 
 Result<std::string> finding_in(api::Response response) {
+  if (api::reason_of(response) == Reason::no_such_datacenter) return encode_finding({});
   std::string text;
   if (auto* own = std::get_if<std::string>(&response.body)) text = std::move(*own);
   if (auto* shared = std::get_if<api::SharedBody>(&response.body); shared && *shared) {
     text = **shared;
   }
   if (response.status == 200) return text;
-  if (reason_of_text(text) == Reason::no_such_datacenter) return encode_finding({});
   return fail(response.status == 403 ? ErrorCode::denied : ErrorCode::unavailable, std::move(text));
 }
 

@@ -8,9 +8,9 @@
 #include "api/codec/json_value.h"
 #include "api/codec/reader.h"
 #include "api/codec/writer.h"
+#include "api/http/reason_header.h"
 #include "api/http/target.h"
 #include "base/core/percent.h"
-#include "base/core/reason_text.h"
 #include "base/core/text.h"
 
 namespace conclave::agent {
@@ -54,10 +54,10 @@ ErrorCode code_of(int status, Reason reason) {
 }
 
 Result<std::string> text_of(api::Response& response, const std::string& path) {
+  const Reason reason = api::reason_of(response);
   std::string text = body_of(response);
   if (response.status == 200) return text;
   if (text.empty()) text = path + " was answered with status " + std::to_string(response.status);
-  const Reason reason = reason_of_text(text);
   return fail(code_of(response.status, reason), reason, text);
 }
 

@@ -10,6 +10,7 @@
 #include "agent/link/stall_detector.h"
 #include "agent/link/under_way.h"
 #include "api/http/body_stream.h"
+#include "api/http/reason_header.h"
 #include "api/model/agent_catalog.h"
 #include "api/rpc/forwarded.h"
 #include "api/rpc/repeat.h"
@@ -35,7 +36,7 @@ api::Response text_response(int status, std::string text) {
 api::Response failed_response(const Error& error) {
   if (error.code == ErrorCode::too_many) return text_response(429, error.message);
   if (error.code == ErrorCode::too_large) return text_response(413, error.message);
-  return text_response(500, error.message);
+  return api::with_reason(error.reason, text_response(500, error.message));
 }
 
 /// True if the request was not carried out. A server that is stopping answers so, too.

@@ -7,6 +7,7 @@
 #include "api/rest/respond.h"
 #include "api/rpc/forwarded.h"
 #include "base/core/printable.h"
+#include "base/core/reason_text.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 
@@ -62,7 +63,7 @@ class ConnectionLock::WaitingClient final : public Parked {
       // `this` is valid as long as the request is unanswered.
       if (error || lock == nullptr || lock->is_answered_) return;
       if (std::exchange(lock->is_over_, true)) {
-        return lock->answer(text_response(500, std::string(no_cluster_leader)));
+        return lock->answer(error_response(fail_without_leader().error()));
       }
       after(holder_report_timeout);
       lock->interrupt();
@@ -165,7 +166,7 @@ Task<void> ConnectionLock::wait_and_answer() {
   if (!state) co_return answer(error_response(state.error()));
   if (*state == HoldState::held) co_return answer(granted());
   // A 409 requires the leader's confirmation that another client holds the lock.
-  Result<std::string> refusal = fail(ErrorCode::no_leader, std::string(no_cluster_leader));
+  Result<std::string> refusal = fail_without_leader();
   if (hold_) refusal = co_await calls_->release(*hold_);
   if (!refusal) co_return answer(text_response(500, refusal.error().message));
   hold_.reset();

@@ -20,7 +20,7 @@ constexpr std::pair<Reason, std::string_view> reason_names[] = {
     {Reason::node_name_taken, "node_name_taken"},
     {Reason::key_not_distributed, "key_not_distributed"},
     {Reason::no_import, "no_import"},
-    {Reason::queue_rejected, "queue_empty"},
+    {Reason::queue_empty, "queue_empty"},
     {Reason::cancelled, "cancelled"},
     {Reason::cut_off, "no_leader"},
 };
@@ -42,7 +42,7 @@ constexpr RefusalText refusal_texts[] = {
     {"write refused: not every server", "", "", Reason::feature_level_too_low},
     {"write refused: ", "", "", Reason::no_space},
     {"No path to datacenter", "", "", Reason::no_such_datacenter},
-    {"queue ", "", "", Reason::queue_rejected},
+    {"queue ", "", "", Reason::queue_empty},
     {"", "No cluster leader", "", Reason::no_leader},
     {"", "No known Consul servers", "", Reason::no_leader},
     {"", "is reserved by node", "", Reason::node_name_taken},

@@ -19,7 +19,7 @@ Reason reason_named(std::string_view name);
 Reason reason_of_text(std::string_view text);
 
 /// Consul's clients match on this text.
-inline std::unexpected<Error> no_leader() {
+inline std::unexpected<Error> fail_without_leader() {
   return fail(ErrorCode::no_leader, Reason::no_leader, "No cluster leader");
 }
 

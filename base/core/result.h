@@ -58,8 +58,8 @@ enum class Reason : std::uint8_t {
   node_still_alive,     ///< The node's previous incarnation still holds its lease.
   key_not_distributed,  ///< Some agents do not have the new cluster key yet.
   acls_disabled,
-  no_import,       ///< No import is under way.
-  queue_rejected,  ///< A queue rejected the operation.
+  no_import,    ///< No import is under way.
+  queue_empty,  ///< The queue has no ready task.
   connection_refused,
   connection_closed,  ///< The peer closed the connection before it responded.
   peer_unreachable,   ///< A call to another node failed in transit.

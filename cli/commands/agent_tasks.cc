@@ -117,7 +117,7 @@ Task<Result<TaskInHand>> AgentTasks::take_task(std::string path, Query query, Na
   if (response.status == 404) {
     const Error error = unexpected_response(response);
     // Any other 404 is a proxy's, or that of a wrong address.
-    if (error.reason != Reason::queue_rejected) co_return fail(ErrorCode::failed, error.message);
+    if (error.reason != Reason::queue_empty) co_return fail(ErrorCode::failed, error.message);
     co_return fail(ErrorCode::not_found, "there is no task");
   }
   co_return TaskInHand{.name = std::string(response.header("x-conclave-task")),

@@ -12,9 +12,9 @@
 #include <memory>
 
 #include "api/codec/encoding.h"
+#include "api/http/reason_header.h"
 #include "base/core/host_port.h"
 #include "base/core/printable.h"
-#include "base/core/reason_text.h"
 #include "base/core/text.h"
 
 namespace conclave::cli {
@@ -240,7 +240,7 @@ Error unexpected_response(const api::ClientResponse& response) {
   const std::string_view body = trim_spaces(response.body);
   return {code_of_status(response.status),
           fmt::format("Unexpected response code: {} ({})", response.status, printable(body)),
-          reason_of_text(body)};
+          api::reason_of(response.header("x-conclave-reason"), body)};
 }
 
 bool is_rejection(const Error& error) {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/core/host_port.h"
+#include "base/core/reason_text.h"
 #include "base/run/log.h"
 #include "daemon/federation/directory.h"
 #include "daemon/federation/federation.h"
@@ -61,7 +62,7 @@ Task<Result<void>> Federation::admit(HandshakeResult handshake) {
 Task<Result<void>> Federation::connect(std::string address, std::optional<RawLinkKey> key,
                                        bool is_join) {
   LinkHello hello = self();
-  if (hello.cluster_id.empty()) co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (hello.cluster_id.empty()) co_return fail_without_leader();
   hello.is_join = is_join;
   CONCLAVE_CO_TRY_ASSIGN(auto handshake,
                          co_await dial_link(&parts_, address, std::move(hello), std::move(key)));

@@ -122,7 +122,7 @@ Task<api::Response> LeaderForwarder::serve(const api::HandlerFunction* handler,
     if (system_clock().boot_now() >= deadline) break;
     co_await sleep_for(loop_, leader_poll_interval);
   }
-  co_return api::error_response(no_leader().error());
+  co_return api::error_response(fail_without_leader().error());
 }
 
 Task<Result<api::Response>> LeaderForwarder::ask(std::string address, api::Request request,

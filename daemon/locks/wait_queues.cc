@@ -278,7 +278,7 @@ Task<Result<TakenTask>> read_taken_task(AccessContext* context, Outcome taken) {
 }
 
 std::unexpected<Error> no_task(const std::string& queue) {
-  return fail(ErrorCode::not_found, Reason::queue_rejected,
+  return fail(ErrorCode::not_found, Reason::queue_empty,
               "queue " + in_quotes(queue) + " has no ready tasks");
 }
 

@@ -11,14 +11,11 @@
 
 #include "api/model/record.h"
 #include "api/rpc/rpc.h"
+#include "base/core/reason_text.h"
 #include "base/jobs/runner.h"
 #include "daemon/replica/replica.h"
 
 namespace conclave::daemon {
-
-inline std::unexpected<Error> fail_without_leader() {
-  return fail(ErrorCode::no_leader, Reason::no_leader, "No cluster leader");
-}
 
 /// Sends one record and decodes the record of the reply.
 template <class Reply, class Request>

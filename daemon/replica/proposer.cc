@@ -280,7 +280,7 @@ void Proposer::expire_proposals(Nanos now) {
   if (!answers) {
     auto late = [now](const Proposal& proposal) { return proposal.deadline <= now; };
     for (Proposal& proposal : proposals_.remove_queued(late)) {
-      Error error = undone_error(proposal, no_leader().error());
+      Error error = undone_error(proposal, fail_without_leader().error());
       refuse(std::move(proposal), std::move(error));
     }
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/model/record.h"
+#include "base/core/reason_text.h"
 #include "daemon/replica/leader_calls.h"
 
 namespace conclave::daemon {
@@ -189,8 +190,7 @@ void ReadGate::expire(Nanos now) {
       ++read;
       continue;
     }
-    context_.answers.add(std::move(read->second.caller),
-                         Result<ReadPermit>(fail(ErrorCode::no_leader, "No cluster leader")));
+    context_.answers.add(std::move(read->second.caller), Result<ReadPermit>(fail_without_leader()));
     read = reads_.erase(read);
     expired = true;
   }

@@ -231,7 +231,7 @@ Task<Result<void>> ClientPart::check_ready() {
     co_return fail(ErrorCode::unavailable, "this node is not in the servers' member list yet");
   }
   const bool has_contact = clock_.boot_now() - link_.last_contact() < config_.node_lease_ttl;
-  if (!has_contact) co_return daemon::fail_without_leader();
+  if (!has_contact) co_return fail_without_leader();
   co_return Result<void>();
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/core/reason_text.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/keyspace.h"
 #include "daemon/etcd/service/reading.h"
@@ -51,8 +52,7 @@ Task<Result<void>> authorize_browsing(Keyspace* keyspace, Requester requester, N
   requester.certificate.clear();
   const Client client{.requester = std::move(requester), .began = context.clock.wall_now()};
   const auto caller = co_await authorize(keyspace, &client, need);
-  if (!caller && caller.error().code == GrpcCode::unavailable)
-    co_return fail(ErrorCode::no_leader, "No cluster leader");
+  if (!caller && caller.error().code == GrpcCode::unavailable) co_return fail_without_leader();
   const bool has_rule =
       context.settings->acl.enabled &&
       check_permission(context, client.requester, api::Resource::etcd, api::Level::read);

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/reason_text.h"
 #include "cli/agent/process/server/server_part.h"
 #include "daemon/tables/single_rows.h"
 
@@ -55,7 +56,7 @@ Task<agent::ServerStats> ServerPart::stats() {
 
 Task<Result<void>> ServerPart::check_ready() {
   if (!consensus_ || replica_.leader().leader_address.empty()) {
-    co_return fail(ErrorCode::no_leader, "No cluster leader");
+    co_return fail_without_leader();
   }
   const raft::Server* self = raft::find_member(consensus_->host().node().configuration(),
                                                {identity_.node_id}, log_identity_.incarnation);
