@@ -197,6 +197,4 @@ std::string format_duration(Nanos duration) {
   return negative ? "-" + out : out;
 }
 
-Result<Nanos> parse_duration_with_days(std::string_view text) { return parse_duration(text); }
-
 }  // namespace conclave

@@ -13,12 +13,10 @@ namespace conclave {
 
 using Nanos = std::chrono::nanoseconds;
 
-/// Go's time.ParseDuration. Errors carry Go's own text, e.g. `time: invalid duration "abc"`, `time:
-/// missing unit in duration "5"`, because clients match on it.
+/// Go's time.ParseDuration, with the further unit `d` for 24 hours. Errors carry Go's own text,
+/// e.g. `time: invalid duration "abc"`, `time: missing unit in duration "5"`, because clients match
+/// on it.
 Result<Nanos> parse_duration(std::string_view text);
-
-/// The same with days in front, for settings of our own: "30d", "1d12h", "-1d". A day is 24 hours.
-Result<Nanos> parse_duration_with_days(std::string_view text);
 
 /// Go's Duration.String(): "0s", "1.5s", "2m0s", "1h0m0s", "15ms".
 std::string format_duration(Nanos duration);
