@@ -113,9 +113,9 @@ Task<GrpcResult<void>> WatchStream::create(WatchCreateRequest request) {
   if (request.key.empty()) request.key = zero_byte;
   if (auto ready = co_await await_readable(&keyspace_, &call_.client, true); !ready)
     co_return ready;
-  const auto caller =
-      co_await authorize(&keyspace_, &call_.client, [&](const Rights& rights, const ReadRows&) {
-        return rights.covers(PermissionType::read, interval_of(request));
+  const auto caller = co_await authorize(
+      &keyspace_, &call_.client, [&](const Permissions& permissions, const ReadRows&) {
+        return permissions.covers(PermissionType::read, interval_of(request));
       });
   // A cancelled watch is final for its client, but a stream that ends is opened again.
   if (!caller && caller.error().code == GrpcCode::unavailable)

@@ -60,9 +60,9 @@ Checked<EtcdCaller> authorize_now(Keyspace& keyspace, const Client& client, Need
   if (!caller) return caller;
   if (client.requester.audit != nullptr && !caller->user.empty())
     client.requester.audit->accessor_id = "etcd:" + caller->user;  // The user may be new.
-  const Checked<Rights> rights = rights_of(snapshot.rows(), *caller);
-  if (!rights) return std::unexpected(rights.error());
-  if (!need(*rights, snapshot.rows())) return std::unexpected(EtcdError::permission_denied);
+  const Checked<Permissions> permissions = permissions_of(snapshot.rows(), *caller);
+  if (!permissions) return std::unexpected(permissions.error());
+  if (!need(*permissions, snapshot.rows())) return std::unexpected(EtcdError::permission_denied);
   return caller;
 }
 

@@ -15,11 +15,11 @@
 
 namespace conclave::daemon::etcd {
 
-using Need = FunctionRef<bool(const Rights& rights, const ReadRows& rows)>;
+using Need = FunctionRef<bool(const Permissions& permissions, const ReadRows& rows)>;
 
-inline constexpr auto needs_identity = [](const Rights&, const ReadRows&) { return true; };
-inline constexpr auto needs_root = [](const Rights& rights, const ReadRows&) {
-  return rights.is_root();
+inline constexpr auto needs_identity = [](const Permissions&, const ReadRows&) { return true; };
+inline constexpr auto needs_root = [](const Permissions& permissions, const ReadRows&) {
+  return permissions.is_root();
 };
 
 /// "etcd:alice" if the client is one of etcd's users, else "".

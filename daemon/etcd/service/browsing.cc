@@ -121,9 +121,9 @@ Task<Result<KeysReport>> browse_keys(Keyspace* keyspace, Requester requester, st
   const std::string end = prefix_end(prefix);
   const std::string first = std::max(prefix, key_after(paging.after));
   const auto allowed = co_await authorize_browsing(
-      keyspace, std::move(requester), [&](const Rights& rights, const ReadRows&) {
-        return rights.covers(PermissionType::read,
-                             prefix.empty() ? all_keys : Interval{prefix, end});
+      keyspace, std::move(requester), [&](const Permissions& permissions, const ReadRows&) {
+        return permissions.covers(PermissionType::read,
+                                  prefix.empty() ? all_keys : Interval{prefix, end});
       });
   if (!allowed) co_return std::unexpected(allowed.error());
   KeysReport page;
@@ -146,8 +146,8 @@ Task<Result<KeysReport>> browse_keys(Keyspace* keyspace, Requester requester, st
 Task<Result<std::optional<KeyReport>>> browse_key(Keyspace* keyspace, Requester requester,
                                                   std::string key) {
   const auto allowed = co_await authorize_browsing(
-      keyspace, std::move(requester), [&](const Rights& rights, const ReadRows&) {
-        return rights.covers(PermissionType::read, Interval{key});
+      keyspace, std::move(requester), [&](const Permissions& permissions, const ReadRows&) {
+        return permissions.covers(PermissionType::read, Interval{key});
       });
   if (!allowed) co_return std::unexpected(allowed.error());
   std::optional<KeyReport> found;
@@ -168,8 +168,8 @@ Task<Result<std::optional<KeyReport>>> browse_key(Keyspace* keyspace, Requester 
 Task<Result<LeasesReport>> browse_leases(Keyspace* keyspace, Requester requester,
                                          std::int64_t after, std::size_t limit) {
   const auto allowed = co_await authorize_browsing(
-      keyspace, std::move(requester), [](const Rights& rights, const ReadRows&) {
-        return rights.covers(PermissionType::read, all_keys);
+      keyspace, std::move(requester), [](const Permissions& permissions, const ReadRows&) {
+        return permissions.covers(PermissionType::read, all_keys);
       });
   if (!allowed) co_return std::unexpected(allowed.error());
   LeasesReport page;
@@ -194,8 +194,8 @@ Task<Result<std::optional<LeaseReport>>> browse_lease(Keyspace* keyspace, Reques
   CONCLAVE_CO_TRY_ASSIGN(const auto remaining,
                          co_await keyspace->lease_timers.remaining(std::to_string(id)));
   const auto allowed = co_await authorize_browsing(
-      keyspace, std::move(requester), [&](const Rights& rights, const ReadRows& rows) {
-        return rights.covers_lease(PermissionType::read, rows, id);
+      keyspace, std::move(requester), [&](const Permissions& permissions, const ReadRows& rows) {
+        return permissions.covers_lease(PermissionType::read, rows, id);
       });
   if (!allowed) co_return std::unexpected(allowed.error());
   std::optional<LeaseReport> found;

@@ -15,8 +15,8 @@ Task<GrpcResult<Events>> read_events(Keyspace* keyspace, const Client* client,
   query.from = subscription->from();
   query.through = std::min(subscription->through(), target);
   query.header_revision = target;
-  const auto may_read = [&](const Rights& rights, const ReadRows&) {
-    return rights.covers(PermissionType::read, query.keys);
+  const auto may_read = [&](const Permissions& permissions, const ReadRows&) {
+    return permissions.covers(PermissionType::read, query.keys);
   };
   if (!authorize_now(*keyspace, *client, may_read))
     co_return api::fail_call(GrpcCode::unavailable, "the permissions of this watch have changed");

@@ -13,7 +13,7 @@
 #include "base/run/condition.h"
 #include "base/run/lru_cache.h"
 #include "daemon/etcd/service/feed.h"
-#include "daemon/etcd/service/server_facts.h"
+#include "daemon/etcd/service/server_status.h"
 #include "daemon/expiry/leader_timers.h"
 #include "daemon/request/context.h"
 #include "daemon/request/large_reads.h"
@@ -36,7 +36,7 @@ struct Client {
 /// What all loops share. All of it outlives them.
 struct Shared {
   const Options& options;
-  ServerFacts& facts;
+  ServerStatus& facts;
   LeaderTimers& lease_timers;
 };
 

@@ -15,7 +15,7 @@ constexpr Nanos compaction_period = std::chrono::milliseconds(500);
 
 struct Sizes {
   const Summary& summary;
-  const ServerFacts& facts;
+  const ServerStatus& facts;
 };
 
 struct SizeGauge {

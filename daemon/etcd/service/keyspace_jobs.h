@@ -1,7 +1,7 @@
 #pragma once
 
 /// The background work of the etcd keyspace. The leader ends leases, compacts and sweeps, also if
-/// it has no etcd port itself. Every server publishes its client URL and keeps its ServerFacts
+/// it has no etcd port itself. Every server publishes its client URL and keeps its ServerStatus
 /// current. Main thread.
 
 #include <cstdint>
@@ -52,7 +52,7 @@ class KeyspaceJobs {
   const Clock& clock_;
   const Setting setting_;
   Reader& reader_;
-  ServerFacts facts_;
+  ServerStatus facts_;
   LeaseExpiry timers_;
   CompactionPolicy policy_;
   GrowthGuard space_;

@@ -63,8 +63,8 @@ Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
     if (auto ready = co_await await_readable(keyspace, client, range->serializable); !ready)
       co_return ready;
   }
-  const auto may_read = [range](const Rights& rights, const ReadRows&) {
-    return rights.covers(PermissionType::read, interval_of(*range));
+  const auto may_read = [range](const Permissions& permissions, const ReadRows&) {
+    return permissions.covers(PermissionType::read, interval_of(*range));
   };
   if (authorize_now(*keyspace, *client, may_read)) co_return GrpcResult<void>();
   CONCLAVE_CO_TRY(co_await authorize(keyspace, client, may_read));
@@ -75,9 +75,10 @@ Task<GrpcResult<ListBody>> read_only_txn(Keyspace* keyspace, const Client* clien
                                          TxnRequest request) {
   if (client->requester.audit != nullptr) client->requester.audit->is_decision = false;
   CONCLAVE_CO_TRY(co_await await_readable(keyspace, client, is_serializable(request)));
-  const auto caller = co_await authorize(
-      keyspace, client,
-      [&](const Rights& rights, const ReadRows& rows) { return rights.covers(rows, request); });
+  const auto caller = co_await authorize(keyspace, client,
+                                         [&](const Permissions& permissions, const ReadRows& rows) {
+                                           return permissions.covers(rows, request);
+                                         });
   if (!caller) co_return std::unexpected(caller.error());
   co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
     const Summary summary = read_summary(rows);

@@ -31,9 +31,9 @@ Task<GrpcResult<HeaderResponse>> revoke_lease(Keyspace* keyspace, const Client* 
 Task<GrpcResult<LeaseResponse>> renew_lease(Keyspace* keyspace, const Client* client,
                                             LeaseId request) {
   CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
-  const auto caller =
-      co_await authorize(keyspace, client, [&](const Rights& rights, const ReadRows& rows) {
-        return rights.covers_lease(PermissionType::write, rows, request.id);
+  const auto caller = co_await authorize(
+      keyspace, client, [&](const Permissions& permissions, const ReadRows& rows) {
+        return permissions.covers_lease(PermissionType::write, rows, request.id);
       });
   if (!caller) co_return std::unexpected(caller.error());
   const auto lease = find_lease(whole_state(keyspace->context).rows(), request.id);
@@ -60,9 +60,9 @@ Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client
   CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
   const auto remaining = co_await keyspace->lease_timers.remaining(std::to_string(request.id));
   if (!remaining) co_return std::unexpected(status_of(remaining.error()));
-  const auto caller =
-      co_await authorize(keyspace, client, [&](const Rights& rights, const ReadRows& rows) {
-        return !request.keys || rights.covers_lease(PermissionType::read, rows, request.id);
+  const auto caller = co_await authorize(
+      keyspace, client, [&](const Permissions& permissions, const ReadRows& rows) {
+        return !request.keys || permissions.covers_lease(PermissionType::read, rows, request.id);
       });
   if (!caller) co_return std::unexpected(caller.error());
   co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
@@ -83,12 +83,12 @@ Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client
 
 Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client, EmptyMessage) {
   CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
-  const auto caller =
-      co_await authorize(keyspace, client, [](const Rights& rights, const ReadRows& rows) {
+  const auto caller = co_await authorize(
+      keyspace, client, [](const Permissions& permissions, const ReadRows& rows) {
         bool is_covered = true;
-        if (rights.covers(PermissionType::read, all_keys)) return true;
+        if (permissions.covers(PermissionType::read, all_keys)) return true;
         visit_leases(rows, [&](const LeaseRow& lease) {
-          return is_covered = rights.covers_lease(PermissionType::read, rows, lease.id);
+          return is_covered = permissions.covers_lease(PermissionType::read, rows, lease.id);
         });
         return is_covered;
       });

@@ -83,12 +83,12 @@ Task<GrpcResult<void>> await_revision(Keyspace* keyspace, std::int64_t revision)
 
 Task<GrpcResult<void>> await_readable(Keyspace* keyspace, const Client* client,
                                       bool is_serializable) {
-  return is_serializable ? await_revision(keyspace, keyspace->facts.told_revision)
+  return is_serializable ? await_revision(keyspace, keyspace->facts.acknowledged_revision)
                          : await_leader(keyspace, client);
 }
 
 bool is_readable(Keyspace& keyspace, bool is_serializable) {
-  if (is_serializable) return keyspace.summary().revision >= keyspace.facts.told_revision;
+  if (is_serializable) return keyspace.summary().revision >= keyspace.facts.acknowledged_revision;
   ReadPermit permit;
   return keyspace.context.replica.read_permit_now(Consistency::standard, permit);
 }

@@ -30,7 +30,7 @@ Task<GrpcResult<StatusResponse>> server_status(Keyspace* keyspace, const Client*
                                                EmptyMessage) {
   CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_identity));
   const LeaderInfo leader = keyspace->context.replica.leader();
-  const ServerFacts& facts = keyspace->facts;
+  const ServerStatus& facts = keyspace->facts;
   const std::uint64_t applied = whole_state(keyspace->context).applied().index;
   StatusResponse status{.header = keyspace->header(),
                         .version = std::string(api_version),

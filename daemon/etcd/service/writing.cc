@@ -19,9 +19,9 @@ namespace {
 constexpr Nanos busy_wait_max = std::chrono::minutes(1);
 constexpr Nanos busy_poll_interval = std::chrono::milliseconds(10);
 
-void note_told(ServerFacts& facts, std::int64_t revision) {
-  std::int64_t told = facts.told_revision;
-  while (told < revision && !facts.told_revision.compare_exchange_weak(told, revision)) {
+void note_acknowledged(ServerStatus& facts, std::int64_t revision) {
+  std::int64_t told = facts.acknowledged_revision;
+  while (told < revision && !facts.acknowledged_revision.compare_exchange_weak(told, revision)) {
   }
 }
 
@@ -38,8 +38,8 @@ Task<bool> await_pending_delete(Keyspace* keyspace, Nanos deadline) {
 
 Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client,
                                         const EtcdChange* change) {
-  const auto is_permitted = [change](const Rights& rights, const ReadRows& rows) {
-    return permits(rights, rows, *change);
+  const auto is_permitted = [change](const Permissions& permissions, const ReadRows& rows) {
+    return permits(permissions, rows, *change);
   };
   // Also for the methods that only sometimes write.
   api::AuditEntry* const audit = client->requester.audit;
@@ -59,7 +59,7 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
     if (outcome->etcd.fault == EtcdError::none) {
       if (audit != nullptr && audit->revision != 0)
         audit->revision = static_cast<std::uint64_t>(outcome->etcd.revision);
-      note_told(keyspace->facts, outcome->etcd.revision);
+      note_acknowledged(keyspace->facts, outcome->etcd.revision);
       co_return std::move(*outcome);
     }
     if (deadline == Nanos{}) deadline = keyspace->context.clock.boot_now() + busy_wait_max;

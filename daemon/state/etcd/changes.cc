@@ -44,9 +44,9 @@ Outcome run_command(const ApplyTime& time, Rows& rows, ChangeSet& changes,
 }
 
 EtcdError apply_permitted(Writer& writer, const EtcdCommand& command, Outcome& outcome) {
-  const Checked<Rights> rights = rights_of(writer.rows(), command.caller);
-  if (!rights) return rights.error();
-  if (!permits(*rights, writer.rows(), command.change)) return EtcdError::permission_denied;
+  const Checked<Permissions> permissions = permissions_of(writer.rows(), command.caller);
+  if (!permissions) return permissions.error();
+  if (!permits(*permissions, writer.rows(), command.change)) return EtcdError::permission_denied;
   if (!writer.summary().alarms.empty() && command.adds_to_state()) {
     return writer.summary().has_alarm(AlarmType::no_space) ? EtcdError::no_space
                                                            : EtcdError::corrupt;
@@ -57,19 +57,20 @@ EtcdError apply_permitted(Writer& writer, const EtcdCommand& command, Outcome& o
 
 }  // namespace
 
-Checked<Rights> rights_of(const ReadRows& rows, const EtcdCaller& caller) {
-  if (caller.privilege == EtcdPrivilege::all) return Rights::of_root();
-  if (caller.privilege == EtcdPrivilege::read) return Rights::of_reader();
-  return Rights::of_user(rows, caller.user, caller.password_epoch);
+Checked<Permissions> permissions_of(const ReadRows& rows, const EtcdCaller& caller) {
+  if (caller.privilege == EtcdPrivilege::all) return Permissions::of_root();
+  if (caller.privilege == EtcdPrivilege::read) return Permissions::of_reader();
+  return Permissions::of_user(rows, caller.user, caller.password_epoch);
 }
 
-bool permits(const Rights& rights, const ReadRows& rows, const EtcdChange& change) {
-  if (rights.is_root()) return true;
-  if (const auto* txn = std::get_if<EtcdTxn>(&change)) return rights.covers(rows, txn->request);
+bool permits(const Permissions& permissions, const ReadRows& rows, const EtcdChange& change) {
+  if (permissions.is_root()) return true;
+  if (const auto* txn = std::get_if<EtcdTxn>(&change))
+    return permissions.covers(rows, txn->request);
   if (const auto* revoke = std::get_if<EtcdRevoke>(&change))
-    return rights.covers_lease(PermissionType::write, rows, revoke->lease);
+    return permissions.covers_lease(PermissionType::write, rows, revoke->lease);
   if (const auto* renew = std::get_if<EtcdRenew>(&change))
-    return rights.covers_lease(PermissionType::write, rows, renew->lease);
+    return permissions.covers_lease(PermissionType::write, rows, renew->lease);
   return std::holds_alternative<EtcdGrant>(change);
 }
 

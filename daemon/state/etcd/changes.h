@@ -16,8 +16,8 @@
 namespace conclave::daemon::etcd {
 
 /// What a client may do. It is checked before a command is proposed, and again when it is applied.
-Checked<Rights> rights_of(const ReadRows& rows, const EtcdCaller& caller);
-bool permits(const Rights& rights, const ReadRows& rows, const EtcdChange& change);
+Checked<Permissions> permissions_of(const ReadRows& rows, const EtcdCaller& caller);
+bool permits(const Permissions& permissions, const ReadRows& rows, const EtcdChange& change);
 
 /// Applies one more slice of the pending revision. Requires: there is one.
 Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes);

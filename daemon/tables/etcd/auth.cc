@@ -25,15 +25,17 @@ std::optional<RoleRow> find_role(const ReadRows& rows, std::string_view name) {
   return read_row<RoleRow>(rows, role_key(name));
 }
 
-Rights::Rights(std::vector<RolePermission> permissions, bool is_root)
+Permissions::Permissions(std::vector<RolePermission> permissions, bool is_root)
     : permissions_(std::move(permissions)), is_root_(is_root) {
   std::ranges::sort(permissions_, {}, &RolePermission::key);
 }
 
-Rights Rights::of_reader() { return Rights({{.range_end = std::string(zero_byte)}}, false); }
+Permissions Permissions::of_reader() {
+  return Permissions({{.range_end = std::string(zero_byte)}}, false);
+}
 
-Checked<Rights> Rights::of_user(const ReadRows& rows, std::string_view name,
-                                std::uint64_t password_epoch) {
+Checked<Permissions> Permissions::of_user(const ReadRows& rows, std::string_view name,
+                                          std::uint64_t password_epoch) {
   if (!read_auth(rows).is_enabled) return of_root();
   if (name.empty()) return std::unexpected(EtcdError::user_empty);
   const auto user = find_user(rows, name);
@@ -47,10 +49,10 @@ Checked<Rights> Rights::of_user(const ReadRows& rows, std::string_view name,
     const RoleRow role = find_role(rows, role_name).value_or(RoleRow{});
     permissions.insert(permissions.end(), role.permissions.begin(), role.permissions.end());
   }
-  return Rights(std::move(permissions), false);
+  return Permissions(std::move(permissions), false);
 }
 
-bool Rights::covers(PermissionType type, const Interval& keys) const {
+bool Permissions::covers(PermissionType type, const Interval& keys) const {
   if (is_root_) return true;
   std::string uncovered(keys.key);  // The first key that no permission has covered yet.
   for (const RolePermission& permission : permissions_) {
@@ -65,7 +67,8 @@ bool Rights::covers(PermissionType type, const Interval& keys) const {
   return false;
 }
 
-bool Rights::covers_lease(PermissionType type, const ReadRows& rows, std::int64_t lease) const {
+bool Permissions::covers_lease(PermissionType type, const ReadRows& rows,
+                               std::int64_t lease) const {
   bool is_covered = true;
   if (lease == 0 || covers(type, all_keys)) return true;
   visit_leased_keys(rows, lease,
@@ -73,7 +76,7 @@ bool Rights::covers_lease(PermissionType type, const ReadRows& rows, std::int64_
   return is_covered;
 }
 
-bool Rights::covers(const ReadRows& rows, const RequestOp& op) const {
+bool Permissions::covers(const ReadRows& rows, const RequestOp& op) const {
   using enum PermissionType;
   const auto may_change = [this](const Interval& keys, bool reads) {
     return covers(write, keys) && (!reads || covers(read, keys));
@@ -87,7 +90,7 @@ bool Rights::covers(const ReadRows& rows, const RequestOp& op) const {
   return covers(rows, op.request_txn.front());
 }
 
-bool Rights::covers(const ReadRows& rows, const TxnRequest& txn) const {
+bool Permissions::covers(const ReadRows& rows, const TxnRequest& txn) const {
   const auto may_run = [&](const RequestOp& op) { return covers(rows, op); };
   const auto may_compare = [&](const Compare& one) {
     return covers(PermissionType::read, interval_of(one));

@@ -66,13 +66,13 @@ std::optional<UserRow> find_user(const ReadRows& rows, std::string_view name);
 std::optional<RoleRow> find_role(const ReadRows& rows, std::string_view name);
 
 /// What a client may do. A request that is not wholly covered is refused, never filtered.
-class Rights {
+class Permissions {
  public:
-  static Rights of_root() { return Rights({}, true); }
-  static Rights of_reader();
+  static Permissions of_root() { return Permissions({}, true); }
+  static Permissions of_reader();
   /// Those of root while authentication is off. `password_epoch`: 0 = any.
-  static Checked<Rights> of_user(const ReadRows& rows, std::string_view name,
-                                 std::uint64_t password_epoch);
+  static Checked<Permissions> of_user(const ReadRows& rows, std::string_view name,
+                                      std::uint64_t password_epoch);
 
   bool is_root() const { return is_root_; }
   /// `type`: read or write.
@@ -81,7 +81,7 @@ class Rights {
   bool covers(const ReadRows& rows, const TxnRequest& txn) const;
 
  private:
-  Rights(std::vector<RolePermission> permissions, bool is_root);
+  Permissions(std::vector<RolePermission> permissions, bool is_root);
   bool covers(const ReadRows& rows, const RequestOp& op) const;
 
   std::vector<RolePermission> permissions_;  ///< Sorted by key.

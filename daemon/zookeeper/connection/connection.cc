@@ -109,7 +109,7 @@ void Connection::advance(Nanos until) {
       break;
     }
     if (phase_ == Phase::handshake) {
-      shake_hands(*frame);
+      handshake(*frame);
     } else if (!take_request(*frame)) {
       break;
     }
@@ -184,7 +184,7 @@ bool Connection::take_request(std::string_view frame) {
 
 void Connection::notify(const NodeEvent& event, std::uint64_t zxid) {
   // A client that merely missed the event would wait for ever.
-  if (!may(Rights::Need::read, event.path))
+  if (!may(Permissions::Need::read, event.path))
     return drop(Drop::permission, "it watches a node that its rules no longer let it read");
   if (!permits(event.acl, perm::read, client_.credentials)) return;
   if (output_.size() > output_bytes_max) return drop(Drop::output, "it does not read its events");

@@ -113,7 +113,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void count_reply();
 
   // session.cc
-  void shake_hands(std::string_view frame);
+  void handshake(std::string_view frame);
   void connect();
   void join();
   bool is_confirmed(Nanos now) const;
@@ -139,12 +139,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // identities.cc
   /// nullptr: access control is off.
-  const Rights* rights();
-  bool may(Rights::Need need, std::string_view path);
+  const Permissions* permissions();
+  bool may(Permissions::Need need, std::string_view path);
   Admission admit(const Request& request);
   bool would_deny(const Request& request);
   bool must_catch_up(const Request& request);
-  void forget_rights();
+  void forget_permissions();
   Code add_identity(AuthId id);
   Code authenticate(const Request& request);
   Code continue_sasl(std::string_view response);
@@ -167,8 +167,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::size_t unlogged_ = 0;  ///< Replies in the output whose audit lines are not written yet.
 
   Client client_;
-  std::unique_ptr<const Rights> rights_;
-  bool are_rights_known_ = false;
+  std::unique_ptr<const Permissions> permissions_;
+  bool are_permissions_known_ = false;
   bool was_granted_ = false;
   CatchUp catch_up_ = CatchUp::none;
   std::string sasl_nonce_;

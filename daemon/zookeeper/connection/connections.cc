@@ -47,7 +47,7 @@ void Connections::publish(const ChangeSet& changes) {
   const auto is_identity = [](const Effect& one) { return one.kind == Effect::Kind::identities; };
   if (std::ranges::count(changes.topics, TopicKind::acl, &Topic::kind) > 0 ||
       std::ranges::any_of(changes.zookeeper, is_identity)) {
-    forget_rights();
+    forget_permissions();
   }
   for (const Effect& effect : changes.zookeeper) dispatch(effect);
 }
@@ -90,8 +90,8 @@ void Connections::tick() {
   for_each([now = host_.now()](Connection& connection) { connection.tick(now); });
 }
 
-void Connections::forget_rights() {
-  for_each([](Connection& connection) { connection.forget_rights(); });
+void Connections::forget_permissions() {
+  for_each([](Connection& connection) { connection.forget_permissions(); });
 }
 
 void Connections::drain() {

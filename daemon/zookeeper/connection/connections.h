@@ -51,7 +51,7 @@ class Connections {
   void run();
   void tick();
   /// Access control has changed in a way that no ChangeSet shows.
-  void forget_rights();
+  void forget_permissions();
   /// Each connection is closed as soon as its writes under way are answered.
   void drain();
   void close_all();

@@ -35,11 +35,11 @@ struct Client : Requester {
 };
 
 /// What Conclave's own access control allows a client.
-class Rights {
+class Permissions {
  public:
   enum class Need : std::uint8_t { read, read_subtree, write };
 
-  virtual ~Rights() = default;
+  virtual ~Permissions() = default;
   virtual bool allow(Need need, std::string_view path) const = 0;
   virtual bool allow_any_node() const = 0;
   virtual bool allow_monitoring() const = 0;
@@ -88,8 +88,8 @@ class Host {
   virtual void renew(std::uint64_t session, Done<bool> done) = 0;
   virtual bool is_cut_off() const = 0;
 
-  /// nullptr: access control is off. Valid until Connections::forget_rights().
-  virtual std::unique_ptr<const Rights> rights_of(const Client& client) = 0;
+  /// nullptr: access control is off. Valid until Connections::forget_permissions().
+  virtual std::unique_ptr<const Permissions> permissions_of(const Client& client) = 0;
   virtual std::optional<std::string> sasl_secret_of(std::string_view user) = 0;
   /// Applies overload shedding and rate limits.
   virtual Admission admit(const Client& client, const Request& request) = 0;

@@ -16,31 +16,31 @@ constexpr std::size_t nonce_bytes = 24;
 
 }  // namespace
 
-const Rights* Connection::rights() {
-  if (std::exchange(are_rights_known_, true)) return rights_.get();
-  rights_ = host_.rights_of(client_);
-  client_.credentials.is_superuser = rights_ != nullptr && rights_->is_superuser();
-  client_.identity = rights_ == nullptr ? "" : rights_->accessor_id();
-  was_granted_ = was_granted_ || rights_ == nullptr || rights_->allow_any_node();
-  return rights_.get();
+const Permissions* Connection::permissions() {
+  if (std::exchange(are_permissions_known_, true)) return permissions_.get();
+  permissions_ = host_.permissions_of(client_);
+  client_.credentials.is_superuser = permissions_ != nullptr && permissions_->is_superuser();
+  client_.identity = permissions_ == nullptr ? "" : permissions_->accessor_id();
+  was_granted_ = was_granted_ || permissions_ == nullptr || permissions_->allow_any_node();
+  return permissions_.get();
 }
 
-bool Connection::may(Rights::Need need, std::string_view path) {
-  const Rights* const known = rights();
+bool Connection::may(Permissions::Need need, std::string_view path) {
+  const Permissions* const known = permissions();
   return known == nullptr || known->allow(need, path.empty() ? "/" : path);
 }
 
 Admission Connection::admit(const Request& request) {
-  rights();  // This updates the client's identity.
+  permissions();  // This updates the client's identity.
   return host_.admit(client_, request);
 }
 
 /// Whether Conclave's access control denies any part of the request, by this server's state.
 bool Connection::would_deny(const Request& request) {
   if (request.opcode == OpCode::sasl) return !sasl_nonce_.empty();  // The password may be new.
-  if (rights() == nullptr) return false;
+  if (permissions() == nullptr) return false;
   const auto denies = [this](std::string_view path, bool is_subtree) {
-    return !may(is_subtree ? Rights::Need::read_subtree : Rights::Need::read, path);
+    return !may(is_subtree ? Permissions::Need::read_subtree : Permissions::Need::read, path);
   };
   for (const ReadPart& part : request.reads) {
     if (denies(part.path, false)) return true;
@@ -67,8 +67,8 @@ bool Connection::must_catch_up(const Request& request) {
   return true;
 }
 
-void Connection::forget_rights() {
-  are_rights_known_ = false;
+void Connection::forget_permissions() {
+  are_permissions_known_ = false;
   for (const auto& [user, secret] : sasl_secrets_) {
     if (host_.sasl_secret_of(user) != secret)
       return drop(Drop::permission, "its SASL user was deleted or has another password");
@@ -82,7 +82,7 @@ Code Connection::add_identity(AuthId id) {
   for (const AuthId& known : ids) bytes += known.id.size();
   if (ids.size() >= identities_max || bytes > identity_bytes_max) return Code::auth_failed;
   ids.push_back(std::move(id));
-  are_rights_known_ = false;
+  are_permissions_known_ = false;
   return Code::ok;
 }
 
@@ -91,7 +91,7 @@ Code Connection::authenticate(const Request& request) {
   if (request.scheme == "digest") return add_identity({"digest", digest_id(request.credential)});
   if (request.scheme == "token" && request.credential.size() <= identity_bytes_max) {
     client_.token = request.credential;
-    are_rights_known_ = false;
+    are_permissions_known_ = false;
     return Code::ok;
   }
   const bool is_known_already =

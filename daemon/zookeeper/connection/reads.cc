@@ -112,7 +112,8 @@ Code Connection::append_answer(const Request& request) {
 Code Connection::read_node(const ReadRows& rows, OpCode opcode, std::string_view path,
                            std::size_t bytes_max) {
   const bool is_count = opcode == OpCode::count_descendants;
-  if (!may(is_count ? Rights::Need::read_subtree : Rights::Need::read, path)) return Code::no_auth;
+  if (!may(is_count ? Permissions::Need::read_subtree : Permissions::Need::read, path))
+    return Code::no_auth;
   if (opcode == OpCode::exists && path.contains('\0')) return Code::bad_arguments;
   const std::string locator = locator_of(path);
   const auto node = find_node_at(rows, locator);
@@ -182,7 +183,7 @@ Code Connection::change_watches(const Request& request) {
   Watches& watches = owner_.watches_;
   const bool adds = request.opcode == OpCode::add_watch;
   const bool adds_subtree = adds && request.watch_kinds == recursive_watch;
-  if (!may(adds_subtree ? Rights::Need::read_subtree : Rights::Need::read, request.path))
+  if (!may(adds_subtree ? Permissions::Need::read_subtree : Permissions::Need::read, request.path))
     return Code::no_auth;
   if (adds) {
     append_int32(output_, 0);
@@ -202,7 +203,7 @@ Code Connection::restore_watches(const RestoredWatches& restored) {
   Code code = Code::ok;
   const auto restore = [&](const ReadRows& rows, std::size_t list, std::string_view path) {
     const bool is_subtree = list == RestoredWatches::recursive;
-    if (!may(is_subtree ? Rights::Need::read_subtree : Rights::Need::read, path))
+    if (!may(is_subtree ? Permissions::Need::read_subtree : Permissions::Need::read, path))
       return Code::no_auth;
     if (list < RestoredWatches::persistent) {
       const auto node = find_node_at(rows, locator_of(path));

@@ -19,7 +19,7 @@ constexpr int renewals_per_timeout = 20;
 
 }  // namespace
 
-void Connection::shake_hands(std::string_view frame) {
+void Connection::handshake(std::string_view frame) {
   const auto given = decode_handshake(frame);
   if (!given || host_.is_cut_off()) return close();
   const bool is_new = given->session == 0;
@@ -133,7 +133,7 @@ void Connection::tick(Nanos now) {
   if (now - heard_at_ > 2 * timeout_) return close();  // Its expiry has not reached this server.
   if (unconfirmed_since_ && now - *unconfirmed_since_ > timeout_ / 3)
     return drop(Drop::unconfirmed, "no leader has confirmed its session");
-  if (is_late && !was_granted_ && rights() != nullptr && !was_granted_) {
+  if (is_late && !was_granted_ && permissions() != nullptr && !was_granted_) {
     host_.propose(client_, ZkExpire{session_, batch_.connection}, [](const Result<Outcome>&) {});
     return drop(Drop::permission, "none of its identities has a `znode` permission");
   }

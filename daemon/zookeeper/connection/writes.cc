@@ -7,10 +7,11 @@
 namespace conclave::daemon::zookeeper {
 
 std::optional<std::size_t> Connection::first_denied(const Request& request) {
-  if (rights() == nullptr) return std::nullopt;
+  if (permissions() == nullptr) return std::nullopt;
   for (std::size_t i = 0; i < request.ops.size(); ++i) {
     const NodeOp& op = request.ops[i];
-    const auto need = op.verb == NodeVerb::check ? Rights::Need::read : Rights::Need::write;
+    const auto need =
+        op.verb == NodeVerb::check ? Permissions::Need::read : Permissions::Need::write;
     if (!may(need, op.is_sequential() ? op.path + "0000000000" : op.path)) return i;
   }
   return std::nullopt;

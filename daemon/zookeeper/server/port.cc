@@ -80,7 +80,7 @@ void Port::serve(int descriptor, std::shared_ptr<const ListenerTls> tls) {
 
 void Port::reconfigure() {
   host_.reconfigure();
-  connections_.forget_rights();
+  connections_.forget_permissions();
 }
 
 void Port::admit(const std::shared_ptr<const ListenerTls>& tls, Descriptor accepted,

@@ -33,7 +33,7 @@ class WatchReports {
     std::string address;  ///< The address of the server's RPC port.
   };
 
-  /// `own` is nullptr if this server has no ZooKeeper port. All references outlive this object.
+  /// All references outlive this object.
   WatchReports(Loop& main, api::Rpc& rpc, api::RpcHandlers& handlers, std::string own_name);
   /// Call it before the server starts, if it has a ZooKeeper port.
   void attach(const Connections& own) { own_ = &own; }

@@ -153,8 +153,8 @@ std::optional<std::string> answer_word(Port& port, const Client& client, std::st
   if (known == std::end(words)) return std::nullopt;
   if (known->answer == nullptr)
     return fmt::format("{} is not executed because it is not in the whitelist.\n", word);
-  if (const auto rights = known->is_public ? nullptr : port.host().rights_of(client);
-      rights != nullptr && !rights->allow_monitoring()) {
+  if (const auto permissions = known->is_public ? nullptr : port.host().permissions_of(client);
+      permissions != nullptr && !permissions->allow_monitoring()) {
     return fmt::format("{} is not executed because it needs the permission operator:read.\n", word);
   }
   if (known->needs_quorum && !port.host().is_serving())

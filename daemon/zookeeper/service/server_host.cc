@@ -109,9 +109,9 @@ void ServerHost::renew(std::uint64_t session, Done<bool> done) {
 
 bool ServerHost::is_cut_off() const { return daemon::is_cut_off(context_.replica); }
 
-std::unique_ptr<const Rights> ServerHost::rights_of(const Client& client) {
+std::unique_ptr<const Permissions> ServerHost::permissions_of(const Client& client) {
   if (!context_.settings->acl.enabled) return nullptr;
-  return std::make_unique<GrantedRights>(
+  return std::make_unique<GrantedPermissions>(
       grants_.grants_of(whole_state(context_).rows(), client, context_.settings->grant_settings(),
                         *context_.seal, context_.clock.wall_now()),
       context_.clock);

@@ -13,7 +13,7 @@
 #include "daemon/expiry/leader_timers.h"
 #include "daemon/request/context.h"
 #include "daemon/zookeeper/connection/host.h"
-#include "daemon/zookeeper/service/rights.h"
+#include "daemon/zookeeper/service/permissions.h"
 
 namespace conclave::daemon::zookeeper {
 
@@ -46,7 +46,7 @@ class ServerHost final : public Host {
   void catch_up(Requester requester, Done<void> done) override;
   void renew(std::uint64_t session, Done<bool> done) override;
   bool is_cut_off() const override;
-  std::unique_ptr<const Rights> rights_of(const Client& client) override;
+  std::unique_ptr<const Permissions> permissions_of(const Client& client) override;
   std::optional<std::string> sasl_secret_of(std::string_view user) override;
   Admission admit(const Client& client, const Request& request) override;
   void note_write(Nanos latency) override;

@@ -72,9 +72,9 @@ TEST(CheckTxn, finds_the_same_faults_in_both_branches) {
   EXPECT_EQ(check_txn({.compare = {{.target = CompareTarget{5}, .key = "a"}}}, 4), invalid_compare);
 }
 
-class UserRights : public testing::Test {
+class UserPermissions : public testing::Test {
  protected:
-  UserRights() {
+  UserPermissions() {
     using enum PermissionType;
     store(role_key("one"), RoleRow{"one", {{read_write, "b", "d"}, {write, "w"}}});
     store(role_key("two"),
@@ -91,7 +91,7 @@ class UserRights : public testing::Test {
   Modelled state;
 };
 
-TEST_F(UserRights, cover_a_range_only_without_gaps) {
+TEST_F(UserPermissions, cover_a_range_only_without_gaps) {
   struct Case {
     Interval keys;
     bool may_read;
@@ -102,16 +102,16 @@ TEST_F(UserRights, cover_a_range_only_without_gaps) {
       {{"d"}, true, false},        {{"b", "f"}, true, false},     {{"a", "c"}, false, false},
       {{"c", "g"}, false, false},  {{"f"}, false, false},         {{"w"}, false, true},
       {{"w", "wa"}, false, false}, {{"y", endless}, true, false}, {{"b", endless}, false, false}};
-  const Rights rights = Rights::of_user(state.rows, "ann", 5).value();
+  const Permissions rights = Permissions::of_user(state.rows, "ann", 5).value();
   for (const Case& one : cases) {
     EXPECT_EQ(rights.covers(PermissionType::read, one.keys), one.may_read) << &one - cases;
     EXPECT_EQ(rights.covers(PermissionType::write, one.keys), one.may_write) << &one - cases;
-    EXPECT_TRUE(Rights::of_reader().covers(PermissionType::read, one.keys));
-    EXPECT_FALSE(Rights::of_reader().covers(PermissionType::write, one.keys));
+    EXPECT_TRUE(Permissions::of_reader().covers(PermissionType::read, one.keys));
+    EXPECT_FALSE(Permissions::of_reader().covers(PermissionType::write, one.keys));
   }
 }
 
-TEST_F(UserRights, cover_a_transaction_with_all_that_it_may_read_or_end) {
+TEST_F(UserPermissions, cover_a_transaction_with_all_that_it_may_read_or_end) {
   for (const std::int64_t lease : {1, 2}) state.run(EtcdGrant{lease, 10});
   state.put("c", "", 1);
   state.put("a", "", 2);
@@ -134,9 +134,9 @@ TEST_F(UserRights, cover_a_transaction_with_all_that_it_may_read_or_end) {
   }
 }
 
-TEST_F(UserRights, need_a_known_user_with_its_current_password) {
+TEST_F(UserPermissions, need_a_known_user_with_its_current_password) {
   const auto fault_of = [&](const char* name, std::uint64_t epoch) {
-    const Checked<Rights> rights = Rights::of_user(state.rows, name, epoch);
+    const Checked<Permissions> rights = Permissions::of_user(state.rows, name, epoch);
     return rights ? EtcdError::none : rights.error();
   };
   EXPECT_EQ(fault_of("ann", 0), EtcdError::none);
@@ -144,9 +144,9 @@ TEST_F(UserRights, need_a_known_user_with_its_current_password) {
   EXPECT_EQ(fault_of("Ann", 0), EtcdError::permission_denied);
   EXPECT_EQ(fault_of("bob", 5), EtcdError::invalid_token);
   EXPECT_EQ(fault_of("", 0), EtcdError::user_empty);
-  EXPECT_TRUE(Rights::of_user(state.rows, "boss", 5).value().is_root());
+  EXPECT_TRUE(Permissions::of_user(state.rows, "boss", 5).value().is_root());
   store(auth_key(), AuthState{});
-  EXPECT_TRUE(Rights::of_user(state.rows, "", 0).value().is_root());
+  EXPECT_TRUE(Permissions::of_user(state.rows, "", 0).value().is_root());
 }
 
 TEST(Credentials, a_token_is_read_only_unchanged_and_with_its_key) {

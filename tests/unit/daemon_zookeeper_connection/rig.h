@@ -53,7 +53,7 @@ class Rig : public testing::Test, public Host {
     done(has_leader ? Result<bool>(true) : fail(ErrorCode::no_leader, ""));
   }
   bool is_cut_off() const override { return false; }
-  std::unique_ptr<const Rights> rights_of(const Client&) override { return nullptr; }
+  std::unique_ptr<const Permissions> permissions_of(const Client&) override { return nullptr; }
   std::optional<std::string> sasl_secret_of(std::string_view) override { return password_hash; }
   Admission admit(const Client&, const Request&) override { return {admits}; }
   void note_write(Nanos) override {}

@@ -32,7 +32,7 @@ class TreeHost final : public daemon::zookeeper::Host {
   void catch_up(daemon::Requester, Done<void> done) override;
   void renew(std::uint64_t session, Done<bool> done) override;
   bool is_cut_off() const override;
-  std::unique_ptr<const daemon::zookeeper::Rights> rights_of(
+  std::unique_ptr<const daemon::zookeeper::Permissions> permissions_of(
       const daemon::zookeeper::Client&) override {
     return nullptr;
   }

@@ -1,4 +1,4 @@
-#include "daemon/zookeeper/service/rights.h"
+#include "daemon/zookeeper/service/permissions.h"
 
 #include <algorithm>
 
@@ -34,14 +34,14 @@ std::vector<std::string> bound_tokens(const ReadRows& rows, const Client& client
 
 }  // namespace
 
-bool GrantedRights::any(FunctionRef<bool(const api::Permissions&)> holds) const {
+bool GrantedPermissions::any(FunctionRef<bool(const api::Permissions&)> holds) const {
   return std::ranges::any_of(grants_, [&](const api::SharedGrant& grant) {
     return (grant->expires_at == Nanos::max() || clock_.wall_now() < grant->expires_at) &&
            holds(grant->permissions);
   });
 }
 
-bool GrantedRights::allow(Need need, std::string_view path) const {
+bool GrantedPermissions::allow(Need need, std::string_view path) const {
   const api::Level level = need == Need::write ? api::Level::write : api::Level::read;
   return any([&](const api::Permissions& granted) {
     return granted.allow(api::Resource::znode, level, path) &&
@@ -50,25 +50,25 @@ bool GrantedRights::allow(Need need, std::string_view path) const {
   });
 }
 
-bool GrantedRights::allow_any_node() const {
+bool GrantedPermissions::allow_any_node() const {
   return any([](const api::Permissions& granted) {
     return !granted.prefixes_with(api::Resource::znode, api::Level::read).empty();
   });
 }
 
-bool GrantedRights::allow_monitoring() const {
+bool GrantedPermissions::allow_monitoring() const {
   return any([](const api::Permissions& granted) {
     return granted.allow(api::Resource::operator_, api::Level::read);
   });
 }
 
-bool GrantedRights::is_superuser() const {
+bool GrantedPermissions::is_superuser() const {
   return any([](const api::Permissions& granted) {
     return granted.allow(api::Resource::acl, api::Level::write);
   });
 }
 
-std::string_view GrantedRights::accessor_id() const {
+std::string_view GrantedPermissions::accessor_id() const {
   return grants_.empty() ? std::string_view() : grants_.front()->accessor_id;
 }
 

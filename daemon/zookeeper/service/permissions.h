@@ -19,9 +19,9 @@
 namespace conclave::daemon::zookeeper {
 
 /// Allows what any of the grants allows, until that grant expires.
-class GrantedRights final : public Rights {
+class GrantedPermissions final : public Permissions {
  public:
-  GrantedRights(std::vector<api::SharedGrant> grants, const Clock& clock)
+  GrantedPermissions(std::vector<api::SharedGrant> grants, const Clock& clock)
       : grants_(std::move(grants)), clock_(clock) {}
 
   bool allow(Need need, std::string_view path) const override;

@@ -17,7 +17,7 @@ inline constexpr std::string_view upgrade_needed =
     "the etcd API takes no writes until every server is reachable and runs 0.3.0 or later; "
     "`conclave doctor` names the others";
 
-struct ServerFacts {
+struct ServerStatus {
   const std::uint64_t member_id;
   const std::uint64_t quota_bytes;  ///< 0 = none.
   std::atomic<std::uint64_t> cluster_id = 0;
@@ -31,7 +31,7 @@ struct ServerFacts {
   std::atomic<bool> awaits_upgrade = false;  ///< The feature level could not be raised.
   /// The highest revision in a response of this server. A follower learns the outcome of a write
   /// before it applies it, so reads of its own state wait for this revision.
-  std::atomic<std::int64_t> told_revision = 0;
+  std::atomic<std::int64_t> acknowledged_revision = 0;
 };
 
 }  // namespace conclave::daemon::etcd
