@@ -219,8 +219,12 @@ class Identities(SecuredRecovery):
         self.secure()
         for _ in range(3):
             self.run_command("reload")
-        shown = self.agent.get("/metrics", headers={"X-Consul-Token": self.token}).text()
-        seconds = re.findall(r"(?m)^consul_agent_tls_cert_expiry\S* (\S+)$", shown)
+
+        def expiries():
+            shown = self.agent.get("/metrics", headers={"X-Consul-Token": self.token}).text()
+            return re.findall(r"(?m)^consul_agent_tls_cert_expiry\S* (\S+)$", shown)
+
+        seconds = eventually(expiries, "the next check of the certificates sets no gauge")
         self.assertLessEqual(max(map(float, seconds)), 72 * 3600)
         result = self.agent.run("doctor", environment={"CONSUL_HTTP_TOKEN": self.token})
         self.assertNotIn("certificate", result.stdout)
