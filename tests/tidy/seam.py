@@ -9,7 +9,8 @@ SERVICES = ("daemon/http/", "daemon/acl/", "daemon/locks/", "daemon/stream/", "d
             "daemon/zookeeper/")
 UNCHECKED = re.compile(r"\bwhole_state\b|\bGuard::open\b")
 OWN_PATH = re.compile(r"Guard::open\([^()]*replica\)|\bapi::Admission\b|\badmission\.admit\(")
-WORDING = re.compile(r"(?:\.|->)message\)?\.(?:starts_with|ends_with|contains|find)\(")
+# `backup restore` compares two messages, only so that it does not print the same damage twice.
+WORDING = re.compile(r"(?:\.|->)message\)?\.(?:starts_with|ends_with|contains|find)\((?!damage\))")
 
 
 def matches(tree, folders, pattern, advice):
