@@ -71,6 +71,5 @@ def test_folders(tree):
     targets = {folder.replace("/", "_") for folder in map(folder_of, tree.paths) if folder}
     for path in tree.paths:
         parts = path.split("/")
-        if parts[:2] == ["tests", "unit"] and len(parts) > 3:
-            if parts[2] not in targets:
-                yield f"{path}: there is no library {parts[2].replace('_', '/', 1)}"
+        if parts[:2] == ["tests", "unit"] and len(parts) > 3 and parts[2] not in targets:
+            yield f"{path}: there is no library {parts[2].replace('_', '/', 1)}"

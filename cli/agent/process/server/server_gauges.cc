@@ -40,7 +40,7 @@ ServerGauges::ServerGauges(JobRunner& jobs, Subjects subjects, const AgentConfig
       feature_level_(
           metrics_.gauge("conclave.feature_level", "Feature level of the cluster's data")) {
   metrics_.gauge("conclave.state.quota_bytes", "Maximum size of the state; 0: unlimited")
-      .set(static_cast<double>(config.quota_bytes));
+      .set(static_cast<double>(config.replica.quota_bytes));
   metrics_
       .gauge("conclave.disk.reserved_bytes",
              "Free disk space below which writes that add data are refused")

@@ -47,7 +47,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
           main_, {}, [this] { return rpc_identity(); }, {}, node_tls(), metrics_),
       rpc_server_(
           main_, {}, [this] { return rpc_identity(); }, {}, metrics_),
-      replica_(main_, clock_, metrics_, *store_, replica_options(config)),
+      replica_(main_, clock_, metrics_, *store_, config.replica),
       etcd_(job_parts_, *store_, metrics_,
             {etcd_options(config, identity),
              {config.replica.quota_bytes, config.replica.free_space_min_bytes},
@@ -146,7 +146,7 @@ ServerPart::ServerPart(const AgentConfig& config, const Identity& identity, Clus
   });
   daemon::add_deadline_job(job_parts_);
   daemon::add_reaping_jobs(job_parts_);
-  daemon::add_history_job(job_parts_, *store_, static_cast<std::uint64_t>(config.quota_bytes));
+  daemon::add_history_job(job_parts_, *store_, config.replica.quota_bytes);
   daemon::add_advertising_job(job_parts_,
                               zookeeper_advertisement(zookeeper_addresses(config, identity)));
   jobs.add({.name = "first_feature_level", .scope = JobScope::term, .run = [this] {
