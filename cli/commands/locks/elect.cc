@@ -55,11 +55,11 @@ int watch_leaders(Terminal& terminal, const AgentClient& client, const std::stri
     }
     return {};
   };
-  poll_while({leader_retry_interval}, follow, [&](const Result<void>& ended) {
+  const auto last = poll_while({leader_retry_interval}, follow, [&](const Result<void>& ended) {
     if (!ended) terminal.err << ended.error().message << std::endl;
     return !ended;
   });
-  return exit_ok;
+  return last ? exit_ok : exit_failed;
 }
 
 Result<LockOptions> read_candidacy(const ParsedFlags& flags, const Terminal& terminal) {

@@ -32,7 +32,7 @@ void refuse_at_gateway(api::Exchange& exchange, const GrpcStatus& status) {
 }  // namespace
 
 Port::Port(Services services, std::vector<std::string> own_names)
-    : services_(std::move(services)),
+    : services_(services),
       own_names_(std::move(own_names)),
       serve_(
           [this](std::shared_ptr<api::Exchange> exchange) { return serve(std::move(exchange)); }),
