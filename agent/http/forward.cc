@@ -85,7 +85,7 @@ Task<api::Response> forward(ForwardContext* context, api::Request request, std::
     co_return co_await relay_stream(&context->link, &context->streams, std::move(request));
   }
   const api::CancelRelay relay(co_await boost::asio::this_coro::executor, request.cancellation);
-  co_return co_await context->link.call_until(std::move(request), relay.call());
+  co_return relay.explain(co_await context->link.call_until(std::move(request), relay.call()));
 }
 
 std::vector<api::Method> every_method() {

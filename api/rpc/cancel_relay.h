@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "api/http/reason_header.h"
 #include "api/rpc/lasting_calls.h"
 #include "base/run/cancel_token.h"
 #include "base/run/clock.h"
@@ -22,6 +23,18 @@ class CancelRelay {
 
   /// Pass this to the call, which must end before this object does.
   const std::shared_ptr<CallCancel>& call() const { return call_; }
+
+  /// Replaces the error of a call that was given up. A client that has closed only its sending side
+  /// still reads it.
+  Response explain(Response response) const {
+    if (!call_->is_cancelled() || response.status < 500) return response;
+    Response cancelled;
+    cancelled.status = 503;
+    cancelled.content_type = "text/plain; charset=utf-8";
+    cancelled.body =
+        token_.check(Nanos::max()).error().message + "; a write may or may not have been applied";
+    return with_reason(Reason::cancelled, std::move(cancelled));
+  }
 
  private:
   static constexpr Nanos poll_interval = std::chrono::milliseconds(50);

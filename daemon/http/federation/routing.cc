@@ -89,7 +89,7 @@ Task<api::Response> pass_on(ServerContext* context, api::Request request) {
     co_return api::relay_waiting(context->loop, send, std::move(request));
   }
   const api::CancelRelay relay(context->loop.executor(), request.cancellation);
-  co_return co_await send(std::move(request), relay.call());
+  co_return relay.explain(co_await send(std::move(request), relay.call()));
 }
 
 bool use_mirror(ServerContext& context, std::string_view route, const std::string& rest,

@@ -8,6 +8,8 @@ import os
 import pathlib
 import re
 import shutil
+import signal
+import socket
 import subprocess
 import time
 import unittest
@@ -17,6 +19,7 @@ from closed_server import CLOSED, MANAGER, UNKNOWN_SECRET
 from cluster import eventually
 from hosts import HostCluster, enter_own_network
 from protocol_clients import PROTOCOLS
+from zookeeper_client import read_to_end
 
 # ZooKeeper's clients know no error for a busy server, so their requests wait instead.
 WAITS = "waits"
@@ -197,6 +200,17 @@ class RequestPath(unittest.TestCase):
         self.server.reunite_with(self.others)
         self.finish("ok", calls)
         self.expect("absent", patient, "read", "cancelled")
+
+    def test_an_agent_gives_up_the_write_of_a_client_that_has_closed_its_side(self):
+        self.start()
+        agent = self.cluster.add_agent("agent").start()
+        self.server.signal(signal.SIGSTOP)
+        self.addCleanup(self.server.signal, signal.SIGCONT)
+        with socket.create_connection((agent.ip, agent.http_port), 60) as connection:
+            connection.sendall(b"PUT /v1/kv/a HTTP/1.0\r\n\r\n")
+            connection.shutdown(socket.SHUT_WR)
+            response = read_to_end(connection).decode()
+        self.assertRegex(response, "(?s) 503 .*X-Conclave-Reason: cancelled.*may or may not")
 
     def test_the_audit_log_names_the_client_of_each_write_and_denial(self):
         self.start(audit={"enabled": True})
