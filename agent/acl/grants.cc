@@ -117,7 +117,8 @@ Task<Result<api::SharedGrant>> Grants::of(std::string secret) {
     cached->second.good_until = clock_.boot_now() + grant_retry_interval;
     loop_.spawn("grant", refresh_later(std::move(secret), std::move(key)));
   }
-  if (clock_.wall_now() >= grant->expires_at) co_return fail(ErrorCode::denied, "ACL not found");
+  if (clock_.wall_now() >= grant->expires_at)
+    co_return fail(ErrorCode::denied, Reason::token_not_found, "ACL not found");
   co_return grant;
 }
 

@@ -15,8 +15,6 @@ constexpr std::pair<Reason, std::string_view> reason_names[] = {
     {Reason::session_not_found, "session_not_found"},
     {Reason::lock_not_held, "lock_not_held"},
     {Reason::mirrored, "mirrored"},
-    {Reason::compacted, "compacted"},
-    {Reason::future_revision, "future_revision"},
     {Reason::node_name_taken, "node_name_taken"},
     {Reason::key_not_distributed, "key_not_distributed"},
     {Reason::no_import, "no_import"},

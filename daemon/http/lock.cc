@@ -191,7 +191,8 @@ Task<api::Response> change(ServerContext* context, Requester requester, Command 
   const auto outcome = co_await commit(context, &requester, std::move(command));
   if (!outcome.has_value()) co_return api::error_response(outcome.error());
   if (outcome->done) co_return api::json_response("true");
-  co_return api::text_response(409, not_held_text(lock, fence) + "\n");
+  co_return api::error_response(
+      {ErrorCode::conflict, not_held_text(lock, fence) + "\n", Reason::lock_not_held});
 }
 
 }  // namespace
