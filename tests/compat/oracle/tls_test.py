@@ -16,12 +16,13 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 from datetime import datetime
+
+from server_process import free_port
 
 HERE = pathlib.Path(__file__).resolve().parent
 BASE = {"data_dir": "data", "node_name": "n1", "bind_addr": "127.0.0.1", "client_addr": "127.0.0.1",
@@ -56,12 +57,6 @@ ACCEPTED = [
     ('{"tls_cipher_suites": "nonsense"}', "stderr", "names the key that was set"),
     ('{"tls_prefer_server_cipher_suites"*', "stderr", "what it asks for is always so"),
 ]
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def certificate(path):

@@ -215,7 +215,8 @@ Result<TlsOptions> read_section(const Section& section) {
 }
 
 void warn_of_moved_keys(const Settings& settings, AgentConfig& config) {
-  const std::string version = settings.text("tls_min_version");
+  const auto* const given = std::get_if<std::string>(settings.value("tls_min_version"));
+  const std::string version = given != nullptr ? *given : settings.text("tls_min_version");
   const auto* older = std::ranges::find(version_names, version, &VersionName::older);
   if (older != std::end(version_names)) {
     config.warnings.push_back(
