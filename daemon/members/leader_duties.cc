@@ -43,6 +43,8 @@ LeaderDuties::LeaderDuties(MembershipParts& parts)
 }
 
 void LeaderDuties::end_term() {
+  // After a restore this server still leads, and must not register itself over the restored node.
+  if (parts_.jobs.is_leading()) return;
   established_ = false;
   stability_.clear();
   blocked_.clear();
