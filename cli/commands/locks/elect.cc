@@ -55,11 +55,11 @@ int watch_leaders(Terminal& terminal, const AgentClient& client, const std::stri
     }
     return {};
   };
-  const auto last = poll_while({leader_retry_interval}, follow, [&](const Result<void>& ended) {
+  const auto followed = poll_while({leader_retry_interval}, follow, [&](const Result<void>& ended) {
     if (!ended) terminal.err << ended.error().message << std::endl;
     return !ended;
   });
-  return last ? exit_ok : exit_failed;
+  return followed ? exit_ok : exit_failed;
 }
 
 Result<LockOptions> read_candidacy(const ParsedFlags& flags, const Terminal& terminal) {

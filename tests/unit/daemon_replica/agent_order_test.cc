@@ -10,15 +10,15 @@ namespace {
 
 class AgentOrderInCluster : public ReplicaClusterTest {
  protected:
-  static Task<void> say_into(RaftReplica& replica, Command command, std::uint64_t number,
+  static Task<void> say_into(RaftReplica* replica, Command command, std::uint64_t number,
                              Answer answer) {
     const AgentWrite place{"n1", number};
-    *answer = co_await replica.propose_for_client(std::move(command), {}, &place);
+    *answer = co_await replica->propose_for_client(std::move(command), {}, &place);
   }
   /// Sends a write from the agent of node n1 through the given server.
   Answer say(const std::string& server, Command command, std::uint64_t number) {
     auto answer = std::make_shared<std::optional<Result<Outcome>>>();
-    loop.spawn("say", say_into(replica(server), std::move(command), number, answer));
+    loop.spawn("say", say_into(&replica(server), std::move(command), number, answer));
     run();
     return answer;
   }
