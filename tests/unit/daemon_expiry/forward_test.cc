@@ -218,11 +218,11 @@ TEST_F(ForwardedRenewal, a_stop_ends_the_wait_for_a_leader) {
 TEST_F(ForwardedRenewal, what_is_no_call_is_refused) {
   for (const std::string& body :
        {std::string(), std::string("\xff\xff"), api::encode_record(RenewCall{{"a", "b"}, true})}) {
-    auto ask = [](Way& way, std::string bytes, Result<std::string>& reply) -> Task<void> {
-      reply = co_await way.handler({}, std::move(bytes));
+    auto ask = [](Way* way, std::string bytes, Result<std::string>* reply) -> Task<void> {
+      *reply = co_await way->handler({}, std::move(bytes));
     };
     Result<std::string> reply;
-    loop.spawn("call", ask(to_leader, body, reply));
+    loop.spawn("call", ask(&to_leader, body, &reply));
     loop.run_ready();
     ASSERT_FALSE(reply);
     EXPECT_EQ(reply.error().code, ErrorCode::bad_request);
