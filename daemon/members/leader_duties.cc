@@ -43,8 +43,9 @@ LeaderDuties::LeaderDuties(MembershipParts& parts)
 }
 
 void LeaderDuties::end_term() {
-  // After a restore this server still leads, and must not register itself over the restored node.
-  if (parts_.jobs.is_leading()) return;
+  // A restore ends the job's term while this server still leads.
+  was_restored_ = parts_.jobs.is_leading();
+  if (was_restored_) return;
   established_ = false;
   stability_.clear();
   blocked_.clear();
@@ -52,6 +53,8 @@ void LeaderDuties::end_term() {
 }
 
 Task<JobResult> LeaderDuties::round(JobRun run) {
+  // A restore causes no extra round, which would change the restored nodes before it has returned.
+  if (std::exchange(was_restored_, false)) co_return JobResult();
   if (!established_) {
     const auto done = co_await establish();
     if (!done) co_return fail("cannot register this server yet", done.error());

@@ -90,6 +90,7 @@ class LeaderDuties {
   MemberIndex index_;
   std::string looked_at_;  ///< The last key of the index whose turn it was.
   bool established_ = false;
+  bool was_restored_ = false;
   std::set<std::string> departing_;  ///< Ids whose leave is being carried out.
   std::string blocked_;              ///< Said last about dead servers that stay.
   Repeats said_;
