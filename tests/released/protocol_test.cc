@@ -28,6 +28,7 @@
 #include "base/net/frame.h"
 #include "base/net/hello.h"
 #include "daemon/command/command.h"
+#include "daemon/command/outcome_reasons.h"
 #include "daemon/members/records.h"
 #include "daemon/replica/leader_calls.h"
 #include "raft/core/configuration.h"
@@ -99,6 +100,12 @@ void unset_later(api::ClusterSecurity& security) {
 void unset_later(daemon::Outcome& outcome) {
   outcome.is_conflict = false;
   outcome.etcd = {};
+  outcome = daemon::without_reasons(outcome);
+}
+/// A leader sends reasons only to a caller that has said that it reads them.
+void unset_later(daemon::ProposeAnswers& all) {
+  all.has_reasons = false;
+  for (daemon::ProposeAnswer& answer : all.answers) answer.reason = Reason::none;
 }
 void unset_later(api::AclToken& token) { token.copied_from.clear(); }
 void unset_later(api::AclPolicy& policy) { policy.copied_from.clear(); }

@@ -69,8 +69,9 @@ TEST_F(Limits, set_retry_after) {
   EXPECT_EQ(refused->error.reason, Reason::rate_limited);
   const auto refusal = std::optional(refusal_response(*refused));
   EXPECT_EQ(refusal->status, 429);
-  EXPECT_EQ(refusal->headers.at(0).name, "Retry-After");
-  EXPECT_EQ(refusal->headers.at(0).value, "1");
+  EXPECT_EQ(refusal->headers.at(0).value, "rate_limited");
+  EXPECT_EQ(refusal->headers.at(1).name, "Retry-After");
+  EXPECT_EQ(refusal->headers.at(1).value, "1");
   EXPECT_EQ(std::get<std::string>(refusal->body),
             "rate limit exceeded for this address, try again later");
 }

@@ -98,7 +98,9 @@ TEST(RpcFrame, every_error_code_comes_back_as_it_was) {
         .kind = RpcFrameKind::error, .id = 1, .code = static_cast<ErrorCode>(code), .bytes = ""};
     EXPECT_EQ(decode_rpc_frame(written(frame))->code, frame.code) << code;
   }
-  EXPECT_EQ(decode_rpc_frame("\x04\x01\xff")->code, ErrorCode::failed);
+  EXPECT_EQ(decode_rpc_frame("\x04\x01\x7f")->code, ErrorCode::failed);
+  EXPECT_EQ(decode_rpc_frame("\x04\x01\x87\x08")->reason, Reason::no_space);
+  EXPECT_FALSE(decode_rpc_frame("\x04\x01\x87"));
 }
 
 TEST(Outbox, lets_short_bodies_pass_between_the_pieces_of_long_ones) {

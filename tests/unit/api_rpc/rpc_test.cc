@@ -70,7 +70,8 @@ TEST_F(Calls, end_when_their_time_is_up) {
   EXPECT_EQ(call("x"), "x");
   const auto late = call("x", RpcMethod::introduce, 50ms);
   EXPECT_EQ(late.error(), (Error{ErrorCode::unknown_outcome,
-                                 "rpc error calling " + address + ": no response within 50 ms"}));
+                                 "rpc error calling " + address + ": no response within 50 ms",
+                                 Reason::peer_unreachable}));
   gate.open();
   ASSERT_TRUE(until([&] { return gate.passed == 1; }));
   EXPECT_EQ(call("the connection is still good"), "the connection is still good");
@@ -84,7 +85,8 @@ TEST_F(Calls, to_nobody_have_not_been_carried_out) {
   const auto answer = call("x");
   EXPECT_EQ(answer.error(), (Error{ErrorCode::io,
                                    "rpc error calling 127.0.0.1:1: dial tcp 127.0.0.1:1: connect: "
-                                   "connection refused"}));
+                                   "connection refused",
+                                   Reason::peer_unreachable}));
   address = "nonsense";
   EXPECT_EQ(call("x").error().code, ErrorCode::io);
 }
@@ -129,9 +131,10 @@ TEST_F(Calls, fail_when_nothing_comes_any_more) {
   ASSERT_TRUE(until([&] { return deaf.size() == 1; }));
   loop.spawn("welcome", welcome_only(deaf[0], server_self));
   ASSERT_TRUE(until([&] { return answer->has_value(); }));
-  EXPECT_EQ((*answer)->error(),
-            (Error{ErrorCode::unknown_outcome, "rpc error calling " + address + ": " + address +
-                                                   ": the peer sent nothing for 200 ms"}));
+  EXPECT_EQ((*answer)->error(), (Error{ErrorCode::unknown_outcome,
+                                       "rpc error calling " + address + ": " + address +
+                                           ": the peer sent nothing for 200 ms",
+                                       Reason::peer_unreachable}));
 }
 
 TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {

@@ -57,11 +57,12 @@ TEST_F(AclTest, secrets_are_stored_sealed) {
   EXPECT_EQ(member(ask(secret, api::Method::get, "/v1/acl/token/self"), "SecretID"), secret);
 }
 
-TEST_F(AclTest, server_catches_up_before_rejecting_the_token_of_a_write_as_unknown) {
+TEST_F(AclTest, server_catches_up_before_it_denies_a_write) {
   EXPECT_TRUE(write("/v1/kv/a", "x").body.contains("Permission denied"));
-  EXPECT_TRUE(replica_.asked.empty());
+  EXPECT_EQ(std::exchange(replica_.asked, {}), std::vector{Consistency::standard});
   EXPECT_TRUE(ask("wrong", api::Method::put, "/v1/kv/a", "x").body.contains("ACL not found"));
-  EXPECT_EQ(replica_.asked, std::vector{Consistency::standard});
+  // The route catches up for the token, and commit() for the command's permission.
+  EXPECT_EQ(replica_.asked, std::vector(2, Consistency::standard));
 }
 
 TEST_F(AclTest, read_only_token_sees_no_secrets) {

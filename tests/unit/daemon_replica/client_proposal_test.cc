@@ -47,6 +47,7 @@ TEST_F(ClientProposal, is_dropped_if_it_waits_beyond_its_cancellation_or_deadlin
   const Answer expired = write(set_key("b"), hurried);
   const Answer awaited = write(set_key("c"), CancelToken(clock.boot));
   wait(cancel_grace);
+  heal("a");
   heal("b");
   wait(cancel_grace);
   EXPECT_EQ(cancelled->value().error().reason, Reason::cancelled);

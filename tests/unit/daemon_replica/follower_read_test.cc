@@ -180,8 +180,10 @@ TEST_F(FollowerRead, without_a_leader_it_waits_seven_seconds) {
   EXPECT_FALSE(*consistent);
   wait(milliseconds(300));
   ASSERT_TRUE(*standard && *consistent);
-  EXPECT_EQ((*standard)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
-  EXPECT_EQ((*consistent)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ((*standard)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
+  EXPECT_EQ((*consistent)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
   ReadPermit stale;
   ASSERT_TRUE(replica("b").read_permit_now(Consistency::stale, stale));
   EXPECT_FALSE(stale.known_leader);

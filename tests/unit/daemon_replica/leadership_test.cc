@@ -34,9 +34,11 @@ TEST_F(ReplicaTest, without_a_leader_a_proposal_is_answered_after_the_hold_timeo
   EXPECT_FALSE(*permit);
   wait(milliseconds(200));
   ASSERT_TRUE(*answer);
-  EXPECT_EQ((*answer)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ((*answer)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
   ASSERT_TRUE(*permit);
-  EXPECT_EQ((*permit)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ((*permit)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
 }
 
 TEST_F(ReplicaTest, leadership_is_announced_after_the_noop_is_applied) {

@@ -26,8 +26,10 @@ TEST_F(NoHost, everybody_waits_seven_seconds_and_stale_reads_are_answered) {
   EXPECT_EQ(replica("a").leader().leader_id, "");
   wait(milliseconds(200));
   ASSERT_TRUE(*answer && *permit);
-  EXPECT_EQ((*answer)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
-  EXPECT_EQ((*permit)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ((*answer)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
+  EXPECT_EQ((*permit)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
 }
 
 TEST_F(NoHost, those_who_wait_are_answered_when_there_is_a_cluster) {

@@ -75,7 +75,8 @@ TEST_F(ReadGateTest, other_reads_wait_for_a_leader_until_their_deadline) {
   context.answers.deliver();
   loop.run_ready();
   ASSERT_TRUE(*permit);
-  EXPECT_EQ((*permit)->error(), (Error{ErrorCode::no_leader, "No cluster leader"}));
+  EXPECT_EQ((*permit)->error(),
+            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
 }
 
 TEST_F(ReadGateTest, refuses_reads_above_the_wait_limit) {

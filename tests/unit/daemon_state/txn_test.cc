@@ -5,6 +5,7 @@
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"
 
+#include "base/core/reason_text.h"
 #include "tests/unit/daemon_state/machine.h"
 
 namespace conclave::daemon {
@@ -110,7 +111,8 @@ TEST_F(Txns, trap_19_all_errors_are_collected_and_nothing_is_changed) {
   EXPECT_TRUE(outcome.results.empty());
   ASSERT_EQ(outcome.txn_errors.size(), std::size(cases));
   for (std::size_t i = 0; i < std::size(cases); ++i) {
-    EXPECT_EQ(outcome.txn_errors[i], (TxnError{i + 1, cases[i].what}));
+    EXPECT_EQ(outcome.txn_errors[i],
+              (TxnError{i + 1, cases[i].what, reason_of_text(cases[i].what)}));
   }
   EXPECT_EQ(rows, before);
   EXPECT_EQ(changes.revision, 0u);
