@@ -22,9 +22,9 @@ std::string call_with(const Command& command) {
   return api::encode_record(call);
 }
 
-Task<void> call_into(MemoryCalls& calls, std::string body,
-                     std::optional<Result<std::string>>& reply) {
-  reply = co_await calls.answer(RpcMethod::propose, std::move(body));
+Task<void> call_into(MemoryCalls* calls, std::string body,
+                     std::optional<Result<std::string>>* reply) {
+  *reply = co_await calls->answer(RpcMethod::propose, std::move(body));
 }
 
 TEST_F(Forward, a_command_on_a_follower_has_its_outcome_from_the_leader) {
@@ -165,7 +165,7 @@ TEST_F(Forward, who_refuses_is_asked_again_once_a_tick) {
 TEST_F(Forward, a_server_that_does_not_lead_sends_nothing_on) {
   start();
   std::optional<Result<std::string>> reply;
-  loop.spawn("call", call_into(servers.at("b")->calls, call_with(set_key("k")), reply));
+  loop.spawn("call", call_into(&servers.at("b")->calls, call_with(set_key("k")), &reply));
   run();
   ASSERT_TRUE(reply);
   ASSERT_FALSE(reply->has_value());
@@ -178,7 +178,7 @@ TEST_F(Forward, bytes_that_are_no_commands_are_refused) {
   start();
   for (const char* body : {"\xff\xff", ""}) {
     std::optional<Result<std::string>> reply;
-    loop.spawn("call", call_into(servers.at("a")->calls, body, reply));
+    loop.spawn("call", call_into(&servers.at("a")->calls, body, &reply));
     run();
     ASSERT_TRUE(reply && !reply->has_value());
     EXPECT_EQ(reply->error().code, ErrorCode::bad_request);
@@ -190,7 +190,7 @@ TEST_F(Forward, a_command_that_the_leader_cannot_read_is_refused_alone) {
   ProposeCall call;
   call.commands = {api::encode_record(set_key("k")), "\xff\xff"};
   std::optional<Result<std::string>> reply;
-  loop.spawn("call", call_into(servers.at("a")->calls, api::encode_record(call), reply));
+  loop.spawn("call", call_into(&servers.at("a")->calls, api::encode_record(call), &reply));
   run();
   ASSERT_TRUE(reply && reply->has_value());
   const auto answers = api::decode_record<ProposeAnswers>(**reply);
@@ -290,7 +290,7 @@ TEST_F(Forward, a_leader_carries_out_a_call_in_its_own_term_only) {
   start();
   ProposeCall call{.commands = {api::encode_record(set_key("k"))}, .term = 1};
   std::optional<Result<std::string>> reply;
-  loop.spawn("call", call_into(servers.at("a")->calls, api::encode_record(call), reply));
+  loop.spawn("call", call_into(&servers.at("a")->calls, api::encode_record(call), &reply));
   run();
   ASSERT_TRUE(reply && !reply->has_value());
   EXPECT_EQ(reply->error().code, ErrorCode::no_leader);
@@ -406,28 +406,28 @@ TEST_F(Forward, a_large_removal_is_answered_after_its_last_part_and_keeps_nobody
 
 TEST_F(Forward, what_a_leader_decides_is_carried_out_in_its_leadership_or_not_at_all) {
   start();
-  auto as_leader = [](RaftReplica& replica, Answer answer) -> Task<void> {
-    *answer = co_await replica.propose_as_leader(set_key("k"));
+  auto as_leader = [](RaftReplica* replica, Answer answer) -> Task<void> {
+    *answer = co_await replica->propose_as_leader(set_key("k"));
   };
   const auto elsewhere = std::make_shared<std::optional<Result<Outcome>>>();
-  loop.spawn("as leader", as_leader(replica("b"), elsewhere));
+  loop.spawn("as leader", as_leader(&replica("b"), elsewhere));
   run();
   EXPECT_EQ(code_of(elsewhere), ErrorCode::no_leader);
   const auto here = std::make_shared<std::optional<Result<Outcome>>>();
-  loop.spawn("as leader", as_leader(replica("a"), here));
+  loop.spawn("as leader", as_leader(&replica("a"), here));
   run();
   EXPECT_TRUE(done(here));
   // Queued when leadership ends.
   ASSERT_TRUE(servers.at("a")->host->transfer_leadership(raft::NodeId{"b"}));
   const auto late = std::make_shared<std::optional<Result<Outcome>>>();
-  loop.spawn("as leader", as_leader(replica("a"), late));
+  loop.spawn("as leader", as_leader(&replica("a"), late));
   run();
   for (int i = 0; i < 10 && !*late; ++i) tick();
   EXPECT_EQ(code_of(late), ErrorCode::no_leader);
   // In the log, and overwritten.
   cut("b");
   const auto lost = std::make_shared<std::optional<Result<Outcome>>>();
-  loop.spawn("as leader", as_leader(replica("b"), lost));
+  loop.spawn("as leader", as_leader(&replica("b"), lost));
   run();
   elect("c");
   heal("b");

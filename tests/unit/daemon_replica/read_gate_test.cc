@@ -39,12 +39,12 @@ class ReadGateTest : public testing::Test {
  protected:
   Permit read(Consistency consistency) {
     auto permit = std::make_shared<std::optional<Result<ReadPermit>>>();
-    loop.spawn("read", into(gate, consistency, permit));
+    loop.spawn("read", into(&gate, consistency, permit));
     loop.run_ready();
     return permit;
   }
-  static Task<void> into(ReadGate& gate, Consistency consistency, Permit permit) {
-    *permit = co_await gate.permit(consistency);
+  static Task<void> into(ReadGate* gate, Consistency consistency, Permit permit) {
+    *permit = co_await gate->permit(consistency);
   }
 
   FakeClock clock;
