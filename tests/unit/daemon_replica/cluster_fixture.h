@@ -242,6 +242,8 @@ inline Task<Result<std::string>> MemoryCalls::call(std::string address, api::Rpc
   co_return answer;
 }
 
+inline const Error no_leader{ErrorCode::no_leader, "No cluster leader", Reason::no_leader};
+
 inline bool done(const Answer& answer) {
   return *answer && (*answer)->has_value() && (**answer)->done;
 }

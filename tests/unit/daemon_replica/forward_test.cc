@@ -143,8 +143,7 @@ TEST_F(Forward, without_a_leader_in_time_nothing_was_done) {
   EXPECT_FALSE(*answer);
   wait(milliseconds(300));
   ASSERT_TRUE(*answer);
-  EXPECT_EQ((*answer)->error(),
-            (Error{ErrorCode::no_leader, "No cluster leader", Reason::no_leader}));
+  EXPECT_EQ((*answer)->error(), no_leader);
   EXPECT_NE(metric("b", "conclave_replica_forward_failed"), "0");
   heal("b");
   wait(seconds(2));
