@@ -14,6 +14,7 @@
 
 #include "base/core/assert.h"
 #include "base/run/log.h"
+#include "base/run/sharing/scheduler.h"
 
 namespace conclave {
 namespace {
@@ -54,7 +55,10 @@ struct Loop::Inbox {
       batch.swap(posted);
       awake = false;
     }
-    for (Work& work : batch) work();
+    for (Work& work : batch) {
+      work();
+      Scheduler::end_turn();
+    }
   }
 };
 
@@ -85,6 +89,7 @@ void Loop::run() {
     } else if (turn_is_over() || context_.poll_one() == 0) {
       run_end_of_iteration();
     }
+    Scheduler::end_turn();
   }
   inbox_->running.store(std::thread::id{});
 }
@@ -94,6 +99,7 @@ std::size_t Loop::run_ready() {
   std::size_t count = 0;
   for (;;) {
     const std::size_t ran = context_.poll();
+    Scheduler::end_turn();
     count += ran;
     if (!inbox_->end_of_iteration.empty()) {
       run_end_of_iteration();
@@ -141,7 +147,10 @@ void Loop::run_end_of_iteration() {
   // Work added meanwhile belongs to the next turn.
   std::vector<Work> batch;
   batch.swap(inbox_->end_of_iteration);
-  for (Work& work : batch) work();
+  for (Work& work : batch) {
+    work();
+    Scheduler::end_turn();
+  }
 }
 
 bool Loop::turn_is_over() const {

@@ -1,0 +1,198 @@
+#include "base/run/sharing/client_connection.h"
+
+#include <algorithm>
+#include <atomic>
+#include <boost/asio/post.hpp>
+#include <boost/intrusive/list.hpp>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/run/clock.h"
+#include "base/run/log.h"
+#include "base/run/sharing/client_account.h"
+#include "base/run/sharing/memory_budget.h"
+#include "base/run/sleep.h"
+
+namespace conclave {
+
+/// The connections of one loop. While the memory budget is spent, it reviews them periodically.
+class ClientConnections final : public boost::asio::execution_context::service {
+ public:
+  static inline boost::asio::execution_context::id id;
+
+  explicit ClientConnections(boost::asio::io_context& context)
+      : service(context), loop_(context.get_executor()) {
+    const std::lock_guard lock(all_mutex);
+    all.push_back(this);
+  }
+
+  /// Runs `work` on each loop that has had a connection.
+  static void on_each_loop(const std::function<void(ClientConnections&)>& work) {
+    const std::lock_guard lock(all_mutex);
+    for (ClientConnections* one : all) boost::asio::post(one->loop_, [one, work] { work(*one); });
+  }
+
+  void add(ClientConnection& connection) { connections_.push_back(connection); }
+
+  /// A review is due when the budget becomes spent, and whenever much more is held than at the
+  /// last.
+  void note_growth() {
+    const MemoryBudget& budget = MemoryBudget::of_process();
+    if (!budget.is_spent() || budget.held.value() < next_review_at_) return;
+    next_review_at_ = budget.held.value() + budget.bytes() / reviews_per_budget;
+    on_each_loop([](ClientConnections& each) { each.review(); });
+  }
+
+  void disconnect(const std::string& name) {
+    std::vector<std::shared_ptr<ClientConnection>> closing;
+    for (ClientConnection& connection : connections_) {
+      if (connection.flow_.account->name == name) closing.push_back(connection.shared_from_this());
+    }
+    close(closing);
+  }
+
+ private:
+  static constexpr Nanos review_period = std::chrono::milliseconds(250);
+  static constexpr std::int64_t reviews_per_budget = 8;
+
+  void shutdown() override {
+    const std::lock_guard lock(all_mutex);
+    std::erase(all, this);
+    timer_.reset();
+  }
+
+  static void close(const std::vector<std::shared_ptr<ClientConnection>>& closing) {
+    for (const auto& connection : closing) {
+      if (const auto close = std::exchange(connection->close_, nullptr)) close();
+    }
+  }
+
+  void review() {
+    MemoryBudget& budget = MemoryBudget::of_process();
+    if (budget.is_spent()) close_largest_holders(budget);
+    next_review_at_ = 0;
+    if (!budget.is_spent()) return;
+    next_review_at_ = budget.held.value() + budget.bytes() / reviews_per_budget;
+    timer_.emplace(loop_, review_period);
+    timer_->async_wait([this](boost::system::error_code error) {
+      if (!error) review();
+    });
+  }
+
+  void close_largest_holders(MemoryBudget& budget) {
+    const Nanos now = system_clock().boot_now();
+    MemoryPressure pressure{.budget = budget.bytes(), .held = budget.held.value()};
+    for (const auto& account : ClientAccounts::of_process().all()) {
+      pressure.largest_client_bytes =
+          std::max(pressure.largest_client_bytes, account->unsent_bytes.value());
+    }
+    std::vector<ClientConnection*> holding;
+    std::vector<MemoryHolder> holders;
+    for (ClientConnection& connection : connections_) {
+      if (connection.unsent_bytes_ == 0) continue;
+      if (connection.stuck_since_ == Nanos::zero()) connection.stuck_since_ = now;
+      holding.push_back(&connection);
+      holders.push_back({.client_bytes = connection.flow_.account->unsent_bytes.value(),
+                         .bytes = connection.unsent_bytes_,
+                         .stuck_for = now - connection.stuck_since_});
+    }
+    std::vector<std::shared_ptr<ClientConnection>> closing;
+    std::map<std::string, std::size_t> closed_by_client;
+    for (const std::size_t at : connections_to_close(holders, pressure)) {
+      closing.push_back(holding[at]->shared_from_this());
+      ++closed_by_client[holding[at]->flow_.account->name];
+    }
+    for (const auto& [client, count] : closed_by_client) {
+      log_warn("clients",
+               "closing {} connections of the client {}, which holds the most memory: all clients "
+               "hold {} bytes, and their budget is {}. It should read its responses and events",
+               count, client, pressure.held, pressure.budget);
+    }
+    budget.closed_connections.add(std::ssize(closing));
+    close(closing);
+  }
+
+  static inline std::mutex all_mutex;
+  static inline std::vector<ClientConnections*> all;  ///< Guarded by all_mutex.
+
+  const Executor loop_;
+  boost::intrusive::list<ClientConnection, boost::intrusive::constant_time_size<false>>
+      connections_;
+  std::int64_t next_review_at_ = 0;  ///< In held bytes.
+  std::optional<Timer> timer_;
+};
+
+ClientConnection::ClientConnection(const Executor& loop, std::string_view client,
+                                   std::function<void()> close)
+    : all_(&boost::asio::use_service<ClientConnections>(loop.context())), close_(std::move(close)) {
+  static std::atomic<std::uint64_t> last_number{0};
+  flow_ = {.account = ClientAccounts::of_process().open(client), .connection = ++last_number};
+  flow_.account->connections.add(1);
+  all_->add(*this);
+}
+
+void ClientConnection::belong_to(std::string_view client) {
+  if (all_ == nullptr || flow_.account->name == client) return;
+  const auto count = [this](std::int64_t sign) {
+    flow_.account->connections.add(sign);
+    flow_.account->held_bytes.add(sign * (unsent_bytes_ + input_bytes_));
+    flow_.account->unsent_bytes.add(sign * unsent_bytes_);
+  };
+  count(-1);
+  flow_.account = ClientAccounts::of_process().open(client);
+  count(1);
+}
+
+void ClientConnection::note_received(std::size_t bytes) const {
+  flow_.account->received_bytes.add(static_cast<std::int64_t>(bytes));
+}
+
+void ClientConnection::note_sent(std::size_t bytes) {
+  if (bytes == 0) return;
+  flow_.account->sent_bytes.add(static_cast<std::int64_t>(bytes));
+  stuck_since_ = Nanos::zero();
+}
+
+void ClientConnection::hold(MemoryUse use, std::int64_t bytes) {
+  if (all_ == nullptr || bytes == 0) return;
+  (use == MemoryUse::output ? unsent_bytes_ : input_bytes_) += bytes;
+  if (use == MemoryUse::output) flow_.account->unsent_bytes.add(bytes);
+  flow_.account->held_bytes.add(bytes);
+  MemoryBudget::of_process().held.add(bytes);
+  if (unsent_bytes_ == 0) stuck_since_ = Nanos::zero();
+  if (bytes > 0) all_->note_growth();
+}
+
+void ClientConnection::detach() {
+  if (all_ == nullptr) return;
+  hold(MemoryUse::output, -unsent_bytes_);
+  hold(MemoryUse::input, -input_bytes_);
+  flow_.account->connections.add(-1);
+  unlink();
+  close_ = nullptr;
+  all_ = nullptr;
+}
+
+HeldMemory& HeldMemory::operator=(HeldMemory&& other) noexcept {
+  set(0);
+  connection_ = std::move(other.connection_);
+  use_ = other.use_;
+  bytes_ = other.bytes_;
+  return *this;
+}
+
+void HeldMemory::set(std::size_t bytes) {
+  if (connection_ == nullptr) return;
+  const auto held = static_cast<std::int64_t>(bytes);
+  connection_->hold(use_, held - std::exchange(bytes_, held));
+}
+
+void disconnect_client(const std::string& name) {
+  ClientConnections::on_each_loop([name](ClientConnections& each) { each.disconnect(name); });
+}
+
+}  // namespace conclave
