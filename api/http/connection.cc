@@ -33,7 +33,9 @@ Connection::Connection(std::shared_ptr<ServerState> server, int descriptor,
     : server_(std::move(server)),
       client_(address_text(from), server_->limits.connections_per_client_max,
               server_->limits.client_pool),
-      transport_(*server_->readiness, descriptor, tls) {
+      transport_(*server_->readiness, descriptor, tls),
+      share_(std::make_shared<ClientConnection>(server_->loop.executor(), client_.address(),
+                                                [this] { shared_from_this()->close(); })) {
   server_->connections.push_back(*this);
   server_->opened();
   enter(Phase::idle, server_->clock.boot_now());
@@ -145,6 +147,7 @@ Task<Response> Connection::hand_over(RequestParser& parser) {
   http11_ = parser.http11();
   parser.request().client_address = client_.address();
   parser.request().client_certificate = transport_.client_certificate();
+  parser.request().connection = share_;
   parser.request().cancellation = CancelToken(phase_since_);
   transport_.cancel_at_end(parser.request().cancellation);
   enter(Phase::handling, phase_since_);
@@ -220,6 +223,7 @@ std::string_view Connection::receive() {
   std::vector<char>& buffer = server_->receive_buffer;
   const std::optional<std::size_t> size = transport_.read(buffer);
   if (!size) close();
+  share_->note_received(size.value_or(0));
   return {buffer.data(), size.value_or(0)};
 }
 
@@ -281,6 +285,7 @@ void Connection::close() {
     parked_.reset();
   }
   transport_.close();
+  share_->detach();
   unlink();
   client_.leave();
   server_->closed();

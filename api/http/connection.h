@@ -21,6 +21,7 @@
 #include "api/http/transport.h"
 #include "base/core/duration.h"
 #include "base/run/loop.h"
+#include "base/run/sharing/client_connection.h"
 
 namespace conclave::api {
 
@@ -34,6 +35,9 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   /// An accepted non-blocking socket, from now on the connection's. `tls`: nullptr = in the clear.
   Connection(std::shared_ptr<ServerState> server, int descriptor, const sockaddr_storage& from,
              const ListenerTls* tls);
+  ~Connection() { share_->detach(); }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
 
   /// False: its address has too many connections, so it must wait or be turned away.
   bool is_welcome() const { return client_.is_free(); }
@@ -146,6 +150,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   std::shared_ptr<ServerState> server_;
   ClientPlace client_;
   Transport transport_;
+  std::shared_ptr<ClientConnection> share_;
   /// Received but not parsed yet; mostly empty.
   std::string input_;
   std::unique_ptr<Parked> parked_;

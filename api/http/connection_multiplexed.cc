@@ -27,7 +27,8 @@ Task<void> Connection::multiplex_if_asked() {
   multiplexer_ =
       server_->handler.multiplex({.address = client_.address(),
                                   .certificate = std::string(transport_.client_certificate()),
-                                  .want_write = [this] { flush_soon(); }});
+                                  .want_write = [this] { flush_soon(); },
+                                  .connection = share_});
   if (server_->stopping) multiplexer_->stop();
   for (bool is_valid = multiplexer_->receive(std::exchange(input_, {})); is_valid;) {
     const auto [error] = co_await transport_.wait_to_read(as_result);
@@ -61,6 +62,7 @@ void Connection::flush_multiplexer() {
         if (const auto self = weak.lock(); self && !error) self->flush_multiplexer();
       });
     }
+    share_->note_sent(*sent);
     multiplexer_->sent(*sent);
     flushed += *sent;
   }

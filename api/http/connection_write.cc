@@ -229,6 +229,7 @@ Task<Connection::Next> Connection::write_stream() {
 bool Connection::send(std::string_view head, std::string_view body, std::size_t& sent) {
   const std::optional<std::size_t> taken = transport_.write(head, body);
   sent = taken.value_or(0);
+  share_->note_sent(sent);
   return taken.has_value();
 }
 

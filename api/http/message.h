@@ -17,6 +17,10 @@
 #include "base/run/cancel_token.h"
 #include "base/run/loop.h"
 
+namespace conclave {
+class ClientConnection;  ///< base/run/sharing/client_connection.h
+}
+
 namespace conclave::api {
 
 struct AuditEntry;  ///< api/audit/entry.h
@@ -62,6 +66,8 @@ struct Request {
   /// What the audit log is going to say of this request, while it is answered; nullptr: nothing.
   AuditEntry* audit = nullptr;
   CancelToken cancellation = {};
+  /// For use on the connection's loop; nullptr for a forwarded request.
+  std::shared_ptr<ClientConnection> connection = nullptr;
 
   /// Value of the first parameter of that name; nullopt when absent, "" when it has no value.
   std::optional<std::string_view> parameter(std::string_view name) const;

@@ -5,8 +5,13 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+
+namespace conclave {
+class ClientConnection;  ///< base/run/sharing/client_connection.h
+}
 
 namespace conclave::api {
 
@@ -17,6 +22,7 @@ class Multiplexer {
     std::string certificate;  ///< Subject; "" = none.
     /// Asks the connection to call output() soon.
     std::function<void()> want_write;
+    std::shared_ptr<ClientConnection> connection = nullptr;
   };
 
   virtual ~Multiplexer() = default;

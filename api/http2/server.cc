@@ -122,6 +122,7 @@ int Http2Server::on_begin(nghttp2_session*, const nghttp2_frame* frame, void* us
   Http2Server& server = of(user);
   const auto exchange = std::make_shared<Exchange>(server.loop_.executor());
   exchange->request.client_address = server.peer_.address;
+  exchange->request.connection = server.peer_.connection;
   exchange->request.client_certificate = server.peer_.certificate;
   exchange->request.cancellation = CancelToken(system_clock().boot_now());
   exchange->request.headers.reserve(8);

@@ -4,6 +4,7 @@
 #include <span>
 #include <string_view>
 
+#include "api/model/agent_catalog.h"
 #include "api/rest/origins.h"
 
 namespace conclave::api {
@@ -34,6 +35,13 @@ bool keeps_lease(const Request& request) {
 }
 
 }  // namespace
+
+bool keeps_alive(const Request& request) {
+  constexpr std::string_view paths[] = {"/v1/session/renew/", "/v1/status/"};
+  const bool is_of_agent =
+      request.connection == nullptr && !request.header(agent_write_header).empty();
+  return is_of_agent || is_among(request.path, paths) || keeps_lease(request);
+}
 
 Urgency urgency_of(const Request& request) {
   // A request without a client address comes from an agent, local or remote.

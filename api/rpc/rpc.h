@@ -41,6 +41,9 @@ enum class RpcMethod : std::uint8_t {
   remove_server = 27,  ///< An operator's request, passed on to the leader; daemon/members.
   node_facts = 28,     ///< daemon/problems, like the next.
   problems = 29,
+  client_usage = 30,  ///< daemon/clients, like the next.
+  client_control = 31,
+  shrink_files = 32,  ///< daemon/space.
 };
 
 /// The caller, as it introduced itself.

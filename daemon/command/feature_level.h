@@ -42,5 +42,7 @@ inline constexpr std::uint64_t catalog_versions_level = 7;
 inline constexpr std::uint64_t release_0_3_level = 8;
 /// From this level on, a run-once job may have calendar periods, and its runs a label.
 inline constexpr std::uint64_t calendar_jobs_level = 9;
+/// From this level on, every command that can touch many rows goes in steps.
+inline constexpr std::uint64_t bounded_steps_level = 9;
 
 }  // namespace conclave::daemon

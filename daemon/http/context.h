@@ -34,6 +34,8 @@ namespace zookeeper {
 class WatchReports;
 }
 class Backups;
+class ClientDirectory;
+class FileShrinker;
 class Federation;
 class LeaderForwarder;
 class SecurityOperations;
@@ -60,6 +62,8 @@ struct ServerContext : AccessContext {
   Verifier* verifier = nullptr;
   Trends* trends = nullptr;
   problems::Monitor* problems = nullptr;
+  ClientDirectory* clients = nullptr;
+  FileShrinker* shrinker = nullptr;
   /// Answers a request as one of this server's own agent. The response is never parked.
   std::function<Task<api::Response>(api::Request)> ask_self = nullptr;
   GatheredCoordinates coordinates = {};

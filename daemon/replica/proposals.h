@@ -28,6 +28,7 @@ struct Proposal {
   Nanos accepted{};     ///< Boot clock: when it was taken in.
   Nanos deadline{};     ///< Boot clock: without a leader it waits no longer.
   CancelToken cancellation;
+  Flow flow;
   /// Nobody for a job that is resumed.
   std::optional<Caller<Outcome>> caller;
   /// Of a removal that goes on in jobs: what its first command gave.

@@ -56,11 +56,11 @@ Proposer::Proposer(ReplicaContext& context)
       forwarder_(context, *this, proposals_),
       growth_(context.options.quota_bytes, context.options.free_space_min_bytes) {}
 
-Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader, CancelToken cancellation,
-                                        const AgentWrite* place) {
+Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader, WriteOrigin origin) {
   Proposal proposal;
-  proposal.cancellation = std::move(cancellation);
-  if (place != nullptr) proposal.place = std::make_unique<AgentWrite>(*place);
+  proposal.cancellation = std::move(origin.cancellation);
+  proposal.flow = std::move(origin.flow);
+  if (origin.place != nullptr) proposal.place = std::make_unique<AgentWrite>(*origin.place);
   // Older versions stop when they find an unknown field in the log.
   if (context_.feature_level < history_level) command.by.clear();
   proposal.encoded = api::encode_record(command);

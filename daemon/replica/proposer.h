@@ -25,9 +25,7 @@ class Proposer {
   explicit Proposer(ReplicaContext& context);
 
   /// Any loop. `as_leader`: fail unless this server is, and stays, the leader of the current term.
-  /// `place`: the sequence number of an agent's write, or nullptr.
-  Task<Result<Outcome>> propose(Command command, bool as_leader, CancelToken cancellation = {},
-                                const AgentWrite* place = nullptr);
+  Task<Result<Outcome>> propose(Command command, bool as_leader, WriteOrigin origin = {});
 
   /// Sets the callback for when a command is refused because it needs a higher feature level.
   void on_feature_wanted(std::function<void(std::uint64_t level)> listener) {

@@ -15,6 +15,7 @@
 #include "base/core/result.h"
 #include "base/run/cancel_token.h"
 #include "base/run/loop.h"
+#include "base/run/sharing/flow.h"
 #include "daemon/command/command.h"
 #include "daemon/replica/readiness.h"
 #include "daemon/state/change_set.h"
@@ -42,6 +43,17 @@ struct AgentWrite {
   std::uint64_t number = 0;
 };
 
+/// The client behind a command.
+struct WriteOrigin {
+  /// Once it fails, the command is neither appended nor sent to a leader.
+  CancelToken cancellation = {};
+  /// Decides the command's place in the queue, and is charged for applying it.
+  Flow flow = {};
+  /// Set for what an agent says about its node. If a later write of the same agent has arrived
+  /// already, Outcome::done is false, and the agent must go on after Outcome::latest_agent_write().
+  const AgentWrite* place = nullptr;
+};
+
 class Replica {
  public:
   virtual ~Replica() = default;
@@ -59,12 +71,8 @@ class Replica {
   virtual Task<Result<Outcome>> propose_as_leader(Command command) {
     return propose(std::move(command));
   }
-  /// Proposes a client's command. Once `cancellation` fails, the command is neither appended nor
-  /// sent to a leader. `place` is set for what an agent says about its node. If a later write of
-  /// the same agent has arrived already, Outcome::done is false, and the agent must go on after
-  /// Outcome::latest_agent_write().
-  virtual Task<Result<Outcome>> propose_for_client(Command command, CancelToken /*cancellation*/,
-                                                   const AgentWrite* /*place*/) {
+  /// Proposes a client's command.
+  virtual Task<Result<Outcome>> propose_for_client(Command command, WriteOrigin /*origin*/) {
     return propose(std::move(command));
   }
   /// On the leader: the agent is gone; writes that it sent before are refused from now on. Main.

@@ -29,9 +29,15 @@
 #include "daemon/request/watch/hub.h"
 #include "daemon/store/store.h"
 
+namespace conclave {
+class Scheduler;  ///< base/run/sharing/scheduler.h
+}
+
 namespace conclave::daemon {
 
 class KeyQuotas;
+
+Scheduler& scheduler_of(Loop& loop);
 
 /// Settings shared by all requests. A reload replaces the whole object.
 struct ServerSettings : RequestOptions {
@@ -70,6 +76,7 @@ struct AccessContext {
   api::Admission admission = {};         ///< Shared by all ports on this loop.
   /// In a secondary datacenter, waits until the requester's token is copied from the primary.
   std::function<Task<void>(const Requester*)> await_token_copy = nullptr;
+  Scheduler& scheduler = scheduler_of(loop);
   CachedReads cached_reads = {};
   TokenCache grants = {};
   Counter& reads = metrics.counter("consul.rpc.query", "Read queries started.");

@@ -1,10 +1,31 @@
 #include "daemon/request/path.h"
 
 #include "api/model/acl.h"
+#include "base/run/sharing/client_account.h"
+#include "base/run/sharing/client_connection.h"
+#include "base/run/sharing/scheduler.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/read.h"
 
 namespace conclave::daemon {
+namespace {
+
+/// Clients without a token have nothing in common.
+bool names_a_client(std::string_view identity) {
+  return !identity.empty() && identity != api::anonymous_token_id;
+}
+
+std::string_view name_without_identity(const Requester& requester, bool is_forwarded) {
+  if (!requester.certificate.empty()) return requester.certificate;
+  const std::string& address = requester.address;
+  const bool is_loopback = address.starts_with("127.") || address == "::1";
+  const bool is_of_host = address.empty() || (is_forwarded && is_loopback);
+  return is_of_host && !requester.node.empty() ? requester.node : address;
+}
+
+}  // namespace
+
+Scheduler& scheduler_of(Loop& loop) { return Scheduler::of(loop.executor()); }
 
 std::string identify(AccessContext& context, const Requester& requester) {
   if (!requester.identity.empty() || !context.settings->acl.enabled) return requester.identity;
@@ -16,14 +37,34 @@ api::Admitted admit(AccessContext& context, const Requester& requester, api::Cal
   context.admission.note_request(context.loop.executor());
   if (context.admission.admits_all()) return {};
   const std::string identity = identify(context, requester);
-  // Clients without a token have nothing in common, so they share no allowance.
-  const bool is_named = !identity.empty() && identity != api::anonymous_token_id;
-  call.token = is_named ? identity : requester.token;
+  call.token = names_a_client(identity) ? identity : requester.token;
   call.address = requester.address;
   call.certificate = requester.certificate;
   api::Admitted admitted = context.admission.admit(call);
   if (api::AuditEntry* const entry = admitted.audit.entry()) entry->accessor_id = identity;
   return admitted;
+}
+
+Flow flow_of(AccessContext& context, const Requester& requester, ClientConnection* connection,
+             bool is_vital) {
+  const std::string identity = identify(context, requester);
+  const std::string_view name =
+      names_a_client(identity) ? identity : name_without_identity(requester, connection == nullptr);
+  if (connection != nullptr) connection->belong_to(name);
+  Flow flow = connection != nullptr ? connection->flow()
+                                    : Flow{.account = ClientAccounts::of_process().open(name)};
+  flow.is_vital = is_vital;
+  flow.account->requests.add();
+  return flow;
+}
+
+bool try_turn(AccessContext& context, const Requester& requester) {
+  return context.scheduler.try_turn(requester.flow);
+}
+
+Task<Result<void>> await_turn(AccessContext* context, const Requester* requester) {
+  if (!try_turn(*context, *requester)) co_await context->scheduler.await_turn(requester->flow);
+  co_return requester->cancellation.check(context->clock.boot_now());
 }
 
 Task<Result<void>> catch_up(AccessContext* context, const Requester* requester, Consistency mode) {

@@ -4,10 +4,11 @@
 ///
 ///   1. The protocol decodes the request and describes its client as a Requester.
 ///   2. admit() identifies the client, sheds load, applies rate limits and begins the audit entry.
-///   3. authorize() runs the protocol's permission check, and catches up before a denial.
-///   4. A read waits in await_barrier() (read.h). A write goes through commit() (write.h), which
+///   3. flow_of() finds the client's account, and the request waits for its turn on the loop.
+///   4. authorize() runs the protocol's permission check, and catches up before a denial.
+///   5. A read waits in await_barrier() (read.h). A write goes through commit() (write.h), which
 ///      checks quotas and proposes. Both drop a request whose client no longer waits.
-///   5. The protocol maps the Error by its code and reason, finishes the audit entry, and responds.
+///   6. The protocol maps the Error by its code and reason, finishes the audit entry, and responds.
 
 #include <string>
 #include <string_view>
@@ -15,6 +16,10 @@
 #include "api/admission/admission.h"
 #include "daemon/request/context.h"
 #include "daemon/request/requester.h"
+
+namespace conclave {
+class ClientConnection;  ///< base/run/sharing/client_connection.h
+}
 
 namespace conclave::daemon {
 
@@ -24,6 +29,18 @@ std::string identify(AccessContext& context, const Requester& requester);
 
 /// `call` describes the operation; the client's fields are filled in here.
 api::Admitted admit(AccessContext& context, const Requester& requester, api::Call call);
+
+/// Counts a request in its client's account, and returns the value for Requester::flow. The client
+/// is named by identify(), or else by its certificate or its address. The clients on an agent's own
+/// host share that agent's name. `connection`: nullptr = the request was forwarded.
+Flow flow_of(AccessContext& context, const Requester& requester, ClientConnection* connection,
+             bool is_vital = false);
+
+/// True if the request may use the loop now (base/run/sharing/scheduler.h). Ask before each step
+/// that can take long, and again after each wait. await_barrier() does so by itself.
+bool try_turn(AccessContext& context, const Requester& requester);
+/// Waits until then. Fails if the client has stopped waiting meanwhile.
+Task<Result<void>> await_turn(AccessContext* context, const Requester* requester);
 
 /// Returns when this server knows every token and permission that existed before the call. It
 /// applies what the leader has committed, unless `mode` is stale. In a secondary datacenter it also

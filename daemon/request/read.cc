@@ -6,6 +6,7 @@
 
 #include "api/audit/entry.h"
 #include "daemon/request/authorization/command_permissions.h"
+#include "daemon/request/path.h"
 #include "daemon/request/watch/awaited_evaluation.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/meta.h"
@@ -40,8 +41,8 @@ Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester*
   for (;;) {
     auto permit = co_await context->replica.read_permit(barrier.options.mode);
     if (!permit.has_value()) co_return std::unexpected(std::move(permit).error());
-    if (requester != nullptr)
-      CONCLAVE_CO_TRY(requester->cancellation.check(context->clock.boot_now()));
+    // Many reads may have waited for the same permit.
+    if (requester != nullptr) CONCLAVE_CO_TRY(co_await await_turn(context, requester));
     barrier.permit = *permit;
     if (!is_too_stale(barrier)) co_return barrier;
     barrier.options.mode = api::Consistency::standard;

@@ -44,7 +44,8 @@ struct ReadBarrier {
 
 /// Fast path for the read barrier; nearly always succeeds. Returns false if the caller must wait.
 bool try_barrier(AccessContext& context, const Requester& requester, ReadBarrier& barrier);
-/// Also fails if the requester has stopped waiting. `requester`: nullptr = the server itself.
+/// Resumes in a turn of the requester, and fails if that has stopped waiting. `requester`: nullptr
+/// = the server itself.
 Task<Result<ReadBarrier>> await_barrier(AccessContext* context, const Requester* requester,
                                         api::ReadOptions options);
 /// Like await_barrier(), for a `?cached` read. `identity` identifies the query.

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/run/cancel_token.h"
+#include "base/run/sharing/flow.h"
 
 namespace conclave::api {
 struct AuditEntry;  ///< api/audit/entry.h
@@ -32,6 +33,7 @@ struct Requester {
   /// The client's name if its protocol has users of its own: "etcd:alice", or the AccessorID that a
   /// ZooKeeper identity is bound to. "" = the token names the client.
   std::string identity = {};
+  Flow flow = {};  ///< From flow_of() in path.h.
 };
 
 }  // namespace conclave::daemon

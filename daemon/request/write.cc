@@ -33,24 +33,20 @@ bool is_too_new(AccessContext& context, const Command& command) {
 
 /// Proposes a command that needs a higher feature level. The leader rejects it until it has checked
 /// that all servers support that level, so this function retries.
-Task<Result<Outcome>> propose_new(AccessContext* context, Command command, CancelToken cancellation,
-                                  const AgentWrite* place) {
+Task<Result<Outcome>> propose_new(AccessContext* context, Command command, WriteOrigin origin) {
   const Nanos give_up = context->clock.boot_now() + feature_wait_max;
   for (;;) {
     const bool is_last = !is_too_new(*context, command) || context->clock.boot_now() >= give_up;
-    auto outcome =
-        co_await Guard::open(context->replica).propose_for_client(command, cancellation, place);
+    auto outcome = co_await Guard::open(context->replica).propose_for_client(command, origin);
     if (is_last || outcome || outcome.error().code != ErrorCode::failed) co_return outcome;
     co_await sleep_for(context->loop, feature_poll_interval);
   }
 }
 
-Task<Result<Outcome>> propose(AccessContext* context, Command&& command,
-                              const CancelToken& cancellation = {},
-                              const AgentWrite* place = nullptr) {
+Task<Result<Outcome>> propose(AccessContext* context, Command&& command, WriteOrigin origin = {}) {
   if (is_too_new(*context, command))
-    return propose_new(context, std::move(command), cancellation, place);
-  return Guard::open(context->replica).propose_for_client(std::move(command), cancellation, place);
+    return propose_new(context, std::move(command), std::move(origin));
+  return Guard::open(context->replica).propose_for_client(std::move(command), std::move(origin));
 }
 
 Result<Outcome> refusal_or(Result<Outcome> outcome) {
@@ -120,9 +116,9 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
     CONCLAVE_CO_TRY(quotas->admit(whole_state(*context).rows(), command.body, command.by));
   if (command.by.empty()) command.by = author_without_token(*requester, command.body);
   scope_request_id(*context, command);
-  co_return shown_to(
-      *context, *requester,
-      co_await propose(context, std::move(command), requester->cancellation, options.place));
+  co_return shown_to(*context, *requester,
+                     co_await propose(context, std::move(command),
+                                      {requester->cancellation, requester->flow, options.place}));
 }
 
 std::string server_request_id() { return request_id_separator + random_uuid(); }

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,8 @@ namespace conclave::daemon::zookeeper {
 struct NodeEvent {
   api::zookeeper::EventType type;
   std::string path;
-  std::vector<api::zookeeper::Acl> acl;  ///< Of the node at that moment.
+  /// Of the node at that moment; never nullptr. Events with equal ACLs share one.
+  std::shared_ptr<const std::vector<api::zookeeper::Acl>> acl;
 };
 
 struct Effect {

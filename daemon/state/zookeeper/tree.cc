@@ -168,7 +168,13 @@ void Tree::count_ephemeral(std::uint64_t owner, bool is_added) {
 
 void Tree::announce(EventType type, const Node& node) {
   CONCLAVE_ASSERT(!step_.zookeeper_effects().empty());
-  step_.zookeeper_effects().back().events.push_back({type, std::string(node.path), node.row.acl});
+  std::vector<NodeEvent>& events = step_.zookeeper_effects().back().events;
+  // A node's event alternates with its parent's.
+  const NodeEvent* const alike = events.size() < 2 ? nullptr : &events[events.size() - 2];
+  auto acl = alike != nullptr && *alike->acl == node.row.acl
+                 ? alike->acl
+                 : std::make_shared<const std::vector<api::zookeeper::Acl>>(node.row.acl);
+  events.push_back({type, std::string(node.path), std::move(acl)});
 }
 
 }  // namespace conclave::daemon::zookeeper

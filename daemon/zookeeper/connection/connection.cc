@@ -186,7 +186,7 @@ void Connection::notify(const NodeEvent& event, std::uint64_t zxid) {
   // A client that merely missed the event would wait for ever.
   if (!may(Permissions::Need::read, event.path))
     return drop(Drop::permission, "it watches a node that its rules no longer let it read");
-  if (!permits(event.acl, perm::read, client_.credentials)) return;
+  if (!permits(*event.acl, perm::read, client_.credentials)) return;
   if (output_.size() > output_bytes_max) return drop(Drop::output, "it does not read its events");
   append_event(output_, static_cast<std::int64_t>(zxid), event.type, event.path);
   ++sent_;

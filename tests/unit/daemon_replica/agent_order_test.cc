@@ -13,7 +13,7 @@ class AgentOrderInCluster : public ReplicaClusterTest {
   static Task<void> say_into(RaftReplica* replica, Command command, std::uint64_t number,
                              Answer answer) {
     const AgentWrite place{"n1", number};
-    *answer = co_await replica->propose_for_client(std::move(command), {}, &place);
+    *answer = co_await replica->propose_for_client(std::move(command), {.place = &place});
   }
   /// Sends a write from the agent of node n1 through the given server.
   Answer say(const std::string& server, Command command, std::uint64_t number) {

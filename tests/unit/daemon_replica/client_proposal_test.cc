@@ -10,7 +10,7 @@ class ClientProposal : public ReplicaClusterTest {
  protected:
   static Task<void> write_into(RaftReplica* through, Command command, CancelToken token,
                                Answer answer) {
-    *answer = co_await through->propose_for_client(std::move(command), std::move(token), nullptr);
+    *answer = co_await through->propose_for_client(std::move(command), {std::move(token)});
   }
   Answer write(Command command, const CancelToken& token = {}) {
     auto answer = std::make_shared<std::optional<Result<Outcome>>>();

@@ -1,0 +1,1 @@
+# One careless client beside a quiet one, on real servers.
