@@ -7,6 +7,7 @@
 #include "base/core/assert.h"
 #include "base/run/log.h"
 #include "base/run/run_on.h"
+#include "base/run/stall_meter.h"
 #include "daemon/replica/call_leader.h"
 
 namespace conclave::daemon {
@@ -26,6 +27,7 @@ constexpr Nanos expire_again_after = std::chrono::seconds(1);
 LeaderTimers::LeaderTimers(const ReplicaJobParts& parts, const TimerKind& kind)
     : parts_(parts),
       clock_(parts.jobs.clock()),
+      stalls_(StallMeter::of(parts.jobs.loop())),
       kind_(kind),
       timers_(kind.factor),
       leader_(parts.jobs.loop(), parts.jobs.metrics(), parts.rpc, kind.method),
@@ -43,8 +45,10 @@ LeaderTimers::LeaderTimers(const ReplicaJobParts& parts, const TimerKind& kind)
   });
 }
 
+Nanos LeaderTimers::ttl_time() { return stalls_.without_stalls(clock_.boot_now()); }
+
 void LeaderTimers::start(const std::string& id, Nanos ttl) {
-  timers_.start(id, ttl, clock_.boot_now());
+  timers_.start(id, ttl, ttl_time());
   job_.wake(kind_.period);
 }
 
@@ -56,7 +60,7 @@ void LeaderTimers::clear() {
 
 /// Each end has a task of its own, so that a slow or failing one does not delay the others.
 JobResult LeaderTimers::expire_due() {
-  for (const std::string& id : timers_.take_expired(clock_.boot_now(), expiries_max)) {
+  for (const std::string& id : timers_.take_expired(ttl_time(), expiries_max)) {
     Command command = expiry_of(parts_.reader.open().rows(), id);
     parts_.jobs.loop().spawn("expiry", expire(job_.current_run(), id, std::move(command)));
   }
@@ -144,10 +148,10 @@ Task<Result<void>> LeaderTimers::hold_lease() {
 RenewAnswer LeaderTimers::answer_now(const std::string& id, bool only_asks) {
   CONCLAVE_ASSERT_WHY(job_.status().is_active, "only a leader has loaded the timers");
   if (only_asks) {
-    const auto left = timers_.remaining(id, clock_.boot_now());
+    const auto left = timers_.remaining(id, ttl_time());
     return {left ? Renewed::yes : Renewed::no, left.value_or(Nanos::zero())};
   }
-  const auto renewal = timers_.renew(id, clock_.boot_now());
+  const auto renewal = timers_.renew(id, ttl_time());
   if (renewal == SessionTimers::Renewal::expiring) return {Renewed::expiring};
   return {renewal == SessionTimers::Renewal::renewed ? Renewed::yes : Renewed::no};
 }

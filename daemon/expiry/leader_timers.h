@@ -23,6 +23,10 @@
 #include "daemon/expiry/replica_jobs.h"
 #include "daemon/expiry/session_timers.h"
 
+namespace conclave {
+class StallMeter;  ///< base/run/stall_meter.h
+}
+
 namespace conclave::daemon {
 
 struct TimerKind {
@@ -61,6 +65,8 @@ class LeaderTimers : public SessionRenewals {
   const ReplicaJobParts& parts() const { return parts_; }
 
  private:
+  /// The time by which deadlines are set and judged. It stands still while the loop does.
+  Nanos ttl_time();
   void clear();
   JobResult expire_due();
   Task<void> expire(JobRun run, std::string id, Command command);
@@ -75,6 +81,7 @@ class LeaderTimers : public SessionRenewals {
 
   const ReplicaJobParts parts_;
   const Clock& clock_;
+  StallMeter& stalls_;
   const TimerKind kind_;
   SessionTimers timers_;
   LeaderRenewals leader_;

@@ -36,7 +36,7 @@ Task<Result<void>> LeaderDuties::admit(JoinRequest request) {
   if (!parts_.raft.is_leader()) co_return fail_without_leader();
   // Agents change nothing that servers wait for, and there are many of them.
   if (!request.card.server) {
-    leases_.renew(request.card.node.id, parts_.clock.boot_now());
+    leases_.renew(request.card.node.id, parts_.lease_time());
     co_return co_await admit_in_turn(std::move(request));
   }
   auto turn = co_await turns_.take();
@@ -189,7 +189,7 @@ std::string LeaderDuties::rpc_address_of(const api::Member& member) const {
 Task<bool> LeaderDuties::answers(api::Member member) {
   std::string address = rpc_address_of(member);
   // An agent that listens on no port is as alive as its lease.
-  if (address.empty()) co_return !leases_.is_late(member.id, parts_.clock.boot_now());
+  if (address.empty()) co_return !leases_.is_late(member.id, parts_.lease_time());
   const auto itself = co_await who_answers_at(std::move(address));
   co_return itself && itself->node.id == member.id;
 }

@@ -36,7 +36,7 @@ LeaderDuties::LeaderDuties(MembershipParts& parts)
                   .period = reconciliation_period,
                   .backoff_max = reconciliation_period,
                   .log_as = "server",
-                  .begin = [this] { leases_.begin(parts_.clock.boot_now()); },
+                  .begin = [this] { leases_.begin(parts_.lease_time()); },
                   .end = [this] { end_term(); },
                   .run = [this](JobRun run) { return round(run); }});
 }

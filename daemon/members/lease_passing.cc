@@ -38,7 +38,7 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
   if (!allowed) co_return std::unexpected(allowed.error());
   const Nanos now = parts_.clock.boot_now();
   if (parts_.raft.is_leader()) {
-    leases_.renew(renewal->id, now);
+    leases_.renew(renewal->id, parts_.lease_time());
   } else {
     if (waiting_.size() >= waiting_max) {
       co_return fail(ErrorCode::too_many,
@@ -69,7 +69,7 @@ Task<Result<std::string>> LeasePassing::on_pass(std::string body) {
   auto pass = api::decode_record<LeasePass>(body);
   if (!pass) co_return std::unexpected(pass.error());
   if (!parts_.raft.is_leader()) co_return fail_without_leader();
-  const Nanos now = parts_.clock.boot_now();
+  const Nanos now = parts_.lease_time();
   for (const std::string& id : pass->ids) leases_.renew(id, now);
   co_return std::string();
 }
@@ -83,7 +83,8 @@ Task<JobResult> LeasePassing::pass() {
   const Nanos now = parts_.clock.boot_now();
   if (now < next_pass_) co_return JobResult();
   if (parts_.raft.is_leader()) {
-    for (const std::string& id : std::exchange(waiting_, {})) leases_.renew(id, now);
+    const Nanos renewed_at = parts_.lease_time();
+    for (const std::string& id : std::exchange(waiting_, {})) leases_.renew(id, renewed_at);
     failing_since_ = Nanos{};
   }
   if (waiting_.empty()) co_return JobResult();

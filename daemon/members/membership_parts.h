@@ -6,6 +6,7 @@
 #include "base/jobs/runner.h"
 #include "base/run/clock.h"
 #include "base/run/loop.h"
+#include "base/run/stall_meter.h"
 #include "daemon/members/node_names.h"
 #include "daemon/members/options.h"
 #include "daemon/members/raft_control.h"
@@ -29,6 +30,8 @@ struct MembershipParts {
   SecurityPort* security = nullptr;  ///< Set before Membership::start().
 
   const NodeInfo& card() const { return options.card; }
+  /// The time for agents' leases. It stands still while the main loop does.
+  Nanos lease_time() const { return StallMeter::of(main).without_stalls(clock.boot_now()); }
 };
 
 /// One call to another node, or the error with the address before it.

@@ -49,7 +49,7 @@ void LeaderDuties::guard_leases() {
   for (const auto& [key, member] : members().entries()) {
     if (member.status == Status::alive && !member.is_server) alive.push_back(member.id);
   }
-  const NodeLeases::Guard guard = leases_.look(alive, parts_.clock.boot_now());
+  const NodeLeases::Guard guard = leases_.look(alive, parts_.lease_time());
   if (!guard.changed) return;
   if (guard.holds) {
     log_error("server",
@@ -67,7 +67,7 @@ void LeaderDuties::guard_leases() {
 std::vector<std::string> LeaderDuties::members_to_look_at() {
   const MemberIndex::Entries& entries = members().entries();
   const std::size_t share = std::max(slice, entries.size() / rounds_for_all + 1);
-  const Nanos now = parts_.clock.boot_now();
+  const Nanos now = parts_.lease_time();
   std::set<std::string> names;
   for (const auto& [key, member] : entries) {
     const bool is_due = member.is_server || status_by_lease(leases_.lease_of(member.id, now),
@@ -165,7 +165,7 @@ std::vector<MemberFacts> LeaderDuties::read_facts(std::span<const std::string> n
   std::vector<MemberFacts> all;
   const raft::Configuration configuration = parts_.raft.configuration();
   const auto peers = parts_.raft.peers();
-  const Nanos now = parts_.clock.boot_now();
+  const Nanos now = parts_.lease_time();
   const ReadSnapshot snapshot = parts_.reader.open();
   for (const std::string& name : names) {
     auto member = find_member(snapshot.rows(), name);

@@ -2,8 +2,8 @@
 
 /// Cluster time: what every deadline in the state is judged by. It is the time
 /// of the last applied entry plus, on the leader, what the boot-time clock counted since it took
-/// over. It stands still while nobody leads and never goes back, so one bad clock, or a change of
-/// leader, makes deadlines later and never earlier. Main thread.
+/// over. It stands still while nobody leads or the leader's loop stalls, and never goes back. So
+/// one bad clock, or a change of leader, makes deadlines later and never earlier. Main thread.
 
 #include <algorithm>
 #include <cstdint>

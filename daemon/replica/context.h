@@ -11,6 +11,7 @@
 #include "base/run/clock.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
+#include "base/run/stall_meter.h"
 #include "daemon/replica/caller.h"
 #include "daemon/replica/cluster_clock.h"
 #include "daemon/replica/leader_contact.h"
@@ -57,11 +58,14 @@ class ReplicaContext {
   raft::Term term() const { return host->node().current_term(); }
   raft::Index applied() const { return {store.applied().index}; }
   bool may_ask_leader() const;
+  /// The time that drives the cluster clock. It stands still while the main loop does.
+  Nanos running_time() const { return stalls.without_stalls(clock.boot_now()); }
   /// Delivers the collected responses at the end of this loop iteration.
   void deliver_at_end_of_iteration();
 
   Loop& main;
   const Clock& clock;
+  StallMeter& stalls = StallMeter::of(main);
   Store& store;
   const ReplicaOptions options;
   ReplicaMetrics metrics;

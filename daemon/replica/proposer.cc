@@ -222,7 +222,7 @@ void Proposer::append_queued() {
   entry.proposals.erase(end, entry.proposals.end());
   if (entry.proposals.empty()) return flush_at_end_of_iteration();
   entry.term = context_.term();
-  entry.cluster_time_ms = context_.cluster_clock.stamp(now);
+  entry.cluster_time_ms = context_.cluster_clock.stamp(context_.running_time());
   entry.wall_time = context_.clock.wall_now();
   entry.proposed_at = now;
   std::string payload = encode_entry(level_of(entry), entry);

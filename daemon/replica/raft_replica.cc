@@ -148,7 +148,7 @@ void RaftReplica::publish_standing() {
 void RaftReplica::ready_for_proposal() {
   if (!context_.leading) {
     context_.leading = true;
-    context_.cluster_clock.lead(context_.clock.boot_now());
+    context_.cluster_clock.lead(context_.running_time());
     publish_standing();
     log_info("server", "cluster leadership acquired");
     for (const auto& listener : leadership_listeners_) listener(true);
@@ -179,7 +179,7 @@ LeaderInfo RaftReplica::leader() const {
 }
 
 std::uint64_t RaftReplica::cluster_time_ms() const {
-  return context_.cluster_clock.now_ms(context_.clock.boot_now());
+  return context_.cluster_clock.now_ms(context_.running_time());
 }
 
 void RaftReplica::on_changes(Applier::Listener listener) {

@@ -6,6 +6,7 @@
 #include "base/core/host_port.h"
 #include "base/run/log.h"
 #include "base/run/sleep.h"
+#include "base/run/stall_meter.h"
 #include "cli/agent/process/server/rejoin.h"
 #include "cli/agent/process/server/zookeeper_part.h"
 #include "daemon/state/state_machine.h"
@@ -165,6 +166,7 @@ JobResult ServerPart::choose_first_feature_level() {
 std::string ServerPart::cluster_id() const { return cluster_identity(log_identity_).id; }
 
 Result<void> ServerPart::start() {
+  StallMeter::of(main_).start(jobs_.clock(), metrics_);
   replica_.begin();
   for (Descriptor& socket : ports_.sockets) listener_.serve(socket.release());
   if (ports_.wan) {

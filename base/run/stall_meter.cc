@@ -1,0 +1,50 @@
+#include "base/run/stall_meter.h"
+
+#include <algorithm>
+
+#include "base/run/log.h"
+
+namespace conclave {
+namespace {
+
+constexpr Nanos logged_from = std::chrono::seconds(1);
+
+}  // namespace
+
+StallMeter& StallMeter::of(Loop& loop) {
+  return boost::asio::use_service<StallMeter>(loop.context());
+}
+
+void StallMeter::start(const Clock& clock, Metrics& metrics) {
+  clock_ = &clock;
+  delay_ = &metrics.histogram("conclave.loop.stall",
+                              "How late the main loop ran a timer; sampled ten times a second");
+  seen_at_ = clock.boot_now();
+  timer_.emplace(loop_);
+  wait();
+}
+
+Nanos StallMeter::without_stalls(Nanos now) {
+  if (clock_ == nullptr) return now;
+  const Nanos silence = now - seen_at_;
+  if (silence >= logged_from) {
+    log_warn("server", "the main loop stood still for about {} ms; that time counts against no TTL",
+             silence / std::chrono::milliseconds(1));
+  }
+  stalled_ += std::max(silence - silence_max, Nanos::zero());
+  seen_at_ = std::max(seen_at_, now);
+  return seen_at_ - stalled_;
+}
+
+void StallMeter::wait() {
+  timer_->expires_after(period);
+  timer_->async_wait([this, due = clock_->boot_now() + period](boost::system::error_code error) {
+    if (error) return;
+    const Nanos now = clock_->boot_now();
+    delay_->observe(std::max(now - due, Nanos::zero()));
+    without_stalls(now);
+    wait();
+  });
+}
+
+}  // namespace conclave

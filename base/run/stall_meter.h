@@ -1,0 +1,52 @@
+#pragma once
+
+/// Measures how long a loop has stood still, whatever the cause: a long handler, a page fault, a
+/// paused process. The loop could not read a renewal then, so that time must not count against a
+/// TTL. Loop thread only.
+
+#include <boost/asio/execution_context.hpp>
+#include <chrono>
+#include <optional>
+
+#include "base/core/duration.h"
+#include "base/run/clock.h"
+#include "base/run/loop.h"
+#include "base/run/metrics.h"
+#include "base/run/sleep.h"
+
+namespace conclave {
+
+class StallMeter final : public boost::asio::execution_context::service {
+ public:
+  /// How often the loop shows that it runs.
+  static constexpr Nanos period = std::chrono::milliseconds(100);
+  /// A longer silence is a stall. A shorter one may be the scheduling of a busy host.
+  static constexpr Nanos silence_max = 2 * period;
+
+  /// The meter of that loop. It lasts as long as the loop.
+  static StallMeter& of(Loop& loop);
+
+  /// Until this call, the loop counts as never stalled. The arguments must outlive the loop's run.
+  void start(const Clock& clock, Metrics& metrics);
+  /// The time for TTLs: `now` of the boot clock, less all stalls. It never goes back. A stall is
+  /// included even if it has ended only just now.
+  Nanos without_stalls(Nanos now);
+
+  // For Asio, which creates and owns the meter.
+  static inline boost::asio::execution_context::id id;
+  explicit StallMeter(boost::asio::io_context& context)
+      : service(context), loop_(context.get_executor()) {}
+
+ private:
+  void shutdown() override { timer_.reset(); }
+  void wait();
+
+  const Executor loop_;
+  const Clock* clock_ = nullptr;
+  Histogram* delay_ = nullptr;
+  std::optional<Timer> timer_;
+  Nanos seen_at_{};  ///< When the loop last ran, as far as this object knows.
+  Nanos stalled_{};
+};
+
+}  // namespace conclave
