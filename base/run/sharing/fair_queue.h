@@ -69,7 +69,13 @@ class FairQueue {
     enlist(entry);
   }
 
-  /// Takes out the items for which `matches` is true. It may change those that stay.
+  template <class Visit>
+  void for_each(const Visit& visit) {
+    for (auto& entry : clients_) {
+      for (auto& queued : entry.second.items) visit(queued.second.item);
+    }
+  }
+  /// Takes out the items for which `matches` is true.
   template <class Matches>
   std::vector<Item> remove_if(const Matches& matches) {
     std::vector<Item> removed;

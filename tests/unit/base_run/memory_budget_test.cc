@@ -1,0 +1,111 @@
+#include "base/run/sharing/memory_budget.h"
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/run/sharing/client_connection.h"
+
+namespace conclave::memory_budget_test {
+
+using namespace std::chrono_literals;
+using Positions = std::vector<std::size_t>;
+constexpr std::int64_t mib = 1 << 20;
+
+TEST(MemoryLimit, is_the_lowest_of_the_cgroup_and_its_parents) {
+  const std::filesystem::path root = testing::TempDir() + "cgroups-" + std::to_string(::getpid());
+  const auto put = [&](const char* path, const char* text) {
+    std::filesystem::create_directories((root / path).parent_path());
+    std::ofstream(root / path) << text;
+  };
+  EXPECT_GT(memory_limit(root.string()), 256 * mib);
+  put("proc/self/cgroup", "0::/system.slice/conclave.service\n");
+  put("sys/fs/cgroup/system.slice/conclave.service/memory.max", "max\n");
+  put("sys/fs/cgroup/system.slice/memory.max", "268435456\n");
+  EXPECT_EQ(memory_limit(root.string()), 256 * mib);
+  put("proc/self/cgroup", "5:cpu:/docker/1\n4:memory:/docker/1\n");
+  put("sys/fs/cgroup/memory/memory.limit_in_bytes", "134217728\n");
+  EXPECT_EQ(memory_limit(root.string()), 128 * mib);
+  std::filesystem::remove_all(root);
+}
+
+TEST(MemoryBudget, grows_with_the_limit) {
+  EXPECT_EQ(default_memory_budget(64 * mib), 16 * mib);
+  EXPECT_EQ(default_memory_budget(1024 * mib), 128 * mib);
+  EXPECT_EQ(default_memory_budget(16384 * mib), 256 * mib);
+}
+
+TEST(MemoryBudget, closes_only_as_many_stuck_connections_of_the_largest_holder_as_it_must) {
+  const MemoryHolder holders[] = {{.client_bytes = 20 * mib, .bytes = 20 * mib, .stuck_for = 1h},
+                                  {.client_bytes = 90 * mib, .bytes = 50 * mib},
+                                  {.client_bytes = 90 * mib, .bytes = 15 * mib, .stuck_for = 1h},
+                                  {.client_bytes = 90 * mib, .bytes = 25 * mib, .stuck_for = 1h}};
+  const auto closed = [&](std::int64_t budget) {
+    return connections_to_close(
+        holders, {.budget = budget, .held = 110 * mib, .largest_client_bytes = 90 * mib});
+  };
+  EXPECT_EQ(closed(110 * mib), Positions());
+  EXPECT_EQ(closed(100 * mib), Positions({3}));
+  EXPECT_EQ(closed(60 * mib), Positions({3, 2}));
+  EXPECT_EQ(closed(10 * mib), Positions({3, 2, 1}));
+}
+
+class Connections : public testing::Test {
+ protected:
+  struct Peer {
+    Peer(Loop& loop, const char* client)
+        : connection(std::make_shared<ClientConnection>(loop.executor(), client, [this] {
+            is_closed = true;
+            connection->detach();
+          })) {}
+    std::shared_ptr<ClientConnection> connection;
+    bool is_closed = false;
+  };
+  Connections() { budget.set_bytes(64 * mib); }
+  ~Connections() override { budget.set_bytes(usual); }
+
+  MemoryBudget& budget = MemoryBudget::of_process();
+  const std::int64_t usual = budget.bytes();
+  Loop loop{"test"};
+  Peer careless{loop, "careless"};
+  Peer quiet{loop, "quiet"};
+};
+
+TEST_F(Connections, hold_back_and_then_close_only_the_client_that_does_not_read) {
+  const HeldMemory little(quiet.connection, MemoryUse::output, mib / 2);
+  HeldMemory much(careless.connection, MemoryUse::output, 70 * mib);
+  loop.run_ready();
+  EXPECT_TRUE(budget.holds_back(*careless.connection->flow().account));
+  EXPECT_FALSE(budget.holds_back(*quiet.connection->flow().account));
+  EXPECT_FALSE(careless.is_closed);
+  much.set(100 * mib);
+  loop.run_ready();
+  EXPECT_TRUE(careless.is_closed);
+  EXPECT_FALSE(quiet.is_closed);
+  EXPECT_EQ(budget.held.value(), mib / 2);
+}
+
+TEST_F(Connections, let_the_requests_run_whose_input_spends_the_budget) {
+  const HeldMemory input(careless.connection, MemoryUse::input, 200 * mib);
+  loop.run_ready();
+  EXPECT_TRUE(budget.is_large_holder(*careless.connection->flow().account));
+  EXPECT_FALSE(budget.holds_back(*careless.connection->flow().account));
+  EXPECT_FALSE(careless.is_closed);
+}
+
+TEST_F(Connections, take_their_memory_to_the_client_that_has_logged_in) {
+  const HeldMemory held(careless.connection, MemoryUse::output, 1000);
+  careless.connection->belong_to("etcd:app");
+  EXPECT_EQ(ClientAccounts::of_process().open("careless")->held_bytes.value(), 0);
+  EXPECT_EQ(ClientAccounts::of_process().open("etcd:app")->held_bytes.value(), 1000);
+  disconnect_client("etcd:app");
+  loop.run_ready();
+  EXPECT_TRUE(careless.is_closed);
+  EXPECT_FALSE(quiet.is_closed);
+  EXPECT_EQ(ClientAccounts::of_process().open("etcd:app")->connections.value(), 0);
+  EXPECT_EQ(budget.held.value(), 0);
+}
+
+}  // namespace conclave::memory_budget_test
