@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
+#include <chrono>
 #include <utility>
 
 #include "api/model/record.h"
@@ -36,6 +38,12 @@ EntryPayload decode_or_die(const raft::Entry& entry) {
 /// costs little compared with applying it.
 constexpr std::size_t many_topics = 16;
 
+/// After applying for this long, the applier lets the loop poll its sockets and timers.
+constexpr Nanos apply_slice = std::chrono::milliseconds(4);
+
+/// Each entry that is offered gets inspected, even if the slice ends before it.
+constexpr std::size_t entries_at_once_max = 256;
+
 /// Upper bound on the size of a restore entry, which holds no other command.
 constexpr std::size_t restore_entry_bytes_max = 256;
 
@@ -58,9 +66,12 @@ std::uint64_t revision_in(Store& store) {
 
 }  // namespace
 
-void Applier::apply(std::span<const raft::Entry> entries) {
+std::size_t Applier::apply(std::span<const raft::Entry> entries) {
   CONCLAVE_ASSERT(!entries.empty());
-  if (is_restored(entries)) return apply_restored(entries.front());
+  if (is_restored(entries)) {
+    apply_restored(entries.front());
+    return 1;
+  }
   CONCLAVE_ASSERT_WHY(entries.front().index.value == context_.applied().value + 1,
                       "entries must be applied one index at a time");
   const std::size_t queued = proposer_.queued();
@@ -68,10 +79,12 @@ void Applier::apply(std::span<const raft::Entry> entries) {
   const Nanos began = context_.clock.boot_now();
   const auto changes = std::make_shared<ChangeSet>();
   std::vector<Decided> decided;
-  for (std::span<const raft::Entry> left = entries; !left.empty();) {
+  std::span<const raft::Entry> left = entries;
+  do {
     left = apply_batch(left, *changes, decided);
     if (std::exchange(is_at_verification_, false) && on_verification_) on_verification_();
-  }
+  } while (!left.empty() && !is_slice_over());
+  entries = entries.first(entries.size() - left.size());
   context_.metrics.applied_entries.add(entries.size());
   context_.metrics.applied_index.set(static_cast<double>(entries.back().index.value));
   const Nanos ended = context_.clock.boot_now();
@@ -84,10 +97,23 @@ void Applier::apply(std::span<const raft::Entry> entries) {
       proposer_.finish(std::move(of_entry[i]), std::move(outcomes[i]));
     }
   }
-  proposer_.handle_overwritten(queued);
+  proposer_.after_apply(queued);
   proposer_.settle_doubts();
   reads_.applied();
   context_.answers.deliver();
+  return entries.size();
+}
+
+bool Applier::is_slice_over() const { return is_sliced_ && slice_used_ >= apply_slice; }
+
+void Applier::begin_slice_soon() {
+  if (std::exchange(is_slice_due_, true)) return;
+  boost::asio::post(context_.main.executor(), [this, alive = std::weak_ptr(alive_)] {
+    if (alive.expired() || context_.stopped) return;
+    is_slice_due_ = false;
+    slice_used_ = Nanos::zero();
+    context_.host->apply_rest();
+  });
 }
 
 std::span<const raft::Entry> Applier::apply_batch(std::span<const raft::Entry> entries,
@@ -97,7 +123,7 @@ std::span<const raft::Entry> Applier::apply_batch(std::span<const raft::Entry> e
   batch_time_.reset();
   Rows& rows = observer_ != nullptr ? observer_->observe(batch->rows()) : batch->rows();
   std::size_t count = 0;
-  while (count < entries.size() && !is_at_verification_) {
+  while (count < entries.size() && !is_at_verification_ && (count == 0 || !is_slice_over())) {
     const raft::Entry& entry = entries[count++];
     apply_entry(entry, rows, changes, decided);
     if (observer_ != nullptr) {
@@ -132,7 +158,7 @@ void Applier::apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
   std::vector<Outcome> outcomes;
   outcomes.reserve(entry.proposals.size());
   for (const Proposal& proposal : entry.proposals) {
-    outcomes.push_back(apply_command(proposal.command, time, rows, changes));
+    outcomes.push_back(apply_command(proposal.command, proposal.flow, time, rows, changes));
   }
   context_.metrics.applied_commands.add(outcomes.size());
   const auto is_awaited = [&](const Proposal& one) {
@@ -155,16 +181,19 @@ void Applier::apply_foreign(const raft::Entry& entry, Rows& rows, ChangeSet& cha
   note_time(time);
   for (const Command& command : payload.commands) {
     // The proposing server reports the outcome; the leader continues any remaining job.
-    (void)apply_command(command, time, rows, changes);
+    (void)apply_command(command, {}, time, rows, changes);
   }
   context_.metrics.applied_commands.add(payload.commands.size());
 }
 
-Outcome Applier::apply_command(const Command& command, const ApplyTime& time, Rows& rows,
-                               ChangeSet& changes) {
+Outcome Applier::apply_command(const Command& command, const Flow& flow, const ApplyTime& time,
+                               Rows& rows, ChangeSet& changes) {
   const Nanos began = context_.clock.boot_now();
   Outcome outcome = daemon::apply(command, time, rows, changes);
-  times_.observe_apply(command, context_.clock.boot_now() - began);
+  const Nanos ended = context_.clock.boot_now();
+  slice_used_ += ended - began;
+  times_.observe_apply(command, ended - began);
+  charges_.charge(command, flow, ended - began, ended);
   if (outcome.done && body_as<ChangeVerification>(command.body) != nullptr) {
     is_at_verification_ = true;
   }
@@ -177,6 +206,11 @@ void Applier::note_time(const ApplyTime& time) {
 }
 
 std::size_t Applier::may_apply(std::span<const raft::Entry> entries) {
+  if (is_slice_over()) {
+    begin_slice_soon();
+    return 0;
+  }
+  entries = entries.first(std::min(entries.size(), entries_at_once_max));
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const std::optional<EntryPayload> payload = restore_in(entries[i]);
     if (!payload) continue;
@@ -227,7 +261,7 @@ void Applier::apply_restored(const raft::Entry& entry) {
       proposer_.finish(std::move(proposal), Outcome{.done = true, .revision = revision});
     }
   }
-  proposer_.handle_overwritten(queued);
+  proposer_.after_apply(queued);
   state_replaced();
   if (context_.leading) proposer_.resume_jobs();
 }

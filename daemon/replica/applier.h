@@ -1,7 +1,9 @@
 #pragma once
 
 /// Applies committed entries to the state, one transaction per committed batch. Then it notifies
-/// listeners and responds to callers, so that a caller's next read sees its write.
+/// listeners and responds to callers, so that a caller's next read sees its write. A backlog is
+/// applied in slices of a few milliseconds, between which the loop serves heartbeats, renewals and
+/// reads.
 ///
 /// A restore is slow and must not block the main loop: its entry goes to the restorer first, and is
 /// applied once the restored state is in place. Reads of the old state continue meanwhile. Main
@@ -14,6 +16,7 @@
 #include <vector>
 
 #include "daemon/replica/apply_observer.h"
+#include "daemon/replica/client_share.h"
 #include "daemon/replica/command_times.h"
 #include "daemon/replica/context.h"
 #include "daemon/replica/proposer.h"
@@ -38,9 +41,13 @@ class Applier {
   /// exactly the state after that entry. It must not propose or apply anything.
   void on_verification(std::function<void()> listener) { on_verification_ = std::move(listener); }
 
-  /// Returns how many of these entries may be applied now; stops at an unfinished restore.
+  /// Returns how many of these entries may be applied now; stops at an unfinished restore,
+  /// and at the end of a slice.
   std::size_t may_apply(std::span<const raft::Entry> entries);
-  void apply(std::span<const raft::Entry> entries);
+  /// Returns how many it has applied before the slice ended; at least one.
+  std::size_t apply(std::span<const raft::Entry> entries);
+  /// Until this call a backlog is applied at once, so that a server starts with all that it has.
+  void apply_in_slices() { is_sliced_ = true; }
   /// Called after the whole state was replaced. Wakes all watchers.
   void state_replaced();
   /// A restore has begun, and later entries wait for it.
@@ -53,6 +60,8 @@ class Applier {
     std::vector<Outcome> outcomes;
   };
 
+  bool is_slice_over() const;
+  void begin_slice_soon();
   /// Commits one transaction, and returns the entries that are left for the next.
   std::span<const raft::Entry> apply_batch(std::span<const raft::Entry> entries, ChangeSet& changes,
                                            std::vector<Decided>& decided);
@@ -61,7 +70,7 @@ class Applier {
   void apply_own(ProposedEntry entry, Rows& rows, ChangeSet& changes,
                  std::vector<Decided>& decided);
   void apply_foreign(const raft::Entry& entry, Rows& rows, ChangeSet& changes);
-  Outcome apply_command(const Command& command, const ApplyTime& time, Rows& rows,
+  Outcome apply_command(const Command& command, const Flow& flow, const ApplyTime& time, Rows& rows,
                         ChangeSet& changes);
   void note_time(const ApplyTime& time);
   void notify_listeners(const std::shared_ptr<const ChangeSet>& changes);
@@ -74,6 +83,11 @@ class Applier {
   Proposer& proposer_;
   ReadGate& reads_;
   CommandTimes times_;
+  ApplyCharges charges_;
+  Nanos slice_used_{};  ///< By commands. A commit does not count, so that slow syncs stay batched.
+  bool is_sliced_ = false;
+  bool is_slice_due_ = false;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();  ///< For posted handlers.
   std::vector<Listener> listeners_;
   /// Timestamp of the batch being applied; stored once, at the end of the batch.
   std::optional<ApplyTime> batch_time_;

@@ -11,8 +11,11 @@
 namespace conclave::daemon {
 namespace {
 
-/// Whether the command may start a multi-entry job. It is then sent alone, to not delay others.
-bool may_take_long(const Command& command) {
+/// Whether the command is costly, or may start a multi-entry job. It is then sent alone, because a
+/// call is answered only when all its commands have an outcome.
+bool may_take_long(const Proposal& proposal) {
+  if (proposal.rows >= command_rows_max) return true;
+  const Command& command = proposal.command;
   if (const auto* op = std::get_if<KvOp>(&command.body)) return op->verb == KvVerb::remove_tree;
   if (const auto* node = std::get_if<Deregister>(&command.body)) {
     return node->service_id.empty() && node->check_id.empty();
@@ -76,10 +79,13 @@ bool Forwarder::may_forward() const {
 
 void Forwarder::forward_queued() {
   while (may_forward() && !proposals_.queue_empty()) {
-    std::vector<Proposal> batch = proposals_.take(
-        context_.options.forward_bytes_max, [](const Proposal& first, const Proposal& next) {
-          return !may_take_long(first.command) && !may_take_long(next.command);
-        });
+    // Half of the calls stay free for short commands.
+    const bool takes_long =
+        2 * proposals_.calls_since(context_.leader.first_call(), may_take_long) <
+        context_.options.forward_calls_max;
+    std::vector<Proposal> batch =
+        proposals_.take(context_.options.forward_bytes_max, may_take_long, takes_long);
+    if (batch.empty()) return;
     ProposeCall call;
     if (context_.leader.term() != earlier_version_in_) call.term = context_.leader.term();
     for (Proposal& proposal : batch) {

@@ -7,6 +7,7 @@
 #include "api/model/record.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
+#include "daemon/state/command_cost.h"
 
 namespace conclave::daemon {
 namespace {
@@ -14,16 +15,27 @@ namespace {
 /// Of EntryPayload's field 4, Commands, in front of each.
 constexpr std::uint64_t commands_tag = (4 << 3) | 2;
 
-/// There is room for so many before the queue has to grow.
+/// There is room for so many before a batch has to grow.
 constexpr std::size_t usual_batch = 32;
+/// Writing this many bytes to the logs of all servers costs about as much as applying one row.
+constexpr std::uint64_t bytes_per_row = 512;
+
+bool is_renewal(const Command& command) {
+  const auto* etcd = body_as<EtcdCommand>(command.body);
+  return body_as<RenewLock>(command.body) != nullptr ||
+         (etcd != nullptr && std::holds_alternative<EtcdRenew>(etcd->change));
+}
 
 }  // namespace
 
 void Proposals::push(Proposal&& proposal) {
   ++count_;
   bytes_ += proposal.encoded.size();
-  if (queue_.empty()) queue_.reserve(usual_batch);
-  queue_.push_back(std::move(proposal));
+  if (is_renewal(proposal.command)) return first_.push_back(std::move(proposal));
+  const std::string client = proposal.client;
+  // An agent's writes must keep their order, on whichever connection they came.
+  const std::uint64_t connection = proposal.place ? 0 : proposal.flow.connection;
+  queue_.push(client, connection, std::move(proposal));
 }
 
 void Proposals::forget(const Proposal& proposal) {
@@ -33,36 +45,56 @@ void Proposals::forget(const Proposal& proposal) {
   bytes_ -= proposal.encoded.size();
 }
 
-std::vector<Proposal> Proposals::take(std::uint64_t bytes_max, const Joins& joins) {
+std::vector<Proposal> Proposals::take(std::uint64_t bytes_max, const Matches& is_long,
+                                      bool takes_long) {
+  std::vector<Proposal> taken;
+  taken.reserve(std::min(queued(), usual_batch));
+  std::vector<std::string> passed_over;
   std::uint64_t bytes = 0;
-  auto end = queue_.begin();
-  for (; end != queue_.end(); ++end) {
-    bytes += end->encoded.size();
-    const bool first = end == queue_.begin();
-    const bool alone = std::holds_alternative<Restore>(end->command.body);
-    if (!first && (bytes > bytes_max || alone)) break;
-    if (!first && joins && !joins(queue_.front(), *end)) break;
-    if (alone) {
-      ++end;
-      break;
+  std::uint64_t rows = 0;
+  while (!first_.empty() || queue_.has_next()) {
+    const Proposal& next = first_.empty() ? queue_.front() : first_.front();
+    const bool lasts = is_long && is_long(next);
+    if (lasts && !takes_long && first_.empty()) {
+      queue_.set_suspended(passed_over.emplace_back(next.client), true);
+      continue;
     }
+    const bool goes_alone = lasts || std::holds_alternative<Restore>(next.command.body);
+    bytes += next.encoded.size();
+    rows += next.rows;
+    if (!taken.empty() && (goes_alone || bytes > bytes_max || rows > entry_rows_max)) break;
+    if (first_.empty()) {
+      const Proposal& one = taken.emplace_back(queue_.pop());
+      queue_.charge(one.client, one.rows + one.encoded.size() / bytes_per_row);
+    } else {
+      taken.push_back(std::move(first_.front()));
+      first_.pop_front();
+    }
+    if (goes_alone) break;
   }
-  // Nearly always: none of them has to be moved.
-  if (end == queue_.end()) return std::exchange(queue_, {});
-  std::vector<Proposal> taken(std::make_move_iterator(queue_.begin()),
-                              std::make_move_iterator(end));
-  queue_.erase(queue_.begin(), end);
+  for (const std::string& client : passed_over) queue_.set_suspended(client, false);
   return taken;
 }
 
 void Proposals::put_back(std::vector<Proposal> proposals) {
-  queue_.insert(queue_.begin(), std::make_move_iterator(proposals.begin()),
+  first_.insert(first_.begin(), std::make_move_iterator(proposals.begin()),
                 std::make_move_iterator(proposals.end()));
 }
 
+void Proposals::move_to_front(const Matches& matches) {
+  std::ranges::move(queue_.remove_if(matches), std::back_inserter(first_));
+}
+
 void Proposals::in_log(raft::Index index, ProposedEntry entry) {
+  for (const Proposal& proposal : entry.proposals) entry.rows += proposal.rows;
   const bool inserted = in_log_.emplace(index, std::move(entry)).second;
   CONCLAVE_ASSERT_WHY(inserted, "a log index must have at most one pending proposal");
+}
+
+std::uint64_t Proposals::rows_in_log() const {
+  std::uint64_t rows = 0;
+  for (const auto& [index, entry] : in_log_) rows += entry.rows;
+  return rows;
 }
 
 void Proposals::withdraw(raft::Index index) {
@@ -101,20 +133,18 @@ std::vector<Proposal> Proposals::take_below(raft::Index index) {
   return taken;
 }
 
-std::vector<Proposal> Proposals::remove_queued(
-    const std::function<bool(const Proposal&)>& matches) {
-  std::vector<Proposal> removed;
-  if (std::ranges::none_of(queue_, matches)) return removed;
-  std::vector<Proposal> kept;
-  for (Proposal& proposal : queue_) {
-    if (matches(proposal)) {
-      forget(proposal);
-      removed.push_back(std::move(proposal));
-    } else {
-      kept.push_back(std::move(proposal));
+std::vector<Proposal> Proposals::remove_queued(const Matches& matches) {
+  std::vector<Proposal> removed = queue_.remove_if(matches);
+  if (std::ranges::any_of(first_, matches)) {
+    for (Proposal& proposal : std::exchange(first_, {})) {
+      if (matches(proposal)) {
+        removed.push_back(std::move(proposal));
+      } else {
+        first_.push_back(std::move(proposal));
+      }
     }
   }
-  queue_ = std::move(kept);
+  for (const Proposal& proposal : removed) forget(proposal);
   return removed;
 }
 
@@ -145,8 +175,13 @@ std::size_t Proposals::calls_since(std::uint64_t call) const {
   return static_cast<std::size_t>(std::distance(first, with_leader_.end()));
 }
 
-std::vector<Proposal> Proposals::take_doubtful(
-    const std::function<bool(const Proposal&)>& matches) {
+std::size_t Proposals::calls_since(std::uint64_t call, const Matches& matches) const {
+  const auto counts = [&](const auto& sent) { return matches(sent.second.front()); };
+  return static_cast<std::size_t>(
+      std::count_if(with_leader_.lower_bound(call), with_leader_.end(), counts));
+}
+
+std::vector<Proposal> Proposals::take_doubtful(const Matches& matches) {
   std::vector<Proposal> taken;
   for (Proposal& proposal : std::exchange(doubtful_, {})) {
     (matches(proposal) ? taken : doubtful_).push_back(std::move(proposal));
@@ -155,7 +190,8 @@ std::vector<Proposal> Proposals::take_doubtful(
 }
 
 void Proposals::restart_deadlines(Nanos deadline) {
-  for (Proposal& proposal : queue_) proposal.deadline = deadline;
+  for (Proposal& proposal : first_) proposal.deadline = deadline;
+  queue_.for_each([deadline](Proposal& proposal) { proposal.deadline = deadline; });
   for (auto& [index, entry] : in_log_) {
     for (Proposal& proposal : entry.proposals) proposal.deadline = deadline;
   }

@@ -3,9 +3,13 @@
 /// Proposals on their way: first queued; then either with the leader, by the call that carries them
 /// to it, or in this server's own log under the entry that carries them, until that entry is
 /// applied (they have their outcomes) or overwritten by another leader's (they are queued again).
-/// Main thread; no I/O, no clock of its own.
+///
+/// The queue is fair between clients, by the estimated cost of their commands. Renewals, and
+/// proposals that are queued again, come before all others. Main thread; no I/O, no clock of its
+/// own.
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -15,6 +19,7 @@
 #include <vector>
 
 #include "base/core/duration.h"
+#include "base/run/sharing/fair_queue.h"
 #include "daemon/command/command.h"
 #include "daemon/replica/caller.h"
 #include "daemon/replica/replica.h"
@@ -29,6 +34,8 @@ struct Proposal {
   Nanos deadline{};     ///< Boot clock: without a leader it waits no longer.
   CancelToken cancellation;
   Flow flow;
+  std::string client;      ///< Names its place in the fair queue; "" = the server itself.
+  std::uint64_t rows = 1;  ///< The estimated work of applying it (daemon/state/command_cost.h).
   /// Nobody for a job that is resumed.
   std::optional<Caller<Outcome>> caller;
   /// Of a removal that goes on in jobs: what its first command gave.
@@ -57,28 +64,36 @@ struct ProposedEntry {
   Nanos wall_time{};
   Nanos proposed_at{};  ///< Boot clock.
   std::vector<Proposal> proposals;
+  std::uint64_t rows = 0;  ///< Their sum; set by Proposals::in_log().
 };
 
 class Proposals {
  public:
   void push(Proposal&& proposal);
-  bool queue_empty() const { return queue_.empty(); }
-  std::size_t queued() const { return queue_.size(); }
+  bool queue_empty() const { return queued() == 0; }
+  std::size_t queued() const { return first_.size() + queue_.size(); }
+  std::size_t queued_by(const std::string& client) const { return queue_.size_of(client); }
   /// All there are, in the queue or out of it.
   std::uint64_t count() const { return count_; }
   std::uint64_t bytes() const { return bytes_; }
   void forget(const Proposal& proposal);
 
-  /// Takes from the front of the queue while the records stay within `bytes_max` and each `joins`
-  /// the first; at least one. A restore is taken alone.
-  using Joins = std::function<bool(const Proposal& first, const Proposal& next)>;
-  std::vector<Proposal> take(std::uint64_t bytes_max, const Joins& joins = {});
+  /// Takes from the front of the queue while the records stay within `bytes_max` and the work
+  /// within entry_rows_max; the first may be larger. A restore is taken alone, like a proposal that
+  /// `is_long`. Without `takes_long`, a client whose next proposal is long is passed over.
+  using Matches = std::function<bool(const Proposal&)>;
+  std::vector<Proposal> take(std::uint64_t bytes_max, const Matches& is_long = {},
+                             bool takes_long = true);
   void put_back(std::vector<Proposal> proposals);
+  /// Lets those for which `matches` leave the queue before any that is pushed later.
+  void move_to_front(const Matches& matches);
   /// Takes those for which `matches` out of the queue, and forgets them.
-  std::vector<Proposal> remove_queued(const std::function<bool(const Proposal&)>& matches);
+  std::vector<Proposal> remove_queued(const Matches& matches);
 
   // --- in the log
   void in_log(raft::Index index, ProposedEntry entry);
+  /// The estimated work of the entries that wait to be applied.
+  std::uint64_t rows_in_log() const;
   /// The entry was not appended after all: its proposals are the first in the queue again.
   void withdraw(raft::Index index);
   /// The entry at `index` was applied with `term`: returns what this server proposed as that very
@@ -100,11 +115,13 @@ class Proposals {
   std::vector<Proposal> answered(std::uint64_t call);
   /// Calls with that number or a later one that have not ended.
   std::size_t calls_since(std::uint64_t call) const;
+  /// Of those, the calls whose first proposal `matches`.
+  std::size_t calls_since(std::uint64_t call, const Matches& matches) const;
 
   // --- in doubt: sent to a leader that did not say what became of them
   void in_doubt(Proposal proposal) { doubtful_.push_back(std::move(proposal)); }
   /// Those for which `matches`, to be put back or forgotten.
-  std::vector<Proposal> take_doubtful(const std::function<bool(const Proposal&)>& matches);
+  std::vector<Proposal> take_doubtful(const Matches& matches);
 
   /// Leadership was lost: from then on they wait for the next leader as if they had come now.
   void restart_deadlines(Nanos deadline);
@@ -114,7 +131,8 @@ class Proposals {
   std::vector<Proposal> remove_all_sent();
 
  private:
-  std::vector<Proposal> queue_;
+  std::deque<Proposal> first_;
+  FairQueue<std::string, Proposal> queue_;
   std::map<raft::Index, ProposedEntry> in_log_;
   std::map<std::uint64_t, std::vector<Proposal>> with_leader_;
   std::vector<Proposal> doubtful_;

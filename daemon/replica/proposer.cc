@@ -12,6 +12,9 @@
 #include "base/core/assert.h"
 #include "base/core/reason_text.h"
 #include "base/run/log.h"
+#include "base/run/sharing/client_account.h"
+#include "daemon/replica/client_share.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/state_machine.h"
 
 namespace conclave::daemon {
@@ -19,6 +22,12 @@ namespace {
 
 /// Encoding overhead of a log entry that holds one maximum-size command.
 constexpr std::size_t entry_overhead_bytes = 64;
+
+/// The leader appends no entry while this much work waits in its log. So the backlog stays in the
+/// fair queue, where a light client can overtake it.
+constexpr std::uint64_t rows_in_log_max = 2 * entry_rows_max;
+/// A client with this many queued commands may not use the last quarter of the limits.
+constexpr std::size_t few_proposals = 8;
 
 Error lost_in_log() {
   return {ErrorCode::unknown_outcome,
@@ -105,8 +114,8 @@ void Proposer::accept(Proposal&& proposal) {
       return refuse(std::move(proposal), admitted.error());
     }
   }
-  if (proposals_.count() >= context_.options.proposals_max ||
-      proposals_.bytes() + proposal.encoded.size() > context_.options.proposal_bytes_max) {
+  estimate_share(proposal, context_.store);
+  if (!has_room_for(proposal)) {
     context_.metrics.refused_full.add();
     return refuse(
         std::move(proposal),
@@ -114,7 +123,28 @@ void Proposer::accept(Proposal&& proposal) {
                                           proposals_.count(), proposals_.bytes())});
   }
   if (context_.is_leader() && is_late(proposal)) return;
+  if (ClientAccount* const account = proposal.flow.account.get()) {
+    account->writes.add();
+    account->written_bytes.add(std::ssize(proposal.encoded));
+  }
   enqueue(std::move(proposal));
+}
+
+bool Proposer::has_room_for(const Proposal& proposal) const {
+  const auto is_within = [&](std::uint64_t quarters) {
+    const ReplicaOptions& limits = context_.options;
+    return 4 * proposals_.count() < quarters * limits.proposals_max &&
+           4 * (proposals_.bytes() + proposal.encoded.size()) <=
+               quarters * limits.proposal_bytes_max;
+  };
+  if (is_within(3)) return true;
+  const bool is_heavy =
+      !proposal.client.empty() && proposals_.queued_by(proposal.client) >= few_proposals;
+  return !is_heavy && is_within(4);
+}
+
+bool Proposer::may_append() const {
+  return context_.host->accepts_proposal() && proposals_.rows_in_log() < rows_in_log_max;
 }
 
 /// Whether a later write of the same agent has overtaken this one; if so, responds to the agent.
@@ -132,6 +162,13 @@ bool Proposer::is_late(Proposal& proposal) {
     context_.answers.deliver();
   }
   return true;
+}
+
+/// The command that removes the agent's node must not overtake the writes that are queued already.
+void Proposer::forget_agent(const std::string& node_id) {
+  agent_order_.forget(node_id);
+  proposals_.move_to_front(
+      [&](const Proposal& one) { return one.place && one.place->node_id == node_id; });
 }
 
 /// Checks feature level, quota and disk space for a command that this server appends itself.
@@ -170,7 +207,7 @@ void Proposer::refuse(Proposal&& proposal, Error error) {
 /// Batches the proposals of one loop iteration into one entry, or one call to the leader.
 void Proposer::flush_at_end_of_iteration() {
   if (flush_scheduled_ || proposals_.queue_empty() || context_.host == nullptr) return;
-  if (!context_.host->accepts_proposal() && !forwarder_.may_forward()) return;
+  if (!may_append() && !forwarder_.may_forward()) return;
   flush_scheduled_ = true;
   context_.main.at_end_of_iteration([this] {
     flush_scheduled_ = false;
@@ -201,7 +238,7 @@ void Proposer::drop_cancelled(Nanos now) {
 /// Appends the queued proposals as one entry. While a log write is in progress, proposals
 /// accumulate until ready_for_proposal() (group commit).
 void Proposer::append_queued() {
-  if (!context_.host->accepts_proposal() || proposals_.queue_empty()) return;
+  if (!may_append() || proposals_.queue_empty()) return;
   const Nanos now = context_.clock.boot_now();
   ProposedEntry entry;
   entry.proposals = proposals_.take(command_bytes_max - entry_overhead_bytes);
@@ -248,6 +285,9 @@ void Proposer::finish(Proposal&& proposal, Outcome outcome) {
     further.encoded = api::encode_record(further.command);
     further.caller = std::move(proposal.caller);
     further.from_peer = proposal.from_peer;
+    further.flow = std::move(proposal.flow);
+    further.client = std::move(proposal.client);
+    further.rows = command_rows_max;
     // A job without a client is tied to this term; the next leader resumes it.
     further.office = further.caller ? proposal.office : context_.term();
     further.first_outcome = proposal.first_outcome ? std::move(proposal.first_outcome)
@@ -320,6 +360,7 @@ void Proposer::resume_jobs() {
     proposal.command.body = ContinueJob{job};
     proposal.encoded = api::encode_record(proposal.command);
     proposal.office = context_.term();
+    proposal.rows = command_rows_max;
     enqueue(std::move(proposal));
   }
 }
@@ -339,9 +380,8 @@ void Proposer::restart_deadlines() {
   proposals_.restart_deadlines(context_.clock.boot_now() + context_.options.rpc_hold_timeout);
 }
 
-void Proposer::handle_overwritten(std::size_t queued) {
-  if (proposals_.queued() <= queued) return;
-  refuse_outdated();
+void Proposer::after_apply(std::size_t queued) {
+  if (proposals_.queued() > queued) refuse_outdated();
   flush_at_end_of_iteration();
 }
 

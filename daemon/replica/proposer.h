@@ -2,8 +2,8 @@
 
 /// Accepts commands and drives each to an outcome: on the leader through its own log, elsewhere by
 /// forwarding (forwarder.h). Commands that arrive in one loop iteration, or during the previous log
-/// write, become one entry. raft_replica.h lists the guarantees when a leader is lost. Main thread,
-/// except propose().
+/// write, become one entry, as far as it can be applied in one short turn. raft_replica.h lists the
+/// guarantees when a leader is lost. Main thread, except propose().
 
 #include <cstdint>
 #include <functional>
@@ -32,7 +32,7 @@ class Proposer {
     feature_wanted_ = std::move(listener);
   }
   void accept(Proposal&& proposal);
-  void forget_agent(const std::string& node_id) { agent_order_.forget(node_id); }
+  void forget_agent(const std::string& node_id);
   std::uint64_t count() const { return proposals_.count(); }
 
   void flush_at_end_of_iteration();
@@ -59,9 +59,9 @@ class Proposer {
     return proposals_.applied(index, term);
   }
   void finish(Proposal&& proposal, Outcome outcome);
-  /// Handles proposals that were requeued because other entries overwrote theirs. `queued`: the
-  /// queue length before the entries were applied.
-  void handle_overwritten(std::size_t queued);
+  /// Goes on with the proposals that waited for room in the log, or were requeued because other
+  /// entries overwrote theirs. `queued`: the queue length before the entries were applied.
+  void after_apply(std::size_t queued);
   void settle_doubts() { forwarder_.settle_doubts(); }
 
   void refuse(Proposal&& proposal, Error error);
@@ -71,6 +71,8 @@ class Proposer {
   Result<void> admit(Proposal& proposal);
   Result<void> admit_level(std::uint64_t needed) const;
   bool is_late(Proposal& proposal);
+  bool has_room_for(const Proposal& proposal) const;
+  bool may_append() const;
   void enqueue(Proposal&& proposal);
   void drop_cancelled(Nanos now);
   void append_queued();

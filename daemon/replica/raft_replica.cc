@@ -49,6 +49,7 @@ void RaftReplica::start(raft::Host& host) {
     if (!context_.stopped) context_.host->checkpointed(raft::Index{held.index});
   });
   host.start();
+  applier_.apply_in_slices();
   publish_standing();
   if (monitor_) monitor_->observe(applier_.is_restoring());
   begin();

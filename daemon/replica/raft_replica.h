@@ -134,9 +134,9 @@ class RaftReplica final : public Replica, public raft::StateMachinePort {
   std::size_t may_apply(std::span<const raft::Entry> entries) override {
     return applier_.may_apply(entries);
   }
-  void apply(std::span<const raft::Entry> entries) override {
+  std::size_t apply(std::span<const raft::Entry> entries) override {
     disk_.will_apply(entries.back().index);
-    applier_.apply(entries);
+    return applier_.apply(entries);
   }
   void leadership_changed(raft::Role role, raft::Term term, const raft::NodeId& leader) override;
   void configuration_changed(const raft::Configuration& configuration) override;

@@ -54,11 +54,12 @@ class StateMachinePort {
  public:
   virtual ~StateMachinePort() = default;
   /// Applies entries in order, atomically with the index of the last one. Gets entries of all
-  /// kinds, so that the applied index is exact.
-  virtual void apply(std::span<const Entry> entries) = 0;
-  /// How many of these, from the front, may be passed to apply() now. If it is not all, the next
-  /// one takes long (a restore replaces the state), and nothing more is applied until the state
-  /// machine calls Host::apply_rest(), which asks again.
+  /// kinds, so that the applied index is exact. It may stop early, after at least one, and returns
+  /// how many it has applied.
+  virtual std::size_t apply(std::span<const Entry> entries) = 0;
+  /// How many of these, from the front, may be passed to apply() now. If it is none, the state
+  /// machine is busy (with a restore, or to let its loop do other work), and nothing more is
+  /// applied until it calls Host::apply_rest(), which asks again.
   virtual std::size_t may_apply(std::span<const Entry> entries) { return entries.size(); }
   /// The role, term or leader changed. Called before entries of the new term are applied.
   virtual void leadership_changed(Role role, Term term, const NodeId& leader) = 0;

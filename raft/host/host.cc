@@ -136,10 +136,11 @@ void Host::read_log(const EntryRequest& request) {
 void Host::apply_some() {
   while (applied_of_them_ < unapplied_.size()) {
     const auto rest = std::span<const Entry>(unapplied_).subspan(applied_of_them_);
-    const std::size_t count = machine_.may_apply(rest);
-    if (count == 0) return;
+    const std::size_t offered = machine_.may_apply(rest);
+    if (offered == 0) return;
+    const std::size_t count = machine_.apply(rest.first(offered));
+    CONCLAVE_ASSERT(count >= 1 && count <= offered);
     applied_of_them_ += count;
-    machine_.apply(rest.first(count));
     node_.applied(rest[count - 1].index);
   }
   unapplied_.clear();

@@ -232,9 +232,10 @@ void SimServer::checkpoint() {
   });
 }
 
-void SimServer::apply(std::span<const raft::Entry> entries) {
+std::size_t SimServer::apply(std::span<const raft::Entry> entries) {
   if (entries.back().index > node().durable_index()) ++outside_.coverage.applies_ahead;
   replica_->apply(entries);
+  return entries.size();
 }
 
 void SimServer::leadership_changed(raft::Role role, Term, const raft::NodeId&) {

@@ -141,7 +141,7 @@ class SimServer final : public raft::LogPort,
   void read(const raft::EntryRange& range, std::uint64_t bytes_max,
             std::function<void(Result<std::vector<raft::Entry>>)> done) override;
   // StateMachinePort
-  void apply(std::span<const raft::Entry> entries) override;
+  std::size_t apply(std::span<const raft::Entry> entries) override;
   void leadership_changed(raft::Role role, raft::Term term, const raft::NodeId& leader) override;
   void configuration_changed(const raft::Configuration& configuration) override;
   void ready_for_proposal() override;

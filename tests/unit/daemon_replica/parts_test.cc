@@ -259,11 +259,8 @@ TEST(Proposals, those_with_the_leader_stay_counted_until_it_answers) {
   const auto alone = [](const Proposal& one) {
     return std::get<KvOp>(one.command.body).key == "tree";
   };
-  const auto joins = [&](const Proposal& first, const Proposal& next) {
-    return !alone(first) && !alone(next);
-  };
   for (std::uint64_t call = 1; !proposals.queue_empty(); ++call) {
-    proposals.with_leader(call, proposals.take(1 << 20, joins));
+    proposals.with_leader(call, proposals.take(1 << 20, alone));
   }
   EXPECT_EQ(proposals.calls_since(1), 3U);
   EXPECT_EQ(proposals.calls_since(3), 1U);

@@ -28,7 +28,7 @@ class Ports : public LogPort, public StateMachinePort, public PeersPort {
     }
     return entries.size();
   }
-  void apply(std::span<const Entry> entries) override {
+  std::size_t apply(std::span<const Entry> entries) override {
     EXPECT_FALSE(applying) << "not re-entered";
     applying = true;
     for (const Entry& entry : entries) {
@@ -38,6 +38,7 @@ class Ports : public LogPort, public StateMachinePort, public PeersPort {
       if (on_apply) on_apply(entry);
     }
     applying = false;
+    return entries.size();
   }
   void leadership_changed(Role role, Term term, const NodeId& leader) override {
     story.push_back((role == Role::leader ? "leading " : "not leading ") +
