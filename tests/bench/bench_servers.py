@@ -151,7 +151,7 @@ class Conclave(Ensemble):
         self.binary = build / "conclave"
 
     def config(self, member):
-        http, server, serf, dns, _ = member.ports
+        http, server, serf, dns = member.ports[:4]
         config = {
             "node_name": member.name,
             "server": True,
