@@ -2,6 +2,7 @@
 //
 // operate: topics, records, configuration, ACLs, the controller's shutdown, and the loss of its
 // successor's session. move: the brokers keep running while kafka-move.sh replaces the servers.
+// endure: they keep their sessions while shared-cluster.sh runs careless clients.
 
 import java.nio.file.*;
 import java.time.Duration;
@@ -197,6 +198,17 @@ public class KafkaCheck {
         () -> inSync("t", 3) && brokers[first].kafkaController().brokerEpoch() > epoch);
   }
 
+  static void endure() throws Exception {
+    startAll();
+    var before = registrations();
+    stage("neighbours");
+    if (!registrations().equals(before))
+      throw new Exception("a session or the controller has changed: " + registrations());
+    createTopic("after", 2);
+    produce(100);
+    consume(200);
+  }
+
   static void operate() throws Exception {
     startAll();
     changeRetention();
@@ -257,6 +269,8 @@ public class KafkaCheck {
     try {
       if (args[0].equals("move"))
         move();
+      else if (args[0].equals("endure"))
+        endure();
       else
         operate();
     } catch (Throwable e) {
