@@ -24,6 +24,7 @@
 #include "daemon/http/read.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/path.h"
+#include "daemon/request/slow_requests.h"
 
 namespace conclave::daemon {
 
@@ -189,6 +190,26 @@ Task<api::Response> wait_and_handle(const Endpoint* endpoint, ServerContext* con
                                     std::move(rest));
 }
 
+/// Blocking queries, waits for a lock or a task, and snapshots take long by their nature.
+bool is_meant_to_wait(const Endpoint& endpoint, const api::Request& request) {
+  return request.has_parameter("index") || request.has_parameter("wait") ||
+         endpoint.body == Body::archive || request.path == "/v1/snapshot";
+}
+
+/// The log shows the endpoint's pattern, because a path may contain a key or a secret.
+Task<api::Response> handle_and_time(const Endpoint* endpoint, ServerContext* context,
+                                    Requester requester, api::Request request, std::string rest) {
+  const Flow flow = requester.flow;
+  const std::string method = request.method_text;
+  const bool is_timed = !is_meant_to_wait(*endpoint, request);
+  const Nanos began = context->clock.boot_now();
+  const auto handle = try_turn(*context, requester) ? handle_in_turn : wait_and_handle;
+  api::Response response =
+      co_await handle(endpoint, context, std::move(requester), std::move(request), std::move(rest));
+  if (is_timed) log_if_slow(flow, method, endpoint->path, context->clock.boot_now() - began);
+  co_return response;
+}
+
 api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& context) {
   api::HandlerFunction here = [row = &endpoint, at = &context](api::Request request,
                                                                std::string rest) {
@@ -196,8 +217,7 @@ api::HandlerFunction local_handler_of(const Endpoint& endpoint, ServerContext& c
     if (row->need.permission == none) requester.token.clear();
     if (row->scope == Scope::here) requester.datacenter.clear();
     requester.flow = flow_of(*at, requester, request.connection.get(), api::keeps_alive(request));
-    const auto handle = try_turn(*at, requester) ? handle_in_turn : wait_and_handle;
-    return handle(row, at, std::move(requester), std::move(request), std::move(rest));
+    return handle_and_time(row, at, std::move(requester), std::move(request), std::move(rest));
   };
   if (endpoint.by == AnsweredBy::any_server) return relayed_while_stalled(endpoint, here, context);
   api::HandlerFunction at_leader = context.forwarder.at_leader(here);

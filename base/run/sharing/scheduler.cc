@@ -7,6 +7,7 @@
 
 #include "base/run/sharing/client_account.h"
 #include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/slow_log.h"
 
 namespace conclave {
 namespace {
@@ -74,6 +75,7 @@ void Scheduler::close_turn_at(Nanos now) {
   const Nanos spent = now - turn_began_;
   used_ += spent;
   current_->charge(spent, now);
+  if (spent > slow_turn) log_slow_turn(current_->name, spent, now);
   if (queue_.has_next()) queue_.charge(current_, static_cast<std::uint64_t>(spent.count()));
   current_ = nullptr;
   in_turn = nullptr;

@@ -13,6 +13,7 @@
 #include "daemon/request/contact.h"
 #include "daemon/request/path.h"
 #include "daemon/request/read.h"
+#include "daemon/request/slow_requests.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -202,6 +203,7 @@ void Port::count_end(const Method& method, const Call& call, GrpcCode code, Nano
   }
   handled->add();
   metrics.time->observe(took);
+  if (!may_last(method)) log_if_slow(call.client.requester.flow, "etcd", method.path, took);
   if (call.is_write && code == GrpcCode::unavailable) writes_failed_.add();
 }
 
