@@ -167,6 +167,7 @@ struct AgentConfig {
   TextList allow_write_http_from;
   TextList http_host_names;
   api::RequestLimitOptions request_limits;
+  std::int64_t memory_budget_bytes = 0;  ///< 0 = derived from the memory limit.
   bool allow_unprintable = false;
   Nanos prometheus_retention_time{};
   bool metrics_without_host = false;

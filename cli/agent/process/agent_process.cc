@@ -59,18 +59,6 @@ Task<JobResult> measure_disk(Loop* main, std::string directory, Gauge* free, Gau
   co_return JobResult();
 }
 
-void tell_places(const Listeners& listeners) {
-  for (const ListeningPlace& place : listeners.places()) {
-    log_info("agent", "Starting server: address={} network={} protocol={}", place.address,
-             place.address.starts_with("unix://") ? "unix" : "tcp",
-             place.protocol == Protocol::etcd        ? "etcd"
-             : place.protocol == Protocol::zookeeper ? "zookeeper"
-             : place.protocol == Protocol::metrics   ? "metrics"
-             : place.tls                             ? "https"
-                                                     : "http");
-  }
-}
-
 /// The parts of the process, in the order of their dependencies. They are destroyed in reverse.
 class AgentProcess {
  public:
@@ -232,6 +220,7 @@ Result<void> AgentProcess::begin() {
   CONCLAVE_TRY(role_->start());
   announce();
   tell_places(*listeners_);
+  set_memory_budget(config_, true);
   for (const std::string& warning : config_.warnings) log_warn("agent", "{}", warning);
   if (config_.syslog_facility && !path_exists("/dev/log")) {
     log_warn("agent", "enable_syslog is set, but no syslog daemon listens at /dev/log yet");
@@ -411,6 +400,7 @@ Result<void> AgentProcess::open_late_https(const AgentConfig& config) {
 void AgentProcess::apply_reloaded(const AgentConfig& config) {
   if (auto level = parse_log_level(config.log_level)) set_log_level(*level);
   limits_.configure(config.request_limits);
+  set_memory_budget(config, false);
   set_filter(metrics_, config.metric_filter);
   role_->reconfigure(config);
   main_.post([this, config] {

@@ -14,6 +14,7 @@
 #include "base/core/host_port.h"
 #include "base/core/text.h"
 #include "base/net/listen.h"
+#include "base/run/log.h"
 #include "cli/agent/process/options.h"
 #include "cli/agent/process/port_sockets.h"
 
@@ -180,6 +181,18 @@ Result<std::vector<std::vector<HttpSocket>>> Listeners::leave_to_loops(std::size
   }
   sockets_.clear();
   return all;
+}
+
+void tell_places(const Listeners& listeners) {
+  for (const ListeningPlace& place : listeners.places()) {
+    log_info("agent", "Starting server: address={} network={} protocol={}", place.address,
+             place.address.starts_with("unix://") ? "unix" : "tcp",
+             place.protocol == Protocol::etcd        ? "etcd"
+             : place.protocol == Protocol::zookeeper ? "zookeeper"
+             : place.protocol == Protocol::metrics   ? "metrics"
+             : place.tls                             ? "https"
+                                                     : "http");
+  }
 }
 
 }  // namespace conclave::cli

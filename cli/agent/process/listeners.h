@@ -61,4 +61,7 @@ class Listeners {
   std::vector<std::string> files_;
 };
 
+/// Logs each address that the process listens on.
+void tell_places(const Listeners& listeners);
+
 }  // namespace conclave::cli

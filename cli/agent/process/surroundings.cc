@@ -13,11 +13,14 @@
 #include <tuple>
 
 #include "base/core/host_port.h"
+#include "base/core/humanize.h"
 #include "base/core/printable.h"
 #include "base/core/version.h"
 #include "base/run/blocking/output_queue.h"
 #include "base/run/clock.h"
 #include "base/run/environment.h"
+#include "base/run/log.h"
+#include "base/run/sharing/memory_budget.h"
 #include "cli/agent/process/port_sockets.h"
 
 namespace conclave::cli {
@@ -104,6 +107,19 @@ std::string banner(const AgentConfig& config, const Identity& identity,
                      place.address));
   }
   return text;
+}
+
+void set_memory_budget(const AgentConfig& config, bool is_start) {
+  const std::int64_t limit = memory_limit();
+  const bool is_derived = config.memory_budget_bytes == 0;
+  const std::int64_t bytes = is_derived ? default_memory_budget(limit) : config.memory_budget_bytes;
+  MemoryBudget& budget = MemoryBudget::of_process();
+  if (!is_start && bytes == budget.bytes()) return;
+  budget.set_bytes(bytes);
+  log_info("agent", "The memory budget for clients is {} ({}); the memory limit is {}",
+           bytes_in_words(static_cast<double>(bytes)),
+           is_derived ? "derived" : "limits.memory_budget_bytes",
+           bytes_in_words(static_cast<double>(limit)));
 }
 
 }  // namespace conclave::cli

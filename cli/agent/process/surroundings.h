@@ -49,6 +49,9 @@ struct ListeningPlace {
 std::string banner(const AgentConfig& config, const Identity& identity,
                    const std::vector<ListeningPlace>& places);
 
+/// Sets the memory budget for clients. Logs it at the start, and whenever a reload changes it.
+void set_memory_budget(const AgentConfig& config, bool is_start);
+
 /// The line that tells a person at a terminal where the web interface is, or how to turn it on.
 std::string web_interface_line(const AgentConfig& config,
                                const std::vector<ListeningPlace>& places);

@@ -21,6 +21,10 @@ constexpr KeyRule limits_keys[] = {
      reloads_on_servers, compared_if_set},
     {"limits.kv_max_value_size", CONCLAVE_FIELD(requests.kv_value_bytes_max),
      "maximum size of a value in bytes", size, Range{1, 3 << 20}},
+    {"limits.memory_budget_bytes", CONCLAVE_FIELD(memory_budget_bytes),
+     "Conclave only: the memory that all clients together may make a node hold, at least 1 MiB. 0: "
+     "derived from the memory limit of its cgroup or host",
+     size, Range{0, 1LL << 50}, reloads},
     {"limits.overload_delay", CONCLAVE_FIELD(request_limits.overload_delay),
      "Conclave only: the queueing delay at which a node begins to shed load", Range{1ns, 1h},
      reloads, compared_if_set},
@@ -73,6 +77,10 @@ constexpr LimitModeName limit_modes[] = {{"disabled", api::LimitMode::disabled},
                                          {"enforcing", api::LimitMode::enforcing}};
 
 Result<void> settle_limits(Settings& settings, AgentConfig& config) {
+  if (config.memory_budget_bytes > 0 && config.memory_budget_bytes < 1 << 20) {
+    return refuse(settings.place_of("limits.memory_budget_bytes") +
+                  " must be at least 1MiB, or 0 to derive it from the memory limit");
+  }
   if (!settings.has("limits.txn_max_req_len")) {
     config.requests.txn_bytes_max = config.requests.kv_value_bytes_max;
   }
