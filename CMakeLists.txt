@@ -25,7 +25,7 @@ foreach(folder
     daemon/snapshot daemon/consul_snapshot daemon/replica daemon/request daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service
     daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
-    daemon/backup daemon/verification daemon/trends daemon/problems
+    daemon/backup daemon/verification daemon/trends daemon/clients daemon/problems
     daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns

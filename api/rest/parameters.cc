@@ -20,7 +20,7 @@ constexpr std::string_view own_routes[] = {"/v1/etcd/",  "/v1/history/",  "/v1/l
 constexpr std::string_view own_operator_routes[] = {
     "/v1/operator/feature-level", "/v1/operator/history",     "/v1/operator/restore-plan",
     "/v1/operator/security",      "/v1/operator/datacenters", "/v1/operator/link",
-    "/v1/operator/mirror/",       "/v1/operator/primary"};
+    "/v1/operator/mirror/",       "/v1/operator/primary",     "/v1/operator/clients"};
 
 /// Boolean parameters of our own routes. Consul's routes treat any value as true.
 constexpr std::string_view switches[] = {"all",    "batches",  "consistent", "dead",    "ids",
@@ -29,45 +29,22 @@ constexpr std::string_view switches[] = {"all",    "batches",  "consistent", "de
 /// Boolean parameters that Conclave adds to Consul's routes.
 constexpr std::string_view added_switches[] = {"plan", "touch"};
 
+// clang-format off
 /// The parameters of all routes; docs/openapi.json lists them per route.
 constexpr std::string_view known_parameters[] = {
-    "access",       "acquire",    "add",
-    "address",      "after",      "all",
-    "at",           "attempts",   "authmethod",
-    "batches",      "before",     "bound",
-    "by",           "cached",     "cas",
-    "connect",      "consistent", "dc",
-    "dead",         "delay",      "enable",
-    "every",        "exit",       "expanded",
-    "fence",        "filter",     "flags",
-    "format",       "from",       "global",
-    "hash",         "holders",    "host",
-    "id",           "ids",        "index",
-    "instances",    "key",        "keys",
-    "label",        "leader",     "lease",
-    "limit",        "local-only", "lock",
-    "logjson",      "loglevel",   "max_stale",
-    "name",         "near",       "node",
-    "node-meta",    "note",       "now",
-    "ns",           "offset",     "old",
-    "on",           "once",       "order",
-    "owner",        "partition",  "passing",
-    "path",         "pause",      "peer",
-    "pem",          "per",        "plan",
-    "policy",       "prefix",     "pretty",
-    "prune",        "raw",        "reason",
-    "recent",       "recurse",    "refill",
-    "relay-factor", "release",    "replace-existing-checks",
-    "resource",     "retry",      "revision",
-    "role",         "seen",       "segment",
-    "separator",    "seperator",  "service",
-    "servicename",  "session",    "shared",
-    "snapshot",     "stale",      "state",
-    "tag",          "task",       "to",
-    "token",        "touch",      "ttl",
-    "untried",      "value",      "wait",
-    "wan",          "with",       "worker",
-    "zone"};
+    "access", "acquire", "add", "address", "after", "all", "at", "attempts", "authmethod",
+    "batches", "before", "bound", "by", "cached", "cas", "client", "connect", "consistent", "cpu",
+    "dc", "dead", "delay", "enable", "every", "exit", "expanded", "fence", "filter", "flags",
+    "format", "from", "global", "hash", "holders", "host", "id", "ids", "index", "instances",
+    "key", "keys", "label", "leader", "lease", "limit", "local-only", "lock", "logjson",
+    "loglevel", "max_stale", "name", "near", "node", "node-meta", "note", "now", "ns", "offset",
+    "old", "on", "once", "order", "owner", "partition", "passing", "path", "pause", "peer", "pem",
+    "per", "plan", "policy", "prefix", "pretty", "prune", "raw", "reason", "recent", "recurse",
+    "refill", "relay-factor", "release", "replace-existing-checks", "resource", "retry",
+    "revision", "role", "seen", "segment", "separator", "seperator", "service", "servicename",
+    "session", "shared", "snapshot", "sort", "stale", "state", "tag", "task", "to", "token",
+    "touch", "ttl", "untried", "value", "wait", "wan", "with", "worker", "zone"};
+// clang-format on
 static_assert(std::ranges::is_sorted(known_parameters));
 
 bool is_below_any(std::string_view path, std::span<const std::string_view> routes) {

@@ -37,7 +37,9 @@ bool keeps_lease(const Request& request) {
 }  // namespace
 
 bool keeps_alive(const Request& request) {
-  constexpr std::string_view paths[] = {"/v1/session/renew/", "/v1/status/"};
+  // An operator that has limited itself must be able to see that limit and to lift it.
+  constexpr std::string_view paths[] = {"/v1/session/renew/", "/v1/status/",
+                                        "/v1/operator/clients"};
   const bool is_of_agent =
       request.connection == nullptr && !request.header(agent_write_header).empty();
   return is_of_agent || is_among(request.path, paths) || keeps_lease(request);

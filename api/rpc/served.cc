@@ -33,6 +33,8 @@ bool is_for_servers(RpcMethod method) {
     case RpcMethod::remove_server:
     case RpcMethod::node_facts:
     case RpcMethod::problems:
+    case RpcMethod::client_usage:
+    case RpcMethod::client_control:
     case RpcMethod::bootstrap:
     case RpcMethod::snapshot_file:
     case RpcMethod::pass_security:

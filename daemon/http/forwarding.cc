@@ -76,7 +76,8 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   if (!call.node.empty()) {
     call.request.headers.push_back({std::string(api::asked_node_id_header), caller.node_id});
   }
-  const bool may_go_elsewhere = !call.node.empty() && !api::is_read(call.request);
+  const bool needs_leader = !call.request.path.starts_with("/v1/operator/clients/");
+  const bool may_go_elsewhere = !call.node.empty() && !api::is_read(call.request) && needs_leader;
   const std::size_t write = may_go_elsewhere && !call.request.has_parameter("wait") ? 1 : 0;
   with->writes += write;
   if (may_go_elsewhere && !co_await find_leader(&with->main, &with->replica)) {

@@ -1,5 +1,9 @@
 #include "daemon/http/routes.h"
 
+#include "daemon/federation/acl_copy.h"
+#include "daemon/federation/mirror_feed.h"
+#include "daemon/http/federation/failover.h"
+#include "daemon/http/operator/clients.h"
 #include "daemon/http/parameters.h"
 #include "daemon/request/path.h"
 
@@ -142,6 +146,10 @@ constexpr Endpoint server_endpoints[] = {
     {put, "/v1/operator/verification", verification::begin, operator_write},
     {get, "/v1/operator/problems", servers::list_problems, parts},
     {get, "/v1/operator/recent-metrics", servers::recent_metrics, operator_read},
+    {get, "/v1/operator/clients", client_routes::list, operator_read},
+    {put, "/v1/operator/clients/limit", client_routes::limit, operator_write},
+    {del, "/v1/operator/clients/limit", client_routes::lift, operator_write},
+    {post, "/v1/operator/clients/disconnect", client_routes::disconnect, operator_write},
     {get, "/v1/operator/usage", servers::usage, operator_read},
     {get, "/v1/operator/feature-level", upgrade::read_level, operator_read},
     {put, "/v1/operator/feature-level", upgrade::raise_level, operator_write},

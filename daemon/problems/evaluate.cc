@@ -101,8 +101,9 @@ bool may_see(const api::Grant* grant, const api::Problem& problem) {
 const std::vector<Rule>& all_rules() {
   static const std::vector<Rule> rules = [] {
     std::vector<Rule> all;
-    for (const auto table : {quorum_rules(), node_rules(), security_rules(), workload_rules(),
-                             datacenter_rules(), protocol_rules(), backup_rules()}) {
+    for (const auto table :
+         {quorum_rules(), node_rules(), client_rules(), security_rules(), workload_rules(),
+          datacenter_rules(), protocol_rules(), backup_rules()}) {
       all.insert(all.end(), table.begin(), table.end());
     }
     return all;

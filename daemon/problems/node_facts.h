@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "api/model/client_pressure.h"
 #include "api/model/field.h"
 
 namespace conclave::daemon::problems {
@@ -64,6 +65,7 @@ struct NodeFacts {
   std::string not_ready = {};  ///< Why the server is absent or stalled; "" = it is neither.
   std::map<std::string, std::string> foreign_servers = {};  ///< The reason, by address.
   std::map<std::string, std::string> settings = {};  ///< Those that all servers should share.
+  api::ClientPressure clients = {};
 
   static constexpr auto fields() {
     using api::field;
@@ -91,7 +93,8 @@ struct NodeFacts {
                            field(0, "BootstrapExpect", &N::bootstrap_expect),
                            field(0, "NotReady", &N::not_ready),
                            field(0, "ForeignServers", &N::foreign_servers),
-                           field(0, "Settings", &N::settings)};
+                           field(0, "Settings", &N::settings),
+                           field(0, "Clients", &N::clients)};
   }
 };
 

@@ -89,6 +89,27 @@ groups:
         annotations:
           summary: "Writes on {{ $labels.object }} in {{ $labels.dc }} are slow"
           runbook: docs/operations.md#conclavewritesslow
+      - alert: ConclaveMemoryBudgetSpent
+        expr: max by (dc, cluster_id, object) (conclave_problem{name="memory_budget_spent"})
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Clients keep spending the memory budget of {{ $labels.object }} in {{ $labels.dc }}"
+          runbook: docs/operations.md#conclavememorybudgetspent
+      - alert: ConclaveClientDominates
+        expr: max by (dc, cluster_id, object) (conclave_problem{name="client_dominates"})
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "One client saturates {{ $labels.object }} in {{ $labels.dc }}"
+          runbook: docs/operations.md#conclaveclientdominates
+      - alert: ConclaveClientLimited
+        expr: max by (dc, cluster_id, object) (conclave_problem{name="client_limited"})
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A client in {{ $labels.dc }} is still limited"
+          runbook: docs/operations.md#conclaveclientlimited
       - alert: ConclaveLeaderUnstable
         expr: max by (dc, cluster_id, object) (conclave_problem{name="leader_unstable"})
         labels: {severity: ticket}
@@ -268,6 +289,7 @@ groups:
           name!~"mirror_behind|mirror_stopped|no_failure_tolerance|no_leader|queue_stalled",
           name!~"replica_differed|replicas_disagree|server_unhealthy|server_unreachable",
           name!~"server_not_ready",
+          name!~"client_dominates|client_limited|memory_budget_spent",
           name!~"service_degraded|service_down|two_servers|verification_overdue|writes_refused",
           name!~"writes_slow|zookeeper_import_unfinished|zookeeper_port_cleartext",
           name!~"zookeeper_sessions_expiring|disk_slow|log_deleted",

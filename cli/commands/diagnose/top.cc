@@ -99,6 +99,8 @@ class TopRun {
                           .value_or(std::vector<api::HealthCheck>{});
     facts_.etcd = co_await read<api::etcd::StatusReport>("/v1/etcd/status");
     facts_.zookeeper = co_await read<api::zookeeper::TreeReport>("/v1/zookeeper/status");
+    AgentTasks::Query most = {{"limit", "250"}};
+    facts_.clients = co_await read<api::ClientReport>(api::clients_path, std::move(most));
     if (!facts_.agent.empty()) co_return;
     facts_.agent = "the agent";
     const auto self = co_await read<api::JsonValue>("/v1/agent/self");
@@ -109,8 +111,8 @@ class TopRun {
 
   /// Fetches and decodes `path`; nullopt on any failure.
   template <class T>
-  Task<std::optional<T>> read(std::string path) {
-    const auto answer = co_await agent_.get(std::move(path), {}, answer_max);
+  Task<std::optional<T>> read(std::string path, AgentTasks::Query query = {}) {
+    const auto answer = co_await agent_.get(std::move(path), std::move(query), answer_max);
     if (!answer || !answer->exists) co_return std::nullopt;
     auto decoded = decode_answer<T>(answer->body);
     if (!decoded) co_return std::nullopt;
@@ -163,11 +165,11 @@ Result<int> run_top(const Invocation& call) {
 
 const DeclaredCommand top_command({
     .name = "top",
-    .summary = "Show a live view of leader, rates, latencies and critical checks",
+    .summary = "Show a live view of leader, rates, busiest clients and critical checks",
     .help = R"(
-  Shows the leader and servers, rates and latencies, the most written keys, the busiest writers, and
-  critical checks. The screen refreshes until interrupted. Rates and latencies are those of the
-  queried agent.
+  Shows the leader and servers, rates and latencies, the busiest clients of all protocols, the most
+  written keys and their writers, and critical checks. The screen refreshes until interrupted. Rates
+  and latencies are those of the queried agent.
 
       $ conclave top
       $ conclave top -once -interval=10s)",

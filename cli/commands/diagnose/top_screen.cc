@@ -14,6 +14,7 @@
 #include "base/core/printable.h"
 #include "base/core/utc.h"
 #include "cli/commands/columns.h"
+#include "cli/commands/diagnose/client_table.h"
 
 namespace conclave::cli {
 namespace {
@@ -145,6 +146,15 @@ std::string zookeeper_line(const api::zookeeper::TreeReport& tree, const Metrics
   return text + fmt::format("{} sessions, {} nodes", tree.sessions, tree.nodes);
 }
 
+void add_clients(std::vector<std::string>& lines, const api::ClientReport& report) {
+  const std::vector<api::ClientUsage> busiest = busiest_clients(report.clients);
+  if (busiest.empty()) return;
+  std::vector<std::string> missing;
+  for (const api::UnansweredServer& server : report.unanswered) missing.push_back(server.node);
+  const std::string except = missing.empty() ? "" : " but " + in_words(missing);
+  add_table(lines, "Busiest clients of all servers" + except + ":", client_table(busiest));
+}
+
 Rows critical_checks(const TopFacts& facts) {
   Rows rows;
   for (const api::HealthCheck& check : facts.critical) {
@@ -244,6 +254,7 @@ std::vector<std::string> top_lines(const TopFacts& facts) {
   if (facts.zookeeper && facts.zookeeper->is_in_use) {
     lines.push_back(zookeeper_line(*facts.zookeeper, facts.metrics));
   }
+  if (facts.clients) add_clients(lines, *facts.clients);
   const std::pair<std::string_view, std::string> changed[] = {
       {"Most written keys, per second:", most_changed(facts, "kv", &HistoryEvent::name)},
       {"Busiest writers, per second:", most_changed(facts, "", &HistoryEvent::by)},

@@ -10,6 +10,7 @@
 
 #include "api/etcd/reports.h"
 #include "api/model/catalog.h"
+#include "api/model/clients.h"
 #include "api/model/operator.h"
 #include "api/zookeeper/reports.h"
 #include "base/core/duration.h"
@@ -40,6 +41,7 @@ struct TopFacts {
   std::vector<HistoryEvent> changes;  ///< Cluster-wide changes between the two scrapes.
   std::optional<api::etcd::StatusReport> etcd = {};
   std::optional<api::zookeeper::TreeReport> zookeeper = {};
+  std::optional<api::ClientReport> clients = {};  ///< Sorted by CPU.
 };
 
 /// Returns the screen as lines without control characters. Titles end with a colon.

@@ -51,6 +51,7 @@ struct Rule {
 // Within a severity, problems are listed in the order of these tables and of their rows.
 std::span<const Rule> quorum_rules();
 std::span<const Rule> node_rules();
+std::span<const Rule> client_rules();
 std::span<const Rule> security_rules();
 std::span<const Rule> workload_rules();
 std::span<const Rule> datacenter_rules();

@@ -15,6 +15,7 @@
 #include "api/model/autopilot.h"
 #include "api/model/backup.h"
 #include "api/model/catalog.h"
+#include "api/model/clients.h"
 #include "api/model/coordinate.h"
 #include "api/model/event.h"
 #include "api/model/history_report.h"
@@ -154,6 +155,8 @@ std::string all_schemas() {
   schemas.add<QueueInfo>("QueueInfo");
   schemas.add<QueueSummary>("QueueSummary");
   schemas.add<ProblemReport>("ProblemReport");
+  schemas.add<ClientChange>("ClientChange");
+  schemas.add<ClientReport>("ClientReport");
   schemas.add<RecentMetrics>("RecentMetrics");
   schemas.add<ServiceDefinition>("ServiceDefinition");
   schemas.add<ServiceEntry>("ServiceEntry");

@@ -1,1 +1,2 @@
 # One careless client beside a quiet one, on real servers.
+conclave_process_test(NAME isolation_operator SCRIPT operator_test.py)

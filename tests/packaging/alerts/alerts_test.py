@@ -29,6 +29,8 @@ ALERT_OF = {
     "disk_reserve_reached": "DiskNearlyFull", "writes_slow": "WritesSlow",
     "disk_slow": "DiskFailing", "log_deleted": "DiskFailing",
     "leader_unstable": "LeaderUnstable", "audit_log_failing": "AuditLogFailing",
+    "memory_budget_spent": "MemoryBudgetSpent", "client_dominates": "ClientDominates",
+    "client_limited": "ClientLimited",
     "config_invalid": "ConfigInvalid", "check_flapping": "CheckFlaps",
     "service_down": "ServiceDown", "job_failed": "OnceFailed", "job_missed": "OnceMissed",
     "dead_letters": "DeadLetters", "queue_stalled": "QueueStalled",

@@ -3,7 +3,8 @@
 from features.workload import Workload
 
 RECENT_METRICS = "/v1/operator/recent-metrics"
-REPORTS = ("/v1/operator/backup", "/v1/operator/verification", RECENT_METRICS)
+REPORTS = ("/v1/operator/backup", "/v1/operator/verification", "/v1/operator/clients",
+           RECENT_METRICS)
 
 
 class Mirrors(Workload):

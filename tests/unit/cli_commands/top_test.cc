@@ -65,6 +65,23 @@ TEST(Top, screen_shows_the_key_figures) {
   EXPECT_FALSE(text.contains('\x1b'));
 }
 
+TEST(Top, clients_are_shown_if_they_lead_by_any_figure) {
+  TopFacts facts = some_facts();
+  api::ClientReport report{.unanswered = {{"server-2", "refused"}}};
+  for (int n = 0; n < 7; ++n) {
+    report.clients.push_back(
+        {.name = "busy-" + std::to_string(n), .per_second = {.cpu_seconds = 0.1}});
+  }
+  report.clients.push_back({.name = "holder", .description = "a\nb", .memory_bytes = 5000});
+  facts.clients = report;
+  std::string text;
+  for (const std::string& line : top_lines(facts)) text += line + "\n";
+  for (const char* part : {"all servers but server-2:", "busy-4  10%", "holder", "a\\nb"}) {
+    EXPECT_TRUE(text.contains(part)) << part << "\n" << text;
+  }
+  EXPECT_FALSE(text.contains("busy-5")) << text;
+}
+
 TEST(Top, etcd_has_a_line_only_while_it_is_in_use) {
   TopFacts facts = some_facts();
   facts.etcd = api::etcd::StatusReport{.revision = 9, .keys = 5, .leases = 2};

@@ -183,6 +183,11 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {put_it, "/v1/operator/verification", "/v1/operator/verification", "---++"},
       {get_it, "/v1/operator/problems", "/v1/operator/problems", "     "},
       {get_it, "/v1/operator/recent-metrics", "/v1/operator/recent-metrics", "--+++"},
+      {get_it, "/v1/operator/clients", "/v1/operator/clients", "--+++"},
+      {put_it, "/v1/operator/clients/limit", "/v1/operator/clients/limit?client=a&cpu=1", "---++"},
+      {delete_it, "/v1/operator/clients/limit", "/v1/operator/clients/limit?client=a", "---++"},
+      {post_it, "/v1/operator/clients/disconnect", "/v1/operator/clients/disconnect?client=a",
+       "---++"},
       // The fixture makes no backups: tests/e2e/backup has the rest.
       {get_it, "/v1/operator/backup", "/v1/operator/backup", "--   "},
       {put_it, "/v1/operator/backup", "/v1/operator/backup", "---- ", "{}"},

@@ -91,6 +91,22 @@ const Cause causes[] = {
     {"background_job_failing", "s2", [](Facts& f) { f.nodes[1].failing_jobs[0].failing_s = 130; },
      "backups (for 2 min)"},
 
+    {"memory_budget_spent", "s2",
+     [](Facts& f) {
+       f.nodes[1].clients = {
+           .was_memory_spent = true, .largest_holder = "10.0.0.7", .largest_holder_bytes = 512};
+     },
+     "The largest holder was 10.0.0.7, with 512 B."},
+    {"client_dominates", "s2",
+     [](Facts& f) { f.nodes[1].clients = {.dominant = "etcd:batch", .dominant_cpu = 0.85}; },
+     "the client etcd:batch, which uses 85% of a core"},
+    {"client_limited", "",
+     [](Facts& f) {
+       f.nodes[0].clients = {.dominant = "a", .limited = {"a"}};
+       f.nodes[1].clients = {.limited = {"a", "b"}};
+     },
+     "2 clients: a and b."},
+
     {"certificate_expired", "s2", [](Facts& f) { f.nodes[1].certificates.push_back({-1, 9}); },
      "s2 has expired"},
     {"certificate_expiring", "s2", [](Facts& f) { f.nodes[1].certificates[0].left_s = 600; },

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/run/run_on.h"
+#include "daemon/clients/directory.h"
 #include "daemon/etcd/service/browsing.h"
 #include "daemon/problems/loopback.h"
 #include "daemon/replica/replica.h"
@@ -62,6 +63,7 @@ ServerProblems::ServerProblems(const RoleParts& parts, ServerPart& server,
 void ServerProblems::complete_node(daemon::problems::NodeFacts& facts) const {
   facts.certificates = tls_.certificates();
   facts.settings = settings_;
+  facts.clients = front_.clients->local().pressure();
   const daemon::ReadinessFacts readiness = daemon::readiness_facts(server_.replica());
   if (!daemon::serves_stale_reads(readiness)) facts.not_ready = daemon::why_not_ready(readiness);
   facts.bootstrap_expect = server_.membership().bootstrap_expect();

@@ -17,6 +17,7 @@
 #include "cli/agent/process/server/server_part.h"
 #include "cli/agent/process/server/server_problems.h"
 #include "cli/agent/process/server/zookeeper_part.h"
+#include "daemon/clients/directory.h"
 #include "daemon/dns/store_directory.h"
 #include "daemon/http/forwarding.h"
 #include "daemon/http/lock_calls.h"
@@ -67,6 +68,7 @@ class ServerRole final : public Role {
   const agent::OwnTokens& tokens_;
   std::unique_ptr<ServerPart> server_;
   daemon::LargeReads large_reads_;
+  daemon::ClientDirectory clients_;
   Loop dns_loop_{"dns"};
   const std::unique_ptr<daemon::Reader> dns_reader_;  ///< Main's.
   daemon::StoreDirectory dns_directory_;
@@ -88,6 +90,8 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
       tokens_(parts.tokens),
       server_(std::move(server)),
       large_reads_(large_read_options(parts.config, parts.identity), parts.metrics),
+      clients_(parts.jobs, server_->membership(), server_->rpc(), server_->rpc_server(),
+               parts.identity.node_id, node_name_),
       dns_reader_(server_->store().make_reader()),
       dns_directory_(parts.main, dns_loop_, parts.clock, server_->replica(), *dns_reader_,
                      node_name_, Rng(random_u64())),
@@ -152,6 +156,10 @@ void ServerRole::build_fronts(RoleParts& parts) {
     zookeeper_port_ = make_zookeeper_port(config, parts.identity, fronts_.back()->context(),
                                           server_->zookeeper_timers(), server_->raft_control());
     server_->zookeeper_watches().attach(zookeeper_port_->connections());
+  }
+  for (const auto& front : fronts_) {
+    front->context().clients = &clients_;
+    clients_.local().add_loop(front->loop());
   }
   problems_.emplace(parts, *server_, fronts_.front()->context());
   for (const auto& front : fronts_) front->context().problems = &problems_->monitor();

@@ -1,0 +1,35 @@
+#pragma once
+
+/// How its clients press on one server, for the rules that find problems.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/model/field.h"
+
+namespace conclave::api {
+
+struct ClientPressure {
+  std::int64_t memory_budget_bytes = 0;
+  bool was_memory_spent = false;    ///< In the last minute.
+  std::string largest_holder = {};  ///< At that time; "" = unknown.
+  std::int64_t largest_holder_bytes = 0;
+  /// The client that has kept using most of this server while it was saturated; "" = none.
+  std::string dominant = {};
+  double dominant_cpu = 0;  ///< In cores.
+  std::vector<std::string> limited = {};
+
+  static constexpr auto fields() {
+    using P = ClientPressure;
+    return FieldTable{field(0, "MemoryBudget", &P::memory_budget_bytes),
+                      field(0, "MemorySpent", &P::was_memory_spent),
+                      field(0, "LargestHolder", &P::largest_holder),
+                      field(0, "LargestHolderBytes", &P::largest_holder_bytes),
+                      field(0, "Dominant", &P::dominant),
+                      field(0, "DominantCPU", &P::dominant_cpu),
+                      field(0, "Limited", &P::limited)};
+  }
+};
+
+}  // namespace conclave::api

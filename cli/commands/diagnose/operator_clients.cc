@@ -1,0 +1,168 @@
+// `conclave operator clients`: lists, limits and disconnects the clients of all servers.
+
+#include <fmt/format.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/codec/writer.h"
+#include "api/model/clients.h"
+#include "base/core/humanize.h"
+#include "base/core/printable.h"
+#include "cli/commands/columns.h"
+#include "cli/commands/command.h"
+#include "cli/commands/diagnose/client_table.h"
+
+namespace conclave::cli {
+namespace {
+
+constexpr ArgumentCount one_client_name =
+    between(1, 1, "Name one client, after the flags. `conclave operator clients list` shows them.");
+
+std::string client_limit_line(const api::ClientLimit& limit) {
+  return printable(fmt::format("{} is limited to {:g}% of a core on each server, until {}.",
+                               limit.client, limit.cpu * 100,
+                               limit.until.empty() ? "the limit is lifted" : limit.until)) +
+         "\n";
+}
+
+void warn_of_unanswered(const Invocation& call, const std::vector<api::UnansweredServer>& servers) {
+  for (const api::UnansweredServer& server : servers) {
+    call.err << printable(fmt::format("Warning: {} is missing: {}", server.node, server.error))
+             << "\n";
+  }
+}
+
+Result<int> run_clients_list(const Invocation& call) {
+  std::vector<AgentClient::Query> query;
+  for (const char* name : {"sort", "limit"}) {
+    if (const auto value = call.flags.value(name)) query.push_back({name, *value});
+  }
+  CONCLAVE_TRY_ASSIGN(const auto report,
+                      call.client().get<api::ClientReport>(api::clients_path, std::move(query)));
+  warn_of_unanswered(call, report.unanswered);
+  if (call.wants_json()) {
+    call.out << api::to_json(report) << "\n";
+    return exit_ok;
+  }
+  call.out << align_columns(client_table(report.clients));
+  if (report.has_more) call.out << "There are more clients: see -limit and -sort.\n";
+  if (!report.limits.empty()) call.out << "\n";
+  for (const api::ClientLimit& limit : report.limits) call.out << client_limit_line(limit);
+  return exit_ok;
+}
+
+Result<api::ClientChange> change_client(const Invocation& call, const std::string& method,
+                                        const char* action,
+                                        std::vector<AgentClient::Query> query = {}) {
+  query.push_back({"client", call.arguments[0]});
+  auto change = call.client().ask<api::ClientChange>(
+      method, fmt::format("{}/{}", api::clients_path, action), std::move(query));
+  if (change) warn_of_unanswered(call, change->unanswered);
+  return change;
+}
+
+Result<int> run_clients_limit(const Invocation& call) {
+  std::vector<AgentClient::Query> query = {{"cpu", call.flags.text("cpu")}};
+  if (const auto duration = call.flags.value("for")) {
+    if (parse_duration(*duration).value_or(Nanos{}) < std::chrono::seconds(1)) {
+      return refuse("-for takes a duration of at least 1s, such as 30m, not " +
+                    in_quotes(*duration));
+    }
+    query.push_back({"ttl", *duration});
+  }
+  CONCLAVE_TRY_ASSIGN(const auto change, change_client(call, "PUT", "limit", std::move(query)));
+  if (change.limit) call.out << client_limit_line(*change.limit);
+  return exit_ok;
+}
+
+Result<int> run_clients_unlimit(const Invocation& call) {
+  CONCLAVE_TRY(change_client(call, "DELETE", "limit"));
+  call.out << printable(call.arguments[0]) << " is no longer limited.\n";
+  return exit_ok;
+}
+
+Result<int> run_clients_disconnect(const Invocation& call) {
+  CONCLAVE_TRY_ASSIGN(const auto change, change_client(call, "POST", "disconnect"));
+  const std::string client = printable(call.arguments[0]);
+  if (change.connections > 0) {
+    call.out << fmt::format("Closed {} of {}.\n",
+                            counted(static_cast<std::uint64_t>(change.connections), "connection"),
+                            client);
+  } else {
+    call.out << client
+             << " has no connection to a server. If it uses an agent, limit it instead.\n";
+  }
+  return change.unanswered.empty() ? exit_ok : exit_failed;
+}
+
+const DeclaredCommand clients_list_command({
+    .name = "operator clients list",
+    .summary = "List the clients of all servers by what they use",
+    .help = R"(
+  Lists the clients of all protocols, with the sums over all servers. A client is a token's
+  accessor, an etcd user, a ZooKeeper identity or a certificate's subject, or else an address.
+  Rates cover the last 5 to 10 seconds. CPU is a share of one core.
+
+      $ conclave operator clients list
+      $ conclave operator clients list -sort=memory -limit=5)",
+    .flags = {format_flag(),
+              {"limit", false, "the number of clients to list, up to 250 [50]"},
+              {"sort", false,
+               "cpu, requests, received, sent, writes, written, connections, watches or memory "
+               "[cpu]"}},
+    .error_prefix = "Error! ",
+    .run = run_clients_list,
+});
+
+const DeclaredCommand clients_limit_command({
+    .name = "operator clients limit",
+    .summary = "Limit the CPU time of one client on all servers",
+    .synopsis = "-cpu=SHARE [flags] CLIENT",
+    .help = R"(
+  Limits a client to a share of one core on each server, in all protocols. Its requests wait when
+  it has used its share; renewals of sessions, leases and locks do not. A server that restarts or
+  joins learns the limit from the others.
+
+      $ conclave operator clients limit -cpu=5% -for=1h 10.0.0.7
+      $ conclave operator clients limit -cpu=0.2 etcd:reporting)",
+    .flags = {{"cpu", false, "the share of one core, such as 5% or 0.05",
+               "-cpu is required: a share of one core, such as -cpu=5%"},
+              {"for", false, "how long the limit lasts [until it is lifted]"}},
+    .arguments = one_client_name,
+    .error_prefix = "Error! ",
+    .run = run_clients_limit,
+});
+
+const DeclaredCommand clients_unlimit_command({
+    .name = "operator clients unlimit",
+    .summary = "Lift the limit of one client",
+    .synopsis = "[flags] CLIENT",
+    .help = R"(
+  Lifts a client's limit on all servers. This command never waits for a limit, so it also works
+  for an operator that has limited its own address or token.
+
+      $ conclave operator clients unlimit 10.0.0.7)",
+    .arguments = one_client_name,
+    .error_prefix = "Error! ",
+    .run = run_clients_unlimit,
+});
+
+const DeclaredCommand clients_disconnect_command({
+    .name = "operator clients disconnect",
+    .summary = "Close the connections of one client on all servers",
+    .synopsis = "[flags] CLIENT",
+    .help = R"(
+  Closes a client's connections to all servers, in all protocols. That ends its watches, and
+  releases the locks that it holds by a connection. The client may connect again at once. The exit
+  code is 1 if a server did not answer.
+
+      $ conclave operator clients disconnect 10.0.0.7)",
+    .arguments = one_client_name,
+    .error_prefix = "Error! ",
+    .run = run_clients_disconnect,
+});
+
+}  // namespace
+}  // namespace conclave::cli

@@ -1,0 +1,2 @@
+conclave_library(
+  DEPS base_core base_run base_jobs api_model api_rpc daemon_replica daemon_members fmt::fmt)

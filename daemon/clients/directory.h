@@ -1,0 +1,81 @@
+#pragma once
+
+/// The clients of the whole cluster. Any server asks all others directly, so nothing here needs a
+/// leader. While a server knows of limits, it also exchanges them with the others periodically; so
+/// a server that restarts, joins or was cut off learns them. Main thread, except where noted.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api/model/clients.h"
+#include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
+#include "base/run/condition.h"
+#include "daemon/clients/local_clients.h"
+#include "daemon/members/operations.h"
+
+namespace conclave::daemon {
+
+struct ClientAction {
+  enum class Kind : std::uint8_t { limit, lift, disconnect };
+
+  Kind kind = Kind::limit;
+  std::string client = {};
+  double share = 0;  ///< Of a limit, like the next.
+  Nanos duration{};  ///< Zero = until it is lifted.
+};
+
+class ClientDirectory {
+ public:
+  /// All references outlive this object.
+  ClientDirectory(JobRunner& jobs, ClusterOperations& cluster, api::Rpc& rpc,
+                  api::RpcHandlers& handlers, std::string node_id, std::string node_name);
+
+  LocalClients& local() { return local_; }
+
+  /// Lists the first `count` clients in that order. It waits a second at most for other servers.
+  /// Calls that come close together share one round of questions. Any loop.
+  Task<api::ClientReport> report(const ClientOrder* order, std::size_t count);
+  /// Fails with ErrorCode::not_found if no server that answers knows the client, or for
+  /// Kind::lift, its limit. Any loop.
+  Task<Result<api::ClientChange>> act(ClientAction action);
+
+ private:
+  /// What the servers have said about their clients.
+  struct Census {
+    ClientRows clients = {};
+    bool is_partial = false;
+    std::vector<RaftServerView> answered = {};  ///< Without this server.
+    std::vector<api::UnansweredServer> unanswered = {};
+  };
+
+  Task<api::ClientReport> report_on_main(const ClientOrder* order, std::size_t count);
+  Task<Result<api::ClientChange>> act_on_main(ClientAction action);
+  Result<void> check_and_apply(const ClientAction& action, const Census& census);
+  Task<std::vector<RaftServerView>> other_servers();
+  /// Asks about one client, or with "" about the notable ones.
+  Task<Census> take_census(std::string client, Nanos timeout);
+  /// Sends the limits. `disconnected`: a client whose connections must close; "" = none.
+  Task<std::vector<Result<std::string>>> push(std::vector<RaftServerView> servers,
+                                              std::string disconnected);
+  Task<JobResult> spread_limits();
+  void learn(const std::vector<LimitEntry>& limits);
+  Task<Result<std::string>> answer_usage(std::string body);
+  Task<Result<std::string>> answer_control(std::string body);
+
+  JobRunner& jobs_;
+  ClusterOperations& cluster_;
+  api::Rpc& rpc_;
+  const std::string node_id_;
+  const std::string node_name_;
+  LocalClients local_{jobs_};
+  Census census_;
+  Nanos census_valid_until_ = Nanos::min();  ///< Boot time.
+  bool is_counting_ = false;
+  Condition counted_{jobs_.loop()};
+  Job& spread_job_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,46 @@
+#pragma once
+
+/// The records of RpcMethod::client_usage and RpcMethod::client_control.
+
+#include <string>
+#include <vector>
+
+#include "api/model/clients.h"
+#include "daemon/clients/limits.h"
+
+namespace conclave::daemon {
+
+struct ClientUsageCall {
+  std::string client = {};  ///< "" = the clients that are among the first in any order.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Client", &ClientUsageCall::client)};
+  }
+};
+
+struct ClientUsageReply {
+  std::vector<api::ClientUsage> clients = {};
+  bool is_partial = false;  ///< The server has more clients.
+  std::vector<LimitEntry> limits = {};
+
+  static constexpr auto fields() {
+    using R = ClientUsageReply;
+    return api::FieldTable{api::field(1, "Clients", &R::clients),
+                           api::field(2, "Partial", &R::is_partial),
+                           api::field(3, "Limits", &R::limits)};
+  }
+};
+
+/// The reply is empty.
+struct ClientControlCall {
+  std::vector<LimitEntry> limits = {};
+  std::string disconnected = {};  ///< The client whose connections must close; "" = none.
+
+  static constexpr auto fields() {
+    using C = ClientControlCall;
+    return api::FieldTable{api::field(1, "Limits", &C::limits),
+                           api::field(2, "Disconnected", &C::disconnected)};
+  }
+};
+
+}  // namespace conclave::daemon

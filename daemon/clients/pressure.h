@@ -1,0 +1,38 @@
+#pragma once
+
+/// Decides from one server's samples whether a client is a problem. Times are of the boot clock.
+/// Pure.
+
+#include <chrono>
+#include <optional>
+#include <span>
+
+#include "api/model/client_pressure.h"
+#include "api/model/clients.h"
+#include "base/core/duration.h"
+
+namespace conclave::daemon {
+
+class PressureWatch {
+ public:
+  // The sentences of the problems name these two times.
+  static constexpr Nanos memory_remembered_for = std::chrono::minutes(1);
+  /// A client may have a whole server for a shorter time, as for an import.
+  static constexpr Nanos dominant_after = std::chrono::seconds(30);
+
+  /// The memory budget is spent, or a connection has just been closed for it.
+  void note_memory_spent(std::span<const api::ClientUsage> clients, Nanos now);
+  /// `load`: the share of the time in which the server was busy, from 0 to 1.
+  void note_load(std::span<const api::ClientUsage> clients, double load, Nanos now);
+
+  /// Leaves the budget and the limited clients to the caller.
+  api::ClientPressure pressure(Nanos now) const;
+
+ private:
+  std::optional<Nanos> spent_at_;
+  api::ClientUsage largest_holder_;
+  api::ClientUsage dominant_;  ///< Has no name if no client dominates.
+  Nanos dominant_since_{};
+};
+
+}  // namespace conclave::daemon
