@@ -31,6 +31,17 @@ await browse({ acceptDownloads: true }, async (page, open) => {
   await open('#/operations');
   const settings = page.locator('h3:text-is("max_query_time") + dl');
   await settings.filter({ hasText: /5m0s.*10m0s.*10m0s/s }).waitFor();
+  const own = page.getByRole('row', { name: /^127\.0\.0\.1 / });
+  await page.getByLabel('Sort by').selectOption('requests');
+  await own.getByRole('button', { name: 'Limit' }).click();
+  await page.getByLabel('Percent of one core').fill('100');
+  await confirm('Limit');
+  await page.getByText('127.0.0.1 is limited to 100% of a core until').waitFor();
+  await press('Lift the limit');
+  await confirm('Lift the limit');
+  await page.getByText('127.0.0.1 is limited').waitFor({ state: 'hidden' });
+  assert.deepEqual((await read('/v1/operator/clients')).Limits, []);
+
   const snapshot = await saved('Download a snapshot');
   await put('/v1/kv/deploy/current', 'after the snapshot');
   await choose(snapshot);

@@ -370,3 +370,27 @@ export interface VerificationReport {
   AgeSeconds: number;
   NextAt: string;
 }
+
+export interface ClientCounts {
+  CPUSeconds: number;
+  Requests: number;
+  ReceivedBytes: number;
+  SentBytes: number;
+  Writes: number;
+  WrittenBytes: number;
+}
+
+export interface ClientReport {
+  Clients: {
+    Name: string;
+    Description?: string;
+    PerSecond: ClientCounts;
+    Total: ClientCounts;
+    Connections: number;
+    Watches: number;
+    MemoryBytes: number;
+  }[];
+  More: boolean;
+  Limits: { Client: string; CPU: number; Until: string }[];
+  Unanswered: { Node: string; Error: string }[];
+}

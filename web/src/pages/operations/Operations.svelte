@@ -5,6 +5,7 @@
   import Heading from '../../parts/Heading.svelte';
   import { t } from '../../texts/text.svelte';
   import Autopilot from './Autopilot.svelte';
+  import Clients from './Clients.svelte';
   import Leadership from './Leadership.svelte';
   import Members from './Members.svelte';
   import Settings from './Settings.svelte';
@@ -22,6 +23,7 @@
   <Leadership {autopilot} />
   <Snapshots />
 </div>
+<Clients />
 <Settings />
 <Autopilot />
 
