@@ -82,7 +82,6 @@ class Permissions {
 
  private:
   Permissions(std::vector<RolePermission> permissions, bool is_root);
-  bool covers(const ReadRows& rows, const RequestOp& op) const;
 
   std::vector<RolePermission> permissions_;  ///< Sorted by key.
   bool is_root_;
