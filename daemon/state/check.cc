@@ -6,6 +6,7 @@
 
 #include "base/core/text.h"
 #include "daemon/state/node.h"
+#include "daemon/state/service.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/services.h"
 
@@ -39,11 +40,20 @@ void bump_services_of_check(Step& step, const api::HealthCheck& check) {
   }
 }
 
+/// Wakes the services that showed the check before it changed. Its service's name may be out of
+/// date, because checks follow the renaming of their instance in steps.
+void bump_former_services(Step& step, const api::HealthCheck& check) {
+  if (check.service_id.empty() || !step.has_bounded_steps())
+    return bump_services_of_check(step, check);
+  bump_or_end_service(step, check.service_name);
+  if (const auto service = find_service(step.rows(), check.node, check.service_id))
+    step.bump_service(service->service);
+}
+
 void touch_checks(Step& step, const api::HealthCheck& check) {
   step.meta().checks_index = step.revision();
   step.touch(TopicKind::checks);
   step.bump_node(check.node);
-  bump_services_of_check(step, check);
 }
 
 }  // namespace
@@ -69,9 +79,12 @@ std::string ensure_check(Step& step, const api::HealthCheck& wanted) {
   step.put_object(TopicKind::checks, check.node, check_key(check.node, check.check_id),
                   api::encode_record(check));
   touch_checks(step, check);
+  bump_services_of_check(step, check);
   // Who saw the check on another instance has to see that it is gone from there.
-  if (before && !equal_ignoring_case(before->service_id, check.service_id)) {
-    bump_services_of_check(step, *before);
+  const bool is_renamed = before && step.has_bounded_steps() &&
+                          !equal_ignoring_case(before->service_name, check.service_name);
+  if (is_renamed || (before && !equal_ignoring_case(before->service_id, check.service_id))) {
+    bump_former_services(step, *before);
   }
   if (check.status == "critical") {
     step.pending().push_back({.kind = RemovalKind::check_sessions,
@@ -86,6 +99,7 @@ void erase_check(Step& step, const api::HealthCheck& check) {
   for (const std::string& key : check_index_keys(check)) step.erase_index(key);
   step.erase_object(TopicKind::checks, check.node, check_key(check.node, check.check_id));
   touch_checks(step, check);
+  bump_former_services(step, check);
 }
 
 }  // namespace conclave::daemon

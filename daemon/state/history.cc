@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "daemon/state/backup.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/commands.h"
 #include "daemon/state/removal.h"
 #include "daemon/tables/history/retention.h"
@@ -92,12 +93,15 @@ void purge_values(Step& step, Removal removal) {
   std::string next = is_at_retained ? "" : moved;
   std::vector<Purged> purged;
   std::size_t visited = 0;
+  std::size_t bytes = 0;
   const auto collect = [&](std::string_view key, std::string_view row) {
-    if (visited == command_rows_max || purged.size() == removal_slice) {
+    if (visited == command_rows_max || purged.size() == removal_slice ||
+        bytes > command_bytes_max) {
       next = key;
       return false;
     }
     ++visited;
+    if (step.counts_bytes()) bytes += row.size();
     const auto change = decode_row<ChangeRow>(row);
     const std::uint64_t revision =
         change_revision(key.substr(key.size() - change_key(0, 0).size()));
@@ -107,7 +111,7 @@ void purge_values(Step& step, Removal removal) {
     return true;
   };
   step.rows().scan_prefix_from(table, std::max(table, removal.cursor), collect);
-  step.note_read(visited);
+  step.note_read(visited + bytes / bytes_per_row);
   for (const Purged& one : purged) put_purged(step, one, is_at_retained);
   if (next.empty()) return;
   removal.cursor = std::move(next);

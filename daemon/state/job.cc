@@ -23,11 +23,11 @@ Outcome apply(const ContinueJob& command, const ApplyTime& time, Rows& rows, Cha
 
   step.pending() = std::move(job->removals);
   run_removals(step);
-  if (step.pending().empty()) {
+  job->removals = step.take_unfinished();
+  if (job->removals.empty()) {
     step.erase(key);
   } else {
     // Under its own id, which the client's proposer knows.
-    job->removals = std::exchange(step.pending(), {});
     step.put_record(key, *job);
     outcome.job = job->id;
   }

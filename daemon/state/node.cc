@@ -1,11 +1,13 @@
 #include "daemon/state/node.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "base/core/text.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/key.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
@@ -80,12 +82,24 @@ void erase_node(Step& step, const api::Node& node) {
 }
 
 void bump_services_of_node(Step& step, const std::string& node) {
+  if (step.begin_raising(node))
+    bump_more_services(step, {.kind = RemovalKind::node_services, .name = node});
+}
+
+void bump_more_services(Step& step, Removal work) {
+  const std::string all = name_key(Table::services, work.name);
+  const std::string from = std::max(all, std::exchange(work.cursor, {}));
   std::set<std::string> names;
-  visit_node_services(step.rows(), node, [&](const api::NodeService& service) {
-    names.insert(to_lower_ascii(service.service));
-    return true;
+  step.rows().scan_prefix_from(all, from, [&](std::string_view key, std::string_view row) {
+    if (step.take_dependent(1, row.size())) {
+      names.insert(to_lower_ascii(decode_row<api::NodeService>(row).service));
+    } else {
+      work.cursor = key;
+    }
+    return work.cursor.empty();
   });
   for (const std::string& name : names) step.bump_service(name);
+  if (!work.cursor.empty()) step.defer(std::move(work));
 }
 
 }  // namespace conclave::daemon

@@ -18,8 +18,11 @@ std::string ensure_node(Step& step, const api::Node& wanted);
 void erase_node(Step& step, const api::Node& node);
 
 /// A change of the node or of a node-level check concerns every service that runs there: their
-/// health answers show both.
+/// health answers show both. It raises their indexes once per command, and defers those that do not
+/// fit.
 void bump_services_of_node(Step& step, const std::string& node);
+/// Continues with a RemovalKind::node_services.
+void bump_more_services(Step& step, Removal work);
 
 /// Removes the node's coordinate, if it has one. coordinate.cc
 void erase_coordinate(Step& step, const std::string& node);

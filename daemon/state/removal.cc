@@ -1,10 +1,12 @@
 #include "daemon/state/removal.h"
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "daemon/state/check.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/history.h"
 #include "daemon/state/kv.h"
 #include "daemon/state/locks/lock.h"
@@ -15,6 +17,7 @@
 #include "daemon/state/service.h"
 #include "daemon/state/session.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/prepared_queries.h"
@@ -27,6 +30,13 @@ namespace {
 
 /// Objects taken at a time: a scan's visitor must not change rows.
 constexpr std::size_t slice = removal_slice;
+/// A slice of keys ends after this many bytes, if the step counts them.
+constexpr std::size_t slice_bytes_max = 512 << 10;
+
+/// Whether a removal must come back after it has found that many objects.
+bool may_have_more(const Step& step, std::size_t found) {
+  return found == slice || (found > 1 && step.counts_bytes());
+}
 
 // Each function removes a slice, or puts smaller removals on top of the unfinished one.
 
@@ -39,18 +49,23 @@ void remove_key_tree(Step& step, Removal removal) {
   std::vector<Found> found;
   std::string next;
   std::size_t visited = 0;
+  std::size_t bytes = 0;
+  // The keys that share only the shortened part of a long prefix count too.
+  const std::string_view prefix =
+      std::string_view(removal.name).substr(0, step.counts_bytes() ? tail_bytes_max : SIZE_MAX);
   visit_kv_rows(
-      step.rows(), removal.name, removal.cursor,
-      [&](std::string_view row_key, const KvView& entry) {
-        if (++visited > command_rows_max || found.size() == slice) {
+      step.rows(), prefix, removal.cursor, [&](std::string_view row_key, const KvView& entry) {
+        if (++visited > command_rows_max || found.size() == slice || bytes > slice_bytes_max) {
           next = row_key;
           return false;
         }
-        if (entry.modify_index <= removal.begun) {
+        if (step.counts_bytes()) bytes += entry.key.size() + entry.value.size();
+        if (entry.modify_index <= removal.begun && entry.key.starts_with(removal.name)) {
           found.push_back({std::string(entry.key), std::string(entry.session), entry.end_ms});
         }
         return true;
       });
+  if (step.counts_bytes()) step.note_read(visited + bytes / bytes_per_row);
   if (!next.empty()) {
     removal.cursor = next;
     step.pending().push_back(std::move(removal));
@@ -67,8 +82,9 @@ void remove_session_keys(Step& step, Removal removal) {
                        keys.push_back(row.key);
                        return keys.size() < slice;
                      });
-  if (keys.size() == slice) step.pending().push_back(removal);
+  if (may_have_more(step, keys.size())) step.pending().push_back(removal);
   for (const std::string& key : keys) {
+    if (step.must_stop()) return;
     if (removal.behavior == "delete") {
       erase_entry(step, key, removal.name, find_kv(step.rows(), key)->end_ms);
     } else {
@@ -84,14 +100,18 @@ void remove_session_queries(Step& step, Removal removal) {
     ids.push_back(ref.id);
     return ids.size() < slice;
   });
-  if (ids.size() == slice) step.pending().push_back(std::move(removal));
+  if (may_have_more(step, ids.size())) step.pending().push_back(std::move(removal));
   for (const std::string& id : ids) {
+    if (step.must_stop()) return;
     if (const auto query = find_query(step.rows(), id)) erase_query(step, *query);
   }
 }
 
 void remove_sessions(Step& step, const std::vector<std::string>& ids) {
-  for (const std::string& id : ids) end_session(step, id);
+  for (const std::string& id : ids) {
+    if (step.must_stop()) return;
+    end_session(step, id);
+  }
 }
 
 void remove_check_sessions(Step& step, Removal removal) {
@@ -101,7 +121,7 @@ void remove_check_sessions(Step& step, Removal removal) {
     if (session && session->create_index <= removal.begun) ids.push_back(ref.id);
     return ids.size() < slice;
   });
-  if (ids.size() == slice) step.pending().push_back(std::move(removal));
+  if (may_have_more(step, ids.size())) step.pending().push_back(std::move(removal));
   remove_sessions(step, ids);
 }
 
@@ -208,6 +228,10 @@ void run_one(Step& step, Removal removal) {
       return remove_service(step, std::move(removal));
     case RemovalKind::node:
       return remove_node(step, std::move(removal));
+    case RemovalKind::node_services:
+      return bump_more_services(step, std::move(removal));
+    case RemovalKind::service_checks:
+      return update_checks(step, std::move(removal));
     case RemovalKind::historical_values:
     case RemovalKind::history_of_key:
       return purge_values(step, std::move(removal));

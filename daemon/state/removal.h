@@ -4,8 +4,8 @@
 /// hold. Each is a Removal on the step's stack; it may put smaller ones on top of itself. What does
 /// not fit into one command's row limit stays on the stack and becomes a job.
 ///
-/// A node-level check is the exception from the limit: its change raises the index of every service
-/// on its node at once.
+/// Below bounded_steps_level the limit ignores the size of rows, and the change of a node or of an
+/// instance adapts all that depends on it at once.
 
 #include <cstdint>
 #include <vector>

@@ -1,5 +1,6 @@
 #include "daemon/state/service.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -7,6 +8,8 @@
 #include "base/core/text.h"
 #include "daemon/state/check.h"
 #include "daemon/tables/checks.h"
+#include "daemon/tables/key.h"
+#include "daemon/tables/row.h"
 #include "daemon/tables/services.h"
 
 namespace conclave::daemon {
@@ -21,31 +24,49 @@ void touch_services(Step& step, const std::string& node) {
 /// Takes an instance off its name; the last one takes the name's index with it.
 void leave_name(Step& step, const std::string& node, const api::NodeService& service) {
   step.erase_index(service_by_name_key(service.service, node, service.id));
+  bump_or_end_service(step, service.service);
+}
+
+/// A check with its change and its indexes takes about as long as this many services of a node.
+constexpr std::size_t dependent_rows_per_check = 8;
+
+}  // namespace
+
+void bump_or_end_service(Step& step, const std::string& service) {
   bool has_instances = false;
-  visit_instances(step.rows(), service.service, [&](const ServiceRef&) {
+  visit_instances(step.rows(), service, [&](const ServiceRef&) {
     has_instances = true;
     return false;
   });
   if (has_instances) {
-    step.bump_service(service.service);
+    step.bump_service(service);
   } else {
-    step.service_extinct(service.service);
+    step.service_extinct(service);
   }
 }
 
-void update_checks(Step& step, const std::string& node, const std::string& service_id) {
+void update_checks(Step& step, Removal work) {
+  const std::string all = name_key(Table::checks_by_service, work.name, work.second);
+  const std::string from = std::max(all, std::exchange(work.cursor, {}));
+  const std::size_t service_bytes =
+      step.rows().get(service_key(work.name, work.second)).value_or("").size();
   std::vector<api::HealthCheck> checks;
-  visit_service_checks(step.rows(), node, service_id, [&](const api::HealthCheck& check) {
-    checks.push_back(check);
-    return true;
+  step.rows().scan_prefix_from(all, from, [&](std::string_view key, std::string_view ref) {
+    const auto row = step.rows().get(check_key(work.name, decode_row<CheckRef>(ref).id));
+    CONCLAVE_ASSERT_WHY(row.has_value(), "an index row leads to a check");
+    if (step.take_dependent(dependent_rows_per_check, row->size() + service_bytes)) {
+      checks.push_back(decode_row<api::HealthCheck>(*row));
+    } else {
+      work.cursor = key;
+    }
+    return work.cursor.empty();
   });
   for (const api::HealthCheck& check : checks) {
     const std::string error = ensure_check(step, check);
     CONCLAVE_ASSERT_WHY(error.empty(), "the instance is registered");
   }
+  if (!work.cursor.empty()) step.defer(std::move(work));
 }
-
-}  // namespace
 
 void ensure_service(Step& step, const std::string& node, const api::NodeService& wanted) {
   const auto before = find_service(step.rows(), node, wanted.id);
@@ -66,7 +87,7 @@ void ensure_service(Step& step, const std::string& node, const api::NodeService&
   touch_services(step, node);
   step.bump_service(service.service);
   if (before && (before->service != service.service || before->tags != service.tags)) {
-    update_checks(step, node, service.id);
+    update_checks(step, {.kind = RemovalKind::service_checks, .name = node, .second = service.id});
   }
 }
 

@@ -10,8 +10,13 @@
 namespace conclave::daemon {
 
 /// Creates or changes an instance on a registered node; the same as before changes nothing. Checks
-/// that are bound to it follow a change of its name or tags.
+/// that are bound to it follow a change of its name or tags. Those that do not fit are deferred.
 void ensure_service(Step& step, const std::string& node, const api::NodeService& wanted);
+/// Continues with a RemovalKind::service_checks.
+void update_checks(Step& step, Removal work);
+
+/// Raises the index of a service that may have lost its last instance.
+void bump_or_end_service(Step& step, const std::string& service);
 
 /// Removes an instance whose checks are gone already.
 void erase_service(Step& step, const std::string& node, const api::NodeService& service);

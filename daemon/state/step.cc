@@ -1,9 +1,11 @@
 #include "daemon/state/step.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/core/text.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/trimming.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/history/legacy_changes.h"
@@ -47,7 +49,7 @@ Step::Step(Rows& rows, const ApplyTime& time)
 
 void Step::put(std::string_view key, std::string_view row) {
   rows_.put(key, row);
-  ++rows_touched_;
+  rows_touched_ += 1 + (counts_bytes() ? row.size() / bytes_per_row : 0);
   changed_ = true;
 }
 
@@ -142,6 +144,7 @@ void Step::record_change(ChangeRow change) {
   }
   rows_.put(key, row);
   rows_touched_ += 2;  // this one, and sooner or later the one that is trimmed for it
+  if (counts_bytes()) rows_touched_ += std::max(row.size(), change.old_row.size()) / bytes_per_row;
   if (const auto indexed = keeps_history() ? index_row(change, next_change()) : std::nullopt) {
     rows_.put(key_version_key(change.op, change.key, revision()), api::encode_record(*indexed));
     rows_touched_ += 2;
@@ -169,6 +172,21 @@ void Step::bump_node(std::string_view node) {
   put_record(key, IndexRow{revision()});
   bumped_.insert(std::move(key));
   touch(TopicKind::node, to_lower_ascii(node));
+}
+
+bool Step::begin_raising(std::string_view node) {
+  return raised_nodes_.insert(to_lower_ascii(node)).second;
+}
+
+bool Step::take_dependent(std::size_t rows, std::size_t bytes) {
+  if (has_bounded_steps() && dependent_rows_ >= dependent_rows_max) return false;
+  dependent_rows_ += rows + bytes / bytes_per_row;
+  return true;
+}
+
+std::vector<Removal> Step::take_unfinished() {
+  std::ranges::move(std::exchange(deferred_, {}), std::back_inserter(pending_));
+  return std::exchange(pending_, {});
 }
 
 void Step::service_extinct(std::string_view service) {
@@ -205,8 +223,8 @@ bool Step::trim_history(std::uint64_t bytes) {
 }
 
 void Step::keep_job(Outcome& outcome) {
-  if (pending_.empty()) return;
-  const JobRow job{.id = revision(), .removals = std::move(pending_)};
+  if (pending_.empty() && deferred_.empty()) return;
+  const JobRow job{.id = revision(), .removals = take_unfinished()};
   put_record(job_key(job.id), job);
   outcome.job = job.id;
 }

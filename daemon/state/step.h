@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "api/model/history.h"
@@ -25,6 +26,9 @@ namespace conclave::daemon {
 
 /// Removals take at most this many objects at a time.
 inline constexpr std::size_t removal_slice = 64;
+/// From bounded_steps_level on, a command adapts at most this many rows to the change of a node or
+/// an instance. A row counts once more for each KiB.
+inline constexpr std::size_t dependent_rows_max = 1024;
 
 class Step {
  public:
@@ -87,6 +91,22 @@ class Step {
   /// Removals to be done before the command ends, from the back; what does not fit becomes a job.
   std::vector<Removal>& pending() { return pending_; }
 
+  bool has_bounded_steps() const { return meta_.feature_level >= bounded_steps_level; }
+  /// A transaction is refused if its removals do not fit, so only their rows count.
+  void begin_transaction() { is_transaction_ = true; }
+  /// Whether each KiB counts as a row, so that a removal may end in the middle of a slice.
+  bool counts_bytes() const { return has_bounded_steps() && !is_transaction_; }
+  bool must_stop() const { return counts_bytes() && !has_room(); }
+
+  /// True the first time that this command asks: the node's services are still to be raised.
+  bool begin_raising(std::string_view node);
+  /// Counts the rows toward dependent_rows_max. False: that limit had been reached already.
+  bool take_dependent(std::size_t rows, std::size_t bytes);
+  /// Leaves work to the command's job. Unlike a pending removal, it may follow a transaction.
+  void defer(Removal work) { deferred_.push_back(std::move(work)); }
+  /// Takes what is pending or deferred, for a job.
+  std::vector<Removal> take_unfinished();
+
   /// What TrimHistory asks for. False: it stopped at its limit.
   bool trim_history(std::uint64_t bytes);
 
@@ -118,6 +138,10 @@ class Step {
   std::optional<api::HistoryConfig> history_;  ///< Read when it is first needed.
   ChangeSet changes_;
   std::vector<Removal> pending_;
+  std::vector<Removal> deferred_;
+  std::set<std::string> raised_nodes_;
+  std::size_t dependent_rows_ = 0;
+  bool is_transaction_ = false;
   std::set<std::string, std::less<>> bumped_;  ///< Index rows that have this revision already.
   std::size_t rows_touched_ = 0;
   std::uint64_t versions_added_ = 0;

@@ -197,6 +197,7 @@ Outcome apply(const Txn& txn, const ApplyTime& time, Rows& rows, ChangeSet& chan
                        !rows.get(mirrors_key());
   if (!is_sure) overlay.emplace(rows);
   Step step(overlay ? *overlay : rows, time);
+  step.begin_transaction();
   Collector collector;
   visit_in_order(
       txn,

@@ -26,12 +26,14 @@ enum class RemovalKind : std::uint8_t {
   revived_tasks = 12,   ///< No removal: dead letters of the queue `name` that are tried again.
   historical_values = 13,  ///< Values in the history of the keys below the prefix `name`.
   history_of_key = 14,     ///< The same of the one key `name`.
+  node_services = 16,      ///< No removal: raises the indexes of the services on node `name`.
+  service_checks = 17,     ///< No removal: checks copy name and tags of the instance `second`.
 };
 
 }  // namespace conclave::daemon
 
 template <>
-inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::RemovalKind> = 15;
+inline constexpr std::uint64_t conclave::api::enum_end<conclave::daemon::RemovalKind> = 18;
 
 namespace conclave::daemon {
 
@@ -42,7 +44,7 @@ struct Removal {
   std::string name;
   std::string second;
   std::uint64_t begun = 0;
-  std::string cursor;          ///< key_tree, past_*: row key at which to go on.
+  std::string cursor;          ///< Row key at which to go on, for the kinds that need one.
   std::string behavior;        ///< session_keys: the session's.
   std::uint64_t until_ms = 0;  ///< session_keys: end of the lock-delay, 0 = none; overdue.
 
