@@ -28,6 +28,7 @@
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/etcd/auth.h"
+#include "daemon/tables/etcd/compare_scans.h"
 #include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/etcd/leases.h"
 #include "daemon/tables/history/catalog_versions.h"

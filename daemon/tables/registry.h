@@ -105,7 +105,7 @@ namespace conclave::daemon {
   TABLE(0xD3, znode_owners,        "Index",              known, kept,    zookeeper::EphemeralRow) \
   TABLE(0xD4, znodes,              "Znode",              known, kept,    zookeeper::NodeRow)      \
   TABLE(0xD5, znode_data,          "ZnodeData",          known, kept,    zookeeper::NodeData)     \
-  TABLE(0xE0, etcd_pending,        "EtcdState",             scan,  kept,    etcd::PendingDeletions)\
+  TABLE(0xE0, etcd_pending,        "EtcdState",             scan,  kept,    etcd::PendingWrites)  \
   TABLE(0xE1, etcd_urls,           "EtcdState",             scan,  present, etcd::ServerUrl)      \
   TABLE(0xE2, etcd_users,          "EtcdUser",              scan,  kept,    etcd::UserRow)        \
   TABLE(0xE3, etcd_roles,          "EtcdRole",              scan,  kept,    etcd::RoleRow)        \
@@ -114,6 +114,8 @@ namespace conclave::daemon {
   TABLE(0xE6, etcd_keys,           "EtcdKey",               known, kept,    etcd::KeyHead)        \
   TABLE(0xE7, etcd_deleted,        "Index",                 known, kept,    etcd::KeyHead)        \
   TABLE(0xE8, etcd_versions,       "Index",                 known, kept,    etcd::VersionMark)    \
+  TABLE(0xE9, etcd_compare_scans,  "EtcdState",             scan,  dropped, etcd::CompareScan)    \
+  TABLE(0xEA, etcd_reservation,    "EtcdState",             scan,  dropped, etcd::Reservation)    \
   /* The last table of all: LMDB fills pages only at the end of a database. */                    \
   TABLE(0xFE, etcd_log,            "EtcdVersion",           known, kept,    etcd::LogEntry)
 

@@ -10,7 +10,10 @@
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/request/authorization/command_permissions.h"
+#include "daemon/request/authorization/permissions.h"
+#include "daemon/request/path.h"
 #include "daemon/request/write.h"
+#include "daemon/state/command_cost.h"
 #include "daemon/state/etcd/changes.h"
 
 namespace conclave::daemon::etcd {
@@ -18,6 +21,7 @@ namespace {
 
 constexpr Nanos busy_wait_max = std::chrono::minutes(1);
 constexpr Nanos busy_poll_interval = std::chrono::milliseconds(10);
+constexpr int large_change_polls = 3;
 
 void note_acknowledged(ServerStatus& facts, std::int64_t revision) {
   std::int64_t told = facts.acknowledged_revision;
@@ -25,12 +29,23 @@ void note_acknowledged(ServerStatus& facts, std::int64_t revision) {
   }
 }
 
-/// False if the deadline has passed.
-Task<bool> await_pending_delete(Keyspace* keyspace, Nanos deadline) {
-  do {
-    if (keyspace->context.clock.boot_now() >= deadline) co_return false;
+/// Whether the command may take several steps.
+bool is_large(Keyspace& keyspace, const Command& command) {
+  if (std::holds_alternative<EtcdImport>(body_as<EtcdCommand>(command.body)->change)) return false;
+  return expected_rows(command, whole_state(keyspace.context).rows()) >= command_rows_max;
+}
+
+/// Waits until no revision is pending. A large change waits longer, so that the small ones that
+/// have waited get in before it holds them up again. False if the deadline has passed.
+Task<bool> await_writable(Keyspace* keyspace, const Client* client, bool is_large, Nanos deadline) {
+  const int polls_needed = is_large ? large_change_polls : 1;
+  for (int free_polls = 0; free_polls < polls_needed;) {
+    const Nanos now = keyspace->context.clock.boot_now();
+    if (now >= deadline) co_return false;
+    if (!client->requester.cancellation.check(now)) break;
     co_await sleep_for(keyspace->context.loop, busy_poll_interval);
-  } while (keyspace->summary().pending_revision != 0);
+    free_polls = keyspace->summary().pending_revision == 0 ? free_polls + 1 : 0;
+  }
   co_return true;
 }
 
@@ -51,10 +66,22 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
   }
   if (keyspace->facts.awaits_upgrade)
     co_return api::fail_call(GrpcCode::failed_precondition, std::string(upgrade_needed));
-  for (Nanos deadline{};;) {
-    auto outcome =
-        co_await commit(&keyspace->context, &client->requester,
-                        {.body = EtcdCommand{*change, *caller}}, {.is_authorized = true});
+  Command command{.body = EtcdCommand{*change, *caller}};
+  const bool is_large_change = is_large(*keyspace, command);
+  Nanos deadline{};
+  for (bool must_wait = is_large_change, is_first = true;; is_first = false) {
+    if (must_wait) {
+      if (deadline == Nanos{}) deadline = keyspace->context.clock.boot_now() + busy_wait_max;
+      if (!co_await await_writable(keyspace, client, is_large_change, deadline))
+        co_return fail_with(EtcdError::busy);
+    }
+    if (must_wait || !is_first) {
+      const auto turn = co_await await_turn(&keyspace->context, &client->requester);
+      if (!turn) co_return std::unexpected(status_of(turn.error()));
+    }
+    if (!is_first) command.body = EtcdCommand{*change, *caller};
+    auto outcome = co_await commit(&keyspace->context, &client->requester,
+                                   std::exchange(command, Command()), {.is_authorized = true});
     if (!outcome) co_return std::unexpected(status_of(outcome.error()));
     if (outcome->etcd.fault == EtcdError::none) {
       if (audit != nullptr && audit->revision != 0)
@@ -62,10 +89,10 @@ Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client
       note_acknowledged(keyspace->facts, outcome->etcd.revision);
       co_return std::move(*outcome);
     }
-    if (deadline == Nanos{}) deadline = keyspace->context.clock.boot_now() + busy_wait_max;
-    if (outcome->etcd.fault != EtcdError::busy ||
-        !co_await await_pending_delete(keyspace, deadline))
-      co_return fail_with(outcome->etcd.fault);
+    if (outcome->etcd.fault != EtcdError::busy) co_return fail_with(outcome->etcd.fault);
+    // The compares have made progress (daemon/state/etcd/compares.h), and go on at once.
+    must_wait = !outcome->done;
+    if (outcome->done) deadline = {};
   }
 }
 

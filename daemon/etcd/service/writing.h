@@ -8,8 +8,9 @@
 namespace conclave::daemon::etcd {
 
 /// Checks the client's permissions and commits. An EtcdError in the outcome fails the call. While a
-/// large delete is pending, it waits for up to a minute. This server may not have applied the
-/// change yet. `change` must live until the task ends.
+/// large write is pending, it waits for up to a minute. It proposes a transaction again until its
+/// compares are decided. This server may not have applied the change yet. `change` must live until
+/// the task ends.
 Task<GrpcResult<Outcome>> commit_change(Keyspace* keyspace, const Client* client,
                                         const EtcdChange* change);
 /// Like commit_change(), but then waits until this server has applied the change.

@@ -21,6 +21,7 @@
 #include "daemon/tables/consul_records.h"
 #include "daemon/tables/deadlines.h"
 #include "daemon/tables/etcd/auth.h"
+#include "daemon/tables/etcd/compare_scans.h"
 #include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/etcd/leases.h"
 #include "daemon/tables/history/catalog_versions.h"
@@ -98,7 +99,9 @@ struct RowRules {
   // The etcd keyspace has permissions of its own (daemon/etcd/service/authorization.h).
   bool may_see(Stored<etcd::Summary>) const { return false; }
   bool may_see(Stored<etcd::AuthState>) const { return false; }
-  bool may_see(Stored<etcd::PendingDeletions>) const { return false; }
+  bool may_see(Stored<etcd::PendingWrites>) const { return false; }
+  bool may_see(Stored<etcd::CompareScan>) const { return false; }
+  bool may_see(Stored<etcd::Reservation>) const { return false; }
   bool may_see(Stored<etcd::ServerUrl>) const { return false; }
   bool may_see(Stored<etcd::UserRow>) const { return false; }
   bool may_see(Stored<etcd::RoleRow>) const { return false; }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "daemon/state/commands.h"
+#include "daemon/state/etcd/revision.h"
 #include "daemon/state/step.h"
 
 namespace conclave::daemon::etcd {
@@ -31,7 +32,7 @@ EtcdError apply_change(Writer& writer, const EtcdAdvertise& change, Outcome&) {
 Outcome run_command(const ApplyTime& time, Rows& rows, ChangeSet& changes,
                     FunctionRef<EtcdError(Writer&, Outcome&)> work) {
   Step step(rows, time);
-  Writer writer(rows, time, step.revision(), changes);
+  Writer writer(rows, time, step.revision(), step.meta().feature_level, changes);
   Outcome outcome;
   outcome.etcd.fault = work(writer, outcome);
   // The outcome of a job's first command is passed on when its last one is applied.
@@ -76,7 +77,7 @@ bool permits(const Permissions& permissions, const ReadRows& rows, const EtcdCha
 
 Outcome continue_pending(const ApplyTime& time, Rows& rows, ChangeSet& changes) {
   return run_command(time, rows, changes, [](Writer& writer, Outcome& outcome) {
-    delete_pending(writer, outcome);
+    RevisionWriter(writer).resume(outcome);
     return EtcdError::none;
   });
 }

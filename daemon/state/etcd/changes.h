@@ -2,9 +2,10 @@
 
 /// What each command on the etcd keyspace does. Every check comes before the first write.
 ///
-/// A revision that deletes more than slice_keys_max keys stays *pending*: ContinueJob commands
+/// A revision that is too large for one command stays *pending* (revision.h): ContinueJob commands
 /// write the rest of it, so that no command holds up the server. Until the last of them, readers
-/// see the state before it, and other writes of keys are refused as `busy`.
+/// see the state before it, and other writes of keys are refused as `busy`. Compares of large
+/// ranges take several commands too, but hold up no other write (compares.h).
 
 #include <cstdint>
 
@@ -30,7 +31,6 @@ EtcdError apply_change(Writer& writer, const EtcdSweep& sweep, Outcome& outcome)
 EtcdError apply_change(Writer& writer, const EtcdGrant& grant, Outcome& outcome);
 EtcdError apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcome);
 EtcdError apply_change(Writer& writer, const EtcdRenew& renew, Outcome& outcome);
-void delete_pending(Writer& writer, Outcome& outcome);
 // auth_changes.cc
 EtcdError apply_change(Writer& writer, const EtcdAuthChange& change, Outcome& outcome);
 // import.cc

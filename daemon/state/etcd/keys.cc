@@ -5,9 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "daemon/state/etcd/compares.h"
+#include "daemon/state/etcd/revision.h"
 #include "daemon/tables/etcd/txn_plan.h"
 #include "daemon/tables/etcd/versions.h"
-#include "daemon/tables/row.h"
 
 namespace conclave::daemon::etcd {
 namespace {
@@ -17,100 +18,28 @@ EtcdError check_writable(const Summary& summary) {
   return summary.pending_revision != 0 ? EtcdError::busy : EtcdError::none;
 }
 
-void put_version(Writer& writer, Place place, const PutRequest& put) {
-  const auto before = writer.find(put.key);
-  std::string kept_value;
-  if (put.ignore_value) {
-    with_entry(writer.rows(), before->latest,
-               [&](const LogEntry& entry) { kept_value = entry.value; });
-  }
-  writer.write(place,
-               {.key = put.key,
-                .create_revision = before ? before->create_revision : place.revision,
-                .version = before ? before->version + 1 : 1,
-                .value = put.ignore_value ? kept_value : put.value,
-                .lease = put.ignore_lease ? before->lease : put.lease},
-               before);
-}
-
-/// Deletes at most `room` keys, and subtracts them. True: none are left.
-bool delete_slice(Writer& writer, std::int64_t revision, Deletion& deletion, std::size_t& room) {
-  std::vector<std::string> keys;
-  bool is_complete = true;
-  const auto take = [&](std::string_view key) {
-    is_complete = keys.size() < room;
-    if (is_complete) keys.emplace_back(key);
-    return is_complete;
-  };
-  if (deletion.lease != 0) {
-    visit_leased_keys(writer.rows(), deletion.lease, take);
-  } else {
-    visit_heads(writer.rows(), Table::etcd_keys, interval_of(deletion),
-                [&](std::string_view key, const KeyHead&) { return take(key); });
-  }
-  for (const std::string& key : keys)
-    writer.write({revision, deletion.next_sub++}, {.key = key}, writer.find(key));
-  room -= keys.size();
-  if (is_complete && deletion.lease != 0) writer.erase_lease(deletion.lease);
-  return is_complete;
-}
-
-/// Completes the revision that is being written, or leaves it pending. `has_written`: it has
-/// entries already. Outcome::done says whether it has any in the end.
-void complete_revision(Writer& writer, std::vector<Deletion> deletions, bool has_written,
-                       Outcome& outcome) {
-  Summary& summary = writer.summary();
-  const std::int64_t revision = summary.present().revision;
-  std::size_t room = slice_keys_max;
-  auto next = deletions.begin();
-  while (next != deletions.end() && delete_slice(writer, revision, *next, room)) ++next;
-  outcome.done = has_written || room < slice_keys_max;
-  if (next != deletions.end()) {
-    if (summary.pending_revision == 0) summary.pending_job = writer.global_revision();
-    summary.pending_revision = revision;
-    outcome.job = summary.pending_job;
-    return writer.put_record(pending_key(), PendingDeletions{{next, deletions.end()}});
-  }
-  if (outcome.done) ++summary.revision;
-  if (summary.pending_revision == 0) return;
-  writer.erase_record(pending_key());
-  summary.pending_revision = 0;
-  summary.pending_job = 0;
-  if (summary.revision == revision) return;
-  // A restore has moved the revision on meanwhile, so the entries are not where watchers look.
-  summary.compacted = summary.revision;
-  summary.history_start = summary.revision + 1;
-}
-
 }  // namespace
 
 EtcdError apply_change(Writer& writer, const EtcdTxn& txn, Outcome& outcome) {
   if (const EtcdError fault = check_writable(writer.summary()); fault != EtcdError::none)
     return fault;
-  Checked<std::string> branches = plan_txn(writer.rows(), writer.summary(), txn.request);
+  Checked<std::string> branches = writer.has_bounded_steps()
+                                      ? plan_in_steps(writer, txn.request, outcome)
+                                      : plan_txn(writer.rows(), writer.summary(), txn.request);
   if (!branches) return branches.error();
-  // No key is both put and deleted, so the deletions may come last.
-  std::vector<Deletion> deletions;
-  bool has_written = false;
+  RevisionWriter revision(writer);
   std::uint64_t number = 0;
   visit_operations(txn.request, *branches, [&](const RequestOp& op) {
-    const Place place = Place::of_operation(writer.summary().revision + 1, number++);
+    const std::uint64_t sub = Place::of_operation(0, number++).sub;
     if (op.request_put) {
-      put_version(writer, place, *op.request_put);
-      has_written = true;
+      revision.put(sub, *op.request_put);
     } else if (const auto& erase = op.request_delete_range) {
-      deletions.push_back(
-          {.key = erase->key, .range_end = erase->range_end, .next_sub = place.sub});
+      revision.erase({.key = erase->key, .range_end = erase->range_end, .next_sub = sub});
     }
   });
-  complete_revision(writer, std::move(deletions), has_written, outcome);
+  revision.finish(outcome);
   outcome.etcd.branches = std::move(*branches);
   return EtcdError::none;
-}
-
-void delete_pending(Writer& writer, Outcome& outcome) {
-  complete_revision(writer, read_row<PendingDeletions>(writer.rows(), pending_key())->deletions,
-                    true, outcome);
 }
 
 EtcdError apply_change(Writer& writer, const EtcdCompact& compact, Outcome&) {
@@ -180,7 +109,9 @@ EtcdError apply_change(Writer& writer, const EtcdRevoke& revoke, Outcome& outcom
   if (!lease || (revoke.expired_since != 0 && revoke.expired_since != lease->since))
     return EtcdError::lease_not_found;
   writer.changes().etcd_leases.push_back({lease->id, 0});
-  complete_revision(writer, {{.lease = lease->id}}, false, outcome);
+  RevisionWriter revision(writer);
+  revision.erase({.lease = lease->id});
+  revision.finish(outcome);
   lease->is_ending = outcome.job != 0;
   if (lease->is_ending) writer.put_record(lease_key(lease->id), *lease);
   return EtcdError::none;

@@ -5,10 +5,12 @@
 
 namespace conclave::daemon::etcd {
 
-Writer::Writer(Rows& rows, const ApplyTime& time, std::uint64_t global_revision, ChangeSet& changes)
+Writer::Writer(Rows& rows, const ApplyTime& time, std::uint64_t global_revision,
+               std::uint64_t feature_level, ChangeSet& changes)
     : rows_(rows),
       now_ms_(time.cluster_time_ms),
       global_revision_(global_revision),
+      feature_level_(feature_level),
       changes_(changes),
       summary_(read_summary(rows)) {}
 

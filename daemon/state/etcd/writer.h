@@ -20,19 +20,21 @@
 
 namespace conclave::daemon::etcd {
 
-/// A command deletes at most so many keys, or sweeps so many entries.
+/// A command writes at most so many keys, or sweeps so many entries.
 inline constexpr std::size_t slice_keys_max = 1024;
 
 class Writer {
  public:
   /// `global_revision`: the one that the command gets if it changes anything.
-  Writer(Rows& rows, const ApplyTime& time, std::uint64_t global_revision, ChangeSet& changes);
+  Writer(Rows& rows, const ApplyTime& time, std::uint64_t global_revision,
+         std::uint64_t feature_level, ChangeSet& changes);
 
   const ReadRows& rows() const { return rows_; }
   Summary& summary() { return summary_; }
   ChangeSet& changes() { return changes_; }
   std::uint64_t now_ms() const { return now_ms_; }
   std::uint64_t global_revision() const { return global_revision_; }
+  bool has_bounded_steps() const { return feature_level_ >= bounded_steps_level; }
 
   /// The row of a key that exists, without its view.
   std::optional<KeyHead> find(std::string_view key) const;
@@ -68,6 +70,7 @@ class Writer {
   Rows& rows_;
   const std::uint64_t now_ms_;
   const std::uint64_t global_revision_;
+  const std::uint64_t feature_level_;
   ChangeSet& changes_;
   Summary summary_;
   bool is_changed_ = false;

@@ -48,7 +48,7 @@ struct Summary {
   Place swept = {};  ///< The entries before it have erased what they replaced.
   /// A restore, an import or lack of space left no events before this revision.
   std::int64_t history_start = 0;
-  std::int64_t pending_revision = 0;  ///< Of a delete that takes several commands. 0 = none.
+  std::int64_t pending_revision = 0;  ///< Of a write that takes several commands. 0 = none.
   std::uint64_t pending_job = 0;      ///< Its id in ContinueJob.
   std::uint64_t keys = 0;
   std::uint64_t leases = 0;
@@ -159,21 +159,38 @@ struct Deletion {
   std::string range_end = {};
   std::int64_t lease = 0;  ///< Not 0: the lease and its keys, instead of a range.
   std::uint64_t next_sub = 0;
+  std::string next_row = {};  ///< The row key at which to go on. Set from feature level 9 on.
 
   static constexpr auto fields() {
     using M = Deletion;
     return api::FieldTable{api::field(1, "key", &M::key), api::field(2, "range_end", &M::range_end),
                            api::field(3, "lease", &M::lease),
-                           api::field(4, "next_sub", &M::next_sub)};
+                           api::field(4, "next_sub", &M::next_sub),
+                           api::field(5, "next_row", &M::next_row)};
   }
 };
 
-/// What remains to be done in Summary::pending_revision.
-struct PendingDeletions {
-  std::vector<Deletion> deletions = {};
+struct PendingPut {
+  std::uint64_t sub = 0;
+  PutRequest request = {};
 
   static constexpr auto fields() {
-    return api::FieldTable{api::field(1, "deletions", &PendingDeletions::deletions)};
+    using M = PendingPut;
+    return api::FieldTable{api::field(1, "sub", &M::sub), api::field(2, "request", &M::request)};
+  }
+};
+
+/// What remains to be done in Summary::pending_revision. From feature level 9 on there may be puts,
+/// and several rows with consecutive numbers.
+struct PendingWrites {
+  std::vector<Deletion> deletions = {};
+  std::vector<PendingPut> puts = {};
+
+  bool empty() const { return deletions.empty() && puts.empty(); }
+  static constexpr auto fields() {
+    using M = PendingWrites;
+    return api::FieldTable{api::field(1, "deletions", &M::deletions),
+                           api::field(2, "puts", &M::puts)};
   }
 };
 
@@ -185,7 +202,7 @@ struct ServerUrl {
 };
 
 std::string summary_key();
-std::string pending_key();
+std::string pending_key(std::uint64_t number = 0);
 std::string server_url_key(std::string_view node_id);
 std::string log_key(Place place);
 std::string live_key(std::string_view key);

@@ -1,6 +1,5 @@
 #include "daemon/tables/etcd/txn_plan.h"
 
-#include <algorithm>
 #include <compare>
 
 #include "daemon/tables/etcd/leases.h"
@@ -9,22 +8,20 @@
 namespace conclave::daemon::etcd {
 namespace {
 
-std::strong_ordering order_of(const ReadRows& rows, const Version& found, const Compare& compare) {
-  auto order = std::strong_ordering::equal;
+std::strong_ordering order_of(const KeyValueView& kv, const Compare& compare) {
   switch (compare.target) {
     case CompareTarget::version:
-      return found.version <=> compare.version;
+      return kv.version <=> compare.version;
     case CompareTarget::create:
-      return found.create_revision <=> compare.create_revision;
+      return kv.create_revision <=> compare.create_revision;
     case CompareTarget::mod:
-      return found.place.revision <=> compare.mod_revision;
+      return kv.mod_revision <=> compare.mod_revision;
     case CompareTarget::lease:
-      return found.lease <=> compare.lease;
+      return kv.lease <=> compare.lease;
     case CompareTarget::value:
-      with_entry(rows, found.place,
-                 [&](const LogEntry& entry) { order = entry.value <=> compare.value; });
+      return kv.value <=> compare.value;
   }
-  return order;
+  return std::strong_ordering::equal;
 }
 
 bool is_result(std::strong_ordering order, CompareResult result) {
@@ -41,17 +38,15 @@ bool is_result(std::strong_ordering order, CompareResult result) {
   return false;
 }
 
-/// It must hold for every key of its range. A missing key compares as zeros, and has no value.
+/// It must hold for every key of its range.
 bool holds(const ReadRows& rows, const Summary& summary, const Compare& compare) {
   bool has_keys = false;
   bool is_true = true;
   visit_versions(rows, summary, interval_of(compare), summary.present(), [&](const Version& found) {
     has_keys = true;
-    return is_true = is_result(order_of(rows, found, compare), compare.result);
+    return is_true = holds_for(compare, rows, found);
   });
-  if (has_keys) return is_true;
-  return compare.target != CompareTarget::value &&
-         is_result(order_of(rows, {}, compare), compare.result);
+  return has_keys ? is_true : holds_without_keys(compare);
 }
 
 EtcdError check_against_state(const ReadRows& rows, const Summary& summary, const RequestOp& op) {
@@ -67,14 +62,20 @@ EtcdError check_against_state(const ReadRows& rows, const Summary& summary, cons
 }
 
 EtcdError plan_into(const ReadRows& rows, const Summary& summary, const TxnRequest& txn,
-                    std::string& branches) {
-  const bool has_succeeded = std::ranges::all_of(
-      txn.compare, [&](const Compare& one) { return holds(rows, summary, one); });
+                    CompareVerdict verdict, std::string& branches) {
+  bool has_succeeded = true;
+  for (const Compare& compare : txn.compare) {
+    const std::optional<bool> is_true = verdict(compare);
+    if (!is_true) return EtcdError::busy;
+    has_succeeded = *is_true;
+    if (!has_succeeded) break;
+  }
   branches += has_succeeded ? 's' : 'f';
   for (const RequestOp& op : has_succeeded ? txn.success : txn.failure) {
-    const EtcdError fault = op.request_txn.empty()
-                                ? check_against_state(rows, summary, op)
-                                : plan_into(rows, summary, op.request_txn.front(), branches);
+    const EtcdError fault =
+        op.request_txn.empty()
+            ? check_against_state(rows, summary, op)
+            : plan_into(rows, summary, op.request_txn.front(), verdict, branches);
     if (fault != EtcdError::none) return fault;
   }
   return EtcdError::none;
@@ -94,10 +95,34 @@ void visit_branch(const TxnRequest& txn, std::string_view& branches,
 }  // namespace
 
 Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn) {
+  return plan_txn(rows, summary, txn, [&](const Compare& compare) {
+    return std::optional(holds(rows, summary, compare));
+  });
+}
+
+Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn,
+                              CompareVerdict verdict) {
   std::string branches;
-  const EtcdError fault = plan_into(rows, summary, txn, branches);
+  const EtcdError fault = plan_into(rows, summary, txn, verdict, branches);
   if (fault != EtcdError::none) return std::unexpected(fault);
   return branches;
+}
+
+bool holds_for(const Compare& compare, const KeyValueView& kv) {
+  return is_result(order_of(kv, compare), compare.result);
+}
+
+bool holds_for(const Compare& compare, const ReadRows& rows, const Version& found) {
+  if (compare.target != CompareTarget::value) return holds_for(compare, found.with_value({}));
+  bool is_true = false;
+  with_entry(rows, found.place, [&](const LogEntry& entry) {
+    is_true = holds_for(compare, found.with_value(entry.value));
+  });
+  return is_true;
+}
+
+bool holds_without_keys(const Compare& compare) {
+  return compare.target != CompareTarget::value && holds_for(compare, KeyValueView{});
 }
 
 void visit_operations(const TxnRequest& txn, std::string_view branches,

@@ -4,18 +4,32 @@
 /// before the transaction, so this is known before the first write.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "api/etcd/errors.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/etcd/keyspace.h"
+#include "daemon/tables/etcd/versions.h"
 
 namespace conclave::daemon::etcd {
 
 /// Returns the *branches*: a letter for each transaction that runs, outermost first, 's' if its
 /// compares hold and 'f' if not. Fails if an operation that would run cannot.
 Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn);
+/// Like plan_txn(), but `verdict` says whether a compare holds. If it does not know yet, the plan
+/// fails as `busy`.
+using CompareVerdict = FunctionRef<std::optional<bool>(const Compare&)>;
+Checked<std::string> plan_txn(const ReadRows& rows, const Summary& summary, const TxnRequest& txn,
+                              CompareVerdict verdict);
+
+/// Whether the compare holds for one key of its range.
+bool holds_for(const Compare& compare, const KeyValueView& kv);
+/// Like holds_for(), and reads the key's value if the compare needs it.
+bool holds_for(const Compare& compare, const ReadRows& rows, const Version& found);
+/// A missing key compares as zeros, and has no value.
+bool holds_without_keys(const Compare& compare);
 
 /// Takes the next letter of `branches`. True: the compares held.
 inline bool take_branch(std::string_view& branches) {

@@ -130,6 +130,25 @@ void visit_heads(const ReadRows& rows, Table table, const Interval& keys, HeadVi
   visit_shortened();
 }
 
+void visit_stored_heads(const ReadRows& rows, const Interval& keys, std::string_view from,
+                        StoredHeadVisitor visit) {
+  if (keys.is_single()) {
+    const std::string row_key = live_key(keys.key);
+    const auto head = from <= row_key ? read_row<KeyHead>(rows, row_key) : std::nullopt;
+    if (head) visit(row_key, keys.key, *head);
+    return;
+  }
+  const std::string all = table_key(Table::etcd_keys);
+  const std::string first = all + std::string(keys.key.substr(0, tail_bytes_max));
+  rows.scan_prefix_from(all, std::max<std::string_view>(first, from),
+                        [&](std::string_view row_key, std::string_view row) {
+                          const std::string_view key = row_key.substr(1, tail_bytes_max);
+                          if (keys.ends_before(key)) return false;
+                          const auto head = decode_row<KeyHead>(row);
+                          return visit(row_key, head.long_key.empty() ? key : head.long_key, head);
+                        });
+}
+
 void visit_versions(const ReadRows& rows, const Summary& summary, const Interval& keys, Place at,
                     FunctionRef<bool(const Version&)> visit) {
   bool wants_more = true;

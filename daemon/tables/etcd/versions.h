@@ -42,6 +42,14 @@ void with_entry(const ReadRows& rows, Place place, FunctionRef<void(const LogEnt
 using HeadVisitor = FunctionRef<bool(std::string_view key, const KeyHead&)>;
 void visit_heads(const ReadRows& rows, Table table, const Interval& keys, HeadVisitor visit);
 
+/// Visits the rows of the live keys in the order in which they are stored, from the row key `from`
+/// on, so that a later command can continue there. Shortened keys with the same beginning come in
+/// the order of their hashes, and those at the ends of the interval may lie outside of it.
+using StoredHeadVisitor =
+    FunctionRef<bool(std::string_view row_key, std::string_view key, const KeyHead&)>;
+void visit_stored_heads(const ReadRows& rows, const Interval& keys, std::string_view from,
+                        StoredHeadVisitor visit);
+
 /// Visits, in ascending order, the keys that exist at `at`: the present, or a place that is not
 /// before Summary::oldest().
 void visit_versions(const ReadRows& rows, const Summary& summary, const Interval& keys, Place at,

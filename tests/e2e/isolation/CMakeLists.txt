@@ -1,2 +1,3 @@
 # One careless client beside a quiet one, on real servers.
 conclave_process_test(NAME isolation_operator SCRIPT operator_test.py)
+conclave_process_test(NAME isolation_apply SCRIPT apply_test.py)
