@@ -1,0 +1,53 @@
+#pragma once
+
+/// A state in which everything that a command may depend on is too large for one step, and commands
+/// of every kind that aim at it. Each subject also has a small part, for the estimates.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/core/rng.h"
+#include "daemon/command/command.h"
+#include "daemon/store/memory_rows.h"
+
+namespace conclave::daemon::large {
+
+/// The state is built at one time, and commands come when its deadlines have passed.
+inline constexpr std::uint64_t built_ms = 1000;
+inline constexpr std::uint64_t later_ms = 100'000;
+
+/// Keys below it share all of their row keys but the hash.
+inline const std::string long_prefix(600, 'p');
+
+struct State {
+  /// The seed varies the sizes.
+  explicit State(Rng& rng);
+
+  MemoryRows rows;
+  std::vector<std::uint64_t> holders;  ///< The fences of the holders of `locks`.
+  std::uint64_t run = 0;               ///< The fence of the running job "job".
+  std::uint64_t task = 0;              ///< A ready task in the queue "few".
+  std::uint64_t job = 0;               ///< An unfinished removal.
+};
+
+/// One has many shared waiters, one has exclusive ones, and one has none.
+inline const std::vector<std::string> locks = {"shared", "line", "alone"};
+
+/// Commands of all kinds that apply() takes, up to their limits. It does not compile while a kind
+/// has no generator.
+std::vector<CommandBody> commands_for(const State& state, Rng& rng);
+
+inline std::string numbered(const std::string& prefix, std::size_t number) {
+  return prefix + std::to_string(number);
+}
+
+/// Puts `count` etcd keys below the prefix, in nested transactions of 64.
+api::etcd::TxnRequest nested_puts(const std::string& prefix, std::size_t count,
+                                  const api::etcd::PutRequest& like = {});
+/// Holds while no key below the prefix has changed since that revision.
+api::etcd::Compare unchanged_since(const std::string& prefix, std::int64_t revision);
+api::etcd::RequestOp delete_prefix(const std::string& prefix);
+
+}  // namespace conclave::daemon::large
