@@ -71,16 +71,38 @@ std::string gateway_error(const GrpcStatus& status) {
 bool GrpcCall::has_request() const {
   const std::string_view rest = std::string_view(exchange_->request.body).substr(taken_);
   if (exchange_->is_input_ended) return !rest.empty();
-  if (encoding_ == Encoding::json || rest.size() < grpc_prefix_bytes) return false;
+  if (encoding_ == Encoding::json) return rest.size() >= gateway_body_bytes_max;
+  if (rest.size() < grpc_prefix_bytes) return false;
   const std::size_t length = load_u32_be(rest.data() + 1);
   return length > message_bytes_max_ || rest.size() >= grpc_prefix_bytes + length;
 }
 
-GrpcResult<std::optional<std::string_view>> GrpcCall::take_bytes() {
+std::size_t GrpcCall::bytes_to_reserve() const {
+  if (exchange_->is_input_ended || exchange_->has_reservation() || has_request()) return 0;
+  const std::string_view rest = std::string_view(exchange_->request.body).substr(taken_);
+  if (encoding_ == Encoding::json)
+    return rest.size() < Exchange::input_window_bytes ? 0 : gateway_body_bytes_max;
+  if (rest.size() < grpc_prefix_bytes) return 0;
+  const std::size_t bytes = grpc_prefix_bytes + load_u32_be(rest.data() + 1);
+  return bytes > Exchange::input_window_bytes ? bytes : 0;
+}
+
+void GrpcCall::release_input() {
   std::string& input = exchange_->request.body;
-  if (taken_ > input.size() / 2) input.erase(0, std::exchange(taken_, 0));
+  if (taken_ > input.size() / 2) {
+    input.erase(0, std::exchange(taken_, 0));
+    input.shrink_to_fit();
+  }
+  inflated_.clear();
+  inflated_.shrink_to_fit();
+  exchange_->note_taken(taken_, request_bytes_);
+}
+
+GrpcResult<std::optional<std::string_view>> GrpcCall::take_bytes() {
+  const std::string& input = exchange_->request.body;
   std::string_view rest = std::string_view(input).substr(taken_);
   if (encoding_ == Encoding::json) {
+    if (!exchange_->is_input_ended && has_request()) return fail_too_large(rest.size());
     if (!exchange_->is_input_ended) return std::nullopt;
     rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
     const std::size_t length = proto_json::object_length(rest);

@@ -23,6 +23,8 @@ enum class Encoding : std::uint8_t { protobuf, json };
 
 /// A byte that says whether the message is compressed, and four for its length.
 inline constexpr std::size_t grpc_prefix_bytes = 5;
+/// Over HTTP/2, the body of a request to the gateway must be smaller.
+inline constexpr std::size_t gateway_body_bytes_max = 8 << 20;
 
 bool is_grpc(const Request& request);
 /// Parses the header grpc-timeout, such as "100m". Nanos::max() if it is absent or malformed.
@@ -68,10 +70,13 @@ class GrpcCall {
     if (!message) return fail_to_decode(message.error());
     request_bytes_ = is_json ? encode_protobuf(*message).size() : (*bytes)->size();
     if (request_bytes_ > message_bytes_max_) return fail_too_large(request_bytes_);
+    release_input();
     return std::move(*message);
   }
   /// True if take() would return a request or an error.
   bool has_request() const;
+  /// What the next request needs of Exchange::reserve_input() before it can arrive, or 0.
+  std::size_t bytes_to_reserve() const;
   /// Of the request that was taken last, as protobuf.
   std::size_t request_bytes() const { return request_bytes_; }
   /// True if there will be no more requests.
@@ -95,6 +100,7 @@ class GrpcCall {
  private:
   /// The view lives until the next call, or the next suspension.
   GrpcResult<std::optional<std::string_view>> take_bytes();
+  void release_input();
   GrpcResult<std::optional<std::string_view>> inflate(std::string_view compressed);
   std::unexpected<GrpcStatus> fail_to_decode(const Error& error) const;
   std::unexpected<GrpcStatus> fail_too_large(std::size_t bytes) const;

@@ -1,10 +1,14 @@
 #include "api/http/connection.h"
 
+#include <chrono>
 #include <cstddef>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "api/http/server_state.h"
+#include "base/run/sharing/scheduler.h"
+#include "base/run/sleep.h"
 
 namespace conclave::api {
 namespace {
@@ -13,6 +17,28 @@ namespace {
 constexpr std::string_view preface_beginning = "PRI ";
 /// Sent in one go before other connections get their turn.
 constexpr std::size_t flush_bytes_max = 1 << 20;
+/// One read can hold thousands of calls. They are parsed in pieces, for at most this time at once.
+constexpr std::size_t parsed_piece_bytes = 4 << 10;
+constexpr Nanos parse_time_max = std::chrono::milliseconds(1);
+
+/// Charges the rest of this handler to the client. Frames never wait for a turn, because they
+/// include keep-alives, cancellations and the window updates that let a client's output drain.
+void charge_frames(Scheduler& scheduler, const ClientConnection& connection) {
+  Flow flow = connection.flow();
+  flow.is_vital = true;
+  scheduler.try_turn(flow);
+}
+
+/// Removes from `bytes` what it has parsed. False: the connection must close.
+bool parse_some(Multiplexer& multiplexer, std::string_view& bytes, const Clock& clock) {
+  for (const Nanos end = clock.boot_now() + parse_time_max; !bytes.empty();) {
+    const std::string_view piece = bytes.substr(0, parsed_piece_bytes);
+    bytes.remove_prefix(piece.size());
+    if (!multiplexer.receive(piece)) return false;
+    if (!bytes.empty() && clock.boot_now() >= end) break;
+  }
+  return true;
+}
 
 }  // namespace
 
@@ -30,11 +56,22 @@ Task<void> Connection::multiplex_if_asked() {
                                   .want_write = [this] { flush_soon(); },
                                   .connection = share_});
   if (server_->stopping) multiplexer_->stop();
-  for (bool is_valid = multiplexer_->receive(std::exchange(input_, {})); is_valid;) {
-    const auto [error] = co_await transport_.wait_to_read(as_result);
-    const std::string_view fresh = error ? std::string_view() : receive();
-    if (error || closed_) co_return close();
-    is_valid = fresh.empty() || multiplexer_->receive(fresh);
+  Scheduler& scheduler = Scheduler::of(server_->loop.executor());
+  for (std::string_view bytes = input_;;) {
+    charge_frames(scheduler, *share_);
+    if (!parse_some(*multiplexer_, bytes, server_->clock)) break;
+    // The rest may be in the buffer that all connections of this loop share.
+    input_ = std::string(bytes);
+    input_.shrink_to_fit();
+    if (input_.empty()) {
+      const auto [error] = co_await transport_.wait_to_read(as_result);
+      if (error) co_return close();
+      bytes = receive();
+    } else {
+      co_await yield_turn(server_->loop);
+      bytes = input_;
+    }
+    if (closed_) co_return;
   }
   // It may have said why.
   if (const std::string_view last = multiplexer_->output(); !last.empty())
@@ -50,6 +87,7 @@ void Connection::flush_soon() {
 
 void Connection::flush_multiplexer() {
   is_flush_due_ = false;
+  charge_frames(Scheduler::of(server_->loop.executor()), *share_);
   for (std::size_t flushed = 0; !closed_;) {
     if (flushed >= flush_bytes_max) return flush_soon();
     const std::string_view bytes = multiplexer_->output();

@@ -1,9 +1,19 @@
 #include "api/http/exchange.h"
 
+#include <algorithm>
+
 #include "api/http/body_stream.h"
+#include "base/run/sharing/memory_budget.h"
 
 namespace conclave::api {
 namespace {
+
+/// About what an exchange and the coroutines of its handler take.
+constexpr std::size_t exchange_overhead_bytes = 3 << 10;
+
+bool has_room_to_send(const ExchangeGroup& group) {
+  return std::cmp_less(group.load.flowing, ClientConnection::unsent_bytes_max);
+}
 
 class ExchangeBody final : public LiveStream {
  public:
@@ -37,9 +47,12 @@ class ExchangeBody final : public LiveStream {
 class ParkedExchange final : public Parked {
  public:
   ParkedExchange(Loop& loop, const ExchangeHandler& handler, Request request)
-      : loop_(loop), handler_(handler), exchange_(std::make_shared<Exchange>(loop.executor())) {
+      : loop_(loop),
+        handler_(handler),
+        exchange_(std::make_shared<Exchange>(loop.executor(), request.connection)) {
     exchange_->request = std::move(request);
     exchange_->is_input_ended = true;
+    exchange_->note_input();
   }
   ~ParkedExchange() override {
     if (exchange_ != nullptr) exchange_->cancel();
@@ -81,9 +94,28 @@ class ParkedExchange final : public Parked {
 
 }  // namespace
 
+Exchange::Exchange(Executor loop, std::shared_ptr<ClientConnection> connection,
+                   std::shared_ptr<ExchangeGroup> group)
+    : loop_(loop),
+      group_(std::move(group)),
+      held_input_(connection, MemoryUse::input),
+      held_output_(connection, MemoryUse::output) {
+  request.connection = std::move(connection);
+  if (group_ != nullptr) ++group_->exchanges;
+}
+
+Exchange::~Exchange() {
+  if (group_ == nullptr) return;
+  --group_->exchanges;
+  end_reservation();
+  leave_output_line();
+  set_load({});
+}
+
 void Exchange::begin(int status, std::string_view content_type) {
   status_ = status;
   content_type_ = content_type;
+  recount();
   notify();
 }
 
@@ -91,12 +123,16 @@ void Exchange::write(std::string_view bytes) {
   if (is_cancelled) return;
   if (sent_ >= congested_bytes) output_.erase(0, std::exchange(sent_, 0));
   output_.append(bytes);
+  pass_bytes_ -= std::min(pass_bytes_, bytes.size());
+  recount();
   notify();
 }
 
 void Exchange::end(std::vector<Header> trailers) {
   trailers_ = std::move(trailers);
   is_output_ended_ = true;
+  end_reservation();
+  recount();
   notify();
 }
 
@@ -119,6 +155,7 @@ void Exchange::consume(std::size_t bytes) {
     output_.clear();
     if (output_.capacity() > congested_bytes / 16) output_.shrink_to_fit();
   }
+  recount();
   if (was_congested && !is_congested()) wake();
 }
 
@@ -126,8 +163,118 @@ void Exchange::cancel() {
   is_cancelled = true;
   request.cancellation.cancel();
   on_output = nullptr;
+  on_input_room = nullptr;
+  end_reservation();
+  leave_output_line();
   consume(unsent().size());
   wake();
+}
+
+bool Exchange::has_output_room() const {
+  if (is_cancelled || group_ == nullptr) return !is_congested();
+  const ExchangeGroup::Line& line = group_->awaiting_output_room;
+  return !is_congested() && has_room_to_send(*group_) &&
+         (line.empty() || line.front() == this || pass_bytes_ > 0);
+}
+
+/// A congested stream stays out of the line, because its client may never read it.
+void Exchange::join_output_line() {
+  if (group_ == nullptr || output_place_ || is_congested()) return;
+  ExchangeGroup::Line& line = group_->awaiting_output_room;
+  output_place_ = line.insert(line.end(), this);
+  pass_bytes_ = 0;
+}
+
+void Exchange::leave_output_line() {
+  if (!output_place_) return;
+  group_->awaiting_output_room.erase(*std::exchange(output_place_, std::nullopt));
+  pass_bytes_ = congested_bytes;
+  serve_lines();
+}
+
+void Exchange::set_stalled(bool is_stalled) {
+  if (std::exchange(is_stalled_, is_stalled) != is_stalled) recount();
+}
+
+void Exchange::note_input() {
+  if (is_input_ended) end_reservation();
+  recount();
+  wake();
+}
+
+void Exchange::note_taken(std::size_t bytes, std::size_t kept_bytes) {
+  taken_bytes_ = bytes;
+  kept_bytes_ = kept_bytes;
+  end_reservation();
+  recount();
+  if (!is_input_ended && on_input_room) on_input_room();
+}
+
+void Exchange::note_lasting() {
+  is_lasting_ = true;
+  recount();
+}
+
+void Exchange::reserve_input(std::size_t bytes) {
+  if (group_ == nullptr || is_cancelled || has_reservation()) return;
+  ExchangeGroup::Line& line = group_->awaiting_input_room;
+  reservation_bytes_ = bytes;
+  input_place_ = line.insert(line.end(), this);
+  serve_lines();
+}
+
+void Exchange::end_reservation() {
+  reservation_bytes_ = 0;
+  if (input_place_) group_->awaiting_input_room.erase(*std::exchange(input_place_, std::nullopt));
+}
+
+std::size_t Exchange::input_room() const {
+  const std::size_t limit = taken_bytes_ + std::max(input_window_bytes, reserved_bytes());
+  return limit - std::min(limit, request.body.size());
+}
+
+bool Exchange::is_busy(std::size_t bytes, const ClientConnection* connection) {
+  if (bytes < ExchangeGroup::large_holder_busy_bytes_max) return false;
+  return bytes >= ExchangeGroup::busy_bytes_max ||
+         (connection != nullptr &&
+          MemoryBudget::of_process().is_large_holder(*connection->flow().account));
+}
+
+void Exchange::recount() {
+  const std::size_t input = exchange_overhead_bytes + header_bytes + kept_bytes_ +
+                            std::max(request.body.size(), reserved_bytes());
+  held_input_.set(input);
+  held_output_.set(unsent().size());
+  if (group_ == nullptr) return;
+  set_load({.flowing = is_stalled_ ? 0 : unsent().size(),
+            .input = input,
+            .busy = is_input_ended && status_ == 0 && !is_lasting_ ? input : 0,
+            .reserved = reserved_bytes()});
+}
+
+void Exchange::set_load(const ExchangeLoad& load) {
+  const ExchangeLoad before = std::exchange(load_, load);
+  for (const auto part : {&ExchangeLoad::flowing, &ExchangeLoad::input, &ExchangeLoad::busy,
+                          &ExchangeLoad::reserved}) {
+    group_->load.*part += load.*part - before.*part;
+  }
+  if (load.busy < before.busy && group_->on_less_busy) group_->on_less_busy();
+  if (load.flowing < before.flowing || load.busy < before.busy || load.reserved < before.reserved)
+    serve_lines();
+}
+
+void Exchange::serve_lines() {
+  ExchangeGroup& group = *group_;
+  if (!group.awaiting_output_room.empty() && has_room_to_send(group))
+    group.awaiting_output_room.front()->wake();
+  while (!group.awaiting_input_room.empty() &&
+         !is_busy(group.load.busy + group.load.reserved, request.connection.get())) {
+    Exchange& next = *group.awaiting_input_room.front();
+    group.awaiting_input_room.pop_front();
+    next.input_place_.reset();
+    next.recount();
+    if (next.on_input_room) next.on_input_room();
+  }
 }
 
 Response serve_exchange(Loop& loop, const ExchangeHandler& handler, Request request) {

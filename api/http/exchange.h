@@ -4,6 +4,8 @@
 /// transport adds input and takes output; the handler, one coroutine, does the reverse. Neither
 /// blocks: the handler checks what it waits for, and calls wait() if that has not happened. Loop
 /// thread only.
+///
+/// An exchange counts its input and its unsent output against the memory budget.
 
 #include <cstddef>
 #include <functional>
@@ -14,9 +16,11 @@
 #include <utility>
 #include <vector>
 
+#include "api/http/exchange_group.h"
 #include "api/http/message.h"
 #include "base/run/alarm.h"
 #include "base/run/loop.h"
+#include "base/run/sharing/client_connection.h"
 
 namespace conclave::api {
 
@@ -25,14 +29,24 @@ class Exchange {
   /// A handler should write no more while so much is unsent.
   static constexpr std::size_t congested_bytes = 64 << 10;
 
-  explicit Exchange(Executor loop) : loop_(loop) {}
+  /// The client may send so much that the handler has not taken, or else a reserved amount.
+  static constexpr std::size_t input_window_bytes = 65'535;
 
-  // Set by the transport, which then calls wake().
+  /// `group`: nullptr = the exchange has its connection to itself.
+  explicit Exchange(Executor loop, std::shared_ptr<ClientConnection> connection = nullptr,
+                    std::shared_ptr<ExchangeGroup> group = nullptr);
+  ~Exchange();
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+
+  // Set by the transport, which then calls note_input() or wake().
   Request request;  ///< Its body is the input that the handler has not erased yet.
+  std::size_t header_bytes = 0;
   bool is_input_ended = false;
   bool is_cancelled = false;  ///< The client is gone. Output is dropped.
   bool is_stopping = false;   ///< The server is shutting down.
   std::function<void()> on_output;
+  std::function<void()> on_input_room;  ///< input_room() has grown.
 
   // For the handler.
   /// `content_type` is static.
@@ -44,6 +58,23 @@ class Exchange {
   void abort();
   void respond(int status, std::string_view content_type, std::string_view body);
   bool is_congested() const { return unsent().size() >= congested_bytes; }
+  /// Whether the handler may produce a response now: the stream is not congested, the connection
+  /// has less than ClientConnection::unsent_bytes_max to send, and no other handler is ahead.
+  bool has_output_room() const;
+  /// Asks for wake() when has_output_room() is true. The handlers that join later stay behind until
+  /// leave_output_line().
+  void join_output_line();
+  void leave_output_line();
+
+  /// The handler has read the first `bytes` of the body, and keeps a request of `kept_bytes`.
+  void note_taken(std::size_t bytes, std::size_t kept_bytes);
+  /// Lets the client send a request that exceeds the window, as soon as the connection has room.
+  /// The whole request is then reserved, so that partial requests cannot block each other.
+  void reserve_input(std::size_t bytes);
+  bool has_reservation() const { return reservation_bytes_ != 0; }
+  /// The response may wait for other clients, so the connection must not wait for it.
+  void note_lasting();
+
   /// Await it at once. Returns after wake() or `timeout`, and sometimes earlier.
   auto wait(Nanos timeout = std::chrono::minutes(10)) {
     if (!alarm_) alarm_.emplace(loop_);
@@ -54,6 +85,13 @@ class Exchange {
   }
 
   // For the transport.
+  void note_input();
+  /// How many more bytes the client may send.
+  std::size_t input_room() const;
+  /// Whether the connection has so much input under way that it should receive no more.
+  static bool is_busy(std::size_t bytes, const ClientConnection* connection);
+  /// The client has not opened this stream's window, so its output takes no room from the others.
+  void set_stalled(bool is_stalled);
   int status() const { return status_; }  ///< 0 until begin().
   std::string_view content_type() const { return content_type_; }
   std::string_view unsent() const { return std::string_view(output_).substr(sent_); }
@@ -64,11 +102,29 @@ class Exchange {
   void cancel();
 
  private:
+  using LinePlace = std::optional<ExchangeGroup::Line::iterator>;
+
+  std::size_t reserved_bytes() const { return input_place_ ? 0 : reservation_bytes_; }
+  void end_reservation();
+  void recount();
+  void set_load(const ExchangeLoad& load);
+  void serve_lines();
   void notify() {
     if (on_output) on_output();
   }
 
   const Executor loop_;
+  const std::shared_ptr<ExchangeGroup> group_;
+  HeldMemory held_input_;
+  HeldMemory held_output_;
+  ExchangeLoad load_;
+  LinePlace output_place_;
+  LinePlace input_place_;
+  /// After it has waited in line, a handler may write so much before it must wait again.
+  std::size_t pass_bytes_ = 0;
+  std::size_t taken_bytes_ = 0;
+  std::size_t kept_bytes_ = 0;
+  std::size_t reservation_bytes_ = 0;
   std::optional<Alarm> alarm_;  ///< Most handlers never wait.
   int status_ = 0;
   std::string_view content_type_;
@@ -77,6 +133,8 @@ class Exchange {
   std::vector<Header> trailers_;
   bool is_output_ended_ = false;
   bool is_aborted_ = false;
+  bool is_stalled_ = false;
+  bool is_lasting_ = false;
 };
 
 using ExchangeHandler = std::function<Task<void>(std::shared_ptr<Exchange>)>;

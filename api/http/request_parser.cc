@@ -63,6 +63,7 @@ constexpr std::string_view kept_headers[] = {"accept",
                                              "sec-fetch-site",
                                              "x-forwarded-for",
                                              "x-forwarded-prefix",
+                                             "grpc-timeout",
                                              "grpc-metadata-hasleader"};
 
 bool is_kept(std::string_view name) {

@@ -14,16 +14,16 @@
 #include "api/http2/fields.h"
 #include "base/core/assert.h"
 #include "base/run/clock.h"
+#include "base/run/sharing/memory_budget.h"
 
 namespace conclave::api {
 namespace {
 
-constexpr std::int32_t stream_window_bytes = 4 << 20;
-constexpr std::int32_t connection_window_bytes = 16 << 20;
+constexpr std::int32_t connection_window_bytes = 4 << 20;
 /// Taken from nghttp2 for one write to the socket.
 constexpr std::size_t write_bytes = 128 << 10;
-/// Buffers are added up again after so many bytes were added to them.
-constexpr std::size_t recount_bytes = 8 << 20;
+/// A stream with no more input than this, such as one of keep-alives, is never reset for memory.
+constexpr std::size_t small_input_bytes = 16 << 10;
 /// PINGs and SETTINGS whose acknowledgement the client has not read.
 constexpr std::size_t acknowledgements_max = 16'384;
 
@@ -50,7 +50,6 @@ class Http2Server final : public Multiplexer {
  private:
   struct Stream {
     std::shared_ptr<Exchange> exchange;
-    std::size_t header_bytes = 0;
     bool has_responded = false;
     bool has_news = false;  ///< It is in news_.
   };
@@ -75,18 +74,22 @@ class Http2Server final : public Multiplexer {
   }
   void note_output(std::int32_t id);
   void submit_output(std::int32_t id, Stream& stream);
-  void note_buffered(std::size_t bytes);
+  void note_window(std::int32_t id, Exchange& exchange);
+  bool is_overfull() const;
+  void open_stream_window(std::int32_t id, const Exchange& exchange);
+  void open_connection_window();
 
   Loop& loop_;
   const ExchangeHandler& handler_;
   const Peer peer_;
   nghttp2_session* session_ = nullptr;
+  const std::shared_ptr<ExchangeGroup> group_ = std::make_shared<ExchangeGroup>();
   std::unordered_map<std::int32_t, Stream> streams_;
   std::vector<std::int32_t> begun_;  ///< Streams whose handlers start after this receive().
   std::vector<std::int32_t> news_;   ///< Streams with output that nghttp2 does not know of.
   std::string output_;
   std::size_t sent_ = 0;
-  std::size_t uncounted_bytes_ = 0;
+  std::size_t withheld_bytes_ = 0;  ///< Received, and not yet added to the connection's window.
   bool has_failed_ = false;
   bool is_stopping_ = false;
 };
@@ -106,29 +109,39 @@ Http2Server::Http2Server(Loop& loop, const ExchangeHandler& handler, Peer peer)
   nghttp2_option_set_stream_reset_rate_limit(option, http2_resets_burst, http2_resets_per_second);
   nghttp2_option_set_max_outbound_ack(option, acknowledgements_max);
   nghttp2_option_set_no_closed_streams(option, 1);
+  nghttp2_option_set_no_auto_window_update(option, 1);
   CONCLAVE_ASSERT(nghttp2_session_server_new2(&session_, callbacks, this, option) == 0);
   nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);
   const nghttp2_settings_entry settings[] = {
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, http2_streams_max},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_bytes},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, http2_header_bytes_max}};
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings, std::size(settings));
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, connection_window_bytes);
+  static_assert(Exchange::input_window_bytes == NGHTTP2_INITIAL_WINDOW_SIZE);
+  group_->on_less_busy = [this] {
+    if (withheld_bytes_ != 0) peer_.want_write();
+  };
 }
 
-int Http2Server::on_begin(nghttp2_session*, const nghttp2_frame* frame, void* user) {
+int Http2Server::on_begin(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
   if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
   Http2Server& server = of(user);
-  const auto exchange = std::make_shared<Exchange>(server.loop_.executor());
+  const std::int32_t id = frame->hd.stream_id;
+  if (server.group_->exchanges >= http2_streams_max || server.is_overfull())
+    return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
+  const auto exchange =
+      std::make_shared<Exchange>(server.loop_.executor(), server.peer_.connection, server.group_);
   exchange->request.client_address = server.peer_.address;
-  exchange->request.connection = server.peer_.connection;
   exchange->request.client_certificate = server.peer_.certificate;
   exchange->request.cancellation = CancelToken(system_clock().boot_now());
   exchange->request.headers.reserve(8);
   exchange->is_stopping = server.is_stopping_;
-  exchange->on_output = [&server, id = frame->hd.stream_id] { server.note_output(id); };
-  server.streams_.emplace(frame->hd.stream_id, Stream{exchange});
+  exchange->on_output = [&server, id] { server.note_output(id); };
+  exchange->on_input_room = [&server, id] {
+    server.open_stream_window(id, *server.find(id)->exchange);
+  };
+  server.streams_.emplace(id, Stream{exchange});
   return 0;
 }
 
@@ -137,8 +150,9 @@ int Http2Server::on_header(nghttp2_session*, const nghttp2_frame* frame, const s
                            std::uint8_t, void* user) {
   Stream* const stream = of(user).find(frame->hd.stream_id);
   if (stream == nullptr || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
-  stream->header_bytes += name_size + value_size + sizeof(Header);
-  if (stream->header_bytes > http2_header_bytes_max) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  std::size_t& header_bytes = stream->exchange->header_bytes;
+  header_bytes += name_size + value_size + sizeof(Header);
+  if (header_bytes > http2_header_bytes_max) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   Request& request = stream->exchange->request;
   const std::string_view is = text_of(name, name_size);
   const std::string_view said = text_of(value, value_size);
@@ -155,17 +169,19 @@ int Http2Server::on_header(nghttp2_session*, const nghttp2_frame* frame, const s
 
 int Http2Server::on_data(nghttp2_session* session, std::uint8_t, std::int32_t id,
                          const std::uint8_t* bytes, std::size_t size, void* user) {
+  of(user).withheld_bytes_ += size;
   Stream* const stream = of(user).find(id);
   if (stream == nullptr || stream->exchange->is_output_ended() || stream->exchange->is_cancelled)
     return 0;
   Exchange& exchange = *stream->exchange;
-  if (exchange.request.body.size() + size > http2_input_bytes_max) {
+  const std::size_t total = exchange.request.body.size() + size;
+  // Beyond the first window, the bytes have been reserved.
+  if (total > small_input_bytes && total <= Exchange::input_window_bytes &&
+      of(user).is_overfull()) {
     exchange.cancel();
     return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_ENHANCE_YOUR_CALM);
   }
   exchange.request.body.append(text_of(bytes, size));
-  exchange.wake();
-  of(user).note_buffered(size);
   return 0;
 }
 
@@ -174,18 +190,48 @@ int Http2Server::on_frame(nghttp2_session*, const nghttp2_frame* frame, void* us
   Stream* const stream =
       is_headers || frame->hd.type == NGHTTP2_DATA ? of(user).find(frame->hd.stream_id) : nullptr;
   if (stream == nullptr) return 0;
-  if (is_headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
+  if (is_headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
     of(user).begun_.push_back(frame->hd.stream_id);
-    of(user).note_buffered(stream->header_bytes);
-  }
-  if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
-  stream->exchange->is_input_ended = true;
-  stream->exchange->wake();
+  Exchange& exchange = *stream->exchange;
+  exchange.is_input_ended = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  exchange.note_input();
+  // Padding uses up the window without adding to the input.
+  if (!is_headers) of(user).open_stream_window(frame->hd.stream_id, exchange);
   return 0;
 }
 
+bool Http2Server::is_overfull() const {
+  const std::size_t input = group_->load.input;
+  if (input <= http2_large_holder_input_bytes_max) return false;
+  const MemoryBudget& budget = MemoryBudget::of_process();
+  return input > http2_input_bytes_max ||
+         (peer_.connection != nullptr && budget.held.value() > budget.bytes() * 3 / 2 &&
+          budget.is_large_holder(*peer_.connection->flow().account));
+}
+
+void Http2Server::open_stream_window(std::int32_t id, const Exchange& exchange) {
+  if (exchange.is_input_ended || exchange.is_output_ended() || exchange.is_cancelled) return;
+  const auto room = static_cast<std::int32_t>(exchange.input_room());
+  const std::int32_t window = nghttp2_session_get_stream_local_window_size(session_, id);
+  if (room == 0 || window > room / 2) return;
+  nghttp2_submit_window_update(session_, NGHTTP2_FLAG_NONE, id, room - window);
+  peer_.want_write();
+}
+
+void Http2Server::open_connection_window() {
+  if (withheld_bytes_ != 0 && !Exchange::is_busy(group_->load.busy, peer_.connection.get()))
+    nghttp2_session_consume_connection(session_, std::exchange(withheld_bytes_, 0));
+}
+
+void Http2Server::note_window(std::int32_t id, Exchange& exchange) {
+  exchange.set_stalled(nghttp2_session_get_stream_remote_window_size(session_, id) <= 0);
+}
+
 /// After the response, the rest of the request is of no use (RFC 9113, 8.1).
-int Http2Server::on_sent(nghttp2_session* session, const nghttp2_frame* frame, void*) {
+int Http2Server::on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
+  const Stream* const stream =
+      frame->hd.type == NGHTTP2_DATA ? of(user).find(frame->hd.stream_id) : nullptr;
+  if (stream != nullptr) of(user).note_window(frame->hd.stream_id, *stream->exchange);
   const bool is_of_response = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
   if (!is_of_response || (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
   if (nghttp2_session_get_stream_remote_close(session, frame->hd.stream_id) != 0) return 0;
@@ -229,8 +275,7 @@ bool Http2Server::receive(std::string_view bytes) {
   const ssize_t taken = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   if (taken < 0 || has_failed_) {
-    nghttp2_session_terminate_session(
-        session_, has_failed_ ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR);
+    nghttp2_session_terminate_session(session_, NGHTTP2_PROTOCOL_ERROR);
     return false;
   }
   // By now the body of a small request has arrived too, and one that was reset at once is gone.
@@ -238,36 +283,20 @@ bool Http2Server::receive(std::string_view bytes) {
     if (const Stream* stream = find(id)) loop_.spawn("http2 stream", handler_(stream->exchange));
   }
   begun_.clear();
+  open_connection_window();
   if (nghttp2_session_want_write(session_) != 0 || is_done()) peer_.want_write();
   return true;
 }
 
 void Http2Server::note_output(std::int32_t id) {
   Stream& stream = *find(id);
-  note_buffered(stream.exchange->unsent().size());
   if (!std::exchange(stream.has_news, true)) news_.push_back(id);
   peer_.want_write();
 }
 
-void Http2Server::note_buffered(std::size_t bytes) {
-  uncounted_bytes_ += bytes;
-  if (uncounted_bytes_ < recount_bytes) return;
-  uncounted_bytes_ = 0;
-  std::size_t total = 0;
-  for (const auto& [id, stream] : streams_) {
-    total += stream.header_bytes + stream.exchange->request.body.size() +
-             stream.exchange->unsent().size();
-  }
-  if (total <= http2_buffered_bytes_max) return;
-  // A client that does not read is not waited for, so its buffers go at once.
-  has_failed_ = true;
-  loop_.at_end_of_iteration([doomed = streams_] {
-    for (const auto& [id, stream] : doomed) stream.exchange->cancel();
-  });
-}
-
 void Http2Server::submit_output(std::int32_t id, Stream& stream) {
   stream.has_news = false;
+  note_window(id, *stream.exchange);
   if (std::exchange(stream.has_responded, true)) {
     nghttp2_session_resume_data(session_, id);
     return;
@@ -291,6 +320,7 @@ std::string_view Http2Server::output() {
     if (Stream* stream = find(id)) submit_output(id, *stream);
   }
   news_.clear();
+  open_connection_window();
   while (output_.size() < write_bytes) {
     const std::uint8_t* bytes = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
@@ -315,6 +345,8 @@ void Http2Server::stop() {
 }
 
 void Http2Server::close() {
+  group_->on_less_busy = nullptr;
+  for (const auto& [id, stream] : streams_) stream.exchange->on_input_room = nullptr;
   for (const auto& [id, stream] : streams_) stream.exchange->cancel();
   streams_.clear();
 }

@@ -3,6 +3,10 @@
 /// The server side of HTTP/2, on nghttp2. Each stream becomes an Exchange with a handler task of
 /// its own. Loop thread only.
 ///
+/// Flow control bounds the input. A stream's window is small, and opens for a large request only
+/// when the connection has room for all of it (Exchange::reserve_input()). The connection's window
+/// stays closed only while complete requests are under way, which end without further input.
+///
 /// A stream is never refused after its handler has begun, because clients repeat refused requests.
 
 #include <cstddef>
@@ -15,14 +19,16 @@
 
 namespace conclave::api {
 
-/// Per connection. Locks and watches keep their streams for hours, so there may be many.
+/// Per connection. Locks and watches keep their streams for hours, so there may be many. A
+/// cancelled stream counts until its handler has ended.
 inline constexpr std::uint32_t http2_streams_max = 65'536;
 /// Of one request's headers. A stream with more is reset.
 inline constexpr std::size_t http2_header_bytes_max = 64 << 10;
-/// Input that the handler has not taken yet. A stream with more is reset.
-inline constexpr std::size_t http2_input_bytes_max = 8 << 20;
-/// Input and output of all streams together. A connection with more is closed.
-inline constexpr std::size_t http2_buffered_bytes_max = 256 << 20;
+/// Input of all streams together. Flow control cannot hold back headers, or the first window of
+/// each stream. So beyond this limit new streams are refused, and those that send much are reset.
+inline constexpr std::size_t http2_input_bytes_max = 256 << 20;
+/// Replaces that limit for a large holder while the memory budget is exceeded by half.
+inline constexpr std::size_t http2_large_holder_input_bytes_max = 32 << 20;
 /// Every cancelled call is a reset. A connection that exceeds both limits is closed.
 inline constexpr std::uint64_t http2_resets_burst = 100'000;
 inline constexpr std::uint64_t http2_resets_per_second = 10'000;

@@ -2,14 +2,15 @@
 
 /// One call on the etcd port while it is served, over gRPC or the gateway.
 
-#include <algorithm>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "api/admission/admission.h"
 #include "api/grpc/call.h"
+#include "daemon/etcd/server/large_requests.h"
 #include "daemon/etcd/service/keyspace.h"
 #include "daemon/members/operations.h"
 #include "daemon/request/list_output.h"
@@ -29,6 +30,7 @@ struct Services {
 
 struct Call {
   Services& services;
+  LargeRequests& large_requests;
   api::GrpcCall grpc;
   Client client;
   /// The client wants an error instead of waiting while there is no leader.
@@ -36,35 +38,46 @@ struct Call {
   bool is_write = false;
   /// The call reports on this server's health, so it is answered whether or not that is good.
   bool is_probe = false;
+  Nanos deadline = Nanos::max();  ///< Of the boot clock.
   api::AuditScope audit = {};
+  LargeRequests::Ticket large_request = nullptr;
 
   Keyspace* keyspace() const { return &services.keyspace; }
 
   /// Why a call that waits must end now, if it must.
   std::optional<GrpcStatus> interruption() const;
   /// Await it at once, after a check of interruption(). Returns early when anything happens.
-  auto wait(Nanos timeout = std::chrono::minutes(10)) const {
-    return grpc.exchange().wait(needs_leader ? std::min<Nanos>(timeout, std::chrono::seconds(1))
-                                             : timeout);
+  auto wait(Nanos timeout = std::chrono::minutes(10)) {
+    return grpc.exchange().wait(prepare_wait(timeout));
   }
+  /// Makes room for a large request that is arriving, and returns how long the call may sleep.
+  Nanos prepare_wait(Nanos timeout);
+};
+
+/// Counts a watch in its client's account, and its memory against the budget.
+class CountedWatch {
+ public:
+  CountedWatch(const Call& call, Interval keys);
+  ~CountedWatch() { account_->watches.add(-1); }
+  CountedWatch(const CountedWatch&) = delete;
+  CountedWatch& operator=(const CountedWatch&) = delete;
+
+ private:
+  const std::shared_ptr<ClientAccount> account_;
+  const HeldMemory memory_;
 };
 
 /// Writes the call's audit entry, if that has not been done. A response is sent only afterwards.
 Task<void> finish_audit(Call* call, GrpcStatus status);
-/// Returns when the client has read most of what was sent.
+/// Returns when the client has read most of what was sent, and has a turn (service/pacing.h).
 Task<GrpcResult<void>> await_room(Call* call);
+/// True if a call that has checked interruption() may take another step without await_room().
+bool has_room(Call& call);
+/// Waits for the client's turn, and fails if the call is no longer wanted then.
+Task<GrpcResult<void>> await_call_turn(Call* call);
+/// Returns in a turn of the client, when a request has arrived or the input has ended.
+Task<GrpcResult<void>> await_request(Call* call);
 /// Sends an encoded response. A large one goes in pieces, as fast as the client reads.
 Task<GrpcResult<void>> send_body(Call* call, ListBody body);
-
-/// The next request; nullopt if the client has sent its last one.
-template <class Request>
-Task<GrpcResult<std::optional<Request>>> receive(Call* call) {
-  for (;;) {
-    auto request = call->grpc.take<Request>();
-    if (!request || *request || call->grpc.is_drained()) co_return request;
-    if (auto reason = call->interruption()) co_return std::unexpected(std::move(*reason));
-    co_await call->wait();
-  }
-}
 
 }  // namespace conclave::daemon::etcd

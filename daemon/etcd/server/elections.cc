@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/run/sleep.h"
 #include "daemon/etcd/service/events.h"
 #include "daemon/etcd/service/kv.h"
 #include "daemon/etcd/service/leases.h"
@@ -21,9 +20,10 @@ namespace {
 constexpr std::int64_t default_lease_ttl = 60;
 
 /// In etcd these services are clients of the others, so their errors lose their codes. UNAVAILABLE
-/// is kept, because clients retry on it.
+/// is kept, because clients retry on it, and so is the end of the call's own deadline.
 std::unexpected<GrpcStatus> passed_on(GrpcStatus status) {
-  if (status.code != GrpcCode::unavailable) status.code = GrpcCode::unknown;
+  if (status.code != GrpcCode::unavailable && status.code != GrpcCode::deadline_exceeded)
+    status.code = GrpcCode::unknown;
   return std::unexpected(std::move(status));
 }
 
@@ -63,6 +63,7 @@ RangeRequest oldest_candidate(const std::string& name) {
 Task<GrpcResult<void>> await_change(Call* call, std::vector<Interval> ranges,
                                     std::int64_t revision) {
   Keyspace* const keyspace = call->keyspace();
+  const CountedWatch counted(*call, ranges.front());
   std::deque<Subscription> subscriptions;
   for (const Interval& keys : ranges)
     subscriptions.emplace_back(keyspace->feed, keys, revision + 1,
@@ -74,10 +75,10 @@ Task<GrpcResult<void>> await_change(Call* call, std::vector<Interval> ranges,
       co_await call->wait();
       continue;
     }
+    CONCLAVE_CO_TRY(co_await await_room(call));
     CONCLAVE_CO_TRY_ASSIGN(const auto events, co_await read_events(keyspace, &call->client, &*due,
                                                                    {}, due->through()));
     if (events.batch.events > 0 || events.batch.compact_revision != 0) co_return GrpcResult<void>();
-    co_await yield_turn(keyspace->context.loop);
   }
 }
 

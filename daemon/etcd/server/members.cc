@@ -11,7 +11,6 @@
 #include "api/formats/archive/archive_reader.h"
 #include "base/core/hash.h"
 #include "base/core/host_port.h"
-#include "base/run/sleep.h"
 #include "daemon/backup/snapshot_archive.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
@@ -146,7 +145,6 @@ Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {
       part.remaining_bytes = 0;
     }
     call->grpc.send(part);
-    co_await yield_turn(call->keyspace()->context.loop);
   }
   co_return GrpcResult<void>();
 }

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "api/etcd/import.h"
-#include "base/run/sleep.h"
 #include "daemon/etcd/server/elections.h"
+#include "daemon/etcd/server/keep_alive.h"
 #include "daemon/etcd/server/members.h"
 #include "daemon/etcd/server/probes.h"
 #include "daemon/etcd/server/watch_stream.h"
@@ -41,7 +41,10 @@ template <auto handler>
 Task<GrpcResult<void>> with_request(Call* call) {
   using Request = decltype(request_of(handler));
   auto request = call->grpc.take<Request>();
-  if (request && !*request) request = co_await receive<Request>(call);
+  if (request && !*request) {
+    CONCLAVE_CO_TRY(co_await await_request(call));
+    request = call->grpc.take<Request>();
+  }
   if (!request) co_return std::unexpected(request.error());
   if (!*request) co_return api::fail_call(GrpcCode::internal, "grpc: the call has no request");
   if (call->is_write &&
@@ -62,25 +65,12 @@ Task<GrpcResult<void>> with_request(Call* call) {
 
 Task<GrpcResult<void>> send_part(Call* call, ListBody part) {
   if (auto sent = co_await send_body(call, std::move(part)); !sent) co_return sent;
-  co_await yield_turn(call->keyspace()->context.loop);
   co_return co_await await_room(call);
 }
 
 Task<GrpcResult<void>> range_stream(Call* call, RangeRequest request) {
   return range_in_parts(call->keyspace(), &call->client, std::move(request),
                         [call](ListBody part) { return send_part(call, std::move(part)); });
-}
-
-Task<GrpcResult<void>> keep_alive(Call* call) {
-  for (;;) {
-    CONCLAVE_CO_TRY_ASSIGN(const auto request, co_await receive<LeaseId>(call));
-    if (!request) co_return GrpcResult<void>();
-    CONCLAVE_CO_TRY_ASSIGN(const auto renewed,
-                           co_await renew_lease(call->keyspace(), &call->client, *request));
-    call->grpc.send(renewed);
-    co_await yield_turn(call->keyspace()->context.loop);
-    if (auto room = co_await await_room(call); !room) co_return room;
-  }
 }
 
 Task<GrpcResult<EmptyMessage>> downgrade(Call*, EmptyMessage) {

@@ -35,6 +35,11 @@ std::string token_in(const api::Request& request) {
   return std::string(token);
 }
 
+/// Keep-alives and probes. The changes of members are urgent too, but they cost more.
+bool is_vital_call(const Method& method) {
+  return method.urgency == api::Urgency::vital && !method.is_write;
+}
+
 void refuse_at_gateway(api::Exchange& exchange, const GrpcStatus& status) {
   exchange.respond(api::http_status_of(status.code), "application/json",
                    api::gateway_error(status));
@@ -89,8 +94,7 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
   const auto encoding = api::is_grpc(request) ? api::Encoding::protobuf : api::Encoding::json;
   const Method* const method = find_method(request.path, encoding);
   if (encoding == api::Encoding::json) {
-    if (!request.path.starts_with("/v3"))
-      co_return co_await serve_probe(&services_.keyspace, exchange.get(), token_in(request));
+    if (!request.path.starts_with("/v3")) co_return co_await probe_in_turn(exchange.get());
     if (method == nullptr)
       co_return refuse_at_gateway(*exchange, {GrpcCode::not_found, "Not Found"});
     if (request.method != api::Method::post)
@@ -100,8 +104,10 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
         .finish({GrpcCode::unimplemented, "unknown method " + request.path});
   }
   const Nanos began = context.clock.boot_now();
-  request.cancellation.expire_after(api::grpc_timeout(request.header("grpc-timeout")));
+  const Nanos timeout = api::grpc_timeout(request.header("grpc-timeout"));
+  request.cancellation.expire_after(timeout);
   Call call{.services = services_,
+            .large_requests = large_requests_,
             .grpc = {exchange,
                      encoding,
                      method->shape != Shape::unary,
@@ -112,17 +118,25 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
                                      .certificate = request.client_certificate,
                                      .cancellation = request.cancellation},
                        .encoding = encoding,
-                       .began = context.clock.wall_now()},
+                       .began = context.clock.wall_now(),
+                       .exchange = exchange.get()},
             .needs_leader = request.header("hasleader") == "true" ||
                             request.header("grpc-metadata-hasleader") == "true",
             .is_write = method->is_write,
-            .is_probe = method->path.starts_with("/grpc.health.")};
+            .is_probe = method->path.starts_with("/grpc.health."),
+            .deadline = timeout < Nanos::max() - began ? began + timeout : Nanos::max()};
   metrics_of(*method).started->add();
   std::optional<GrpcStatus> status = admit_call(*method, call);
   if (!status && !call.is_probe && !serves_stale_reads(readiness_facts(context.replica, false)))
     status = co_await await_state(&call);
+  if (!status && !try_turn(context, call.client.requester)) {
+    if (auto turn = co_await await_call_turn(&call); !turn) status = std::move(turn).error();
+  }
   if (!status) {
-    if (may_last(*method)) lasting_.insert(exchange);
+    if (may_last(*method)) {
+      lasting_.insert(exchange);
+      exchange->note_lasting();
+    }
     auto served = co_await method->serve(&call);
     if (may_last(*method)) lasting_.erase(exchange);
     status = served ? GrpcStatus{} : std::move(served).error();
@@ -130,6 +144,19 @@ Task<void> Port::serve(std::shared_ptr<api::Exchange> exchange) {
   if (call.audit.entry() != nullptr) co_await finish_audit(&call, *status);
   call.grpc.finish(*status);
   count_end(*method, call, status->code, context.clock.boot_now() - began);
+}
+
+Task<void> Port::probe_in_turn(api::Exchange* exchange) {
+  AccessContext& context = services_.keyspace.context;
+  const api::Request& request = exchange->request;
+  Requester requester{.address = request.client_address,
+                      .token = token_in(request),
+                      .certificate = request.client_certificate,
+                      .cancellation = request.cancellation};
+  requester.flow =
+      flow_of(context, requester, request.connection.get(), request.path != "/metrics");
+  if (!co_await await_turn(&context, &requester)) co_return;
+  co_await serve_probe(&services_.keyspace, exchange, std::move(requester.token));
 }
 
 /// An absent server may be about to get the state. A stalled one fails at once.
@@ -157,9 +184,9 @@ Task<void> Port::follow_readiness() {
 std::optional<GrpcStatus> Port::admit_call(const Method& method, Call& call) {
   AccessContext& context = services_.keyspace.context;
   Requester& requester = call.client.requester;
-  // Verifying a user's token costs an HMAC, which only rate limits and the audit log need here.
-  if (!context.admission.admits_all())
-    requester.identity = identity_of(services_.keyspace, call.client);
+  requester.identity = identity_of(services_.keyspace, call.client);
+  requester.flow = flow_of(context, requester, call.grpc.exchange().request.connection.get(),
+                           is_vital_call(method));
   auto [refusal, audit] = admit(context, requester,
                                 {.urgency = method.urgency,
                                  .writes = method.is_write,

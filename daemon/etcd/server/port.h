@@ -45,6 +45,7 @@ class Port final : public api::HttpServer::Handler {
   };
 
   Task<void> serve(std::shared_ptr<api::Exchange> exchange);
+  Task<void> probe_in_turn(api::Exchange* exchange);
   std::optional<GrpcStatus> admit_call(const Method& method, Call& call);
   Task<std::optional<GrpcStatus>> await_state(const Call* call);
   MethodMetrics& metrics_of(const Method& method);
@@ -54,6 +55,7 @@ class Port final : public api::HttpServer::Handler {
   Services services_;
   const std::vector<std::string> own_names_;
   const api::ExchangeHandler serve_;
+  LargeRequests large_requests_;
   std::vector<MethodMetrics> metrics_{methods().size()};
   std::set<std::shared_ptr<api::Exchange>> lasting_;  ///< The calls that may wait indefinitely.
   Counter& received_bytes_;

@@ -35,7 +35,8 @@ Checked<EtcdCaller> caller_of(Keyspace& keyspace, const Client& client, const Re
   if (*privilege != EtcdPrivilege::none) return EtcdCaller{.privilege = *privilege};
   if (acl.enabled && !is_user_token(requester.token))
     return std::unexpected(EtcdError::permission_denied);
-  const auto claims = auth.is_enabled ? read_token(requester.token, auth.token_key) : std::nullopt;
+  const auto claims =
+      auth.is_enabled ? keyspace.tokens.read(requester.token, auth.token_key) : std::nullopt;
   if (!claims || claims->expires_at < client.began)
     return std::unexpected(EtcdError::invalid_token);
   return EtcdCaller{.user = claims->user, .password_epoch = claims->password_epoch};
@@ -50,6 +51,7 @@ Requester without_user_token(Requester requester) {
 }  // namespace
 
 std::string identity_of(Keyspace& keyspace, const Client& client) {
+  if (!is_user_token(client.requester.token) && client.requester.certificate.empty()) return "";
   const auto caller = caller_of(keyspace, client, whole_state(keyspace.context).rows());
   return caller && !caller->user.empty() ? "etcd:" + caller->user : "";
 }

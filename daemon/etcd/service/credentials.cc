@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view token_prefix = "etcd.";
 constexpr std::size_t signature_bytes = 32;
+constexpr std::size_t verified_tokens_max = 1024;
 constexpr unsigned long bcrypt_cost = 10;
 constexpr std::uint64_t bcrypt_cost_max = 15;
 constexpr std::size_t bcrypt_hash_bytes = 60;
@@ -56,6 +57,18 @@ std::optional<TokenClaims> read_token(std::string_view token, std::string_view k
   claims.password_epoch = reader.varint();
   claims.expires_at = Nanos(reader.varint());
   claims.user = reader.rest();
+  return claims;
+}
+
+std::optional<TokenClaims> VerifiedTokens::read(const std::string& token, std::string_view key) {
+  if (key != key_) {
+    key_ = key;
+    claims_ = {};
+  }
+  if (const auto* known = claims_.use(token)) return known->second;
+  std::optional<TokenClaims> claims = read_token(token, key);
+  if (claims) claims_.insert(token, *claims);
+  if (claims_.size() > verified_tokens_max) claims_.erase(claims_.oldest());
   return claims;
 }
 

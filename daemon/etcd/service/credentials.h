@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/core/duration.h"
+#include "base/run/lru_cache.h"
 
 namespace conclave::daemon::etcd {
 
@@ -26,6 +27,17 @@ bool is_user_token(std::string_view token);
 std::string sign_token(const TokenClaims& claims, std::string_view key);
 /// nullopt unless it was signed with that key. The time is not checked.
 std::optional<TokenClaims> read_token(std::string_view token, std::string_view key);
+
+/// Remembers the tokens that were read last, which saves each call an HMAC. One thread.
+class VerifiedTokens {
+ public:
+  /// Gives the same result as read_token().
+  std::optional<TokenClaims> read(const std::string& token, std::string_view key);
+
+ private:
+  std::string key_;
+  LruCache<std::string, TokenClaims> claims_;
+};
 
 /// The CN of a subject in the format of RFC 2253; "" if it has none.
 std::string common_name(std::string_view subject);

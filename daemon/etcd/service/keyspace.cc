@@ -11,7 +11,7 @@ Keyspace::Keyspace(AccessContext& access, LargeReads& large, const Shared& share
       feed(access.loop, Guard::open(access.reader),
            access.metrics.gauge("conclave.etcd.watchers", "Watchers of the etcd keyspace")),
       changed(access.loop),
-      password_checked(access.loop) {}
+      password_checks(access.loop, access.clock) {}
 
 void Keyspace::publish(const ChangeSet& changes) {
   if (!changes.changed_etcd && !changes.is_restore()) return;

@@ -12,7 +12,9 @@
 #include "api/grpc/call.h"
 #include "base/run/condition.h"
 #include "base/run/lru_cache.h"
+#include "daemon/etcd/service/credentials.h"
 #include "daemon/etcd/service/feed.h"
+#include "daemon/etcd/service/password_checks.h"
 #include "daemon/etcd/service/server_status.h"
 #include "daemon/expiry/leader_timers.h"
 #include "daemon/request/context.h"
@@ -31,6 +33,8 @@ struct Client {
   api::Encoding encoding = api::Encoding::protobuf;  ///< Of responses that come as a ListBody.
   /// Unix time at which the call began. A stream goes on after its token has expired.
   Nanos began{};
+  /// Takes the responses, which wait for room there. nullptr = the server uses them itself.
+  api::Exchange* exchange = nullptr;
 };
 
 /// What all loops share. All of it outlives them.
@@ -59,9 +63,8 @@ struct Keyspace : Shared {
   Condition changed;
   /// How many keys follow the last page of a list, so that the next page need not count them again.
   LruCache<std::string, std::int64_t> remaining_counts;
-  std::size_t password_checks = 0;  ///< Running or waiting.
-  std::size_t running_password_checks = 0;
-  Condition password_checked;
+  VerifiedTokens tokens;
+  PasswordChecks password_checks;
 };
 
 /// etcd's status for an error of the layers below.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 
 #include "base/run/random.h"
@@ -83,23 +84,23 @@ Task<GrpcResult<ListBody>> time_to_live(Keyspace* keyspace, const Client* client
 
 Task<GrpcResult<ListBody>> list_leases(Keyspace* keyspace, const Client* client, EmptyMessage) {
   CONCLAVE_CO_TRY(co_await await_leader(keyspace, client));
-  const auto caller = co_await authorize(
-      keyspace, client, [](const Permissions& permissions, const ReadRows& rows) {
-        bool is_covered = true;
-        if (permissions.covers(PermissionType::read, all_keys)) return true;
-        visit_leases(rows, [&](const LeaseRow& lease) {
-          return is_covered = permissions.covers_lease(PermissionType::read, rows, lease.id);
-        });
-        return is_covered;
+  std::optional<Permissions> restricted;
+  const auto caller =
+      co_await authorize(keyspace, client, [&](const Permissions& permissions, const ReadRows&) {
+        if (!permissions.covers(PermissionType::read, all_keys)) restricted = permissions;
+        return true;
       });
   if (!caller) co_return std::unexpected(caller.error());
-  co_return co_await render(keyspace, client, [](const ReadRows& rows, ResponseWriter& writer) {
+  // The check reads more rows than the list, so it is part of the read, which may leave the loop.
+  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+    bool is_covered = true;
     writer.merge(HeaderResponse{writer.header(read_summary(rows).revision)});
     visit_leases(rows, [&](const LeaseRow& lease) {
+      is_covered = !restricted || restricted->covers_lease(PermissionType::read, rows, lease.id);
       writer.add(slot_of(&LeaseLeasesResponse::leases), LeaseId{lease.id});
-      return true;
+      return is_covered;
     });
-    return EtcdError::none;
+    return is_covered ? EtcdError::none : EtcdError::permission_denied;
   });
 }
 

@@ -6,6 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include "api/audit/entry.h"
+#include "daemon/etcd/service/pacing.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/metered_rows.h"
 #include "daemon/request/read.h"
@@ -103,6 +105,12 @@ GrpcResult<void> check_complete(const Keyspace& keyspace) {
 }
 
 Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write) {
+  if (!try_step(*keyspace, *client)) {
+    co_await await_step(keyspace, client);
+    // The audit entry of a committed write must show that it succeeded.
+    const api::AuditEntry* const audit = client->requester.audit;
+    if (audit == nullptr || !audit->is_decision) CONCLAVE_CO_TRY(check_wanted(*keyspace, *client));
+  }
   {
     const ReadSnapshot snapshot = whole_state(keyspace->context);
     ListOutput output;

@@ -31,7 +31,8 @@ GrpcResult<void> check_complete(const Keyspace& keyspace);
 /// Writes the fields of a response. It is called on the loop, and if it reads too much there, again
 /// on the thread for large reads. It must not use the Keyspace.
 using Render = FunctionRef<EtcdError(const ReadRows& rows, ResponseWriter& writer)>;
-/// Checks no permission. Await it at once, because `write` is borrowed.
+/// Waits for a step (pacing.h). Checks no permission. Await it at once, because `write` is
+/// borrowed.
 Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write);
 
 }  // namespace conclave::daemon::etcd

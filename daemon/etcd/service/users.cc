@@ -1,7 +1,6 @@
 #include "daemon/etcd/service/users.h"
 
 #include <algorithm>
-#include <chrono>
 #include <functional>
 #include <string>
 #include <utility>
@@ -10,9 +9,9 @@
 #include "api/audit/entry.h"
 #include "base/core/text.h"
 #include "base/run/random.h"
-#include "base/run/run_apart.h"
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/credentials.h"
+#include "daemon/etcd/service/pacing.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/writing.h"
 #include "daemon/request/authorization/permissions.h"
@@ -23,24 +22,15 @@
 namespace conclave::daemon::etcd {
 namespace {
 
-/// On one loop. Each running check has a thread.
-constexpr std::size_t running_password_checks_max = 2;
-constexpr std::size_t password_checks_max = 256;
 constexpr std::size_t token_key_bytes = 32;
 
 template <class T>
-Task<GrpcResult<T>> run_bcrypt(Keyspace* keyspace, std::function<T()> work) {
-  if (keyspace->password_checks == password_checks_max)
-    co_return fail_with(EtcdError::too_many_requests);
-  ++keyspace->password_checks;
-  while (keyspace->running_password_checks == running_password_checks_max) {
-    co_await keyspace->password_checked.wait_for(std::chrono::minutes(1));
-  }
-  ++keyspace->running_password_checks;
-  T result = co_await run_apart(keyspace->context.loop, std::move(work));
-  --keyspace->running_password_checks;
-  --keyspace->password_checks;
-  keyspace->password_checked.notify_one();
+Task<GrpcResult<T>> run_bcrypt(Keyspace* keyspace, const Client* client, std::function<T()> work) {
+  T result{};
+  const bool has_run = co_await keyspace->password_checks.run(
+      client->requester.flow, [=] { return check_wanted(*keyspace, *client).has_value(); },
+      [&] { result = work(); });
+  if (!has_run) co_return std::unexpected(check_wanted(*keyspace, *client).error());
   co_return result;
 }
 
@@ -51,8 +41,8 @@ Task<GrpcResult<HeaderResponse>> set_password(Keyspace* keyspace, const Client* 
   if (request.password.contains('\0'))
     co_return api::fail_call(GrpcCode::invalid_argument, "a password must not contain a zero byte");
   if (request.hashed_password.empty() || !request.password.empty()) {
-    hash =
-        co_await run_bcrypt<std::string>(keyspace, [&] { return hash_password(request.password); });
+    hash = co_await run_bcrypt<std::string>(keyspace, client,
+                                            [&] { return hash_password(request.password); });
   } else if (!is_usable_hash(*hash)) {
     co_return api::fail_call(GrpcCode::invalid_argument,
                              "hashedPassword must be a bcrypt hash of cost 15 or less, in base64");
@@ -119,7 +109,7 @@ Task<GrpcResult<AuthenticateResponse>> authenticate(Keyspace* keyspace, const Cl
         GrpcCode::unknown, "auth: authentication failed, password was given for no password user");
   }
   const auto is_right = co_await run_bcrypt<bool>(
-      keyspace, [&] { return is_password(request.password, user->password_hash); });
+      keyspace, client, [&] { return is_password(request.password, user->password_hash); });
   if (!is_right) co_return std::unexpected(is_right.error());
   if (!*is_right) co_return fail_with(EtcdError::auth_failed);
   if (audit != nullptr) audit->is_refused = false;

@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,6 +14,7 @@
 
 #include "api/http2/server.h"
 #include "base/core/bytes.h"
+#include "base/run/sharing/client_connection.h"
 #include "tests/unit/api_grpc/frames.h"
 
 namespace conclave::api {
@@ -36,7 +39,8 @@ class Http2ServerTest : public testing::Test {
     frames();
   }
 
-  /// What the server has to send, without settings and window updates. Data goes to `body`.
+  /// What the server has to send, without settings. Data goes to `body`, and window updates go to
+  /// `windows`.
   std::string frames() {
     std::string bytes;
     for (std::string_view piece; !(piece = server->output()).empty(); server->sent(piece.size()))
@@ -55,20 +59,48 @@ class Http2ServerTest : public testing::Test {
       if (type == FrameType::headers) text.append("headers ").append(stream).append(end);
       if (type == FrameType::reset) text.append("reset ").append(stream).append(code(0));
       if (type == FrameType::goaway) text.append("goaway").append(code(4));
+      if (type == FrameType::window_update)
+        windows[load_u32_be(&bytes[at + 5])] += load_u32_be(payload.data());
       if (type == FrameType::ping) text += "ping;";
       at += 9 + payload.size();
     }
     return text;
   }
 
+  /// Sends as much of `bytes` as the windows allow, and returns how much that was.
+  std::size_t upload(std::uint32_t stream, std::size_t bytes) {
+    for (std::size_t sent = 0;;) {
+      frames();
+      const std::size_t size = std::min({bytes - sent, frame_bytes_max, window(0), window(stream)});
+      if (size == 0) return sent;
+      sent += size;
+      for (const std::uint32_t id : {0U, stream}) windows[id] -= size;
+      EXPECT_TRUE(receive(http2_frame(FrameType::data, 0, stream, std::string(size, 'x'))));
+    }
+  }
+  std::size_t window(std::uint32_t stream) { return first_window + windows[stream]; }
+  void end_input(std::uint32_t stream) {
+    receive(http2_frame(FrameType::data, end_stream, stream, ""));
+  }
+  /// Opens the streams 1, 3, 5 and so on.
+  void open_streams(std::uint32_t count) {
+    connect();
+    for (std::uint32_t i = 0; i < count; ++i) receive(post_headers(2 * i + 1, "/"));
+  }
+
+  static constexpr std::size_t first_window = 65'535;
+  static constexpr std::size_t mebibyte = 1 << 20;
   Loop loop{"test"};
+  const std::shared_ptr<ClientConnection> connection =
+      std::make_shared<ClientConnection>(loop.executor(), "192.0.2.1", [] {});
+  std::map<std::uint32_t, std::size_t> windows;  ///< Added to the first window, modulo 2^64.
   Exchanges exchanges;
   std::string body;
   const ExchangeHandler handler = [this](std::shared_ptr<Exchange> exchange) {
     return keep(&exchanges, std::move(exchange));
   };
   const std::unique_ptr<Multiplexer> server =
-      make_http2_server(loop, handler, {"192.0.2.1", "CN=ann", [] {}});
+      make_http2_server(loop, handler, {"192.0.2.1", "CN=ann", [] {}, connection});
 };
 
 TEST_F(Http2ServerTest, serves_a_request_that_arrives_byte_by_byte) {
@@ -139,17 +171,84 @@ TEST_F(Http2ServerTest, bears_more_cancelled_calls_and_pings_than_nghttp2_does_b
   EXPECT_TRUE(exchanges.empty());
 }
 
-TEST_F(Http2ServerTest, resets_a_stream_whose_input_is_not_taken) {
+TEST_F(Http2ServerTest, a_stream_receives_one_window_more_than_its_handler_has_taken) {
+  open_streams(1);
+  EXPECT_EQ(upload(1, mebibyte), first_window);
+  EXPECT_GE(connection->input_bytes(), first_window);
+  exchanges[0]->note_taken(50'000, 0);
+  EXPECT_EQ(upload(1, mebibyte), 50'000U);
+  EXPECT_FALSE(exchanges[0]->is_cancelled);
+}
+
+TEST_F(Http2ServerTest, large_requests_arrive_whole_and_only_as_many_as_fit) {
+  constexpr std::uint32_t fitting = ExchangeGroup::busy_bytes_max / mebibyte;
+  open_streams(fitting + 2);
+  for (const auto& exchange : exchanges) exchange->reserve_input(mebibyte);
+  for (std::uint32_t i = 0; i < fitting + 2; ++i)
+    EXPECT_EQ(upload(2 * i + 1, mebibyte), i < fitting ? mebibyte : first_window) << i;
+  end_input(1);
+  EXPECT_EQ(upload(2 * fitting + 1, mebibyte), 0U);
+  exchanges[0]->respond(200, "text/plain", "");
+  EXPECT_EQ(upload(2 * fitting + 1, mebibyte), mebibyte - first_window);
+  EXPECT_EQ(upload(2 * fitting + 3, mebibyte), 0U);
+  receive(http2_frame(FrameType::reset, 0, 3, four_bytes(8)));
+  exchanges[1].reset();
+  EXPECT_EQ(upload(2 * fitting + 3, mebibyte), mebibyte - first_window);
+}
+
+TEST_F(Http2ServerTest, the_window_of_the_connection_stays_closed_until_requests_are_answered) {
+  constexpr std::size_t request_bytes = 60'000;
   connect();
-  receive(post_headers(1, "/"));
-  const std::string data = http2_frame(FrameType::data, 0, 1, std::string(frame_bytes_max, 'x'));
-  for (std::size_t sent = 0; sent < http2_input_bytes_max; sent += frame_bytes_max) {
-    receive(data);
-    ASSERT_EQ(frames(), "");
+  std::uint32_t stream = 1;
+  for (; stream < 2000; stream += 2) {
+    receive(post_headers(stream, "/"));
+    if (upload(stream, request_bytes) < request_bytes) break;
+    end_input(stream);
   }
-  EXPECT_TRUE(receive(data));
-  EXPECT_EQ(frames(), "reset 1 code 11;");
-  EXPECT_TRUE(exchanges.at(0)->is_cancelled);
+  EXPECT_GT(connection->input_bytes(), ExchangeGroup::busy_bytes_max);
+  EXPECT_LT(connection->input_bytes(), 2 * ExchangeGroup::busy_bytes_max);
+  // Requests that wait for other clients, such as locks, must not keep it closed.
+  for (const auto& exchange : exchanges) exchange->note_lasting();
+  EXPECT_EQ(upload(stream, 1), 1U);
+}
+
+TEST_F(Http2ServerTest, refuses_streams_while_the_connection_holds_too_much_input) {
+  open_streams(1);
+  exchanges[0]->note_taken(0, http2_input_bytes_max);
+  receive(http2_frame(FrameType::reset, 0, 1, four_bytes(8)) + post_headers(3, "/"));
+  EXPECT_EQ(frames(), "reset 3 code 7;");
+  exchanges.clear();  // The handler of the cancelled call ends.
+  EXPECT_EQ(connection->input_bytes(), 0);
+  receive(post_headers(5, "/"));
+  EXPECT_EQ(exchanges.size(), 1U);
+}
+
+TEST_F(Http2ServerTest, handlers_get_room_for_output_in_the_order_in_which_they_asked) {
+  open_streams(3);
+  for (const std::uint32_t stream : {0U, 1U})
+    receive(http2_frame(FrameType::window_update, 0, stream, four_bytes(1 << 30)));
+  exchanges[0]->respond(200, "text/plain", std::string(ClientConnection::unsent_bytes_max, 'x'));
+  EXPECT_EQ(connection->unsent_bytes(), ClientConnection::unsent_bytes_max);
+  for (const std::size_t at : {2U, 1U}) {
+    EXPECT_FALSE(exchanges[at]->has_output_room());
+    exchanges[at]->join_output_line();
+  }
+  frames();
+  EXPECT_EQ(connection->unsent_bytes(), 0);
+  EXPECT_TRUE(exchanges[2]->has_output_room());
+  EXPECT_FALSE(exchanges[1]->has_output_room());
+  exchanges[2]->cancel();
+  EXPECT_TRUE(exchanges[1]->has_output_room());
+}
+
+TEST_F(Http2ServerTest, a_stream_whose_window_is_closed_takes_no_room_from_the_others) {
+  open_streams(2);
+  receive(http2_frame(FrameType::window_update, 0, 0, four_bytes(1 << 30)));
+  exchanges[0]->respond(200, "text/plain", std::string(8 * mebibyte, 'x'));
+  frames();
+  EXPECT_EQ(connection->unsent_bytes(), 8 * mebibyte - first_window);
+  EXPECT_FALSE(exchanges[0]->has_output_room());
+  EXPECT_TRUE(exchanges[1]->has_output_room());
 }
 
 TEST_F(Http2ServerTest, sends_no_more_than_the_window_of_the_client) {
