@@ -15,7 +15,8 @@ struct Events {
   ListBody response;
 };
 
-/// Reads the next few revisions, none after `target`, and advances the subscription. `query` has
+/// Reads the next few revisions, none after `target`, and advances the subscription. The caller
+/// has a turn, and the subscription is due at or before `target`. `query` has
 /// the watch's options. If the client has lost its permission, the error is UNAVAILABLE: a client
 /// then logs in and watches again, and is told why that is refused.
 Task<GrpcResult<Events>> read_events(Keyspace* keyspace, const Client* client,

@@ -15,6 +15,7 @@ Keyspace::Keyspace(AccessContext& access, LargeReads& large, const Shared& share
 
 void Keyspace::publish(const ChangeSet& changes) {
   if (!changes.changed_etcd && !changes.is_restore()) return;
+  if (changes.is_restore()) feed.forget_log();
   feed.read_soon();
   changed.notify_all();
 }

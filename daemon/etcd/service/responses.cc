@@ -139,6 +139,19 @@ void add_event(const ReadRows& rows, const EventQuery& query, Place place, const
   });
 }
 
+/// Visits the entries in which the query may have events, until the visitor returns false.
+void visit_spans(const ReadRows& rows, const EventQuery& query,
+                 FunctionRef<bool(Place, const LogEntry&)> visit) {
+  if (query.spans.empty()) return visit_log(rows, query.from, visit);
+  bool wants_more = true;
+  for (auto span = query.spans.begin(); wants_more && span != query.spans.end(); ++span) {
+    visit_log(rows, span->first, [&](Place place, const LogEntry& entry) {
+      if (place <= span->last) wants_more = visit(place, entry);
+      return wants_more && place < span->last;
+    });
+  }
+}
+
 }  // namespace
 
 RangePage write_keys(const ReadRows& rows, const Summary& summary, const RangeRequest& range,
@@ -178,7 +191,7 @@ EventBatch write_events(const ReadRows& rows, const EventQuery& query, ResponseW
   std::size_t entries = 0;
   std::size_t bytes = 0;
   std::int64_t revision = 0;
-  visit_log(rows, query.from, [&](Place place, const LogEntry& entry) {
+  visit_spans(rows, query, [&](Place place, const LogEntry& entry) {
     if (place.revision > query.through) return false;
     const bool is_wanted =
         query.keys.contains(entry.key) && (entry.version == 0 ? query.has_deletes : query.has_puts);

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "api/etcd/watch.h"
 #include "daemon/command/outcome.h"
+#include "daemon/etcd/service/log_index.h"
 #include "daemon/etcd/service/response_writer.h"
 #include "daemon/tables/etcd/keyspace.h"
 #include "daemon/tables/etcd/range.h"
@@ -53,6 +55,8 @@ struct EventQuery {
   std::int64_t prev_kv_after = std::numeric_limits<std::int64_t>::max();
   /// Not 0: a revision is split so that no response with several events is larger.
   std::size_t fragment_bytes = 0;
+  /// Not empty: the log has no events of the keys outside these.
+  std::span<const LogSpan> spans = {};
 };
 
 struct EventBatch {

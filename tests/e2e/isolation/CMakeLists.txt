@@ -1,3 +1,4 @@
 # One careless client beside a quiet one, on real servers.
 conclave_process_test(NAME isolation_operator SCRIPT operator_test.py)
 conclave_process_test(NAME isolation_apply SCRIPT apply_test.py)
+conclave_process_test(NAME isolation_etcd SCRIPT etcd_test.py)

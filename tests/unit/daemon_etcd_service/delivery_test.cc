@@ -4,8 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "daemon/etcd/service/feed.h"
 #include "daemon/etcd/service/response_writer.h"
@@ -55,7 +58,7 @@ TEST_F(FeedTest, marks_only_the_subscriptions_whose_range_has_the_key) {
   EXPECT_EQ(calls, 3);
   for (const Subscription* due : {&single, &prefix, &endless}) {
     EXPECT_EQ(due->from(), (Place{3, 0}));
-    EXPECT_EQ(due->through(), 4);
+    EXPECT_EQ(due->through(), 5);
   }
   for (const Subscription* idle : {&shorter, &before, &future}) EXPECT_FALSE(idle->is_due());
 }
@@ -99,6 +102,61 @@ TEST_F(FeedTest, marks_everybody_if_entries_were_swept_before_it_read_them) {
   catch_up();
   EXPECT_TRUE(subscription.is_due());
   EXPECT_EQ(subscription.from(), (Place{2, 0}));
+}
+
+TEST_F(FeedTest, a_subscription_of_the_future_is_marked_only_from_its_start) {
+  const Subscription future = subscribe({"a"}, 4);
+  for (const char* key : {"a", "a", "b"}) state.put(key, "");
+  catch_up();
+  EXPECT_FALSE(future.is_due());
+  state.put("a", "");
+  catch_up();
+  EXPECT_TRUE(future.is_due());
+  EXPECT_EQ(future.from(), (Place{5, 0}));
+}
+
+TEST_F(FeedTest, marks_and_wakes_many_watchers_in_steps_and_each_once) {
+  constexpr int count = 1000;
+  std::deque<FeedWaiter> waiters;
+  std::deque<Subscription> subscriptions;
+  int wakes = 0;
+  for (int i = 0; i < count; ++i) {
+    FeedWaiter& waiter = waiters.emplace_back([&] {
+      ++wakes;
+      EXPECT_GE(feed.revision(), 2);
+    });
+    subscriptions.emplace_back(feed, Interval{"a", "b"}, 0, [this, &waiter] {
+      ++calls;
+      feed.wake_after_progress(waiter);
+    });
+  }
+  for (int i = 0; i < 50; ++i) state.put("a", "");
+  feed.read_soon();
+  int seen = 0;
+  std::function<void()> observe = [&] {
+    const int work = calls + wakes - std::exchange(seen, calls + wakes);
+    EXPECT_LE(work, Feed::step_watchers_max);
+    if (work > 0) loop.at_end_of_iteration(observe);
+  };
+  loop.at_end_of_iteration(observe);
+  catch_up();
+  EXPECT_EQ(calls, count);
+  EXPECT_EQ(wakes, count);
+  EXPECT_EQ(seen, 2 * count);
+}
+
+TEST_F(FeedTest, a_subscription_that_has_read_its_events_skips_the_changes_of_other_keys) {
+  Subscription quiet = subscribe({"a", "b"});
+  Subscription busy = subscribe({"a", "c"});
+  for (const char* key : {"a", "x", "b", "x"}) state.put(key, "");
+  catch_up();
+  for (Subscription* one : {&quiet, &busy}) {
+    one->advance(Place::after(2));
+    feed.skip_to_event(*one);
+  }
+  EXPECT_FALSE(quiet.is_due());
+  EXPECT_TRUE(busy.is_due());
+  EXPECT_EQ(busy.from(), (Place{4, 0}));
 }
 
 /// Writes a range inside a transaction inside another one, and returns the same as a message.
