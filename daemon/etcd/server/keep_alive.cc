@@ -1,8 +1,10 @@
 #include "daemon/etcd/server/keep_alive.h"
 
+#include <chrono>
 #include <optional>
 #include <utility>
 
+#include "base/run/condition.h"
 #include "base/run/sleep.h"
 #include "daemon/etcd/service/leases.h"
 
@@ -16,6 +18,7 @@ constexpr std::size_t renewal_bytes = 4 << 10;
 
 struct Renewals {
   Call* call;
+  Condition all_ended{call->keyspace()->context.loop};
   std::size_t running = 0;
   std::optional<GrpcStatus> failure = {};
 };
@@ -29,7 +32,7 @@ Task<void> renew_and_respond(Renewals* renewals, LeaseId request) {
   } else if (!renewals->failure) {
     renewals->failure = std::move(renewed).error();
   }
-  --renewals->running;
+  if (--renewals->running == 0) renewals->all_ended.notify_one();
   call->grpc.exchange().wake();
 }
 
@@ -59,7 +62,7 @@ Task<GrpcResult<void>> keep_alive(Call* call) {
   Renewals renewals{call};
   GrpcResult<void> result = co_await begin_renewals(&renewals);
   // The renewals use this frame, so it waits for them even if the client is gone.
-  while (renewals.running > 0) co_await call->grpc.exchange().wait();
+  while (renewals.running > 0) co_await renewals.all_ended.wait_for(std::chrono::minutes(1));
   if (renewals.failure) co_return std::unexpected(std::move(*renewals.failure));
   co_return result;
 }
