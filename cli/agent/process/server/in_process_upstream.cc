@@ -1,6 +1,7 @@
 #include "cli/agent/process/server/in_process_upstream.h"
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -54,7 +55,9 @@ Task<api::Response> InProcessUpstream::call_until(api::Request request,
       });
     });
   }
-  if (front_.is_here()) co_return co_await answer(std::move(request), std::move(wait));
+  // Loop::is_here() would also be true on the agent's thread, until the front's thread has started.
+  const Executor caller = co_await boost::asio::this_coro::executor;
+  if (caller == front_.executor()) co_return co_await answer(std::move(request), std::move(wait));
   api::Response response = co_await run_on(front_, answer(std::move(request), std::move(wait)));
   co_return api::from_loop(front_, std::move(response));
 }
