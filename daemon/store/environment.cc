@@ -206,7 +206,9 @@ Result<void> Environment::open_file(const StoreOptions& options) {
   mdb_env_set_maxreaders(env_, options.readers_max);
   mdb_env_set_maxdbs(env_, 3);
   // Never MDB_WRITEMAP: a full disk would be a SIGBUS, and a stray pointer a damaged database.
-  const unsigned flags = MDB_NOTLS | (options.sync_full ? 0u : unsigned{MDB_NOSYNC});
+  // Long reads have a read-ahead of their own (read_ahead.h).
+  const unsigned flags =
+      MDB_NOTLS | MDB_NORDAHEAD | (options.sync_full ? 0u : unsigned{MDB_NOSYNC});
   if (const int code = mdb_env_open(env_, directory_.c_str(), flags, 0600); code != 0) {
     return fail_lmdb("open data.mdb", directory_, code);
   }

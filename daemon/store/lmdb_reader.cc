@@ -39,6 +39,7 @@ class Snapshot final : public ReadSnapshot::Impl {
           fail_lmdb("renew a read transaction", environment_->directory(), code).error().message);
     }
     rows_.reading().outdate_cursors();
+    rows_.reading().begin_read_ahead();
   }
 
   const ReadRows& rows() const override { return rows_; }

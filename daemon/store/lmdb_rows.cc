@@ -57,6 +57,7 @@ std::optional<std::string_view> RowReading::find(MDB_cursor* cursor, std::string
 std::optional<std::string_view> RowReading::get(std::string_view key) {
   const auto framed = find(cursor_at(key), key);
   if (!framed) return std::nullopt;
+  if (read_ahead_) read_ahead_->note(framed->data());
   const RowFrame frame = checked_frame(key, *framed);
   if (frame.kind == RowKind::in_place) return frame.row;
   if (!assemble(frame.chunked, assembled_.emplace_back())) die_damaged(key, environment_);
@@ -77,6 +78,7 @@ void RowReading::scan(std::string_view prefix, std::string_view from, ReadRows::
   // A damaged row without the prefix. If a row with the prefix follows, it was one of them.
   std::optional<std::string_view> stray;
   for (; code == 0; code = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) {
+    if (read_ahead_) read_ahead_->note(value.mv_data);
     const std::optional<RowFrame> frame = intact_frame(as_view(key), as_view(value));
     if (!as_view(key).starts_with(prefix)) {
       if (frame) break;
@@ -114,6 +116,7 @@ bool RowReading::assemble(const ChunkedRow& row, std::string& out) {
     if (code == MDB_NOTFOUND) return false;
     if (code != 0) die_lmdb("read a row chunk", environment_, code);
     if (!fits_in_page(name, as_view(value))) return false;
+    if (read_ahead_) read_ahead_->note(value.mv_data);
     out.append(as_view(value));
   }
   return out.size() == row.size && crc32c(out) == row.crc;

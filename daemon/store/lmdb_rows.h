@@ -6,10 +6,12 @@
 /// Not thread-safe; used on the thread that owns the transaction.
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "daemon/store/environment.h"
+#include "daemon/store/read_ahead.h"
 #include "daemon/store/row_frame.h"
 #include "daemon/store/rows.h"
 
@@ -44,6 +46,8 @@ class RowReading {
   void close_cursors();
   /// After a read transaction was renewed.
   void outdate_cursors();
+  /// Only for read transactions: a write transaction lasts for many unrelated reads.
+  void begin_read_ahead() { read_ahead_.emplace(); }
 
  private:
   struct Cursor {
@@ -58,12 +62,15 @@ class RowReading {
   MDB_txn* txn_;
   std::vector<Cursor> cursors_;
   std::deque<std::string> assembled_;
+  std::optional<ReadAhead> read_ahead_;
 };
 
 /// A read transaction's rows.
 class LmdbReadRows final : public ReadRows {
  public:
-  LmdbReadRows(const Environment& environment, MDB_txn* txn) : reading_(environment, txn) {}
+  LmdbReadRows(const Environment& environment, MDB_txn* txn) : reading_(environment, txn) {
+    reading_.begin_read_ahead();
+  }
   std::optional<std::string_view> get(std::string_view key) const override {
     return reading_.get(key);
   }
