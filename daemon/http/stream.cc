@@ -1,7 +1,5 @@
 // /v1/stream: an ordered stream of all changes. The logic is in daemon/stream.
 
-#include <boost/asio/post.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <chrono>
 #include <iterator>
 #include <memory>
@@ -14,6 +12,7 @@
 #include "api/rest/respond.h"
 #include "base/core/printable.h"
 #include "base/run/alarm.h"
+#include "base/run/sharing/scheduler.h"
 #include "daemon/http/event_text.h"
 #include "daemon/http/handlers.h"
 #include "daemon/http/historical_query.h"
@@ -47,28 +46,28 @@ class ChangeStreamBody final : public api::LiveStream {
  public:
   /// `hides_cut_off`: end the stream without an error if this server loses the leader. Used for
   /// agents, which then resume at another server.
-  ChangeStreamBody(Loop& loop, std::unique_ptr<Watcher> watcher, StreamForm form,
-                   bool hides_cut_off)
-      : watcher_(std::move(watcher)),
-        alarm_(loop.executor()),
+  ChangeStreamBody(AccessContext& context, Flow flow, std::unique_ptr<Watcher> watcher,
+                   StreamForm form, bool hides_cut_off)
+      : scheduler_(context.scheduler),
+        flow_(std::move(flow)),
+        watcher_(std::move(watcher)),
+        alarm_(context.loop.executor()),
         form_(form),
         hides_cut_off_(hides_cut_off) {
     watcher_->on_update([this] { alarm_.ring(); });
   }
 
   Task<Result<std::string>> next() override {
-    // A watcher with a backlog yields between batches, so that it does not starve other clients.
-    if (std::exchange(has_more_, false)) {
-      const Executor here = co_await boost::asio::this_coro::executor;
-      co_await boost::asio::post(here, boost::asio::use_awaitable_t<Executor>{});
-    }
     while (!is_gone_) {
+      // A watcher with a backlog yields between batches.
+      if (has_more_ || !scheduler_.try_turn(flow_)) co_await scheduler_.await_turn(flow_);
+      if (is_gone_) break;
       EventBatch batch = watcher_->next();
       if (hides_cut_off_ && batch.error && batch.error->reason == Reason::cut_off) break;
       std::string text = event_text(std::move(batch), form_);
       has_more_ = watcher_->poll_delay() == Nanos{};
       if (!text.empty() || watcher_->is_over()) co_return text;
-      co_await alarm_.wait(watcher_->poll_delay(), as_result);
+      if (!has_more_) co_await alarm_.wait(watcher_->poll_delay(), as_result);
     }
     co_return std::string();
   }
@@ -78,6 +77,8 @@ class ChangeStreamBody final : public api::LiveStream {
   }
 
  private:
+  Scheduler& scheduler_;
+  const Flow flow_;
   const std::unique_ptr<Watcher> watcher_;
   Alarm alarm_;
   const StreamForm form_;
@@ -166,6 +167,7 @@ Task<api::Response> stream::watch(ServerContext* context, Requester requester, a
   if (!options) co_return api::error_response(options.error());
   const bool is_relayed = !requester.node_id.empty();
   const bool hides_cut_off = is_relayed && !options->ends;
+  const Flow flow = requester.flow;
 
   auto watcher = co_await begin_watch(context, std::move(requester), std::move(*options));
   if (!watcher) {
@@ -184,7 +186,7 @@ Task<api::Response> stream::watch(ServerContext* context, Requester requester, a
                         "events lack details at this cluster's feature level: run `conclave "
                         "operator feature-level -raise`");
   }
-  response.body = std::make_unique<ChangeStreamBody>(context->loop, std::move(*watcher), encoding,
+  response.body = std::make_unique<ChangeStreamBody>(*context, flow, std::move(*watcher), encoding,
                                                      hides_cut_off);
   co_return response;
 }

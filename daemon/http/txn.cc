@@ -61,9 +61,8 @@ void append_results(std::string& out, const Outcome& outcome) {
   list.end();
 }
 
-/// 200 with results, or 409 with every error. `more` are further members of the body, with a
-/// leading comma.
-api::Response txn_response(const Outcome& outcome, std::string_view more) {
+/// `more` are further members of the body, with a leading comma.
+std::string results_json(const Outcome& outcome, std::string_view more) {
   std::string body = "{\"Results\":";
   if (!outcome.txn_errors.empty()) {
     body += "null,\"Errors\":[";
@@ -79,9 +78,23 @@ api::Response txn_response(const Outcome& outcome, std::string_view more) {
   }
   body += more;
   body += '}';
-  api::Response response = api::json_response(std::move(body));
+  return body;
+}
+
+/// 200 with results, or 409 with every error.
+api::Response txn_response(const Outcome& outcome, std::string_view more) {
+  api::Response response = api::json_response(results_json(outcome, more));
   if (!outcome.txn_errors.empty()) response.status = 409;
   return response;
+}
+
+/// Consul embeds its QueryMeta; LastContact is a Go duration there: nanoseconds.
+std::string query_meta(const ReadPermit& permit, const TxnRead& read) {
+  return fmt::format(
+      ",\"Index\":0,\"LastContact\":{},\"KnownLeader\":{},\"ConsistencyLevel\":\"\","
+      "\"NotModified\":false,\"Backend\":0,\"ResultsFilteredByACLs\":{}",
+      permit.last_contact_ms * 1'000'000, permit.known_leader && !read.is_refused,
+      read.is_filtered);
 }
 
 /// A transaction that only reads is served like a read, without an index and without blocking.
@@ -94,17 +107,25 @@ Task<api::Response> answer_reads(ServerContext* context, Requester requester, ap
   if (!barrier.has_value()) co_return api::error_response(barrier.error());
   const auto read = read_txn_now(*context, requester, txn);
   if (!read.has_value()) co_return api::error_response(read.error());
+  const ReadPermit permit = barrier->permit;
+  api::Response response;
+  if (read->has_value()) {
+    response = txn_response((*read)->outcome, query_meta(permit, **read));
+  } else {
+    const auto encode = [permit](const TxnRead& large) {
+      return results_json(large.outcome, query_meta(permit, large));
+    };
+    const auto large = co_await read_large_txn(context, &requester, std::move(txn), encode);
+    if (large->error) co_return api::error_response(*large->error);
+    response = make_response(*large, *barrier, {});
+    response.headers.clear();
+    if (!large->found) response.status = 409;
+  }
   context->txn_reads.observe(context->clock.boot_now() - began);
-  const ReadPermit& permit = barrier->permit;
-  const std::string_view known = permit.known_leader && !read->is_refused ? "true" : "false";
-  // Consul embeds its QueryMeta; LastContact is a Go duration there: nanoseconds.
-  auto response = txn_response(
-      read->outcome,
-      fmt::format(",\"Index\":0,\"LastContact\":{},\"KnownLeader\":{},\"ConsistencyLevel\":\"\","
-                  "\"NotModified\":false,\"Backend\":0,\"ResultsFilteredByACLs\":{}",
-                  permit.last_contact_ms * 1'000'000, known, read->is_filtered));
+  const bool is_refused = read->has_value() && (*read)->is_refused;
   response.set_header("X-Consul-LastContact", std::to_string(permit.last_contact_ms));
-  response.set_header("X-Consul-KnownLeader", std::string(known));
+  response.set_header("X-Consul-KnownLeader",
+                      permit.known_leader && !is_refused ? "true" : "false");
   co_return response;
 }
 

@@ -99,7 +99,8 @@ class LocalLockCalls final : public api::LockCalls {
       subscribe(context_, *next,
                 {.identity = "hold " + std::to_string(query.hold.number),
                  .interest = query.interest(),
-                 .query = PermittedQuery(context_, requester_, query)},
+                 .query = PermittedQuery(context_, requester_, query),
+                 .is_vital = true},
                 {.index = index}, !found);
       cancel->set([weak = std::weak_ptr(next)] {
         if (const auto waiting = weak.lock()) waiting->give_up();

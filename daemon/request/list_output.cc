@@ -6,17 +6,8 @@ namespace conclave::daemon {
 
 void ListOutput::spill() {
   if (error_) return text_.clear();
-  if (!file_) {
-    auto file = spool_->create();
-    if (file) {
-      file_ = std::move(*file);
-    } else {
-      error_ = std::move(file).error();
-    }
-  }
-  if (file_) {
-    if (auto written = file_->append(text_); !written) error_ = std::move(written).error();
-  }
+  if (!file_) file_ = spool_->create(client_);
+  if (auto written = file_->append(text_); !written) error_ = std::move(written).error();
   text_.clear();
 }
 
@@ -35,6 +26,7 @@ Result<ListBody> ListOutput::finish() {
   if (error_) return std::unexpected(std::move(*error_));
   ListBody body;
   if (file_) {
+    file_->finish();
     body.spooled = std::move(file_);
   } else {
     body.text = std::make_shared<const std::string>(std::move(text_));

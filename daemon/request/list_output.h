@@ -1,8 +1,8 @@
 #pragma once
 
 /// The buffer to which a query writes its response body. On an event loop the buffer has a size
-/// limit, and a query that exceeds it is evaluated again on the LargeReads thread. On that thread
-/// the excess spills to a spool file, which bounds the memory per body.
+/// limit, and a query that exceeds it is evaluated again by LargeReads. There
+/// the excess spills to the spool, which bounds the memory of all bodies.
 ///
 /// Used by one thread at a time.
 
@@ -12,13 +12,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/core/result.h"
 #include "daemon/request/spool.h"
 
 namespace conclave::daemon {
 
-/// A finished body: in memory, or in a file.
+/// A finished body: one string, or in the spool.
 struct ListBody {
   std::shared_ptr<const std::string> text;
   std::shared_ptr<const SpoolFile> spooled;  ///< If set, replaces `text`.
@@ -31,8 +32,9 @@ class ListOutput {
   /// Size of each write to the spool file.
   static constexpr std::size_t piece_bytes = 256 << 10;
 
-  /// `spool` = nullptr: the body never spills to a file.
-  explicit ListOutput(Spool* spool = nullptr) : spool_(spool) {}
+  /// `spool` = nullptr: the body never spills. What spills counts for `client`.
+  explicit ListOutput(Spool* spool = nullptr, std::shared_ptr<ClientAccount> client = nullptr)
+      : spool_(spool), client_(std::move(client)) {}
 
   /// The buffer to append to. settle() may move its content to the spool file.
   std::string& text() { return text_; }
@@ -62,6 +64,7 @@ class ListOutput {
   void spill();
 
   Spool* spool_;
+  std::shared_ptr<ClientAccount> client_;
   std::string text_;
   std::shared_ptr<SpoolFile> file_;
   std::optional<Error> error_;

@@ -1,6 +1,7 @@
 #include "daemon/request/read.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "daemon/request/path.h"
 #include "daemon/request/watch/awaited_evaluation.h"
 #include "daemon/state/state_machine.h"
+#include "daemon/tables/key.h"
 #include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
@@ -27,6 +29,40 @@ void add_token(std::string& identity, std::string_view token) {
 
 /// Longer than the hub's deadline slack, so that the token has expired when the subscriber wakes.
 constexpr Nanos after_the_end = std::chrono::milliseconds(5);
+
+constexpr Nanos cancellation_poll_interval = std::chrono::milliseconds(250);
+
+Task<std::shared_ptr<const Evaluation>> evaluate_large(AccessContext* context,
+                                                       const Requester* requester,
+                                                       std::string identity, AnyQuery query) {
+  AwaitedEvaluation large(context->loop);
+  subscribe(*context, large,
+            {.identity = std::move(identity),
+             .interest = {},
+             .query = PermittedQuery(*context, *requester, std::move(query))},
+            {}, true);
+  for (;;) {
+    if (auto found = co_await large.wait(cancellation_poll_interval)) co_return found;
+    if (auto wanted = requester->cancellation.check(context->clock.boot_now()); !wanted)
+      co_return std::make_shared<const Evaluation>(Evaluation::refused(std::move(wanted).error()));
+  }
+}
+
+/// Hides all keys once the budget is spent. A transaction gets its keys one by one, which
+/// MeteredRows does not stop.
+class KeysWithinBudget final : public ReadRows {
+ public:
+  explicit KeysWithinBudget(const MeteredRows& rows) : rows_(rows) {}
+
+  std::optional<std::string_view> get(std::string_view key) const override {
+    if (rows_.are_spent() && key.starts_with(table_key(Table::kv))) return std::nullopt;
+    return rows_.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override { rows_.scan(from, visit); }
+
+ private:
+  const MeteredRows& rows_;
+};
 
 }  // namespace
 
@@ -121,7 +157,8 @@ void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery
                        .interest = std::move(subscription.interest),
                        .evaluate = std::move(query.evaluate_),
                        .cache_key = std::move(subscription.cache_key),
-                       .token_end = token_end};
+                       .token_end = token_end,
+                       .flow = subscription.is_vital ? Flow() : std::move(query.flow_)};
   WatchHub& hub = Guard::open(context.hub);
   if (is_large) {
     hub.subscribe_large(subscriber, std::move(watched), known);
@@ -138,32 +175,51 @@ Task<std::shared_ptr<const Evaluation>> evaluate_anywhere(AccessContext* context
     found->body.text = std::make_shared<const std::string>(std::move(output.text()));
     co_return std::make_shared<const Evaluation>(std::move(*found));
   }
-  AwaitedEvaluation large(context->loop);
-  subscribe(*context, large,
-            {.identity = std::move(identity),
-             .interest = {},
-             .query = PermittedQuery(*context, *requester, std::move(query))},
-            {}, true);
-  co_return co_await large.wait();
+  co_return co_await evaluate_large(context, requester, std::move(identity), std::move(query));
 }
 
-Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester, const Txn& txn) {
+Result<std::optional<TxnRead>> read_txn_now(AccessContext& context, const Requester& requester,
+                                            const Txn& txn) {
   context.reads.add();
   // The request is a PUT, but changes nothing.
   if (requester.audit != nullptr) requester.audit->is_decision = false;
-  if (!context.settings->acl.enabled) {
-    return TxnRead{.outcome = read_txn(txn, whole_state(context).rows())};
+  TxnRead read;
+  api::SharedGrant grant;
+  if (context.settings->acl.enabled) {
+    CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
+    grant = cached.grant;
+    read.outcome.txn_errors = permission_errors(context, *grant, txn);
   }
-  CONCLAVE_TRY_ASSIGN(const CachedGrant cached, grant_now(context, requester));
-  TxnRead read{.outcome = {.txn_errors = permission_errors(context, *cached.grant, txn)}};
   read.is_refused = !read.outcome.txn_errors.empty();
   if (read.is_refused) {
     note_refusal(requester);
     return read;
   }
-  read.outcome = read_txn(txn, whole_state(context).rows());
-  read.is_filtered = hide_results(*cached.grant, read.outcome) && !requester.token.empty();
+  const ReadSnapshot snapshot = whole_state(context);
+  const ListOutput unused;
+  const MeteredRows rows(snapshot.rows(), unused);
+  read.outcome = read_txn(txn, KeysWithinBudget(rows));
+  if (rows.are_spent()) return std::nullopt;
+  read.is_filtered = grant && hide_results(*grant, read.outcome) && !requester.token.empty();
   return read;
+}
+
+Task<std::shared_ptr<const Evaluation>> read_large_txn(
+    AccessContext* context, const Requester* requester, Txn txn,
+    std::function<std::string(const TxnRead&)> encode) {
+  static std::atomic<std::uint64_t> last_number{0};
+  AnyQuery query = [shared = std::make_shared<const Txn>(std::move(txn)),
+                    encode = std::move(encode), has_acl = context->settings->acl.enabled,
+                    has_token = !requester->token.empty()](const PermittedRows& rows,
+                                                           ListOutput& output) {
+    TxnRead read{.outcome = read_txn(*shared, rows.all())};
+    read.is_filtered = has_acl && hide_results(rows.grant(), read.outcome) && has_token;
+    output.text() = encode(read);
+    output.settle();
+    return Evaluation{.found = read.outcome.txn_errors.empty()};
+  };
+  return evaluate_large(context, requester, "txn " + std::to_string(++last_number),
+                        std::move(query));
 }
 
 bool CachedReads::note(const std::string& identity) {

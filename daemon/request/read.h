@@ -103,15 +103,17 @@ struct SubscriptionQuery {
   PermittedQuery query;
   /// If set, results are cached under this key. Only `interest` may change them.
   ResponseKey cache_key = {};
+  /// The notification waits neither for the client's other watches nor for its limits.
+  bool is_vital = false;
 };
 
 /// Notifies the subscriber when the result changes. `is_large`: evaluate_now() returned nullopt.
 void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery subscription,
                WakeCondition known, bool is_large);
 
-/// Evaluates a query for a handler that needs the result itself: on this loop, or on the LargeReads
-/// thread if it exceeds the loop's budget. The body is in memory unless the query calls
-/// ListOutput::settle(). `identity` identifies the query.
+/// Evaluates a query for a handler that needs the result itself: on this loop, or in LargeReads if
+/// it exceeds the loop's budget. The body is in memory unless the query calls ListOutput::settle().
+/// `identity` identifies the query. Fails if the requester stops waiting.
 using AnyQuery = std::function<Evaluation(const PermittedRows& rows, ListOutput& output)>;
 Task<std::shared_ptr<const Evaluation>> evaluate_anywhere(AccessContext* context,
                                                           const Requester* requester,
@@ -123,6 +125,13 @@ struct TxnRead {
   bool is_refused = false;   ///< Not executed; `outcome` has the errors.
   bool is_filtered = false;  ///< See Evaluation::is_filtered.
 };
-Result<TxnRead> read_txn_now(AccessContext& context, const Requester& requester, const Txn& txn);
+/// Returns nullopt if the transaction is permitted, but exceeds the event loop's read budget.
+Result<std::optional<TxnRead>> read_txn_now(AccessContext& context, const Requester& requester,
+                                            const Txn& txn);
+/// Runs such a transaction in LargeReads, where `encode` turns its result into the body.
+/// Evaluation::found is false if an operation has failed.
+Task<std::shared_ptr<const Evaluation>> read_large_txn(
+    AccessContext* context, const Requester* requester, Txn txn,
+    std::function<std::string(const TxnRead&)> encode);
 
 }  // namespace conclave::daemon

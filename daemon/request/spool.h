@@ -1,67 +1,85 @@
 #pragma once
 
-/// Temporary files for response bodies that are too large for memory. They are unlinked at
-/// creation, so a crash leaves nothing behind, and their total size is bounded. The responses that
-/// send a file share ownership of it.
+/// Holds large response bodies until they are sent. The beginning of a body stays in memory, where
+/// it counts against the memory budget, and the rest goes to an unnamed file, so a crash leaves
+/// nothing behind. If the disk has no room, the whole body stays in memory as far as the budget
+/// allows. The responses that send a body share ownership of it. Any thread.
 
-#include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
+#include "base/core/duration.h"
 #include "base/core/result.h"
-#include "base/run/file.h"
+#include "base/run/clock.h"
+#include "base/run/sharing/flow.h"
 
 namespace conclave::daemon {
 
 struct SpoolOptions {
   std::string directory;  ///< Must exist.
-  /// Limit on the total size of all files; exceeding it fails with unavailable (503).
+  /// Limit on the total size of all files.
   std::uint64_t bytes_max = 4ull << 30;
-  /// Free disk space reserved for the Raft log. Spooling fails if less would remain.
+  /// Free disk space reserved for the Raft log. Nothing is written if less would remain.
   std::uint64_t free_bytes_min = 256 << 20;
+  /// So much of each body stays in memory even if the disk has room.
+  std::uint64_t resident_bytes = 2 << 20;
+  /// A body is dropped when no client has read from it for this long.
+  Nanos unread_time_max{std::chrono::minutes(5)};
+  /// The limit that applies instead while the body's client is over its share.
+  Nanos crowded_unread_time_max{std::chrono::seconds(10)};
+  const Clock* clock = &system_clock();
 };
 
-/// Written by one thread, then read by any.
+struct SpoolState;  ///< What a spool and its bodies share.
+
+/// One body. It is written by one thread, and after finish() read by any.
 class SpoolFile {
  public:
-  SpoolFile(Descriptor file, const SpoolOptions& options,
-            std::shared_ptr<std::atomic<std::uint64_t>> used);
+  /// Use Spool::create().
+  SpoolFile(std::shared_ptr<SpoolState> spool, std::shared_ptr<ClientAccount> client);
   ~SpoolFile();
   SpoolFile(const SpoolFile&) = delete;
   SpoolFile& operator=(const SpoolFile&) = delete;
 
+  /// Fails with unavailable (503) if neither the disk nor the memory budget has room.
   Result<void> append(std::string_view bytes);
-  /// Replaces bytes that were appended.
+  /// Replaces bytes of one call of append().
   Result<void> overwrite(std::uint64_t offset, std::string_view bytes);
+  /// The body is complete, and the time to read it begins.
+  void finish();
   std::uint64_t size() const { return size_; }
-  /// Reads `bytes_max` bytes at `offset`, or fewer at the end of the file.
+  /// Reads `bytes_max` bytes at `offset`, or fewer at the end. Fails if the body was dropped.
   Result<std::string> read(std::uint64_t offset, std::size_t bytes_max) const;
 
  private:
-  Descriptor file_;
-  const SpoolOptions options_;
-  /// Total bytes in all spool files.
-  std::shared_ptr<std::atomic<std::uint64_t>> used_;
+  friend class Spool;
+  struct Content;
+
+  const std::unique_ptr<Content> content_;
   std::uint64_t size_ = 0;
 };
 
-/// Creates spool files. Call create() from one thread only.
 class Spool {
  public:
-  explicit Spool(SpoolOptions options) : options_(std::move(options)) {}
+  explicit Spool(SpoolOptions options);
 
-  Result<std::shared_ptr<SpoolFile>> create();
-  /// Total bytes in all existing files. Thread-safe.
-  std::uint64_t used_bytes() const { return used_->load(std::memory_order_relaxed); }
+  /// `client`: nullptr = the body belongs to no single client.
+  std::shared_ptr<SpoolFile> create(std::shared_ptr<ClientAccount> client);
+  /// Total bytes of all bodies, in memory and in files.
+  std::uint64_t used_bytes() const;
+  /// Whether the client's bodies take more than a quarter of the room that there is now. Its next
+  /// body should then wait until it has read some.
+  bool is_over_share(const ClientAccount* client) const;
+  /// Frees the bodies that have been unread for too long, and returns their number. Call it
+  /// regularly while used_bytes() is not 0.
+  std::size_t drop_unread();
 
  private:
-  const SpoolOptions options_;
-  std::shared_ptr<std::atomic<std::uint64_t>> used_ =
-      std::make_shared<std::atomic<std::uint64_t>>(0);
+  const std::shared_ptr<SpoolState> state_;
 };
 
 }  // namespace conclave::daemon

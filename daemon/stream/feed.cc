@@ -53,7 +53,9 @@ void ChangeFeed::Listener::drop() {
 }
 
 void ChangeFeed::Listener::mark_due() {
-  if (!due_place_.is_linked()) feed_->due_.push_back(*this);
+  if (is_linked()) return;
+  lane_->pending.push_back(*this);
+  feed_->wake(*lane_);
 }
 
 void ChangeFeed::start() {
@@ -63,11 +65,13 @@ void ChangeFeed::start() {
   });
 }
 
-void ChangeFeed::join(Listener& listener, const Selection& selection, StreamPosition since) {
+void ChangeFeed::join(Listener& listener, const Selection& selection, StreamPosition since,
+                      const Flow& flow) {
   CONCLAVE_ASSERT(listener.feed_ == nullptr && since.place == StreamPosition::whole);
   if (listeners_.empty()) revision_ = since.revision;
   CONCLAVE_ASSERT(revision_ <= since.revision);
   listener.feed_ = shared_from_this();
+  listener.lane_ = lane_of(flow);
   listener.selection_ = &selection;
   listener.since_ = since;
   listener.bytes_ = 0;
@@ -83,7 +87,8 @@ void ChangeFeed::leave(Listener& listener) {
   *at = listeners_.back();
   listeners_.pop_back();
   listener.changes_.clear();
-  listener.due_place_.unlink();
+  listener.unlink();
+  listener.lane_ = nullptr;
   // Releasing the last listener's reference may destroy the feed.
   const auto self = std::exchange(listener.feed_, nullptr);
 }
@@ -109,52 +114,64 @@ Task<void> ChangeFeed::dispatch_later(std::weak_ptr<ChangeFeed> weak, Loop* loop
 void ChangeFeed::dispatch() {
   is_scheduled_ = false;
   dispatched_at_ = context_.clock.boot_now();
-  {
-    const ReadSnapshot snapshot = whole_state(context_);
-    const ReadRows& rows = snapshot.rows();
-    const Meta meta = read_meta(rows);
-    if (next_known(rows, {revision_}) != StreamPosition{revision_}) {
-      for (Listener* listener : listeners_) listener->drop();
-    } else {
-      const std::string table = table_key(Table::changes);
-      rows.scan(change_key(revision_ + 1, 0), [&](std::string_view key, std::string_view stored) {
-        if (!key.starts_with(table)) return false;
-        const auto row = decode_row<ChangeRow>(stored);
-        std::shared_ptr<const ObjectChange> change;
-        for (std::string& subject : subjects_of(row)) {
-          index_.visit({TopicKind::key, std::move(subject)}, [&](Listener* listener) {
-            if (change == nullptr) change = ObjectChange::read(rows, key, row);
-            listener->take(change);
-          });
-        }
-        return true;
-      });
-    }
+  const ReadSnapshot snapshot = whole_state(context_);
+  const ReadRows& rows = snapshot.rows();
+  const Meta meta = read_meta(rows);
+  if (next_known(rows, {revision_}) != StreamPosition{revision_}) {
+    for (Listener* listener : listeners_) listener->drop();
     revision_ = meta.revision;
-    if (std::exchange(acl_index_, meta.acl_index) != meta.acl_index ||
-        is_cut_off(context_.replica)) {
-      for (Listener* listener : listeners_) listener->mark_due();
-    }
+  } else {
+    revision_ = dispatch_changes(rows, meta.revision);
   }
-  if (!is_waking_) wake_some();
+  if (std::exchange(acl_index_, meta.acl_index) != meta.acl_index || is_cut_off(context_.replica)) {
+    for (Listener* listener : listeners_) listener->mark_due();
+  }
+  if (revision_ < meta.revision) schedule();
 }
 
-/// Wakes listeners in time slices. Each listener consumes its changes synchronously, so waking
-/// thousands at once would stall the loop.
-void ChangeFeed::wake_some() {
-  const auto self = shared_from_this();  // A woken listener may drop the last reference.
-  TimeSlice slice;
-  while (!due_.empty() && !slice.is_used_up()) {
-    slice.count_notification();
-    Listener& next = due_.front();
-    due_.pop_front();
-    next.wake();
-  }
-  is_waking_ = !due_.empty();
-  if (!is_waking_) return;
-  context_.loop.post([weak = weak_from_this()] {
-    if (const auto feed = weak.lock()) feed->wake_some();
+std::uint64_t ChangeFeed::dispatch_changes(const ReadRows& rows, std::uint64_t newest) {
+  const std::string table = table_key(Table::changes);
+  std::uint64_t through = newest;
+  std::uint64_t revision = revision_;
+  std::size_t scanned = 0;
+  std::size_t deliveries = 0;
+  std::size_t deliveries_before = 0;  // Those of earlier revisions.
+  TopicIndex<Listener>::Visited dropped;
+  rows.scan(change_key(revision_ + 1, 0), [&](std::string_view key, std::string_view stored) {
+    if (!key.starts_with(table)) return false;
+    if (const std::uint64_t next = position_of(key).revision; next != revision) {
+      if (deliveries >= deliveries_max || scanned >= changes_read_max) {
+        through = next - 1;
+        return false;
+      }
+      revision = next;
+      deliveries_before = deliveries;
+    }
+    ++scanned;
+    const bool is_too_much = deliveries - deliveries_before >= deliveries_max;
+    const auto row = decode_row<ChangeRow>(stored);
+    std::shared_ptr<const ObjectChange> change;
+    const auto deliver = [&](Listener* listener) {
+      if (is_too_much) return listener->drop();
+      if (change == nullptr) change = ObjectChange::read(rows, key, row);
+      listener->take(change);
+      ++deliveries;
+    };
+    for (std::string& subject : subjects_of(row))
+      index_.visit({TopicKind::key, std::move(subject)}, deliver, is_too_much ? &dropped : nullptr);
+    return true;
   });
+  return through;
+}
+
+/// Each listener consumes its changes synchronously.
+void ChangeFeed::serve(Lane& lane, TimeSlice& slice) {
+  do {
+    slice.count_notification();
+    auto& next = static_cast<Listener&>(lane.pending.front());
+    lane.pending.pop_front();
+    next.wake();
+  } while (!lane.pending.empty() && !slice.is_used_up());
 }
 
 }  // namespace conclave::daemon

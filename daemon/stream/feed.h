@@ -2,7 +2,8 @@
 
 /// Reads each change once per loop and dispatches it to the listeners that selected it. A listener
 /// that falls behind is dropped and catches up from the history (reading.h). So a slow client
-/// buffers at most `bytes_max` and never delays the others.
+/// buffers at most `bytes_max` and never delays the others. Listeners are woken in turns of their
+/// clients (client_lanes.h).
 ///
 /// Use only on the context's loop.
 
@@ -18,16 +19,24 @@
 #include "base/core/duration.h"
 #include "base/run/loop.h"
 #include "daemon/request/context.h"
+#include "daemon/request/watch/client_lanes.h"
 #include "daemon/request/watch/topic_index.h"
 #include "daemon/stream/change.h"
 #include "daemon/stream/selection.h"
 
 namespace conclave::daemon {
 
-class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
+/// A listener's hook for its client's list of listeners to wake.
+struct DueListener
+    : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+};
+using DueListeners =
+    boost::intrusive::list<DueListener, boost::intrusive::constant_time_size<false>>;
+
+class ChangeFeed : public ClientLanes<ChangeFeed, DueListeners> {
  public:
   /// A consumer of the feed. It must leave() before it is destroyed.
-  class Listener {
+  class Listener : private DueListener {
    public:
     static constexpr std::size_t bytes_max = 256 << 10;
 
@@ -57,6 +66,7 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
     void mark_due();
 
     std::shared_ptr<ChangeFeed> feed_;
+    std::shared_ptr<Lane> lane_;
     const Selection* selection_ = nullptr;
     StreamPosition since_;  ///< The position at which it joined or was dropped.
     /// Usually holds at most one change. std::deque would allocate half a kilobyte even when empty.
@@ -65,42 +75,41 @@ class ChangeFeed : public std::enable_shared_from_this<ChangeFeed> {
         changes_;
     std::size_t bytes_ = 0;
     bool is_dropped_ = false;
-    /// Hook for the feed's list of listeners to wake.
-    boost::intrusive::list_member_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>
-        due_place_;
   };
 
   /// `context` outlives this object.
-  explicit ChangeFeed(AccessContext& context) : context_(context) {}
+  explicit ChangeFeed(AccessContext& context) : ClientLanes(context.loop), context_(context) {}
   /// Subscribes to changes; later calls do nothing.
   void start();
 
   /// Starts delivering the changes after `since`, which must be the revision of a snapshot that the
   /// caller opened in this loop iteration, without suspending. `selection` must outlive the
   /// listener.
-  void join(Listener& listener, const Selection& selection, StreamPosition since);
+  void join(Listener& listener, const Selection& selection, StreamPosition since, const Flow& flow);
   void leave(Listener& listener);
   std::size_t listeners() const { return listeners_.size(); }
 
  private:
+  friend ClientLanes;
+
+  /// Changes queued for listeners in one dispatch: a few milliseconds of work. The next revision
+  /// waits for the next dispatch. If one revision has that many, the listeners to its remaining
+  /// changes are dropped, and read them from the history in their own turns.
+  static constexpr std::size_t deliveries_max = 128 << 10;
   /// Minimum interval between dispatches, which batches changes under load.
   static constexpr Nanos pause = std::chrono::microseconds(500);
 
   void schedule();
   static Task<void> dispatch_later(std::weak_ptr<ChangeFeed> weak, Loop* loop, Nanos after);
   void dispatch();
-  void wake_some();
+  /// Returns the last revision whose changes it has dispatched.
+  std::uint64_t dispatch_changes(const ReadRows& rows, std::uint64_t newest);
+  void serve(Lane& lane, TimeSlice& slice);
 
   AccessContext& context_;
   TopicIndex<Listener> index_;
   std::vector<Listener*> listeners_;
-  boost::intrusive::list<Listener,
-                         boost::intrusive::member_hook<Listener, decltype(Listener::due_place_),
-                                                       &Listener::due_place_>,
-                         boost::intrusive::constant_time_size<false>>
-      due_;  ///< Listeners to wake.
   bool is_started_ = false;
-  bool is_waking_ = false;
   std::uint64_t revision_ = 0;   ///< Changes are dispatched up to this revision.
   std::uint64_t acl_index_ = 0;  ///< Meta::acl_index at `revision_`.
   bool is_scheduled_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/run/sharing/client_account.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/cluster_state.h"
 #include "daemon/request/contact.h"
@@ -48,6 +49,7 @@ Watcher::Watcher(AccessContext& context, Requester requester, WatchOptions optio
       options_(std::make_shared<const WatchOptions>(std::move(options))),
       needs_snapshot_(options_->write_snapshot != nullptr && !options_->after) {
   open_.set(open_.value() + 1);
+  if (requester_.flow.account != nullptr) requester_.flow.account->watches.add(1);
   position_ = options_->after.value_or(StreamPosition{current_revision(context)});
   window_ = position_.revision;
   feed_->start();
@@ -55,6 +57,7 @@ Watcher::Watcher(AccessContext& context, Requester requester, WatchOptions optio
 
 Watcher::~Watcher() {
   open_.set(open_.value() - 1);
+  if (requester_.flow.account != nullptr) requester_.flow.account->watches.add(-1);
   if (has_joined()) feed_->leave(*this);
 }
 
@@ -119,7 +122,7 @@ void Watcher::read_from_history(const WatchFilter& filter, EventBatch& batch) {
   if (collects) {
     next_window_at_ = context_.clock.boot_now() + options_->every;
   } else {
-    feed_->join(*this, options_->selection, position_);
+    feed_->join(*this, options_->selection, position_, requester_.flow);
   }
 }
 

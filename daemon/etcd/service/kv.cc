@@ -106,9 +106,18 @@ Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, Txn
     // Asking the leader is quicker than waiting until it tells of the commit.
     CONCLAVE_CO_TRY(co_await await_leader(keyspace, nullptr));
   }
-  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+  const auto write = [&](const ReadRows& rows, ResponseWriter& writer) {
     return write_txn(rows, ran, writer);
-  });
+  };
+  auto body = co_await render(keyspace, client, write, true);
+  // Clients repeat a call that fails as UNAVAILABLE.
+  if (!body && body.error().code == GrpcCode::unavailable && outcome.done) {
+    co_return api::fail_call(GrpcCode::unknown,
+                             "the write was applied at revision " +
+                                 std::to_string(ran.outcome.revision) +
+                                 ", but its response is lost: " + body.error().message);
+  }
+  co_return body;
 }
 
 TxnRequest txn_of(RequestOp op) {

@@ -1,6 +1,5 @@
 #include "daemon/etcd/service/reading.h"
 
-#include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -27,20 +26,15 @@ EtcdError render_into(ListOutput& output, const ReadRows& rows, api::Encoding en
   return fault;
 }
 
-Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, const Client* client, Render write) {
+Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, const Client* client, Render write,
+                                        bool is_owed) {
   const ResponseHeader ids = keyspace->header(0);
   EtcdError fault = EtcdError::none;
   std::optional<Evaluation> result;
   Condition ended(keyspace->context.loop);
   keyspace->large_reads.submit(
       {.home = keyspace->context.loop,
-       .open = [&]() -> std::optional<ReadSnapshot> {
-         auto wanted = client->requester.cancellation.check(keyspace->context.clock.boot_now());
-         if (wanted) return Guard::open(keyspace->context.reader).open_lasting();
-         result = Evaluation::refused(std::move(wanted).error());
-         ended.notify_all();
-         return std::nullopt;
-       },
+       .open = [&] { return std::optional(Guard::open(keyspace->context.reader).open_lasting()); },
        .evaluate =
            [&](const ReadRows& rows, ListOutput& output) {
              fault = render_into(output, rows, client->encoding, ids, write);
@@ -51,7 +45,9 @@ Task<GrpcResult<ListBody>> render_large(Keyspace* keyspace, const Client* client
              result = std::move(evaluation);
              ended.notify_all();
            },
-       .abandoned = std::make_shared<std::atomic<bool>>(false)});
+       .flow = client->requester.flow,
+       .cancellation = client->requester.cancellation,
+       .is_owed = is_owed});
   // Even if the client is gone: the other thread uses this frame.
   while (!result) co_await ended.wait_for(std::chrono::minutes(1));
   if (result->error) co_return std::unexpected(status_of(*result->error));
@@ -104,7 +100,8 @@ GrpcResult<void> check_complete(const Keyspace& keyspace) {
   return std::unexpected(not_ready_status({.is_importing = true}));
 }
 
-Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write) {
+Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write,
+                                  bool is_owed) {
   if (!try_step(*keyspace, *client)) {
     co_await await_step(keyspace, client);
     // The audit entry of a committed write must show that it succeeded.
@@ -121,7 +118,7 @@ Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Rend
       co_return *output.finish();
     }
   }
-  co_return co_await render_large(keyspace, client, write);
+  co_return co_await render_large(keyspace, client, write, is_owed);
 }
 
 }  // namespace conclave::daemon::etcd

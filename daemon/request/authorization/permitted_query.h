@@ -47,7 +47,8 @@ class PermittedQuery {
  public:
   /// `query` is called like an Evaluate, with PermittedRows.
   template <class Query>
-  PermittedQuery(AccessContext& context, const Requester& requester, Query query) {
+  PermittedQuery(AccessContext& context, const Requester& requester, Query query)
+      : flow_(requester.flow) {
     if (!context.settings->acl.enabled) {
       evaluate_ = [query = std::move(query)](const ReadRows& rows, ListOutput& output) {
         return query(PermittedRows(rows), output);
@@ -69,6 +70,7 @@ class PermittedQuery {
   friend void subscribe(AccessContext& context, Subscriber& subscriber, SubscriptionQuery question,
                         WakeCondition known, bool is_large);
 
+  Flow flow_;
   Evaluate evaluate_;
   // Set only if ACLs are enabled:
   bool has_acl_ = false;

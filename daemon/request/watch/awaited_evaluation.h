@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/run/condition.h"
@@ -16,10 +17,12 @@ class AwaitedEvaluation final : public Subscriber {
  public:
   explicit AwaitedEvaluation(Loop& loop) : arrived_(loop) {}
 
-  /// Returns nullptr after give_up().
-  Task<std::shared_ptr<const Evaluation>> wait() {
-    await_next();
-    while (found_ == nullptr && !is_given_up_) co_await arrived_.wait_for(std::chrono::hours(1));
+  /// Returns nullptr after give_up() or the timeout. The wait may then be continued.
+  Task<std::shared_ptr<const Evaluation>> wait(std::optional<Nanos> timeout = std::nullopt) {
+    if (found_ == nullptr) await_next();
+    while (found_ == nullptr && !is_given_up_) {
+      if (!co_await arrived_.wait_for(timeout.value_or(std::chrono::hours(1))) && timeout) break;
+    }
     co_return found_;
   }
   void give_up() {

@@ -1,6 +1,5 @@
 #include "daemon/request/watch/hub.h"
 
-#include <atomic>
 #include <chrono>
 #include <optional>
 #include <string_view>
@@ -11,7 +10,7 @@
 #include "base/run/clock.h"
 #include "base/run/sleep.h"
 #include "daemon/request/metered_rows.h"
-#include "daemon/request/watch/time_slice.h"
+#include "daemon/request/watch/shared_query.h"
 #include "daemon/request/watch/topic_index.h"
 #include "daemon/tables/meta.h"
 
@@ -26,41 +25,11 @@ std::uint64_t revision_now(Reader& reader) { return read_meta(reader.open().rows
 
 }  // namespace
 
-using DirtyHook =
-    boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
-
-/// The hub's record of an evaluation that runs in LargeReads.
-struct LargeJob {
-  SharedQuery* query = nullptr;  ///< nullptr once the query has no subscribers.
-  std::uint64_t number = 0;      ///< The evaluation's number; 0 until its snapshot is opened.
-  std::uint64_t revision = 0;    ///< The snapshot's revision.
-  std::shared_ptr<std::atomic<bool>> abandoned = std::make_shared<std::atomic<bool>>(false);
-};
-
-/// A query shared by all subscribers with the same identity, and evaluated once for all of them.
-/// The hook is linked while the query is in the hub's dirty list.
-struct SharedQuery : DirtyHook {
-  SharedQuery(WatchedQuery watched, std::uint64_t of_epoch, std::uint64_t of_acl_changes)
-      : query(std::move(watched)), epoch(of_epoch), acl_changes(of_acl_changes) {}
-
-  const WatchedQuery query;
-  const std::uint64_t epoch;        ///< Watches::epoch at creation.
-  const std::uint64_t acl_changes;  ///< Watches::acl_changes at creation.
-  Subscriber::List waiting;         ///< Subscribers that called await_next().
-  std::uint32_t subscribers = 0;    ///< All subscribers, waiting or not.
-  bool large = false;               ///< Exceeded the loop's budget once, so LargeReads runs it.
-  bool again = false;               ///< Changed since the large job's snapshot was opened.
-  bool missed = false;              ///< Changed while no subscriber was waiting.
-  std::uint64_t evaluations = 0;    ///< Counted when their snapshots are opened.
-  /// Number of the first evaluation after a snapshot restore. All subscribers receive it.
-  std::uint64_t replaced_at = 0;
-  std::shared_ptr<LargeJob> job;  ///< Set while LargeReads evaluates the query.
-};
-
-class Watches : public std::enable_shared_from_this<Watches> {
+class Watches : public ClientLanes<Watches, PendingUpdates> {
  public:
   Watches(Loop& on_loop, Reader& from_reader, LargeReads& large, Metrics& metrics)
-      : cache(revision_now(from_reader), metrics),
+      : ClientLanes(on_loop),
+        cache(revision_now(from_reader), metrics),
         loop(on_loop),
         reader(from_reader),
         large_reads(large),
@@ -78,6 +47,7 @@ class Watches : public std::enable_shared_from_this<Watches> {
   void await_next(Subscriber& subscriber);
   /// Called by the subscriber's destructor.
   void dismiss(Subscriber& subscriber);
+  void serve(WatchLane& lane, TimeSlice& slice);
 
   ResponseCache cache;
   std::uint64_t count = 0;
@@ -86,10 +56,11 @@ class Watches : public std::enable_shared_from_this<Watches> {
   std::function<void()> publish_callback = [] {};
 
  private:
-  /// Schedules the query for evaluation at the end of the loop iteration.
+  /// Schedules the query for evaluation, in a turn of any of its clients or of that one.
   void mark(SharedQuery& query);
-  void schedule();
-  void run_slice();
+  void mark(QueryShare& share);
+  /// Returns true if the query must be evaluated now.
+  static bool take_dirty(SharedQuery& query);
   /// Returns false if the query exceeds this loop's budget.
   bool evaluate(SharedQuery& query, const ReadRows& rows);
   /// Whether the query may use the response cache.
@@ -117,11 +88,6 @@ class Watches : public std::enable_shared_from_this<Watches> {
   std::unordered_map<std::string_view, std::unique_ptr<SharedQuery>> queries;
   TopicIndex<SharedQuery> topics;
   Subscriber::Deadlines deadlines;
-  boost::intrusive::list<SharedQuery, boost::intrusive::base_hook<DirtyHook>,
-                         boost::intrusive::constant_time_size<false>>
-      dirty;
-  Subscriber::List receivers;  ///< Subscribers with an undelivered update.
-  bool scheduled = false;
   Nanos armed_for{};  ///< Zero: not armed.
   Gauge& waiters;
   Counter& evaluations;
@@ -131,6 +97,7 @@ class Watches : public std::enable_shared_from_this<Watches> {
 void Watches::publish(const ChangeSet& changes) {
   publish_callback();
   cache.changed(changes);
+  TopicIndex<SharedQuery>::Visited visited;
   for (const Topic& topic : changes.topics) {
     if (topic.kind == TopicKind::restore || topic.kind == TopicKind::acl) ++acl_changes;
     if (topic.kind == TopicKind::restore) {
@@ -140,7 +107,7 @@ void Watches::publish(const ChangeSet& changes) {
       }
       return;
     }
-    topics.visit(topic, [this](SharedQuery* query) { mark(*query); });
+    topics.visit(topic, [this](SharedQuery* query) { mark(*query); }, &visited);
   }
 }
 
@@ -154,23 +121,28 @@ void Watches::end_waits() {
 }
 
 void Watches::mark(SharedQuery& query) {
-  if (query.is_linked()) return;
-  dirty.push_back(query);
-  schedule();
+  if (std::exchange(query.is_dirty_for_all, true)) return;
+  for (auto& [lane, share] : query.shares) mark(share);
 }
 
-void Watches::schedule() {
-  if (std::exchange(scheduled, true)) return;
-  // Wait until this iteration's changes are all published, so that one evaluation covers them.
-  loop.at_end_of_iteration([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->run_slice();
-  });
+void Watches::mark(QueryShare& share) {
+  share.query.is_dirty = true;
+  if (!share.is_linked()) share.lane->pending.dirty.push_back(share);
+  wake(*share.lane);
 }
 
-void Watches::run_slice() {
-  TimeSlice slice;
+bool Watches::take_dirty(SharedQuery& query) {
+  if (std::exchange(query.is_dirty_for_all, false)) {
+    for (auto& [lane, share] : query.shares) share.unlink();
+  }
+  if (!std::exchange(query.is_dirty, false)) return false;
+  if (query.waiting.empty()) query.missed = true;
+  return !query.waiting.empty();
+}
+
+void Watches::serve(WatchLane& lane, TimeSlice& slice) {
+  auto& [receivers, dirty] = lane.pending;
   std::optional<ReadSnapshot> snapshot;
-  bool more = true;
   do {
     if (!receivers.empty()) {
       slice.count_notification();
@@ -179,27 +151,15 @@ void Watches::run_slice() {
       answers.add();
       snapshot.reset();                        // receive() may do something that needs a commit.
       next.receive(std::move(next.pending_));  // May destroy the subscriber.
-    } else if (!dirty.empty()) {
-      SharedQuery& query = dirty.front();
-      dirty.pop_front();
-      if (query.waiting.empty()) {
-        query.missed = true;
-        continue;
-      }
-      if (!snapshot) snapshot.emplace(reader.open());
-      if (deliver_cached(query, snapshot->rows())) continue;
-      if (query.large || !evaluate(query, snapshot->rows())) evaluate_elsewhere(query);
-    } else {
-      more = false;
+      continue;
     }
-  } while (more && !slice.is_used_up());
-  scheduled = false;
-  if (receivers.empty() && dirty.empty()) return;
-  scheduled = true;
-  // Post the rest, so that other ready work on the loop runs first.
-  loop.post([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->run_slice();
-  });
+    SharedQuery& query = dirty.front().query;
+    dirty.pop_front();
+    if (!take_dirty(query)) continue;
+    if (!snapshot) snapshot.emplace(reader.open());
+    if (deliver_cached(query, snapshot->rows())) continue;
+    if (query.large || !evaluate(query, snapshot->rows())) evaluate_elsewhere(query);
+  } while (!lane.pending.empty() && !slice.is_used_up());
 }
 
 bool Watches::uses_cache(const SharedQuery& query) const {
@@ -240,9 +200,11 @@ bool Watches::evaluate(SharedQuery& query, const ReadRows& rows) {
 void Watches::evaluate_elsewhere(SharedQuery& query) {
   query.large = true;
   query.again = true;
-  if (query.job) return;
-  query.job = std::make_shared<LargeJob>();
-  query.job->query = &query;
+  // A query of several clients must not wait in the queue of one of them.
+  const std::shared_ptr<ClientAccount> client = query.only_client();
+  if (query.job && (query.job->client == nullptr || query.job->client == client)) return;
+  if (query.job) query.job->abandon();
+  query.job = std::make_shared<LargeJob>(LargeJob{.query = &query, .client = client});
   large_reads.submit(
       {.home = loop,
        .open = [weak = weak_from_this(), job = query.job]() -> std::optional<ReadSnapshot> {
@@ -255,7 +217,8 @@ void Watches::evaluate_elsewhere(SharedQuery& query) {
              const auto self = weak.lock();
              if (self) self->finish_job(*job, std::move(result));
            },
-       .abandoned = query.job->abandoned});
+       .abandoned = query.job->abandoned,
+       .flow = {.account = client, .connection = query.query.flow.connection}});
 }
 
 std::optional<ReadSnapshot> Watches::open_for(LargeJob& job) {
@@ -277,7 +240,7 @@ void Watches::finish_job(LargeJob& job, Evaluation result) {
   // A job that was rejected before it started has no number; its error goes to all subscribers.
   const std::uint64_t number = job.number == 0 ? ++query.evaluations : job.number;
   const auto found = std::make_shared<const Evaluation>(std::move(result));
-  const bool has_changed = query.again || query.missed || query.is_linked();
+  const bool has_changed = query.again || query.missed || query.is_dirty;
   if (!has_changed && uses_cache(query)) cache_result(query, found, job.revision);
   if (query.again) mark(query);
   deliver(query, found, number);
@@ -305,30 +268,34 @@ void Watches::deliver(SharedQuery& query, const std::shared_ptr<const Evaluation
     subscriber.is_due_ = false;
     subscriber.place_.unlink();
     subscriber.deadline_place_.unlink();
-    receivers.push_back(subscriber);
-    schedule();
+    subscriber.share_->lane->pending.receivers.push_back(subscriber);
+    wake(*subscriber.share_->lane);
   }
 }
 
 void Watches::enlist(Subscriber& subscriber, WatchedQuery watched, const WakeCondition& known) {
-  CONCLAVE_ASSERT(subscriber.query_ == nullptr);
+  CONCLAVE_ASSERT(subscriber.share_ == nullptr);
   subscriber.hub_ = weak_from_this();
   subscriber.index_ = known.index;
   subscriber.found_ = known.found;
   subscriber.deadline_ = known.deadline;
   if (epoch > 0) watched.identity.append(1, '\0').append(std::to_string(epoch));
-  const auto entry = queries.find(watched.identity);
-  if (entry != queries.end()) {
-    subscriber.query_ = entry->second.get();
-  } else {
+  const std::shared_ptr<WatchLane> lane = lane_of(watched.flow);
+  auto entry = queries.find(watched.identity);
+  if (entry == queries.end()) {
     auto fresh = std::make_unique<SharedQuery>(std::move(watched), epoch, acl_changes);
-    subscriber.query_ = fresh.get();
     topics.add(fresh.get(), fresh->query.interest);
     const std::string_view identity = fresh->query.identity;
-    queries.emplace(identity, std::move(fresh));
+    entry = queries.emplace(identity, std::move(fresh)).first;
   }
-  subscriber.after_ = subscriber.query_->evaluations;
-  ++subscriber.query_->subscribers;
+  SharedQuery& query = *entry->second;
+  QueryShare& share = query.shares.try_emplace(lane.get(), query, lane).first->second;
+  if (query.is_dirty_for_all) mark(share);
+  subscriber.share_ = &share;
+  subscriber.after_ = query.evaluations;
+  subscriber.is_watch_ = known.index != 0;
+  if (subscriber.is_watch_) share.count_watches(1);
+  ++share.subscribers;
   waiters.set(static_cast<double>(++count));
   if (known.deadline == WakeCondition::never) return;
   deadlines.insert(subscriber);
@@ -338,28 +305,29 @@ void Watches::enlist(Subscriber& subscriber, WatchedQuery watched, const WakeCon
 void Watches::enlist_large(Subscriber& subscriber, WatchedQuery watched,
                            const WakeCondition& known) {
   enlist(subscriber, std::move(watched), known);
-  subscriber.query_->large = true;
-  mark(*subscriber.query_);
+  subscriber.share_->query.large = true;
+  mark(*subscriber.share_);
 }
 
 void Watches::await_next(Subscriber& subscriber) {
   if (subscriber.place_.is_linked()) return;
-  SharedQuery& query = *subscriber.query_;
+  SharedQuery& query = subscriber.share_->query;
   query.waiting.push_back(subscriber);
   if (query.epoch != epoch) subscriber.is_due_ = true;
-  if (subscriber.is_due_ || query.missed || query.evaluations > subscriber.after_) mark(query);
+  if (subscriber.is_due_ || query.missed || query.evaluations > subscriber.after_)
+    mark(*subscriber.share_);
 }
 
 void Watches::dismiss(Subscriber& subscriber) {
   waiters.set(static_cast<double>(--count));
   subscriber.place_.unlink();
   subscriber.deadline_place_.unlink();
-  SharedQuery& query = *subscriber.query_;
-  if (--query.subscribers > 0) return;
-  if (query.job) {
-    query.job->query = nullptr;
-    *query.job->abandoned = true;
-  }
+  QueryShare& share = *subscriber.share_;
+  SharedQuery& query = share.query;
+  if (subscriber.is_watch_) share.count_watches(-1);
+  if (--share.subscribers == 0) query.shares.erase(share.lane.get());
+  if (!query.shares.empty()) return;
+  if (query.job) query.job->abandon();
   topics.remove(&query, query.query.interest);
   const auto entry = queries.find(query.query.identity);
   CONCLAVE_ASSERT(entry != queries.end());
@@ -385,7 +353,7 @@ void Watches::on_timer() {
     Subscriber& subscriber = *deadlines.begin();
     subscriber.deadline_place_.unlink();
     subscriber.is_due_ = true;
-    mark(*subscriber.query_);
+    mark(*subscriber.share_);
   }
   arm_timer();
 }

@@ -2,7 +2,8 @@
 
 /// Dispatches changes to subscribers; one hub per loop. Any number of subscribers to the same query
 /// share one evaluation and one rendered body. Nothing suspends between opening a snapshot and
-/// subscribing, so no change is missed.
+/// subscribing, so no change is missed. Evaluations and notifications run in turns of the
+/// subscribers' clients (client_lanes.h).
 ///
 /// Queries too large for the loop are evaluated by LargeReads. For them the order is reversed: the
 /// subscription comes before the snapshot is opened, and any later change triggers another
@@ -17,6 +18,7 @@
 #include "base/core/duration.h"
 #include "base/run/loop.h"
 #include "base/run/metrics.h"
+#include "base/run/sharing/flow.h"
 #include "daemon/request/evaluation.h"
 #include "daemon/request/large_reads.h"
 #include "daemon/request/response_cache.h"
@@ -37,6 +39,7 @@ struct WatchedQuery {
   /// Set if `cache_key` depends on a token: the key is valid until this deadline (boot clock) or
   /// the next ACL change.
   std::optional<Nanos> token_end = std::nullopt;
+  Flow flow = {};  ///< The subscriber's; it is no part of the shared query.
 };
 
 /// When to notify a subscriber: the last result the subscriber saw, and its deadline.

@@ -25,6 +25,8 @@ namespace conclave::daemon {
 
 class Watches;
 struct SharedQuery;
+struct QueryShare;
+struct PendingUpdates;
 
 class Subscriber {
  public:
@@ -44,6 +46,7 @@ class Subscriber {
 
   friend class Watches;
   friend struct SharedQuery;
+  friend struct PendingUpdates;
 
   /// The hooks unlink themselves when the subscriber is destroyed.
   using Place = boost::intrusive::list_member_hook<
@@ -53,18 +56,19 @@ class Subscriber {
                                         boost::intrusive::optimize_size<true>>;
 
   std::weak_ptr<Watches> hub_;
-  SharedQuery* query_ = nullptr;  ///< Valid while the hub exists.
-  std::uint64_t index_ = 0;       ///< The last index received.
+  QueryShare* share_ = nullptr;  ///< Valid while the hub exists.
+  std::uint64_t index_ = 0;      ///< The last index received.
   /// Evaluations up to this number are ignored.
   std::uint64_t after_ = 0;
   Nanos deadline_{};
   std::shared_ptr<const Evaluation> pending_;  ///< The result to deliver next.
-  /// Hook for either the query's waiting list or the hub's list of receivers.
+  /// Hook for either the query's waiting list or its client's list of receivers.
   Place place_;
   DeadlinePlace deadline_place_;
   // Declared last, so that a derived class can reuse the tail padding.
-  bool found_ = true;    ///< Evaluation::found of the last evaluation.
-  bool is_due_ = false;  ///< The deadline has passed.
+  bool found_ = true;      ///< Evaluation::found of the last evaluation.
+  bool is_due_ = false;    ///< The deadline has passed.
+  bool is_watch_ = false;  ///< It counts in ClientAccount::watches.
 
   struct EarlierDeadline {
     bool operator()(const Subscriber& a, const Subscriber& b) const {

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "base/core/assert.h"
@@ -22,6 +23,9 @@ namespace conclave::daemon {
 template <class T>
 class TopicIndex {
  public:
+  /// The large groups of subscribers that a series of visits has already met.
+  using Visited = std::unordered_set<const void*>;
+
   void add(T* one, const Interest& interest) {
     for (const Topic& topic : interest.topics) exact_[topic.kind][topic.name].push_back(one);
     for (const std::string& prefix : interest.key_prefixes) {
@@ -38,11 +42,14 @@ class TopicIndex {
     }
   }
   /// Calls `visit` for each subscriber to the topic, once per matching interest. `visit` must not
-  /// add or remove subscribers.
-  void visit(const Topic& topic, FunctionRef<void(T*)> visit) const {
+  /// add or remove subscribers. With `visited`, a series of calls may skip subscribers that it has
+  /// met, so that it does not cost the product of topics and subscribers.
+  void visit(const Topic& topic, FunctionRef<void(T*)> visit, Visited* visited = nullptr) const {
     const auto visit_named = [&](const ByName& names, std::string_view name) {
       const auto entry = names.find(name);
       if (entry == names.end()) return;
+      const bool is_tracked = visited != nullptr && entry->second.size() >= large_group;
+      if (is_tracked && !visited->insert(&entry->second).second) return;
       for (T* one : entry->second) visit(one);
     };
     if (const auto names = exact_.find(topic.kind); names != exact_.end()) {
@@ -57,6 +64,8 @@ class TopicIndex {
   }
 
  private:
+  static constexpr std::size_t large_group = 8;
+
   struct Hash {
     using is_transparent = void;
     std::size_t operator()(std::string_view text) const {

@@ -17,23 +17,48 @@ namespace conclave::daemon {
 
 namespace {
 
-class MemorySnapshot final : public ReadSnapshot::Impl {
+class MemorySnapshot final : public ReadSnapshot::Impl, private ReadRows {
  public:
-  explicit MemorySnapshot(const ReadRows& rows) : rows_(rows) {}
-  const ReadRows& rows() const override { return rows_; }
+  MemorySnapshot(const ReadRows& rows, ReadCost& most) : rows_(rows), most_(most) {}
+  const ReadRows& rows() const override { return *this; }
   AppliedPosition applied() const override { return {}; }
 
  private:
+  std::optional<std::string_view> get(std::string_view key) const override {
+    const auto row = rows_.get(key);
+    count(row.value_or(""));
+    return row;
+  }
+  void scan(std::string_view from, Visitor visit) const override {
+    rows_.scan(from, [&](std::string_view key, std::string_view row) {
+      count(row);
+      return visit(key, row);
+    });
+  }
+  void count(std::string_view row) const {
+    most_.rows = std::max(most_.rows, ++cost_.rows);
+    most_.bytes = std::max(most_.bytes, cost_.bytes += row.size());
+  }
+
   const ReadRows& rows_;
+  ReadCost& most_;
+  mutable ReadCost cost_;
 };
 
 class MemoryReader final : public Reader {
  public:
-  explicit MemoryReader(const ReadRows& rows) : rows_(rows) {}
-  ReadSnapshot open() override { return ReadSnapshot(std::make_unique<MemorySnapshot>(rows_)); }
+  MemoryReader(const ReadRows& rows, ReadCost& most) : rows_(rows), most_(most) {}
+  ReadSnapshot open() override {
+    return ReadSnapshot(std::make_unique<MemorySnapshot>(rows_, most_));
+  }
+  ReadSnapshot open_lasting() override {
+    return ReadSnapshot(std::make_unique<MemorySnapshot>(rows_, off_the_loop_));
+  }
 
  private:
   const ReadRows& rows_;
+  ReadCost& most_;
+  ReadCost off_the_loop_;
 };
 
 class FakeRenewals final : public SessionRenewals {
@@ -166,7 +191,7 @@ LeaderInfo FakeReplica::leader() const {
 
 struct ServerTest::Parts {
   explicit Parts(ServerTest& test)
-      : reader(test.rows_),
+      : reader(test.rows_, test.most_read_),
         large_reads({.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}}, metrics,
                     [this](std::function<void()> step) { loop.post(std::move(step)); }),
         hub(loop, reader, large_reads, metrics),

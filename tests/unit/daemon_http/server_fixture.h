@@ -33,6 +33,12 @@ struct Answer {
   std::uint64_t index() const;
 };
 
+/// What was read from one snapshot.
+struct ReadCost {
+  std::uint64_t rows = 0;
+  std::uint64_t bytes = 0;
+};
+
 class FakeReplica final : public Replica {
  public:
   FakeReplica(MemoryRows& rows, WatchHub*& hub) : rows_(rows), hub_(hub) {}
@@ -105,6 +111,8 @@ class ServerTest : public testing::Test {
                         std::vector<api::Header> headers);
 
   MemoryRows rows_;
+  /// The most rows, and the most bytes, that were read from a snapshot on the loop.
+  ReadCost most_read_;
   WatchHub* hub_ = nullptr;
   std::shared_ptr<ServerSettings> settings_;
   FakeReplica replica_{rows_, hub_};

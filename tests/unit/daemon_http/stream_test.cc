@@ -69,6 +69,31 @@ TEST_F(StreamTest, changes_are_delivered_as_they_happen) {
   EXPECT_FALSE(all->is_over);
 }
 
+TEST_F(StreamTest, revision_with_too_many_deliveries_reaches_each_watcher_whole) {
+  std::vector<std::shared_ptr<Client>> all;
+  for (int n = 0; n < 1100; ++n) {
+    all.push_back(std::make_shared<Client>());
+    auto response = respond(api::Method::get, "/v1/stream?on=kv&keys&format=text", "", {});
+    all.back()->body = std::move(std::get<std::unique_ptr<api::BodyStream>>(response.body));
+  }
+  // A watcher joins the feed with its first batch. The others then only fill their queues.
+  for (const auto& client : all) context().loop.spawn("client", read(client, false));
+  const auto live = follow("on=kv&keys");
+  Txn txn;
+  for (int n = 0; n < 128; ++n)
+    txn.ops.push_back({.verb = KvVerb::set, .key = "k" + std::to_string(n)});
+  replica_.apply_now(std::move(txn));
+  put("/v1/kv/last", "1");
+  while (!live->text.contains("last")) settle_streams();
+  while (!all.front()->text.contains("last")) go_on(all.front(), false);
+  for (const auto& client : {live, all.front()}) {
+    int events = 0;
+    for (auto at = client->text.find(" set "); at != std::string::npos; ++events)
+      at = client->text.find(" set ", at + 1);
+    EXPECT_EQ(events, 128 + 1);
+  }
+}
+
 TEST_F(StreamTest, many_watchers_are_notified_while_some_disconnect) {
   std::vector<std::shared_ptr<Client>> all;
   for (int n = 0; n < 100; ++n) all.push_back(follow("on=kv"));

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "base/run/clock.h"
+#include "base/run/sharing/client_account.h"
 #include "daemon/request/metered_rows.h"
 #include "daemon/request/watch/hub.h"
 #include "daemon/store/memory_rows.h"
@@ -122,7 +123,7 @@ class LargeReading : public testing::Test {
   CopyingReader reader{rows};
   std::deque<std::function<void()>> steps;
   LargeReads large{
-      {.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}, .waiting_max = 1},
+      {.spool = {.directory = testing::TempDir(), .free_bytes_min = 0}, .short_time_max = 1h},
       metrics,
       [this](std::function<void()> step) { steps.push_back(std::move(step)); }};
   std::unique_ptr<WatchHub> hub = std::make_unique<WatchHub>(loop, reader, large, metrics);
@@ -178,8 +179,7 @@ TEST_F(LargeReading, a_change_at_any_moment_of_an_evaluation_is_not_lost) {
 
 TEST_F(LargeReading, request_during_an_open_snapshot_gets_a_newer_one) {
   const auto a = ask("a", 0);
-  settle();
-  step();  // The snapshot is open.
+  settle();  // The snapshot is open.
   rows.put("newest", "100");
   const auto b = ask("b", 0);
   finish();
@@ -211,8 +211,8 @@ TEST_F(LargeReading, timeout_and_restore_also_respond) {
 TEST_F(LargeReading, disconnected_clients_leave_no_work) {
   for (int moment = 0; moment < 4; ++moment) {
     auto a = ask("a", 0);
-    settle();
-    for (int i = 0; i < moment; ++i) step();
+    if (moment > 0) settle();
+    for (int i = 1; i < moment; ++i) step();
     a.reset();
     finish();
     EXPECT_EQ(hub->subscribers(), 0u);
@@ -225,64 +225,36 @@ TEST_F(LargeReading, disconnected_clients_leave_no_work) {
   EXPECT_EQ(answers.count("last"), 0u);
 }
 
-TEST_F(LargeReading, too_many_queued_reads_are_refused) {
-  const auto first = ask("first", 0, 1h, "first");
-  const auto second = ask("second", 0, 1h, "second");
-  const auto third = ask("third", 0, 1h, "third");
+TEST_F(LargeReading, query_that_another_client_joins_leaves_the_queue_of_a_limited_client) {
+  const auto limited = std::make_shared<ClientAccount>("limited");
+  const auto join = [this](Listener& listener, std::shared_ptr<ClientAccount> client) {
+    WatchedQuery watched = query();
+    watched.flow.account = std::move(client);
+    hub->subscribe_large(listener, std::move(watched), {});
+    listener.await_next();
+  };
+  Listener busy(*this, "busy");
+  hub->subscribe_large(busy, query("busy"), {});
+  busy.await_next();
+  Listener first(*this, "first");
+  join(first, limited);
+  settle();
+  limited->set_cpu_limit(0.001);
+  limited->charge(1h, system_clock().boot_now());
   finish();
-  EXPECT_EQ(answers["first"], answer(2));
+  EXPECT_EQ(answers.count("first"), 0u);
+  Listener second(*this, "second");
+  join(second, std::make_shared<ClientAccount>("other"));
+  finish();
   EXPECT_EQ(answers["second"], answer(2));
-  EXPECT_EQ(answers["third"], "1 large reads are already queued: try again later");
 }
 
-TEST_F(LargeReading, a_body_over_a_mebibyte_is_in_a_file) {
+TEST_F(LargeReading, a_body_over_a_mebibyte_is_spooled) {
   row_bytes = 1024;
   const auto a = ask("a", 0);
   finish();
   ASSERT_NE(bodies["a"].spooled, nullptr);
   EXPECT_EQ(bodies["a"].spooled->size(), all * row_bytes);
-}
-
-TEST(ListOutput, spools_above_its_limit_and_respects_the_bounds) {
-  Spool spool({.directory = testing::TempDir(), .bytes_max = 4 << 20, .free_bytes_min = 0});
-  const auto write = [&](std::size_t pieces) {
-    ListOutput output(&spool);
-    for (std::size_t i = 0; i < pieces && !output.is_full(); ++i) {
-      output.text().append(1024, static_cast<char>('a' + i % 26));
-      output.settle();
-    }
-    return output.finish();
-  };
-  const auto small = write(1000);
-  ASSERT_TRUE(small.has_value());
-  EXPECT_EQ(small->text->size(), 1000u * 1024);
-  EXPECT_EQ(spool.used_bytes(), 0u);
-  auto large = write(3000);
-  ASSERT_TRUE(large.has_value() && large->spooled);
-  EXPECT_EQ(large->spooled->size(), 3000u * 1024);
-  EXPECT_EQ(spool.used_bytes(), 3000u * 1024);
-  const auto piece = large->spooled->read(2999 * 1024, 4096);
-  ASSERT_TRUE(piece.has_value());
-  EXPECT_EQ(*piece, std::string(1024, static_cast<char>('a' + 2999 % 26)));
-  const auto refused = write(2000);
-  ASSERT_FALSE(refused.has_value());
-  EXPECT_EQ(refused.error().code, ErrorCode::unavailable);
-  EXPECT_EQ(refused.error().message,
-            "The 4 MiB of spool space for large responses is full: try again "
-            "later, or request less data");
-  large->spooled.reset();
-  EXPECT_EQ(spool.used_bytes(), 0u) << "the refused one's are given back too";
-}
-
-TEST(ListOutput, reserves_disk_space_for_the_log) {
-  Spool spool({.directory = testing::TempDir(), .free_bytes_min = ~std::uint64_t{0} >> 1});
-  ListOutput output(&spool);
-  output.text().assign(ListOutput::text_bytes_max, 'x');
-  output.settle();
-  EXPECT_TRUE(output.is_full());
-  const auto body = output.finish();
-  ASSERT_FALSE(body.has_value());
-  EXPECT_EQ(body.error().code, ErrorCode::unavailable);
 }
 
 }  // namespace
