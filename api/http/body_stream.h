@@ -4,10 +4,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "api/http/message.h"
 #include "base/run/loop.h"
+#include "base/run/sharing/flow.h"
 
 namespace conclave::api {
 
@@ -17,6 +19,35 @@ class LiveStream : public BodyStream {
  public:
   std::optional<std::uint64_t> length() const final { return std::nullopt; }
 };
+
+/// The bytes of a body in memory that count for one of its holders. Many responses may share a
+/// body.
+std::size_t held_part(const SharedBody& body);
+
+/// A body in memory that is sent piece by piece, so that no step copies or encodes all of it.
+class TextStream final : public BodyStream {
+ public:
+  /// Takes the response's body, which must be in memory. Until the stream ends, the body counts as
+  /// unsent output of `client`, unless that is nullptr.
+  TextStream(Response& response, std::shared_ptr<ClientAccount> client);
+  ~TextStream() override { hold(0); }
+  TextStream(const TextStream&) = delete;
+  TextStream& operator=(const TextStream&) = delete;
+
+  Task<Result<std::string>> next() override;
+  std::optional<std::uint64_t> length() const override { return text_->size(); }
+
+ private:
+  void hold(std::size_t bytes);
+
+  SharedBody text_;
+  const std::shared_ptr<ClientAccount> client_;
+  std::size_t sent_ = 0;
+  std::int64_t held_ = 0;
+};
+
+/// The size of the response's body if that is in memory, else 0.
+std::size_t text_size(const Response& response);
 
 /// Wraps a response from a handler on `home` for use on another loop: the body is produced on
 /// `home` and read chunk by chunk. `home` must exist until the body is destroyed or client_gone()

@@ -6,6 +6,7 @@
 #include "api/http/server_state.h"
 #include "base/core/assert.h"
 #include "base/net/address.h"
+#include "base/run/sleep.h"
 
 namespace conclave::api {
 
@@ -16,6 +17,7 @@ constexpr std::uint32_t turn_requests_max = 32;
 constexpr std::uint32_t turn_bytes_max = 64 * 1024;
 constexpr std::uint32_t linger_ms = 2'000;
 constexpr std::uint32_t progress_bytes = 64 * 1024;
+constexpr Nanos permit_poll_interval = std::chrono::milliseconds(20);
 constexpr Nanos resting_after = std::chrono::seconds(1);
 
 Response plain_text(int status, std::string text) {
@@ -79,7 +81,10 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
     self->is_new_ = false;
     self->enter(Phase::head, self->server_->clock.boot_now());
     Reading reading = self->advance(*parser, fresh);
-    if (reading == Reading::more && !co_await self->read_on(parser.get(), &reading)) break;
+    HeldBody held;
+    if (reading == Reading::more || !parser->request().body.empty())
+      held.memory = HeldMemory(self->share_, MemoryUse::input, parser->request().body.size());
+    if (reading == Reading::more && !co_await self->read_on(parser.get(), &reading, &held)) break;
     self->server_->metrics.requests.add();
     self->head_only_ = parser->request().method == Method::head;
     if (reading == Reading::refused) {
@@ -98,6 +103,7 @@ Task<void> Connection::run(std::shared_ptr<Connection> self, std::unique_ptr<Res
       if (self->closed_) break;
       next = self->write(response);
     }
+    held = {};
     if (next == Next::write) next = co_await self->write_on();
   }
   if (next == Next::parked && self->kept_ && !co_await self->write_kept()) {
@@ -126,14 +132,20 @@ Task<bool> Connection::greet() {
   co_return false;
 }
 
-Task<bool> Connection::read_on(RequestParser* parser, Reading* reading) {
+Task<bool> Connection::read_on(RequestParser* parser, Reading* reading, HeldBody* held) {
   if (kept_ && !co_await write_kept()) co_return false;
   if (closed_) co_return false;
   while (*reading == Reading::more) {
+    while (!may_read_body(parser->request(), *held)) {
+      co_await sleep_for(server_->loop, permit_poll_interval);
+      if (closed_) co_return false;
+      enter(phase_, server_->clock.boot_now());  // The client is not to blame for this time.
+    }
     const auto [error] = co_await transport_.wait_to_read(as_result);
     if (error || closed_) co_return false;
     *reading = advance(*parser, receive());
     if (closed_) co_return false;
+    held->memory.set(parser->request().body.size());
     BodySink* const sink = parser->request().sink.get();
     if (*reading == Reading::more && sink != nullptr && sink->is_full()) co_await sink->drain();
   }
@@ -320,6 +332,7 @@ void Connection::sweep(Nanos now) {
       allowed_ms = limits.body_timeout_ms;
       break;
     case Phase::writing:
+      count_output();
       allowed_ms = limits.write_timeout_ms;
       break;
     case Phase::lingering:

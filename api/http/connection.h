@@ -86,7 +86,16 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
     Next next = Next::read;  ///< When it has been sent.
   };
 
+  /// What the body of a request holds, until the request is answered.
+  struct HeldBody {
+    HeldMemory memory;
+    std::shared_ptr<void> permit;  ///< See may_read_body().
+  };
+
   // Limits per client (connection_limits.cc).
+  /// A large holder of the memory budget sends its large bodies one by one: each needs the client's
+  /// only permit, and keeps it until it is answered. So one of them always goes on.
+  bool may_read_body(const Request& request, HeldBody& held);
   static Task<void> send_refusal(std::shared_ptr<Connection> self, std::string text);
   /// Moves the connection of a request that may block. Returns the text of a refusal, or "".
   std::string place_request(const Request& head);
@@ -95,7 +104,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   /// TLS's handshake; false: it failed, or the client left.
   Task<bool> greet();
   /// Goes on with a request that did not come at once; false: the client left.
-  Task<bool> read_on(RequestParser* parser, Reading* reading);
+  Task<bool> read_on(RequestParser* parser, Reading* reading, HeldBody* held);
   Task<Response> hand_over(RequestParser& parser);
   Reading advance(RequestParser& parser, std::string_view fresh);
   Reading judge_head(RequestParser& parser);
@@ -126,6 +135,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   Task<Next> write_unsent();
   Task<Next> write_stream();
   Task<bool> write_rest(Unsent unsent);
+  static std::size_t held_bytes(const Unsent& unsent);
   static bool is_sent(const Unsent& unsent);
   /// Sends what the kernel takes now; false: the connection failed.
   bool send_some(Unsent& unsent);
@@ -135,6 +145,9 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   /// Sends what the kernel takes of kept_.
   void send_kept();
   Task<bool> write_kept();
+  /// Reports the memory of what write_rest() is sending. The part of a shared body grows when the
+  /// other connections have sent it.
+  void count_output();
   /// Writes as much as the kernel accepts; false: the connection failed.
   bool send(std::string_view head, std::string_view body, std::size_t& sent);
   Framing frame(const Response& response);
@@ -164,6 +177,12 @@ class Connection final : public std::enable_shared_from_this<Connection>, public
   /// One with a stream, for write_on(); or that to a request which was refused before it reached a
   /// handler, for write().
   std::unique_ptr<Response> response_;
+  /// On the frame of write_rest(), while that waits.
+  struct Writing {
+    const Unsent& unsent;
+    HeldMemory memory;
+  };
+  Writing* writing_ = nullptr;
   BodyStream* streaming_ = nullptr;
   std::unique_ptr<Multiplexer> multiplexer_;
   Nanos phase_since_{};

@@ -1,4 +1,4 @@
-// How a connection counts towards the limits per client address (ClientPool).
+// How a connection counts towards the limits per client address (ClientPool) and memory.
 
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -8,6 +8,7 @@
 
 #include "api/http/connection.h"
 #include "api/http/server_state.h"
+#include "base/run/sharing/memory_budget.h"
 #include "base/run/sleep.h"
 
 namespace conclave::api {
@@ -22,6 +23,22 @@ bool may_block(const Request& head) {
 }
 
 }  // namespace
+
+bool Connection::may_read_body(const Request& request, HeldBody& held) {
+  constexpr std::size_t large_body_bytes = 16 << 10;
+  const std::shared_ptr<ClientAccount>& client = share_->flow().account;
+  if (held.permit != nullptr || request.body.size() < large_body_bytes ||
+      !MemoryBudget::of_process().is_large_holder(*client)) {
+    return true;
+  }
+  std::erase_if(server_->body_permits, [](const auto& entry) { return entry.second.expired(); });
+  const auto [entry, is_free] = server_->body_permits.try_emplace(client.get());
+  if (!is_free) return false;
+  // The permit keeps the account, whose address is its key.
+  held.permit = std::make_shared<std::shared_ptr<ClientAccount>>(client);
+  entry->second = held.permit;
+  return true;
+}
 
 bool Connection::move_to_blocking_pool() {
   const HttpLimits& limits = server_->limits;

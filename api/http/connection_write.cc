@@ -6,6 +6,7 @@
 #include "api/http/server_state.h"
 #include "base/net/address.h"
 #include "base/run/log.h"
+#include "base/run/sharing/scheduler.h"
 
 namespace conclave::api {
 
@@ -155,11 +156,24 @@ Task<bool> Connection::write_kept() {
 }
 
 Task<bool> Connection::write_rest(Unsent unsent) {
-  while (!is_sent(unsent)) {
+  Writing writing{unsent, HeldMemory(share_, MemoryUse::output, held_bytes(unsent))};
+  writing_ = &writing;
+  bool good = true;
+  while (good && !is_sent(unsent)) {
     const auto [error] = co_await transport_.wait_to_write(as_result);
-    if (error || closed_ || !send_some(unsent)) co_return false;
+    good = !error && !closed_ && send_some(unsent);
   }
-  co_return true;
+  writing_ = nullptr;
+  co_return good;
+}
+
+void Connection::count_output() {
+  if (writing_ != nullptr) writing_->memory.set(held_bytes(writing_->unsent));
+}
+
+std::size_t Connection::held_bytes(const Unsent& unsent) {
+  const auto* shared = std::get_if<SharedBody>(&unsent.body);
+  return unsent.head.size() + (shared ? held_part(*shared) : bytes_of(unsent.body).size());
 }
 
 bool Connection::is_sent(const Unsent& unsent) {
@@ -183,10 +197,14 @@ Task<Connection::Next> Connection::write_stream() {
   unsent.head = take_kept();
   append_head(unsent.head, *response, framing, server_->date());
   const auto stream = std::move(std::get<std::unique_ptr<BodyStream>>(response->body));
+  const bool watches_client = response->watches_client;
   response.reset();  // Streams may last for months.
   streaming_ = stream.get();
   if (!stream->length()) move_to_blocking_pool();
   const bool sends_at_once = dynamic_cast<const LiveStream*>(stream.get()) != nullptr;
+  // Reading and encoding a large body is the client's work. Events and locks take no turn here.
+  Scheduler* const scheduler =
+      sends_at_once || watches_client ? nullptr : &Scheduler::of(server_->loop.executor());
   watch_client();
   std::uint64_t total = 0;
   bool more = !head_only_;
@@ -197,6 +215,10 @@ Task<Connection::Next> Connection::write_stream() {
     std::string piece;
     if (more) {
       enter(Phase::streaming, phase_since_);
+      if (scheduler != nullptr && !scheduler->try_turn(share_->flow())) {
+        co_await scheduler->await_turn(share_->flow());
+        if (closed_) break;
+      }
       Result<std::string> next = co_await stream->next();
       if (closed_) break;
       if (!next) {

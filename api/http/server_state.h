@@ -9,6 +9,7 @@
 #include <boost/intrusive/list.hpp>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,6 +41,8 @@ struct ServerState : std::enable_shared_from_this<ServerState> {
   std::shared_ptr<Readiness> readiness;
   Acceptor acceptor{loop, "http", &metrics.accept_errors};
   bool stopping = false;
+  /// See Connection::may_read_body().
+  std::map<const ClientAccount*, std::weak_ptr<void>> body_permits;
   /// Written on the loop, read anywhere.
   std::atomic<std::uint64_t> open{0};
   std::atomic<std::uint64_t> parked{0};

@@ -11,6 +11,7 @@
 #include "api/audit/entry.h"
 #include "api/codec/gzip.h"
 #include "api/codec/indent.h"
+#include "api/http/body_stream.h"
 #include "api/http/response_head.h"
 #include "api/http/target.h"
 #include "api/rest/audited.h"
@@ -257,6 +258,10 @@ Task<Response> Router::run(Task<Response> work, Loop* loop, Form form) {
 void Router::finish(Response& response, Form form) const {
   const bool sniff_set = has_header(response, "X-Content-Type-Options");
   response.shared_headers = sniff_set ? headers_ : headers_nosniff_;
+  // Indenting a larger body in one step would block the loop for milliseconds.
+  constexpr std::size_t indented_bytes_max = 1 << 20;
+  if (form.pretty && text_size(response) > indented_bytes_max)
+    response.body = std::make_unique<TextStream>(response, nullptr);
   if (auto* stream = std::get_if<std::unique_ptr<BodyStream>>(&response.body)) {
     form_stream(response, *stream, form);
     return;

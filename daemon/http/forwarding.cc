@@ -12,6 +12,7 @@
 #include "base/core/reason_text.h"
 #include "base/run/clock.h"
 #include "base/run/run_on.h"
+#include "base/run/sharing/memory_budget.h"
 #include "base/run/sleep.h"
 #include "daemon/http/routes.h"
 #include "daemon/members/join_rules.h"
@@ -69,6 +70,31 @@ std::string node_of(const api::Request& request, const api::RpcPeer& caller) {
   return place.empty() ? caller.node_id : std::string(place.substr(0, place.find(' ')));
 }
 
+/// Whether the response may be a long list, which every node accepts as a stream.
+bool asks_for_list(const api::Request& request) {
+  constexpr std::string_view paths[] = {"/v1/kv/", "/v1/catalog/", "/v1/health/"};
+  return api::is_read(request) && std::ranges::any_of(paths, [&](std::string_view path) {
+           return request.path.starts_with(path);
+         });
+}
+
+/// Sends a large list as fast as the caller reads it, so that it is not copied whole for each
+/// caller. Meanwhile it counts for the caller, whose host's requests wait if it holds too much. The
+/// connection of a node cannot be closed for its clients, so far beyond the budget a read fails.
+void send_in_pieces(api::Response& response, const api::RpcPeer& caller) {
+  constexpr std::size_t whole_bytes_max = 256 << 10;
+  if (api::text_size(response) <= whole_bytes_max) return;
+  auto client = ClientAccounts::of_process().open(caller.name);
+  const MemoryBudget& budget = MemoryBudget::of_process();
+  if (budget.holds_back(*client) && budget.held.value() > budget.bytes() * 3 / 2) {
+    response = api::error_response(
+        {ErrorCode::unavailable,
+         "the clients of " + caller.name + " have too many unread responses: try again later"});
+    return;
+  }
+  response.body = std::make_unique<api::TextStream>(response, std::move(client));
+}
+
 Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, api::RpcPeer caller,
                                         std::shared_ptr<api::CallEnd> end, std::string body) {
   CONCLAVE_CO_TRY_ASSIGN(auto call, api::decode_forwarded(body));
@@ -87,8 +113,10 @@ Task<Result<api::RpcReply>> answer_call(std::shared_ptr<const Answering> with, a
   // A request from a server is served here; one from an agent may be forwarded to the leader.
   if (call.node.empty()) call.request.headers.push_back({std::string(forwarded_mark), "1"});
   const bool takes_body = !call.request.header(api::takes_body_header).empty();
+  const bool is_list = asks_for_list(call.request);
   api::Response response = co_await with->answer(std::move(call.request), end);
   with->writes -= write;
+  if (takes_body && is_list) send_in_pieces(response, caller);
   if (!takes_body) {
     if (const auto* stream = std::get_if<std::unique_ptr<api::BodyStream>>(&response.body)) {
       end->on_abandoned([body = stream->get()] { body->client_gone(); });

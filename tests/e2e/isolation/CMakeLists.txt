@@ -2,3 +2,4 @@
 conclave_process_test(NAME isolation_operator SCRIPT operator_test.py)
 conclave_process_test(NAME isolation_apply SCRIPT apply_test.py)
 conclave_process_test(NAME isolation_etcd SCRIPT etcd_test.py)
+conclave_process_test(NAME isolation_reads SCRIPT reads_test.py)
