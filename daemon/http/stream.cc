@@ -1,5 +1,6 @@
 // /v1/stream: an ordered stream of all changes. The logic is in daemon/stream.
 
+#include <boost/asio/this_coro.hpp>
 #include <chrono>
 #include <iterator>
 #include <memory>
@@ -46,21 +47,22 @@ class ChangeStreamBody final : public api::LiveStream {
  public:
   /// `hides_cut_off`: end the stream without an error if this server loses the leader. Used for
   /// agents, which then resume at another server.
-  ChangeStreamBody(AccessContext& context, Flow flow, std::unique_ptr<Watcher> watcher,
-                   StreamForm form, bool hides_cut_off)
-      : scheduler_(context.scheduler),
-        flow_(std::move(flow)),
+  ChangeStreamBody(Loop& loop, Flow flow, std::unique_ptr<Watcher> watcher, StreamForm form,
+                   bool hides_cut_off)
+      : flow_(std::move(flow)),
         watcher_(std::move(watcher)),
-        alarm_(context.loop.executor()),
+        alarm_(loop.executor()),
         form_(form),
         hides_cut_off_(hides_cut_off) {
     watcher_->on_update([this] { alarm_.ring(); });
   }
 
   Task<Result<std::string>> next() override {
+    if (scheduler_ == nullptr)
+      scheduler_ = &Scheduler::of(co_await boost::asio::this_coro::executor);
     while (!is_gone_) {
       // A watcher with a backlog yields between batches.
-      if (has_more_ || !scheduler_.try_turn(flow_)) co_await scheduler_.await_turn(flow_);
+      if (has_more_ || !scheduler_->try_turn(flow_)) co_await scheduler_->await_turn(flow_);
       if (is_gone_) break;
       EventBatch batch = watcher_->next();
       if (hides_cut_off_ && batch.error && batch.error->reason == Reason::cut_off) break;
@@ -77,7 +79,7 @@ class ChangeStreamBody final : public api::LiveStream {
   }
 
  private:
-  Scheduler& scheduler_;
+  Scheduler* scheduler_ = nullptr;  ///< That of the loop that reads this body.
   const Flow flow_;
   const std::unique_ptr<Watcher> watcher_;
   Alarm alarm_;
@@ -186,8 +188,8 @@ Task<api::Response> stream::watch(ServerContext* context, Requester requester, a
                         "events lack details at this cluster's feature level: run `conclave "
                         "operator feature-level -raise`");
   }
-  response.body = std::make_unique<ChangeStreamBody>(*context, flow, std::move(*watcher), encoding,
-                                                     hides_cut_off);
+  response.body = std::make_unique<ChangeStreamBody>(context->loop, flow, std::move(*watcher),
+                                                     encoding, hides_cut_off);
   co_return response;
 }
 

@@ -36,9 +36,10 @@ class ThroughAnAgent(unittest.TestCase):
     def test_watchers_of_a_large_value_all_get_it(self):
         self.server.put("/v1/kv/watched", "small")
         target = f"/v1/kv/watched?index={self.server.get('/v1/kv/watched').index()}"
+        before = self.server.parked_queries()
         with concurrent.futures.ThreadPoolExecutor(10) as pool:
             answers = [pool.submit(self.agent.get, target) for _ in range(10)]
-            wait_until(lambda: self.agent.parked_queries() == 10)
+            wait_until(lambda: self.server.parked_queries() > before)
             self.server.put("/v1/kv/watched", VALUE)
             for answer in answers:
                 self.assertEqual(values(answer.result().json()), [VALUE])
