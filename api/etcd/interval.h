@@ -22,8 +22,6 @@ struct Interval {
     return is_single() ? other > key : !is_endless() && other >= end;
   }
   bool contains(std::string_view other) const { return other >= key && !ends_before(other); }
-  /// What all its keys begin with.
-  std::string_view common_prefix() const;
 };
 
 inline constexpr Interval all_keys{zero_byte, zero_byte};

@@ -1,2 +1,2 @@
 conclave_library(
-  DEPS base_core base_run api_codec api_http api_audit api_admission)
+  DEPS base_core base_run api_model api_codec api_http api_audit api_admission)

@@ -31,8 +31,8 @@ GrpcResult<void> check_complete(const Keyspace& keyspace);
 /// Writes the fields of a response. It is called on the loop, and if it reads too much there, again
 /// on the thread for large reads. It must not use the Keyspace.
 using Render = FunctionRef<EtcdError(const ReadRows& rows, ResponseWriter& writer)>;
-/// Waits for a step (pacing.h). Checks no permission. Await it at once, because `write` is borrowed. `is_owed`: see
-/// LargeReads::Job.
+/// Waits for a step (pacing.h). Checks no permission. Await it at once, because `write` is
+/// borrowed. `is_owed`: see LargeReads::Job.
 Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write,
                                   bool is_owed = false);
 
