@@ -12,6 +12,7 @@
 #include <cstring>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
@@ -21,6 +22,8 @@
 
 namespace conclave::daemon {
 namespace {
+
+constexpr std::uint64_t closed_at_once_bytes_max = 32 << 20;
 
 /// LMDB 0.9's MDB_meta, which follows a page header of 16 bytes, on a 64-bit machine.
 constexpr std::uint32_t meta_magic = 0xBEEFC0DE;
@@ -238,13 +241,20 @@ Result<void> Environment::open_databases(bool create) {
   return {};
 }
 
+/// A large file's blocks and cached pages are freed when it is closed, which takes too long for a
+/// loop.
 Environment::~Environment() {
-  if (env_ != nullptr) mdb_env_close(env_);
-  if (!remove_at_end_) return;
   std::error_code error;
+  const bool is_large =
+      remove_at_end_ &&
+      std::filesystem::file_size(directory_ + "/data.mdb", error) > closed_at_once_bytes_max &&
+      !error;
+  if (env_ != nullptr && !is_large) mdb_env_close(env_);
+  if (!remove_at_end_) return;
   std::filesystem::remove_all(directory_, error);
   // The next start removes what is left.
   if (error) log_warn("store", "remove the old generation {}: {}", directory_, error.message());
+  if (is_large) std::thread(mdb_env_close, env_).detach();
 }
 
 int Environment::data_descriptor() const {

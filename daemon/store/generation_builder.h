@@ -38,10 +38,19 @@ class GenerationBuilder {
   /// Commits what was added and hands it to the disk, when it is enough for a piece: the place to
   /// let others have their turn.
   Result<void> flush_piece();
+  /// Commits what was added, however little it is.
+  Result<void> commit() { return txn_ == nullptr ? Result<void>{} : end_piece(); }
+  /// After commit(), the caller may change rows in a transaction of its own. It then updates the
+  /// position.
+  const Environment& environment() const { return *environment_; }
+  Position& position() { return position_; }
 
   /// Durable, and named by `current`, when this returns. `origin`: what a log that is behind it
   /// needs to know.
   Result<OpenGeneration> finish(AppliedPosition applied, const Origin* origin);
+
+  /// True if `current` may name the generation, even though finish() has failed.
+  bool is_finished() const { return finished_; }
 
   static GenerationMutant mutant;
 

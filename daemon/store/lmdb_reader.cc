@@ -8,16 +8,39 @@
 #include "daemon/store/lmdb_rows.h"
 
 namespace conclave::daemon {
-namespace {
 
-class Snapshot;
+/// One reader's snapshots that are not in use. Those in use share it, and may outlive the reader.
+class SnapshotPool {
+ public:
+  explicit SnapshotPool(std::shared_ptr<Environment> environment)
+      : environment_(std::move(environment)) {}
 
-/// Snapshots not in use; shared with those in use, which may outlive the reader.
-struct Pool {
-  explicit Pool(std::shared_ptr<Environment> of) : environment(std::move(of)) {}
-  std::shared_ptr<Environment> environment;
-  std::vector<std::unique_ptr<ReadSnapshot::Impl>> idle;
+  /// An idle snapshot, or else the environment for a new one. Neither, once the pool is retired.
+  std::pair<std::unique_ptr<ReadSnapshot::Impl>, std::shared_ptr<Environment>> take() {
+    const std::lock_guard lock(mutex_);
+    if (idle_.empty()) return {nullptr, environment_};
+    auto snapshot = std::move(idle_.back());
+    idle_.pop_back();
+    return {std::move(snapshot), nullptr};
+  }
+  void give_back(std::unique_ptr<ReadSnapshot::Impl> snapshot) {
+    const std::lock_guard lock(mutex_);
+    if (environment_) idle_.push_back(std::move(snapshot));
+  }
+  /// Any thread.
+  void retire() {
+    const std::lock_guard lock(mutex_);
+    idle_.clear();
+    environment_.reset();
+  }
+
+ private:
+  std::mutex mutex_;
+  std::shared_ptr<Environment> environment_;
+  std::vector<std::unique_ptr<ReadSnapshot::Impl>> idle_;
 };
+
+namespace {
 
 class Snapshot final : public ReadSnapshot::Impl {
  public:
@@ -31,7 +54,7 @@ class Snapshot final : public ReadSnapshot::Impl {
   Snapshot& operator=(const Snapshot&) = delete;
 
   /// In use from here to end().
-  void begin(std::shared_ptr<Pool> pool) { pool_ = std::move(pool); }
+  void begin(std::shared_ptr<SnapshotPool> pool) { pool_ = std::move(pool); }
 
   void renew() {
     if (const int code = mdb_txn_renew(txn_); code != 0) {
@@ -49,51 +72,59 @@ class Snapshot final : public ReadSnapshot::Impl {
     if (!pool_) return self.reset();
     rows_.reading().forget_assembled();
     mdb_txn_reset(txn_);
-    const std::shared_ptr<Pool> pool = std::move(pool_);
-    pool->idle.push_back(std::move(self));
+    const std::shared_ptr<SnapshotPool> pool = std::move(pool_);
+    pool->give_back(std::move(self));
   }
 
  private:
   std::shared_ptr<Environment> environment_;
   MDB_txn* txn_;
   LmdbReadRows rows_;
-  std::shared_ptr<Pool> pool_;
+  std::shared_ptr<SnapshotPool> pool_;
 };
 
 class LmdbReader final : public Reader {
  public:
-  explicit LmdbReader(std::shared_ptr<CurrentEnvironment> current) : current_(std::move(current)) {
-    follow_current();
-  }
+  explicit LmdbReader(std::shared_ptr<CurrentEnvironment> current) : current_(std::move(current)) {}
 
   ReadSnapshot open() override {
-    if (number_ != current_->number()) follow_current();
-    std::unique_ptr<ReadSnapshot::Impl> impl;
-    if (pool_->idle.empty()) {
-      impl = std::make_unique<Snapshot>(pool_->environment);
-    } else {
-      impl = std::move(pool_->idle.back());
-      pool_->idle.pop_back();
-      static_cast<Snapshot&>(*impl).renew();
+    for (;; pool_ = current_->make_pool()) {
+      if (!pool_) continue;
+      auto [impl, environment] = pool_->take();
+      if (impl) {
+        static_cast<Snapshot&>(*impl).renew();
+      } else if (environment) {
+        impl = std::make_unique<Snapshot>(environment);
+      } else {
+        continue;
+      }
+      static_cast<Snapshot&>(*impl).begin(pool_);
+      return ReadSnapshot(std::move(impl));
     }
-    static_cast<Snapshot&>(*impl).begin(pool_);
-    return ReadSnapshot(std::move(impl));
   }
 
  private:
-  /// The old pool ends with the last of its snapshots.
-  void follow_current() {
-    auto [environment, number] = current_->get();
-    pool_ = std::make_shared<Pool>(std::move(environment));
-    number_ = number;
-  }
-
   std::shared_ptr<CurrentEnvironment> current_;
-  std::uint64_t number_ = 0;
-  std::shared_ptr<Pool> pool_;
+  std::shared_ptr<SnapshotPool> pool_;  ///< Made by the first open().
 };
 
 }  // namespace
+
+std::shared_ptr<SnapshotPool> CurrentEnvironment::make_pool() {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(pools_, [](const auto& pool) { return pool.expired(); });
+  auto pool = std::make_shared<SnapshotPool>(environment_);
+  pools_.push_back(pool);
+  return pool;
+}
+
+void CurrentEnvironment::replace(std::shared_ptr<Environment> environment) {
+  const std::lock_guard lock(mutex_);
+  environment_.swap(environment);  // The old one is let go of outside the lock.
+  for (const auto& one : std::exchange(pools_, {})) {
+    if (const auto pool = one.lock()) pool->retire();
+  }
+}
 
 ReadSnapshot open_detached(const std::shared_ptr<Environment>& environment) {
   return ReadSnapshot(std::make_unique<Snapshot>(environment));

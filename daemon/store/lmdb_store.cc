@@ -17,11 +17,11 @@
 #include "daemon/store/current_environment.h"
 #include "daemon/store/generation.h"
 #include "daemon/store/generation_builder.h"
-#include "daemon/store/held_rows.h"
-#include "daemon/store/lmdb_rows.h"
+#include "daemon/store/online_copy.h"
 #include "daemon/store/page_usage.h"
 #include "daemon/store/step_thread.h"
 #include "daemon/store/store.h"
+#include "daemon/store/store_transaction.h"
 #include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {
@@ -34,7 +34,7 @@ constexpr Nanos write_out_every = std::chrono::milliseconds(50);
 /// Bounds a flush slice of large rows.
 constexpr std::size_t flush_slice_bytes = 1 << 20;
 
-class LmdbStore final : public GenerationStore {
+class LmdbStore final : public GenerationStore, public CopyingStore {
  public:
   LmdbStore(const StoreOptions& options, Loop& main, Metrics& metrics, Descriptor lock,
             OpenGeneration open)
@@ -87,31 +87,17 @@ class LmdbStore final : public GenerationStore {
   void close() override;
   Usage usage() const override;
 
+  CopySource next_source() override { return tracking_.next_source(freeze(), origin()); }
+  const ChangedKeys& changed_keys() const override { return tracking_.changed; }
+  bool is_logged() const override { return !are_checkpoints_held_; }
+  void keep_log() override { tracking_.keeps_log = true; }
+  void switch_to(OnlineCopy& copy) override;
+  void abandon_copy() override { tracking_ = {}; }
+
  private:
   class Batch;
   class MainReader;
-  class Uncommitted;
-
-  /// The write transaction that batches fill.
-  struct Transaction {
-    Transaction(LmdbStore& store, MDB_txn* begun)
-        : txn(begun),
-          rows(*store.environment_, begun, store.position_),
-          buffered(rows, store.buffer_, store.options_.buffered_tables) {}
-    ~Transaction() {
-      rows.close_cursors();
-      if (txn != nullptr) mdb_txn_abort(txn);
-    }
-    Transaction(const Transaction&) = delete;
-    Transaction& operator=(const Transaction&) = delete;
-
-    MDB_txn* txn;
-    LmdbRows rows;
-    BufferedRows buffered;
-    HeldRows held{buffered};
-    bool has_batches = false;   ///< Batches that are committed as far as their writers know.
-    std::size_t snapshots = 0;  ///< That look into it.
-  };
+  using Transaction = StoreTransaction;
 
   Transaction& open_transaction();
   void batch_committed();
@@ -125,7 +111,7 @@ class LmdbStore final : public GenerationStore {
         options_.sync_full, [this](std::function<void()> step) { worker_.post(std::move(step)); },
         main_, metrics_, open);
     checkpointer->done = [this](AppliedPosition held) {
-      if (on_checkpoint_) on_checkpoint_(held);
+      if (on_checkpoint_ && tracking_.may_cut_log(held)) on_checkpoint_(held);
       advance_checkpoint();
     };
     return checkpointer;
@@ -144,6 +130,7 @@ class LmdbStore final : public GenerationStore {
   /// LMDB's commits lack these rows, so a checkpoint may begin only while it is empty.
   WriteBuffer buffer_;
   std::size_t buffered_after_slice_ = 0;  ///< Rows; 0 = no flush is under way.
+  CopyTracking tracking_;
   std::unique_ptr<Transaction> transaction_;
   bool batch_open_ = false;
   bool closed_ = false;
@@ -180,7 +167,10 @@ class LmdbStore::Batch final : public WriteBatch {
   Batch(const Batch&) = delete;
   Batch& operator=(const Batch&) = delete;
 
-  Rows& rows() override { return store_.transaction_->held; }
+  Rows& rows() override {
+    if (store_.tracking_.is_on) return store_.transaction_->tracked;
+    return store_.transaction_->held;
+  }
 
   void commit(AppliedPosition applied) override {
     CONCLAVE_ASSERT_WHY(!committed_, "a batch is committed once");
@@ -198,29 +188,6 @@ class LmdbStore::Batch final : public WriteBatch {
   bool committed_ = false;
 };
 
-/// A snapshot of what batches have written and nobody has committed yet.
-class LmdbStore::Uncommitted final : public ReadSnapshot::Impl {
- public:
-  explicit Uncommitted(const LmdbStore& store)
-      : transaction_(*store.transaction_), applied_(store.position_.applied) {
-    // A scan would have to do it, and so end the views that were handed out.
-    transaction_.held.flush();
-    ++transaction_.snapshots;
-  }
-  ~Uncommitted() override {
-    if (--transaction_.snapshots == 0) transaction_.rows.forget_assembled();
-  }
-  Uncommitted(const Uncommitted&) = delete;
-  Uncommitted& operator=(const Uncommitted&) = delete;
-
-  const ReadRows& rows() const override { return transaction_.held; }
-  AppliedPosition applied() const override { return applied_; }
-
- private:
-  Transaction& transaction_;
-  const AppliedPosition applied_;
-};
-
 /// With shared commits.
 class LmdbStore::MainReader final : public Reader {
  public:
@@ -229,7 +196,9 @@ class LmdbStore::MainReader final : public Reader {
 
   ReadSnapshot open() override {
     check();
-    if (store_.transaction_) return ReadSnapshot(std::make_unique<Uncommitted>(store_));
+    if (store_.transaction_)
+      return ReadSnapshot(
+          std::make_unique<UncommittedSnapshot>(*store_.transaction_, store_.applied()));
     if (store_.buffer_.empty()) return committed_->open();
     // Not frozen: the snapshot ends before the buffer changes.
     return with_buffer(committed_->open(), {std::shared_ptr<void>(), &store_.buffer_});
@@ -267,7 +236,8 @@ LmdbStore::Transaction& LmdbStore::open_transaction() {
       die("store",
           fail_lmdb("begin a write transaction", environment_->directory(), code).error().message);
     }
-    transaction_ = std::make_unique<Transaction>(*this, txn);
+    transaction_ = std::make_unique<Transaction>(*environment_, txn, position_, buffer_,
+                                                 options_.buffered_tables, tracking_.changed);
   }
   return *transaction_;
 }
@@ -403,6 +373,14 @@ void LmdbStore::adopt(OpenGeneration generation) {
   log_info("store", "switching to state generation {} ({} rows) at index {}", generation.number,
            position_.rows, position_.applied.index);
   bury_retired();
+}
+
+void LmdbStore::switch_to(OnlineCopy& copy) {
+  const Result<bool> is_equal = copy.step(next_source());
+  CONCLAVE_ASSERT(is_equal.has_value() && *is_equal);
+  tracking_ = {};
+  adopt(copy.take_generation());
+  start_checkpoint();
 }
 
 /// When the worker has come to the end of what they gave it.

@@ -1,0 +1,65 @@
+#pragma once
+
+/// The LMDB store's open write transaction, and the snapshots that look into it. Main thread.
+
+#include <lmdb.h>
+
+#include <cstddef>
+#include <string_view>
+
+#include "daemon/store/held_rows.h"
+#include "daemon/store/lmdb_rows.h"
+#include "daemon/store/online_copy.h"
+#include "daemon/store/store.h"
+#include "daemon/store/write_buffer.h"
+
+namespace conclave::daemon {
+
+/// The write transaction that batches fill.
+struct StoreTransaction {
+  StoreTransaction(const Environment& environment, MDB_txn* begun, const Position& before,
+                   WriteBuffer& buffer, std::string_view buffered_tables, ChangedKeys& changed)
+      : txn(begun),
+        rows(environment, begun, before),
+        buffered(rows, buffer, buffered_tables),
+        tracked(held, changed) {}
+  ~StoreTransaction() {
+    rows.close_cursors();
+    if (txn != nullptr) mdb_txn_abort(txn);
+  }
+  StoreTransaction(const StoreTransaction&) = delete;
+  StoreTransaction& operator=(const StoreTransaction&) = delete;
+
+  MDB_txn* txn;
+  LmdbRows rows;
+  BufferedRows buffered;
+  HeldRows held{buffered};
+  TrackedRows tracked;        ///< Batches use these rows while the state is being copied.
+  bool has_batches = false;   ///< Batches that are committed as far as their writers know.
+  std::size_t snapshots = 0;  ///< That look into it.
+};
+
+/// A snapshot of what batches have written and the store has not committed yet.
+class UncommittedSnapshot final : public ReadSnapshot::Impl {
+ public:
+  UncommittedSnapshot(StoreTransaction& transaction, AppliedPosition applied)
+      : transaction_(transaction), applied_(applied) {
+    // A scan would have to do it, and so end the views that were handed out.
+    transaction_.held.flush();
+    ++transaction_.snapshots;
+  }
+  ~UncommittedSnapshot() override {
+    if (--transaction_.snapshots == 0) transaction_.rows.forget_assembled();
+  }
+  UncommittedSnapshot(const UncommittedSnapshot&) = delete;
+  UncommittedSnapshot& operator=(const UncommittedSnapshot&) = delete;
+
+  const ReadRows& rows() const override { return transaction_.held; }
+  AppliedPosition applied() const override { return applied_; }
+
+ private:
+  StoreTransaction& transaction_;
+  const AppliedPosition applied_;
+};
+
+}  // namespace conclave::daemon
