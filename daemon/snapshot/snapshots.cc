@@ -150,6 +150,7 @@ void Snapshots::finish_making(Result<raft::SnapshotMeta> made) {
     log_info("snapshot", "snapshot of {} bytes created at index {}", made->size, made->index.value);
     newest_made_ = *made;
     added(made->id, made->index.value);
+    transferred_.insert(made->id);
   } else {
     log_warn("snapshot", "cannot create a snapshot: {}", made.error().message);
   }
@@ -186,6 +187,7 @@ void Snapshots::store(const raft::SnapshotChunk& chunk, std::function<void(Resul
       if (result && whole) {
         set_received(id);
         added(id, index);
+        transferred_.insert(id);
       }
       stored(result);
     });
@@ -220,8 +222,13 @@ void Snapshots::build(AppliedPosition position, std::function<Result<GenerationP
   begin_next_build();
 }
 
+void Snapshots::resume_builds() {
+  are_builds_paused_ = false;
+  begin_next_build();
+}
+
 void Snapshots::begin_next_build() {
-  while (!building_ && !builds_.empty()) {
+  while (!building_ && !are_builds_paused_ && !builds_.empty()) {
     const auto begin = std::move(builds_.front());
     builds_.pop_front();
     begin();
@@ -273,6 +280,7 @@ bool Snapshots::has(const std::string& id) const {
 }
 
 void Snapshots::added(const std::string& id, std::uint64_t index) {
+  transferred_.erase(id);
   if (!has(id)) {
     kept_.push_back({id, index});
     sort_newest_first(kept_);
@@ -287,14 +295,27 @@ void Snapshots::remove_surplus() {
       kept.push_back(std::move(one));
       continue;
     }
-    if (newest_made_ && newest_made_->id == one.id) newest_made_.reset();
-    thread_.post([path = path(one.id)] {
-      if (const Result<void> removed = remove_file(path); !removed) {
-        log_warn("snapshot", "{}", removed.error().message);
-      }
-    });
+    remove_file_of(one.id);
   }
   kept_ = std::move(kept);
+}
+
+void Snapshots::remove_transferred() {
+  std::erase_if(kept_, [this](const KeptSnapshot& one) {
+    if (!transferred_.contains(one.id) || holds_.contains(one.id)) return false;
+    remove_file_of(one.id);
+    return true;
+  });
+}
+
+void Snapshots::remove_file_of(const std::string& id) {
+  transferred_.erase(id);
+  if (newest_made_ && newest_made_->id == id) newest_made_.reset();
+  thread_.post([path = path(id)] {
+    if (const Result<void> removed = remove_file(path); !removed) {
+      log_warn("snapshot", "{}", removed.error().message);
+    }
+  });
 }
 
 Result<std::optional<raft::LogBase>> installed_base(const GenerationStore& store) {

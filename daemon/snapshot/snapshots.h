@@ -6,7 +6,7 @@
 /// between two pieces of another snapshot that is being written.
 ///
 /// Files under <data_dir>/snapshots: whole ones are kept while somebody holds them, and the newest
-/// two besides; one is being written and one received at a time.
+/// two besides, until remove_transferred(); one is being written and one received at a time.
 
 #include <atomic>
 #include <deque>
@@ -14,7 +14,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/core/result.h"
@@ -70,6 +72,15 @@ class Snapshots final : public raft::SnapshotPort {
   void build(AppliedPosition position, std::function<Result<GenerationPlan>()> plan,
              std::function<void()> done);
 
+  /// Lets the caller build a generation of its own: builds wait until resume_builds(). Returns
+  /// false if one is under way. The caller gives up as soon as it can when has_waiting_builds().
+  bool pause_builds() { return !building_ && !std::exchange(are_builds_paused_, true); }
+  void resume_builds();
+  bool has_waiting_builds() const { return !builds_.empty(); }
+  /// Removes the files that this process has made for a follower or received from a leader, unless
+  /// they are held. A restore's file stays, because a server that replays the log needs it.
+  void remove_transferred();
+
   std::string path(const std::string& id) const { return snapshot_path(options_.directory, id); }
   const std::string& directory() const { return options_.directory; }
   /// The file is there under its name.
@@ -105,6 +116,7 @@ class Snapshots final : public raft::SnapshotPort {
   void build_some(const std::shared_ptr<GenerationBuild>& build, std::function<void()> done);
   void set_received(const std::string& id);
   void remove_surplus();
+  void remove_file_of(const std::string& id);
   /// Runs on main, unless this object is gone by then.
   void to_main(std::function<void()> work);
 
@@ -123,7 +135,9 @@ class Snapshots final : public raft::SnapshotPort {
   std::deque<Made> making_;                        ///< Get the one that is being written.
   std::deque<Made> waiting_;                       ///< Came later: get the next.
   std::atomic<std::uint64_t> last_new_ = 0;
+  std::set<std::string> transferred_;
   bool building_ = false;
+  bool are_builds_paused_ = false;
   std::deque<std::function<void()>> builds_;  ///< To be begun.
 
   Histogram& write_duration_;
