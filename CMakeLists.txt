@@ -21,11 +21,13 @@ foreach(folder
     api/http
     api/http2 api/grpc api/audit api/admission api/rest api/ui api/rpc api/locks
     api/formats/archive api/cloud/aws api/cloud/object_store
-    daemon/command daemon/store daemon/tables daemon/state daemon/zookeeper/connection daemon/read
+    daemon/command daemon/store daemon/tables daemon/state daemon/quota
+    daemon/zookeeper/connection daemon/read
     daemon/snapshot daemon/consul_snapshot daemon/replica daemon/request daemon/expiry
     daemon/members daemon/security daemon/stream daemon/locks daemon/acl daemon/etcd/service
     daemon/federation daemon/etcd/server daemon/zookeeper/service daemon/zookeeper/server
-    daemon/backup daemon/verification daemon/trends daemon/clients daemon/problems
+    daemon/backup daemon/verification daemon/trends daemon/clients daemon/space
+    daemon/problems
     daemon/http
     agent/rules agent/local agent/acl agent/link agent/checks agent/sync agent/dns agent/http
     daemon/dns

@@ -4,6 +4,7 @@
 #include "daemon/federation/mirror_feed.h"
 #include "daemon/http/federation/failover.h"
 #include "daemon/http/operator/clients.h"
+#include "daemon/http/operator/defrag.h"
 #include "daemon/http/parameters.h"
 #include "daemon/request/path.h"
 
@@ -144,6 +145,8 @@ constexpr Endpoint server_endpoints[] = {
     {post, "/v1/operator/backup/snapshot", backups::request, acl_write, own, leader},
     {get, "/v1/operator/verification", verification::read, operator_read},
     {put, "/v1/operator/verification", verification::begin, operator_write},
+    {get, "/v1/operator/defrag", defrag::report, operator_read, own, leader},
+    {put, "/v1/operator/defrag", defrag::begin, operator_write, own, leader},
     {get, "/v1/operator/problems", servers::list_problems, parts},
     {get, "/v1/operator/recent-metrics", servers::recent_metrics, operator_read},
     {get, "/v1/operator/clients", client_routes::list, operator_read},

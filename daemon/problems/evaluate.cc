@@ -54,7 +54,8 @@ api::Problem problem_of(const Rule& rule, const Case& about) {
   }
   problem.evidence = fill_in(rule.evidence, about, printable);
   problem.remedy = fill_in(rule.remedy, about, printable);
-  problem.command = fill_in(rule.command, about, shell_word);
+  problem.command =
+      fill_in(about.command.empty() ? rule.command : about.command, about, shell_word);
   if (const auto& check = about.check) {
     // `conclave debug` removes what follows "is critical: " from its bundles.
     problem.detail_node = check->node;

@@ -43,7 +43,11 @@ struct NodeFacts {
   std::optional<double> free_bytes = {};
   double reserved_bytes = 0;
   double state_bytes = 0;
-  double quota_bytes = 0;  ///< 0 = unlimited.
+  double quota_bytes = 0;                             ///< 0 = unlimited.
+  std::map<std::string, double> keyspace_bytes = {};  ///< By the name of the keyspace.
+  std::map<std::string, double> keyspace_keys = {};
+  /// The used part of each quota of a keyspace or a prefix, by a name such as "etcd /registry/".
+  std::map<std::string, double> key_quota_shares = {};
   double slow_disk_s = 0;  ///< The longest recent wait; 0 unless the disk is slow or hangs.
   bool is_log_deleted = false;
   bool is_audit_failing = false;
@@ -76,6 +80,9 @@ struct NodeFacts {
                            field(0, "ReservedBytes", &N::reserved_bytes),
                            field(0, "StateBytes", &N::state_bytes),
                            field(0, "QuotaBytes", &N::quota_bytes),
+                           field(0, "KeyspaceBytes", &N::keyspace_bytes),
+                           field(0, "KeyspaceKeys", &N::keyspace_keys),
+                           field(0, "KeyQuotaShares", &N::key_quota_shares),
                            field(0, "SlowDisk", &N::slow_disk_s),
                            field(0, "LogDeleted", &N::is_log_deleted),
                            field(0, "AuditFailing", &N::is_audit_failing),

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/run/metric_families.h"
+#include "daemon/quota/advice.h"
 
 namespace conclave::daemon::problems {
 namespace {
@@ -11,6 +12,19 @@ namespace {
 constexpr Nanos flapping_window = std::chrono::minutes(15);
 constexpr Nanos latency_window = std::chrono::seconds(20);
 constexpr Nanos resolution = std::chrono::seconds(1);
+
+/// The series of a gauge, by the values of their labels.
+std::map<std::string, double> series_by_labels(const Metrics& metrics, const std::string& gauge) {
+  std::map<std::string, double> values;
+  for (const GaugeReading& series : read_series(metrics, gauge)) {
+    std::string name;
+    for (const Label& label : series.labels) {
+      if (!label.value.empty()) name += (name.empty() ? "" : " ") + label.value;
+    }
+    values[name] = series.value;
+  }
+  return values;
+}
 
 }  // namespace
 
@@ -42,6 +56,9 @@ NodeFacts NodeSampler::sample() {
       .reserved_bytes = gauge("conclave.disk.reserved_bytes"),
       .state_bytes = gauge("conclave.state.bytes"),
       .quota_bytes = gauge("conclave.state.quota_bytes"),
+      .keyspace_bytes = series_by_labels(metrics_, keyspace_bytes_gauge),
+      .keyspace_keys = series_by_labels(metrics_, keyspace_keys_gauge),
+      .key_quota_shares = series_by_labels(metrics_, "conclave.quota.used_ratio"),
       .slow_disk_s = gauge("conclave.raft.slow_disk_seconds"),
       .is_log_deleted = gauge("conclave.raft.wal.deleted") > 0,
       .is_audit_failing = gauge("conclave.audit.failing") > 0,

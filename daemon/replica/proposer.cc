@@ -63,7 +63,7 @@ Error undone_error(const Proposal& proposal, Error undone) {
 Proposer::Proposer(ReplicaContext& context)
     : context_(context),
       forwarder_(context, *this, proposals_),
-      growth_(context.options.quota_bytes, context.options.free_space_min_bytes) {}
+      growth_(context.options.quota_bytes, context.options.free_space_min_bytes, &context.store) {}
 
 Task<Result<Outcome>> Proposer::propose(Command command, bool as_leader, WriteOrigin origin) {
   Proposal proposal;

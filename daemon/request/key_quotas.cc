@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <optional>
@@ -10,8 +11,8 @@
 
 #include "base/core/printable.h"
 #include "base/run/clock.h"
+#include "base/run/metric_families.h"
 #include "base/run/sleep.h"
-#include "daemon/tables/kv.h"
 
 namespace conclave::daemon {
 namespace {
@@ -20,33 +21,21 @@ namespace {
 constexpr Nanos chunk_interval = std::chrono::milliseconds(1);
 constexpr std::size_t chunk_rows = 512;
 
-std::uint64_t bytes_of(std::string_view key, std::string_view value) {
-  return key.size() + value.size();
-}
+/// Locks may exceed the quota of a whole keyspace by a tenth, and at least by this much.
+constexpr KeyUsage lock_reserve_min{.keys = 1000, .bytes = 1 << 20};
 
-/// Counts one chunk of the keys after `after`, and advances `after`. Returns false at the end.
-bool count_chunk(const ReadRows& rows, const std::string& prefix, const api::Grant* writer,
-                 std::string& after, KeyUsage& found) {
-  std::size_t seen = 0;
-  visit_kv(
-      rows, prefix,
-      [&](const KvView& entry) {
-        if (writer == nullptr || writer->allows(api::Resource::key, api::Level::write, entry.key)) {
-          ++found.keys;
-          found.bytes += bytes_of(entry.key, entry.value);
-        }
-        if (++seen < chunk_rows) return true;
-        after = entry.key;
-        return false;
-      },
-      after);
-  return seen == chunk_rows;
-}
+/// The settings of the prefixes, in the order of api::KeyspaceId.
+constexpr std::string_view prefix_settings[] = {"key_quotas", "etcd_quotas", "zookeeper_quotas"};
 
-Result<void> check_usage(const api::KeyQuota& quota, const KeyUsage& used, const KeyUsage& more) {
-  const bool has_room = (quota.keys == 0 || used.keys + more.keys <= quota.keys) &&
-                        (quota.bytes == 0 || used.bytes + more.bytes <= quota.bytes);
-  if (has_room || (more.keys == 0 && more.bytes == 0)) return {};
+Result<void> check_usage(const api::KeyQuota& quota, const KeyUsage& used, const KeyUsage& more,
+                         bool is_lock) {
+  const bool has_reserve = is_lock && quota.is_whole_keyspace;
+  const auto fits = [&](std::uint64_t KeyUsage::* part, std::uint64_t limit) {
+    const std::uint64_t reserve = has_reserve ? std::max(limit / 10, lock_reserve_min.*part) : 0;
+    return limit == 0 || used.*part + more.*part <= limit + reserve;
+  };
+  if (more == KeyUsage{}) return {};
+  if (fits(&KeyUsage::keys, quota.keys) && fits(&KeyUsage::bytes, quota.bytes)) return {};
   std::string limits;
   if (quota.keys != 0) limits += fmt::format("{} of {} keys", used.keys, quota.keys);
   if (quota.bytes != 0) {
@@ -58,10 +47,14 @@ Result<void> check_usage(const api::KeyQuota& quota, const KeyUsage& used, const
                             "raise storage.token_quotas",
                             limits));
   }
+  const std::string area = quota.is_whole_keyspace
+                               ? fmt::format("the keyspace {}", api::keyspace_name(quota.keyspace))
+                               : "prefix " + in_quotes(quota.prefix);
   return fail(
       ErrorCode::failed, Reason::no_space,
-      fmt::format("quota exceeded for prefix {} ({}): delete keys, or raise storage.key_quotas",
-                  in_quotes(quota.prefix), limits));
+      fmt::format("quota exceeded for {} ({}): delete keys, or raise storage.{}", area, limits,
+                  quota.is_whole_keyspace ? std::string_view("keyspace_quotas")
+                                          : prefix_settings[std::to_underlying(quota.keyspace)]));
 }
 
 }  // namespace
@@ -84,36 +77,49 @@ QuotaArea KeyQuotas::area_of(std::size_t n, const ReadRows& rows, Nanos now) con
   return {.prefixes = std::move(prefixes), .writer = std::move(*grant)};
 }
 
-void KeyQuotas::add_growth(const ReadRows& rows, const KvOp& op, std::string_view token,
+void KeyQuotas::add_growth(const ReadRows& rows, const KeyWrite& write, std::string_view token,
                            Growth& growth) const {
-  if (!op.adds_to_state()) return;
-  std::optional<KvView> known;
-  bool is_looked_up = false;
+  std::optional<KeyUsage> added;
   for (std::size_t n = 0; n < quotas_.size(); ++n) {
     const api::KeyQuota& quota = quotas_[n];
-    const bool counts =
-        quota.token.empty() ? op.key.starts_with(quota.prefix) : quota.token == token;
+    if (quota.keyspace != write.keyspace) continue;
+    const bool counts = quota.token.empty() ? is_below(quota.keyspace, quota.prefix, write.key)
+                                            : quota.token == token;
     if (!counts) continue;
-    if (!std::exchange(is_looked_up, true)) known = find_kv(rows, op.key);
-    const std::uint64_t before = known ? bytes_of(known->key, known->value) : 0;
-    const std::uint64_t after = bytes_of(op.key, op.value.data);
+    if (!added) {
+      const auto before =
+          ++growth.lookups <= looked_up_keys_max ? stored_bytes(rows, write) : std::nullopt;
+      added = {.keys = before ? 0U : 1U,
+               .bytes = write.bytes - std::min(write.bytes, before.value_or(0))};
+    }
+    if (*added == KeyUsage{}) return;
+    growth.has_only_locks = growth.has_only_locks && write.is_lock();
     growth.by_quota.resize(quotas_.size());
-    growth.by_quota[n].keys += known ? 0 : 1;
-    growth.by_quota[n].bytes += after > before ? after - before : 0;
+    growth.by_quota[n].keys += added->keys;
+    growth.by_quota[n].bytes += added->bytes;
   }
 }
 
 Result<void> KeyQuotas::admit(const ReadRows& rows, const CommandBody& body,
                               std::string_view token) {
   Growth growth;
-  if (const auto* op = body_as<KvOp>(body)) add_growth(rows, *op, token, growth);
-  if (const auto* txn = body_as<Txn>(body)) {
-    for (const KvOp& op : txn->ops) add_growth(rows, op, token, growth);
+  visit_key_writes(body, [&](const KeyWrite& write) { add_growth(rows, write, token, growth); });
+  return admit_growth(growth);
+}
+
+void KeyQuotas::admit_each(const ReadRows& rows, ZkWrites& batch) {
+  for (ZkWrite& write : batch.writes) {
+    Growth growth;
+    visit_key_writes(write, [&](const KeyWrite& one) { add_growth(rows, one, {}, growth); });
+    if (!admit_growth(growth)) write = {.is_refused = true};
   }
+}
+
+Result<void> KeyQuotas::admit_growth(const Growth& growth) {
   if (growth.by_quota.empty()) return {};
   const std::scoped_lock lock(mutex_);
   for (std::size_t n = 0; n < quotas_.size(); ++n) {
-    CONCLAVE_TRY(check_usage(quotas_[n], used_[n], growth.by_quota[n]));
+    CONCLAVE_TRY(check_usage(quotas_[n], used_[n], growth.by_quota[n], growth.has_only_locks));
   }
   for (std::size_t n = 0; n < quotas_.size(); ++n) {
     for (KeyUsage* sum : {&used_[n], &grown_[n]}) {
@@ -134,19 +140,50 @@ void KeyQuotas::end_count(std::size_t n, KeyUsage found) {
   used_[n] = {.keys = found.keys + grown_[n].keys, .bytes = found.bytes + grown_[n].bytes};
 }
 
-Task<void> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted) {
+double KeyQuotas::used_share(std::size_t n) {
+  const auto share = [](std::uint64_t used, std::uint64_t limit) {
+    return limit == 0 ? 0 : static_cast<double>(used) / static_cast<double>(limit);
+  };
+  const std::scoped_lock lock(mutex_);
+  return std::max(share(used_[n].keys, quotas_[n].keys), share(used_[n].bytes, quotas_[n].bytes));
+}
+
+Task<Nanos> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted) {
+  Nanos worked{};
   for (std::size_t n = 0; n < counted->quotas().size(); ++n) {
     counted->begin_count(n);
     KeyUsage found;
     const QuotaArea area = counted->area_of(n, reader->open().rows(), system_clock().wall_now());
+    const auto is_writable = [writer = area.writer](std::string_view key) {
+      return writer == nullptr || writer->allows(api::Resource::key, api::Level::write, key);
+    };
     for (const std::string& prefix : area.prefixes) {
-      std::string after;
-      while (count_chunk(reader->open().rows(), prefix, area.writer.get(), after, found)) {
-        co_await sleep_for(*main, chunk_interval);
+      KeyCount count(counted->quotas()[n].keyspace, prefix, is_writable);
+      for (bool has_more = true; has_more;) {
+        const Nanos began = system_clock().boot_now();
+        has_more = count.step(reader->open().rows(), chunk_rows);
+        worked += system_clock().boot_now() - began;
+        if (has_more) co_await sleep_for(*main, chunk_interval);
       }
+      found.keys += count.found().keys;
+      found.bytes += count.found().bytes;
     }
     counted->end_count(n, found);
   }
+  co_return worked;
+}
+
+void show_quota_usage(Metrics& metrics, KeyQuotas* quotas) {
+  std::vector<GaugeReading> readings;
+  for (std::size_t n = 0; quotas != nullptr && n < quotas->quotas().size(); ++n) {
+    const api::KeyQuota& quota = quotas->quotas()[n];
+    if (!quota.token.empty()) continue;
+    readings.push_back({.labels = {{"keyspace", std::string(api::keyspace_name(quota.keyspace))},
+                                   {"prefix", printable(quota.prefix)}},
+                        .value = quotas->used_share(n)});
+  }
+  set_gauges(metrics, "conclave.quota.used_ratio",
+             "The used part of the quota of a keyspace or a prefix", std::move(readings));
 }
 
 }  // namespace conclave::daemon

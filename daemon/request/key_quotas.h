@@ -1,12 +1,13 @@
 #pragma once
 
-/// Key quotas per prefix and per token. A token's usage counts all keys that the token may write,
-/// no matter which client wrote them. Usage can thus be computed without storing each key's author,
-/// and is the same on every server and after a restart. A token's quota rejects only that token's
-/// writes.
+/// Quotas on a keyspace, on a prefix in any keyspace, and on a token's keys of /v1/kv. A token's
+/// usage counts all keys that the token may write, no matter which client wrote them. Usage can
+/// thus be computed without storing each key's author, and is the same on every server and after a
+/// restart. A token's quota rejects only that token's writes.
 ///
 /// Each server recounts periodically and adds the writes it has accepted since, so concurrent
-/// writes at several servers may exceed a quota slightly. Deletions are always allowed.
+/// writes at several servers may exceed a quota slightly. Deletions, and writes that do not enlarge
+/// a key, are always allowed.
 
 #include <cstdint>
 #include <memory>
@@ -19,19 +20,15 @@
 #include "api/model/key_quota.h"
 #include "base/core/result.h"
 #include "base/run/loop.h"
+#include "base/run/metrics.h"
 #include "daemon/command/command.h"
+#include "daemon/quota/key_count.h"
+#include "daemon/quota/key_writes.h"
 #include "daemon/request/authorization/grants.h"
 #include "daemon/store/rows.h"
 #include "daemon/store/store.h"
 
 namespace conclave::daemon {
-
-struct KeyUsage {
-  std::uint64_t keys = 0;
-  std::uint64_t bytes = 0;
-
-  friend bool operator==(const KeyUsage&, const KeyUsage&) = default;
-};
 
 /// The keys that count against a quota.
 struct QuotaArea {
@@ -50,19 +47,26 @@ class KeyQuotas {
   /// current state, for the sizes of replaced values. `token`: the requester's AccessorID; "" if
   /// ACLs are disabled.
   Result<void> admit(const ReadRows& rows, const CommandBody& body, std::string_view token = {});
+  /// Marks each write that would exceed a quota as refused. The others go on, because a ZooKeeper
+  /// client has sent them as separate requests.
+  void admit_each(const ReadRows& rows, ZkWrites& batch);
   /// The keys that count against quotas()[n] under the current ACL rules. `now` is Unix time.
   QuotaArea area_of(std::size_t n, const ReadRows& rows, Nanos now) const;
   /// Starts a recount of quotas()[n]. Writes admitted from now on are added to its result.
   void begin_count(std::size_t n);
   void end_count(std::size_t n, KeyUsage found);
+  /// How much of quotas()[n] is used: 1 = all of its keys or all of its bytes.
+  double used_share(std::size_t n);
 
  private:
-  /// One key can count against several quotas.
   struct Growth {
-    std::vector<KeyUsage> by_quota;
+    std::vector<KeyUsage> by_quota;  ///< One key can count against several quotas.
+    bool has_only_locks = true;
+    std::size_t lookups = 0;
   };
-  void add_growth(const ReadRows& rows, const KvOp& op, std::string_view token,
+  void add_growth(const ReadRows& rows, const KeyWrite& write, std::string_view token,
                   Growth& growth) const;
+  Result<void> admit_growth(const Growth& growth);
 
   const std::vector<api::KeyQuota> quotas_;
   const std::string datacenter_;
@@ -73,8 +77,12 @@ class KeyQuotas {
   std::vector<KeyUsage> grown_;  ///< Writes admitted since the current count began.
 };
 
-/// Recounts all quotas, in small chunks to avoid blocking `main`. `reader` belongs to `main`, and
-/// both must outlive the task.
-Task<void> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted);
+/// Recounts all quotas, in small chunks to avoid blocking `main`, and returns the time that the
+/// chunks took. `reader` belongs to `main`, and both must outlive the task.
+Task<Nanos> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted);
+
+/// Replaces the series of the gauge `conclave.quota.used_ratio`. `quotas`: nullptr = there are
+/// none.
+void show_quota_usage(Metrics& metrics, KeyQuotas* quotas);
 
 }  // namespace conclave::daemon

@@ -1,12 +1,16 @@
 #include "daemon/request/write.h"
 
 #include <chrono>
+#include <map>
 #include <optional>
 #include <utility>
+#include <variant>
 
 #include "base/core/text.h"
+#include "base/run/metric_families.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
+#include "daemon/quota/advice.h"
 #include "daemon/request/authorization/command_permissions.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/key_quotas.h"
@@ -80,9 +84,36 @@ void scope_request_id(AccessContext& context, Command& command) {
   command.request_id = command.by + request_id_separator + command.request_id;
 }
 
+Result<void> check_key_quotas(AccessContext& context, Command& command) {
+  KeyQuotas* const quotas = context.settings->key_quotas.get();
+  if (quotas == nullptr) return {};
+  const auto state = whole_state(context);
+  auto* const tree = std::get_if<Boxed<ZkCommand>>(&command.body);
+  auto* const batch = tree == nullptr ? nullptr : std::get_if<ZkWrites>(&(**tree).change);
+  if (batch == nullptr) return quotas->admit(state.rows(), command.body, command.by);
+  quotas->admit_each(state.rows(), *batch);
+  return {};
+}
+
+/// The leader knows only that the state is full. This server adds what fills it.
+void add_space_advice(const Metrics& metrics, Error& error) {
+  const auto by_keyspace = [&metrics](const char* gauge) {
+    std::map<std::string, double> sizes;
+    for (const GaugeReading& one : read_series(metrics, gauge))
+      sizes[one.labels.front().value] = one.value;
+    return sizes;
+  };
+  const SpaceAdvice advice =
+      space_advice({by_keyspace(keyspace_bytes_gauge), by_keyspace(keyspace_keys_gauge)},
+                   metrics.gauge_value("conclave.state.bytes"));
+  error.message += ". " + advice.finding + " Run `" + std::string(advice.command) + "`";
+}
+
 /// Audits the outcome, and removes the transaction results that the requester may not read.
 Result<Outcome> shown_to(AccessContext& context, const Requester& requester,
                          Result<Outcome> outcome) {
+  if (!outcome && outcome.error().reason == Reason::no_space)
+    add_space_advice(context.metrics, outcome.error());
   note_outcome(requester, outcome);
   outcome = refusal_or(std::move(outcome));
   if (!outcome.has_value() || !context.settings->acl.enabled) return outcome;
@@ -112,8 +143,7 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
     CONCLAVE_CO_TRY(allowed);
   }
   command.by = identify(*context, *requester);
-  if (KeyQuotas* const quotas = context->settings->key_quotas.get())
-    CONCLAVE_CO_TRY(quotas->admit(whole_state(*context).rows(), command.body, command.by));
+  CONCLAVE_CO_TRY(check_key_quotas(*context, command));
   if (command.by.empty()) command.by = author_without_token(*requester, command.body);
   scope_request_id(*context, command);
   co_return shown_to(*context, *requester,

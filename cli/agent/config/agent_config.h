@@ -176,6 +176,7 @@ struct AgentConfig {
   bool disable_coordinates = false;
 
   bool storage_sync_full = false;
+  bool auto_defrag = true;
   std::vector<api::KeyQuota> key_quotas;
   std::int64_t log_segment_bytes = 64ll << 20;
   std::int64_t log_retention_bytes = 16ll << 20;

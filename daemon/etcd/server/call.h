@@ -16,8 +16,9 @@
 #include "daemon/request/list_output.h"
 
 namespace conclave::daemon {
+class FileShrinker;
 class SnapshotService;
-}
+}  // namespace conclave::daemon
 
 namespace conclave::daemon::etcd {
 
@@ -26,6 +27,7 @@ struct Services {
   Keyspace& keyspace;
   ClusterOperations& cluster;
   SnapshotService& snapshots;
+  FileShrinker& shrinker;
 };
 
 struct Call {

@@ -1,6 +1,7 @@
 #include "daemon/etcd/server/members.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,9 +16,13 @@
 #include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/reading.h"
 #include "daemon/etcd/service/status.h"
+#include "daemon/space/file_shrinker.h"
 
 namespace conclave::daemon::etcd {
 namespace {
+
+constexpr Nanos sweep_wait_max = std::chrono::seconds(20);
+constexpr Nanos sweep_poll_interval = std::chrono::milliseconds(50);
 
 bool is_peer_url(std::string_view url) {
   const std::size_t scheme = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : 0;
@@ -118,6 +123,20 @@ Task<GrpcResult<HeaderResponse>> move_leader(Call* call, MoveLeaderRequest reque
     if (!done) co_return std::unexpected(operation_status(done.error()));
   }
   co_return HeaderResponse{call->keyspace()->header()};
+}
+
+Task<GrpcResult<HeaderResponse>> defragment(Call* call, EmptyMessage) {
+  Keyspace* const keyspace = call->keyspace();
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, &call->client, needs_root));
+  // A compaction frees its space only when the leader has erased the old versions.
+  const Nanos give_up = keyspace->context.clock.boot_now() + sweep_wait_max;
+  while (!keyspace->summary().is_swept() && keyspace->context.clock.boot_now() < give_up) {
+    if (auto reason = call->interruption()) co_return std::unexpected(std::move(*reason));
+    co_await call->wait(sweep_poll_interval);
+  }
+  const Result<void> done = co_await call->services.shrinker.shrink_here();
+  if (!done) co_return api::fail_call(GrpcCode::failed_precondition, done.error().message);
+  co_return HeaderResponse{keyspace->header()};
 }
 
 Task<GrpcResult<void>> send_snapshot(Call* call, EmptyMessage) {

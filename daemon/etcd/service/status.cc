@@ -73,10 +73,4 @@ Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
   co_return AlarmResponse{keyspace->header(), std::move(alarms)};
 }
 
-Task<GrpcResult<HeaderResponse>> defragment(Keyspace* keyspace, const Client* client,
-                                            EmptyMessage) {
-  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, needs_root));
-  co_return HeaderResponse{keyspace->header()};
-}
-
 }  // namespace conclave::daemon::etcd

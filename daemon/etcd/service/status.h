@@ -20,8 +20,5 @@ Task<GrpcResult<StatusResponse>> server_status(Keyspace* keyspace, const Client*
                                                EmptyMessage request);
 Task<GrpcResult<AlarmResponse>> alarm(Keyspace* keyspace, const Client* client,
                                       AlarmRequest request);
-/// Does nothing: LMDB reuses the pages that a compaction frees.
-Task<GrpcResult<HeaderResponse>> defragment(Keyspace* keyspace, const Client* client,
-                                            EmptyMessage request);
 
 }  // namespace conclave::daemon::etcd

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 
 #include "base/core/humanize.h"
 #include "base/jobs/job.h"
 #include "daemon/problems/rules/rule.h"
+#include "daemon/quota/advice.h"
 
 namespace conclave::daemon::problems {
 namespace {
@@ -40,12 +42,29 @@ Cases quota_share_between(const Facts& facts, double from, double below) {
   const auto fullest = std::ranges::max_element(facts.nodes, {}, share_of);
   if (fullest == facts.nodes.end()) return {};
   const double share = share_of(*fullest);
-  return only_if(share >= from && share < below,
-                 {bytes_in_words(fullest->state_bytes), fmt::format("{:.0f}", share * 100)});
+  if (share < from || share >= below) return {};
+  const SpaceAdvice advice =
+      space_advice({fullest->keyspace_bytes, fullest->keyspace_keys}, fullest->state_bytes);
+  return {{.values = {bytes_in_words(fullest->state_bytes), fmt::format("{:.0f}", share * 100),
+                      advice.finding},
+           .command = advice.command}};
 }
 Cases quota_reached(const Facts& facts) { return quota_share_between(facts, 1, 1e18); }
 Cases quota_nearly_reached(const Facts& facts) {
   return quota_share_between(facts, quota_share_max, 1);
+}
+
+Cases key_quota_nearly_reached(const Facts& facts) {
+  std::map<std::string, double> shares;
+  for (const NodeFacts& node : facts.nodes) {
+    for (const auto& [name, share] : node.key_quota_shares)
+      shares[name] = std::max(shares[name], share);
+  }
+  std::vector<std::string> full;
+  for (const auto& [name, share] : shares) {
+    if (share >= quota_share_max) full.push_back(fmt::format("{} ({:.0f}%)", name, share * 100));
+  }
+  return only_if(!full.empty(), {in_words(full)});
 }
 
 Values disk_reserve_reached(const NodeFacts& node) {
@@ -112,8 +131,9 @@ Cases background_job_failing(const Facts& facts) {
 
 constexpr Rule node_table[] = {
     {"quota_reached", Severity::critical, Kind::cluster, quota_reached,
-     "The state uses {1} and has reached its quota: writes that add data are rejected.",
-     "Delete keys, or raise storage.quota_bytes.", "conclave kv delete -recurse PREFIX"},
+     "The state uses {1} and has reached its quota: writes that add data are rejected. {3}",
+     "Delete data, or raise storage.quota_bytes.",
+     "conclave snapshot save state.snap && conclave snapshot inspect state.snap"},
     {"disk_reserve_reached", Severity::critical, Kind::node, each_node<disk_reserve_reached>,
      "{0} has {1} of free disk space, but storage.free_space_min_bytes reserves {2}. It leads only "
      "if no majority has space, and then writes that add data are rejected.",
@@ -144,9 +164,13 @@ constexpr Rule node_table[] = {
      "Correct the files on that host, and reload.", "conclave validate /etc/conclave"},
     {"quota_nearly_reached", Severity::warning, Kind::cluster, quota_nearly_reached,
      "The state uses {1}, {2}% of its quota. Once the quota is reached, writes that add data are "
-     "rejected.",
-     "Delete keys, or raise storage.quota_bytes.",
+     "rejected. {3}",
+     "Delete data, or raise storage.quota_bytes.",
      "conclave snapshot save state.snap && conclave snapshot inspect state.snap"},
+    {"key_quota_nearly_reached", Severity::warning, Kind::cluster, key_quota_nearly_reached,
+     "Quotas of keyspaces or prefixes are full or nearly full: {1}. Writes that would exceed them "
+     "are rejected.",
+     "Delete keys there, or raise the quota on all servers and reload.", "conclave reload"},
     {"connections_refused", Severity::warning, Kind::node, each_node<connections_refused>,
      "{0} has refused {1} in the last minute, because their client address had reached "
      "limits.http_max_conns_per_client or limits.http_max_blocking_conns_per_client.",

@@ -34,6 +34,7 @@ struct Case {
   std::vector<std::string> values = {};  ///< {1}, {2} and so on.
   Nanos since{};                         ///< Unix time; zero = when the rule first found it.
   std::optional<FailingCheck> check = {};
+  std::string_view command = {};  ///< Replaces the rule's command. It must be a literal.
 };
 using Cases = std::vector<Case>;
 

@@ -1,10 +1,31 @@
 // A connection's writes, from the request to the reply.
 
+#include <algorithm>
+#include <vector>
+
 #include "api/zookeeper/reply.h"
 #include "base/core/assert.h"
+#include "daemon/quota/space_class.h"
 #include "daemon/zookeeper/connection/connections.h"
 
 namespace conclave::daemon::zookeeper {
+namespace {
+
+/// Refuses the writes of the class that gets space last, so that the others have another attempt.
+/// Returns false if no write needs space.
+bool refuse_least_urgent(std::vector<ZkWrite>& writes, const ReadRows& rows) {
+  std::vector<SpaceClass> classes;
+  classes.reserve(writes.size());
+  for (const ZkWrite& write : writes) classes.push_back(space_class_of(write, rows));
+  const SpaceClass last = writes.empty() ? SpaceClass::removal : std::ranges::max(classes);
+  if (last == SpaceClass::removal) return false;
+  for (std::size_t i = 0; i < writes.size(); ++i) {
+    if (classes[i] == last) writes[i] = {.is_refused = true};
+  }
+  return true;
+}
+
+}  // namespace
 
 std::optional<std::size_t> Connection::first_denied(const Request& request) {
   if (permissions() == nullptr) return std::nullopt;
@@ -44,11 +65,9 @@ void Connection::propose_batch() {
                   if (!batch_cancellation_.check(host_.now())) return close();
                   needs_retry_ = true;
                   if (outcome.error().reason != Reason::no_space) return;
-                  for (ZkWrite& write : batch_.writes) {
-                    if (!write.adds_to_state()) continue;
-                    write = {.is_refused = true};
-                    needs_retry_ = false;
-                  }
+                  host_.read([this](const ReadRows& rows) {
+                    needs_retry_ = !refuse_least_urgent(batch_.writes, rows);
+                  });
                   if (!needs_retry_) propose_batch();
                 }));
 }

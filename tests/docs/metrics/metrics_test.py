@@ -38,7 +38,7 @@ class MetricsTest(unittest.TestCase):
     maxDiff = None
 
     def test_the_page_lists_exactly_the_exposed_metrics(self):
-        cluster = Cluster(1)
+        cluster = Cluster(1, config={"storage": {"keyspace_quotas": {"kv": {"keys": 1000}}}})
         etcd_port = cluster.members[0].ports["etcd"] = free_port()
         zookeeper_port = cluster.members[0].ports["zookeeper"] = free_port()
         with tempfile.TemporaryDirectory() as papers, cluster:
@@ -61,6 +61,7 @@ class MetricsTest(unittest.TestCase):
             agent.put("/v1/once/backup?per=1h")
             wait_until(lambda: "conclave_once_missed_periods" in shown(cluster.members[0]))
             wait_until(lambda: "conclave_problem" in shown(cluster.members[0]))
+            wait_until(lambda: "conclave_keyspace_keys" in shown(cluster.members[0]))
             kinds = shown(cluster.members[0]) | shown(agent)
         self.assertEqual(dict(sorted(documented().items())), dict(sorted(kinds.items())))
 

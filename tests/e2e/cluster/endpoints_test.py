@@ -149,6 +149,8 @@ STEPS = [
     ("DELETE", "/v1/operator/backup", None, '{"Enabled":false,'),
     ("GET", "/v1/operator/verification", None, '"Available":true,"Running":null,"Last":null'),
     ("PUT", "/v1/operator/verification", None, '{"Number":1,'),
+    ("GET", "/v1/operator/defrag", None, '{"Running":false,'),
+    ("PUT", "/v1/operator/defrag", None, '{"Running":true,'),
     ("GET", "/v1/operator/problems", None, '"Problems":['),
     ("GET", "/v1/operator/recent-metrics", None, '{"IntervalSeconds":10,'),
     ("GET", "/v1/operator/clients", None, '{"Name":"127.0.0.1",'),

@@ -234,7 +234,7 @@ class Limits(Case):
         client.close()
         self.assertEqual(other.exists("/p").children, 1)
 
-    def test_a_full_quota_refuses_all_writes_but_deletes(self):
+    def test_a_full_quota_refuses_growth_and_allows_deletes(self):
         # Near the quota a refusal can end with the next sample, so the state is put well over it.
         server, paths = self.serve(), [f"/{number}" for number in range(75)]
         filler = self.client()
@@ -245,7 +245,7 @@ class Limits(Case):
         server.config["storage"] = {"quota_bytes": 64 << 20}
         server.start()
         client = self.client()
-        eventually(lambda: code_of(client.set, paths[0], MEGABYTE) == "QuotaExceeded",
+        eventually(lambda: code_of(client.create, "/probe", b"", wire.SEQUENTIAL) != "ok",
                    "the quota refuses nothing")
         replies = client.pipeline([wire.create("/more", MEGABYTE), wire.get(paths[0]),
                                    *map(wire.delete, paths)])

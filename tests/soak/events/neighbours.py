@@ -133,3 +133,4 @@ def quota_filled(run, rnd):
         filler.join()
         for path in paths:
             insist(run.cluster, client.call, wire.delete(path))
+    run.cluster.console().run("operator", "defrag")

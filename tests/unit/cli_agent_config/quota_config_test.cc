@@ -35,6 +35,23 @@ TEST(QuotaConfig, token_quota_has_an_accessor) {
   EXPECT_TRUE(named.error().message.contains("\"ci\" is not the AccessorID of a token"));
 }
 
+TEST(QuotaConfig, names_a_keyspace_or_a_prefix_in_it) {
+  using enum api::KeyspaceId;
+  const auto config = load(R"(storage {
+    etcd_quotas "/a/" { keys = 1 }
+    zookeeper_quotas "/b" { keys = 2 }
+    keyspace_quotas "etcd" { keys = 3 }
+  })");
+  ASSERT_TRUE(config) << config.error().message;
+  const std::vector<api::KeyQuota> expected = {
+      {.prefix = "/a/", .keys = 1, .keyspace = etcd},
+      {.prefix = "/b", .keys = 2, .keyspace = zookeeper},
+      {.prefix = "", .keys = 3, .keyspace = etcd, .is_whole_keyspace = true}};
+  EXPECT_EQ(config->key_quotas, expected);
+  EXPECT_FALSE(load(R"(storage { keyspace_quotas "consul" { keys = 1 } })"));
+  EXPECT_FALSE(load(R"(storage { zookeeper_quotas "/b/" { keys = 1 } })"));
+}
+
 TEST(QuotaConfig, needs_a_limit) {
   const auto config = load("storage { key_quotas \"a/\" {} }");
   ASSERT_FALSE(config.has_value());

@@ -179,6 +179,8 @@ std::vector<Row> rows_of_table(const std::string& session, const std::string& sp
       {get_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "--+++"},
       {put_it, "/v1/operator/feature-level", "/v1/operator/feature-level", "---++"},
       {post_it, "/v1/operator/restore-plan", "/v1/operator/restore-plan", "---- "},
+      {get_it, "/v1/operator/defrag", "/v1/operator/defrag", "--+++"},
+      {put_it, "/v1/operator/defrag", "/v1/operator/defrag", "---++"},
       {get_it, "/v1/operator/verification", "/v1/operator/verification", "--+++"},
       {put_it, "/v1/operator/verification", "/v1/operator/verification", "---++"},
       {get_it, "/v1/operator/problems", "/v1/operator/problems", "     "},

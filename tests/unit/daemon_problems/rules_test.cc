@@ -72,6 +72,9 @@ const Cause causes[] = {
 
     {"quota_reached", "", [](Facts& f) { f.nodes[2].quota_bytes = 10; }, "has reached its quota"},
     {"quota_nearly_reached", "", [](Facts& f) { f.nodes[1].state_bytes = 95; }, "95% of its quota"},
+    {"key_quota_nearly_reached", "",
+     [](Facts& f) { f.nodes[1].key_quota_shares = {{"etcd /a/", 0.95}, {"kv", 0.5}}; },
+     "full: etcd /a/ (95%)."},
     {"disk_reserve_reached", "s2", [](Facts& f) { f.nodes[1].reserved_bytes = 6e9; },
      "storage.free_space_min_bytes reserves 6"},
     {"disk_low", "s3", [](Facts& f) { f.nodes[2].free_bytes = 1.5e9; }, "1.5 GB free"},

@@ -365,7 +365,7 @@ TEST_F(Forward, the_leader_judges_growth_by_its_own_disk) {
   EXPECT_TRUE(done(passes));
   servers.at("a")->store.use.data_bytes = 5000;
   wait(seconds(1));
-  const Answer refused = propose("c", set_key("k"));
+  const Answer refused = propose("c", set_key("new"));
   const Answer removal = propose("c", delete_key("k"));
   run();
   EXPECT_EQ(code_of(refused), ErrorCode::failed);

@@ -1,10 +1,12 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
 #include "api/codec/reader.h"
 #include "api/formats/hcl/shape.h"
+#include "api/zookeeper/path.h"
 #include "base/core/uuid.h"
 #include "cli/agent/config/subjects/subjects.h"
 
@@ -14,15 +16,25 @@ namespace {
 constexpr KeyRule storage_keys[] = {
     {"performance.raft_multiplier", CONCLAVE_FIELD(raft_multiplier),
      "scaling factor for Raft timeouts; 1 in dev mode", Range{1, 10}},
+    {"storage.auto_defrag", CONCLAVE_FIELD(auto_defrag),
+     "Conclave only: [shrink the state's file](operations.md#shrink-the-files) when it is large "
+     "and mostly unused"},
     {"storage.checkpoint_interval", CONCLAVE_FIELD(checkpoint_interval),
      "Conclave only: begin a checkpoint of the state at most this long after a write. A server "
      "never waits longer than a minute",
      Range{100ms}, compared_if_set},
+    {"storage.etcd_quotas", any,
+     "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per prefix of etcd's keys",
+     reloads_on_servers},
     {"storage.free_space_min_bytes", CONCLAVE_FIELD(replica.free_space_min_bytes),
      "Conclave only: refuse writes when free disk space falls below this many bytes", size,
      Range{0, 1LL << 50}},
     {"storage.key_quotas", any,
      "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per prefix", reloads_on_servers},
+    {"storage.keyspace_quotas", any,
+     "Conclave only: [quotas on keys and bytes](#quotas-of-keys) for all of `kv`, `etcd` or "
+     "`zookeeper`",
+     reloads_on_servers},
     {"storage.log_retention_bytes", CONCLAVE_FIELD(log_retention_bytes),
      "Conclave only: how much of the Raft log before a checkpoint is kept for slow followers, up "
      "to 8,192 entries",
@@ -40,14 +52,53 @@ constexpr KeyRule storage_keys[] = {
      "Conclave only: [quotas on keys and bytes](#quotas-of-keys) per token, for the keys that it "
      "may write",
      reloads_on_servers},
+    {"storage.zookeeper_quotas", any,
+     "Conclave only: [quotas on nodes and bytes](#quotas-of-keys) per subtree of ZooKeeper's nodes",
+     reloads_on_servers},
 };
 
 /// The table of changes alone takes up to 16 MiB, however little is stored.
 constexpr std::uint64_t quota_bytes_min = 64 << 20;
 
-/// Adds the quotas under `path`. `named` is the field that receives each block's label.
-Result<void> add_quotas(Settings& settings, std::string_view path,
-                        std::string api::KeyQuota::* named, AgentConfig& config) {
+/// Each of these takes a block's label as the area of its quota. It returns a warning, or "".
+using QuotaLabel = Result<std::string> (*)(const std::string& label, api::KeyQuota& quota);
+
+Result<std::string> label_kv_prefix(const std::string& label, api::KeyQuota& quota) {
+  quota.prefix = label;
+  if (!label.starts_with('/') && !label.ends_with('*')) return "";
+  return "this probably matches no key: write a prefix without a leading / and without *, such as "
+         "team/";
+}
+
+Result<std::string> label_token(const std::string& label, api::KeyQuota& quota) {
+  quota.token = label;
+  return "";
+}
+
+Result<std::string> label_etcd_prefix(const std::string& label, api::KeyQuota& quota) {
+  quota.keyspace = api::KeyspaceId::etcd;
+  quota.prefix = label;
+  return label.ends_with('*') ? "this probably matches no key: write a prefix without *" : "";
+}
+
+Result<std::string> label_znode(const std::string& label, api::KeyQuota& quota) {
+  if (!api::zookeeper::is_valid_path(label))
+    return refuse("write the path of a node, such as /kafka, without a / at its end");
+  quota.keyspace = api::KeyspaceId::zookeeper;
+  quota.prefix = label;
+  return "";
+}
+
+Result<std::string> label_keyspace(const std::string& label, api::KeyQuota& quota) {
+  const auto* const found = std::ranges::find(api::all_keyspaces, label, api::keyspace_name);
+  if (found == api::all_keyspaces.end()) return refuse("the keyspaces are kv, etcd and zookeeper");
+  quota.keyspace = *found;
+  quota.is_whole_keyspace = true;
+  return "";
+}
+
+Result<void> add_quotas(Settings& settings, std::string_view path, QuotaLabel take_label,
+                        AgentConfig& config) {
   using Quotas = std::map<std::string, api::KeyQuota>;
   const api::JsonValue* given = settings.any(path);
   if (given == nullptr) return {};
@@ -60,13 +111,9 @@ Result<void> add_quotas(Settings& settings, std::string_view path,
     if (quota.keys == 0 && quota.bytes == 0) {
       return refuse(fmt::format("{}[{}]: set a limit for keys or bytes", place, name));
     }
-    if (named == &api::KeyQuota::prefix && (name.starts_with('/') || name.ends_with('*'))) {
-      settings.warn(
-          fmt::format("{}[{}]: this probably matches no key: write a prefix without a leading / "
-                      "and without *, such as team/",
-                      place, name));
-    }
-    quota.*named = name;
+    const Result<std::string> warning = take_label(name, quota);
+    if (!warning) return refuse(fmt::format("{}[{}]: {}", place, name, warning.error().message));
+    if (!warning->empty()) settings.warn(fmt::format("{}[{}]: {}", place, name, *warning));
     config.key_quotas.push_back(std::move(quota));
   }
   return {};
@@ -84,8 +131,11 @@ Result<void> settle_storage(Settings& settings, AgentConfig& config) {
                               settings.place_of("storage.quota_bytes"), quota_bytes_min,
                               config.replica.quota_bytes));
   }
-  CONCLAVE_TRY(add_quotas(settings, "storage.key_quotas", &api::KeyQuota::prefix, config));
-  CONCLAVE_TRY(add_quotas(settings, "storage.token_quotas", &api::KeyQuota::token, config));
+  CONCLAVE_TRY(add_quotas(settings, "storage.key_quotas", label_kv_prefix, config));
+  CONCLAVE_TRY(add_quotas(settings, "storage.token_quotas", label_token, config));
+  CONCLAVE_TRY(add_quotas(settings, "storage.etcd_quotas", label_etcd_prefix, config));
+  CONCLAVE_TRY(add_quotas(settings, "storage.zookeeper_quotas", label_znode, config));
+  CONCLAVE_TRY(add_quotas(settings, "storage.keyspace_quotas", label_keyspace, config));
   for (const api::KeyQuota& quota : config.key_quotas) {
     if (quota.token.empty() || is_uuid(quota.token)) continue;
     return refuse(fmt::format("{}: \"{}\" is not the AccessorID of a token",

@@ -53,6 +53,7 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   context_.backups = &shared.backups;
   context_.verifier = &shared.verifier;
   context_.trends = &shared.trends;
+  context_.shrinker = &shared.shrinker;
   context_.ask_self = shared.ask_http;
   context_.await_token_copy = std::bind_front(daemon::await_copied_token, &context_);
   daemon::add_server_routes(router_, context_);
@@ -61,8 +62,9 @@ Front::Front(Loop* main, std::string name, const FrontShared& shared)
   limits.client_pool = api::ClientPool::etcd;
   limits.connections_per_client_max =
       static_cast<std::uint32_t>(shared.etcd.options.connections_per_client_max);
-  etcd_port_.emplace(daemon::etcd::Services{keyspace_, shared.cluster, shared.snapshots},
-                     shared.host_names);
+  etcd_port_.emplace(
+      daemon::etcd::Services{keyspace_, shared.cluster, shared.snapshots, shared.shrinker},
+      shared.host_names);
   etcd_server_.emplace(loop_, limits, *etcd_port_, shared.metrics);
 }
 

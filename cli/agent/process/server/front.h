@@ -58,6 +58,7 @@ struct FrontShared {
   daemon::Backups& backups;
   daemon::Verifier& verifier;
   daemon::Trends& trends;
+  daemon::FileShrinker& shrinker;
   std::vector<std::string> host_names;
   /// daemon::ServerContext::ask_self.
   std::function<Task<api::Response>(api::Request)> ask_http;

@@ -44,6 +44,8 @@
 #include "daemon/security/keyring_changes.h"
 #include "daemon/security/server_security.h"
 #include "daemon/snapshot/snapshots.h"
+#include "daemon/space/file_shrinker.h"
+#include "daemon/space/keyspace_meter.h"
 #include "daemon/store/store.h"
 #include "daemon/trends/trends.h"
 #include "daemon/verification/verifier.h"
@@ -92,6 +94,7 @@ class ServerPart final : public agent::Cluster {
   daemon::Backups& backups() { return backups_; }
   daemon::Verifier& verifier() { return verifier_; }
   daemon::Trends& trends() { return trends_; }
+  daemon::FileShrinker& shrinker() { return shrinker_; }
   daemon::Membership& membership() { return membership_; }
   daemon::SnapshotService& snapshots() { return snapshot_service_; }
   /// nullptr: nodes talk in the clear.
@@ -194,6 +197,8 @@ class ServerPart final : public agent::Cluster {
   daemon::SnapshotService snapshot_service_;
   daemon::Backups backups_;
   daemon::Trends trends_;
+  daemon::FileShrinker shrinker_;
+  daemon::KeyspaceMeter keyspace_meter_{jobs_, *store_, *snapshots_};
   std::unique_ptr<Consensus> consensus_;
   daemon::Federation federation_;
   Listener listener_;

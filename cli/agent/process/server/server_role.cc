@@ -31,6 +31,8 @@ namespace {
 /// ZooKeeper's clients resume elsewhere, so only their writes under way are waited for.
 constexpr Nanos zookeeper_drain_max = std::chrono::seconds(1);
 constexpr Nanos quota_recount_period = std::chrono::seconds(1);
+/// Recounting takes at most a twentieth of the main loop's time.
+constexpr int quota_rest_per_work = 20;
 
 class ServerRole final : public Role {
  public:
@@ -65,6 +67,7 @@ class ServerRole final : public Role {
 
   const std::string node_name_;
   Loop& main_;
+  Metrics& metrics_;
   const agent::OwnTokens& tokens_;
   std::unique_ptr<ServerPart> server_;
   daemon::LargeReads large_reads_;
@@ -87,6 +90,7 @@ class ServerRole final : public Role {
 ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
     : node_name_(parts.config.node_name),
       main_(parts.main),
+      metrics_(parts.metrics),
       tokens_(parts.tokens),
       server_(std::move(server)),
       large_reads_(large_read_options(parts.config, parts.identity), parts.metrics),
@@ -106,9 +110,13 @@ ServerRole::ServerRole(RoleParts parts, std::unique_ptr<ServerPart> server)
 }
 
 Task<JobResult> ServerRole::recount_quotas() {
-  if (quotas_ == nullptr) co_return when_woken;
-  co_await daemon::recount_quotas(&main_, dns_reader_.get(), quotas_);
-  co_return quota_recount_period;
+  const auto quotas = quotas_;
+  Nanos worked{};
+  if (quotas != nullptr)
+    worked = co_await daemon::recount_quotas(&main_, dns_reader_.get(), quotas);
+  daemon::show_quota_usage(metrics_, quotas.get());
+  if (quotas == nullptr) co_return when_woken;
+  co_return std::max(quota_recount_period, worked * quota_rest_per_work);
 }
 
 void ServerRole::build_fronts(RoleParts& parts) {
@@ -139,6 +147,7 @@ void ServerRole::build_fronts(RoleParts& parts) {
       server_->backups(),
       server_->verifier(),
       server_->trends(),
+      server_->shrinker(),
       config.http_host_names,
       [this](api::Request request) { return upstream_->call_until(std::move(request), nullptr); }};
   dns_directory_.permit(shared.settings, dns_token());

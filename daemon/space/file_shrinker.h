@@ -1,0 +1,83 @@
+#pragma once
+
+/// Returns unused space to the file system. LMDB's file never shrinks, so a server copies its state
+/// into a new one (state_rewrite.h). The leader has the servers do so one at a time, itself last:
+/// all of them when an operator asks, and those with a mostly unused file while the cluster is
+/// healthy. Snapshot files that were needed only for a transfer are removed too.
+///
+/// The work is done on the main loop. Any loop may call the public methods.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/model/defrag.h"
+#include "api/rpc/rpc.h"
+#include "base/jobs/runner.h"
+#include "base/run/condition.h"
+#include "daemon/members/operations.h"
+
+namespace conclave::daemon {
+
+class GenerationStore;
+class Replica;
+class Snapshots;
+
+class FileShrinker {
+ public:
+  /// All references outlive this object.
+  struct Parts {
+    JobRunner& jobs;
+    GenerationStore& store;
+    Snapshots& snapshots;
+    Replica& replica;
+    ClusterOperations& cluster;
+    api::Rpc& rpc;
+    api::RpcHandlers& handlers;
+    std::string node_id;
+    std::uint64_t free_space_min_bytes = 0;
+    bool is_automatic = true;  ///< False: this server's file shrinks only on request.
+  };
+  explicit FileShrinker(Parts parts);
+
+  /// Shrinks this server's file, or waits for the run that is under way.
+  Task<Result<void>> shrink_here();
+  /// Asks all servers about their files. `begins_round`: all of them are to shrink, unless such a
+  /// round is running already. ErrorCode::no_leader unless this server leads.
+  Task<Result<api::DefragReport>> report(bool begins_round);
+
+ private:
+  JobResult sample_file();
+  api::StateFile own_file() const;
+  Task<Result<void>> shrink_on_main();
+  Task<Result<std::string>> answer(bool may_serve, std::string body);
+
+  Task<Result<api::DefragReport>> report_on_main(bool begins_round);
+  Task<std::vector<RaftServerView>> servers_in_order();
+  /// A failure is returned in StateFile::error.
+  Task<api::StateFile> ask(RaftServerView server, bool shrinks);
+  Task<std::vector<api::StateFile>> ask_all(std::vector<RaftServerView> servers);
+  void end_round();
+  Task<JobResult> coordinate(JobRun run);
+  Task<void> shrink_all(JobRun run, std::vector<RaftServerView> servers);
+
+  const Parts parts_;
+  Gauge& file_bytes_;
+  Counter& completed_;
+
+  bool is_running_ = false;
+  std::uint64_t ended_runs_ = 0;
+  Result<void> last_result_;
+  Condition run_ended_;
+  bool is_due_ = false;
+  std::uint64_t used_before_ = 0;  ///< At the previous sample.
+  Nanos next_automatic_run_{};
+
+  // Only the leader uses the rest.
+  bool is_round_wanted_ = false;
+  std::map<std::string, std::string> round_errors_;  ///< By node id.
+  Job& coordination_;
+};
+
+}  // namespace conclave::daemon

@@ -1,0 +1,36 @@
+#pragma once
+
+/// Keeps the gauges of keys and bytes per keyspace (daemon/quota/advice.h). It counts on the
+/// snapshot thread, in steps with a fresh snapshot each, and rests most of the time. Main thread.
+
+#include <cstdint>
+
+#include "api/model/key_quota.h"
+#include "base/jobs/runner.h"
+#include "daemon/quota/key_count.h"
+
+namespace conclave::daemon {
+
+class GenerationStore;
+class Snapshots;
+
+class KeyspaceMeter {
+ public:
+  /// All references outlive this object.
+  KeyspaceMeter(JobRunner& jobs, GenerationStore& store, Snapshots& snapshots);
+
+ private:
+  Task<JobResult> count_if_due(JobRun run);
+  Task<Result<KeyUsage>> count(JobRun run, api::KeyspaceId keyspace);
+
+  JobRunner& jobs_;
+  GenerationStore& store_;
+  Snapshots& snapshots_;
+  // These describe the last count.
+  std::uint64_t index_ = UINT64_MAX;
+  std::uint64_t state_bytes_ = 0;
+  Nanos ended_at_{};
+  Nanos took_{};
+};
+
+}  // namespace conclave::daemon
