@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <tuple>
 
 #include "base/core/text.h"
 
@@ -60,17 +62,19 @@ std::optional<std::vector<Acl>> stored_acl(std::span<const Acl> given, const Cre
   if (given.empty() || given.size() > acl_entries_max) return std::nullopt;
   std::vector<Acl> acl;
   std::size_t bytes = 0;
-  const auto add = [&](const Acl& entry) {
-    if (std::ranges::find(acl, entry) != acl.end()) return;
-    acl.push_back(entry);
-    bytes += entry.id.size();
+  std::set<std::tuple<std::int64_t, std::string_view, std::string_view>> seen;
+  const auto add = [&](std::int64_t perms, const std::string& scheme, const std::string& id) {
+    if (!seen.emplace(perms, scheme, id).second) return;
+    acl.push_back({perms, scheme, id});
+    bytes += id.size();
   };
   for (const Acl& entry : given) {
+    if (entry.scheme == "auth" && !seen.emplace(entry.perms, entry.scheme, "").second) continue;
     bool is_usable = is_valid(entry);
-    if (is_usable) add(entry);
+    if (is_usable) add(entry.perms, entry.scheme, entry.id);
     for (const AuthId& id : client.ids) {
       if (entry.scheme != "auth" || id.scheme == "ip") continue;
-      add({entry.perms, id.scheme, id.id});
+      add(entry.perms, id.scheme, id.id);
       is_usable = true;
     }
     if (!is_usable || acl.size() > acl_entries_max || bytes > acl_bytes_max) return std::nullopt;

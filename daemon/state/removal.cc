@@ -16,6 +16,7 @@
 #include "daemon/state/prepared_query.h"
 #include "daemon/state/service.h"
 #include "daemon/state/session.h"
+#include "daemon/state/zookeeper/session_end.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/key.h"
 #include "daemon/tables/kv.h"
@@ -235,6 +236,8 @@ void run_one(Step& step, Removal removal) {
     case RemovalKind::historical_values:
     case RemovalKind::history_of_key:
       return purge_values(step, std::move(removal));
+    case RemovalKind::ephemeral_nodes:
+      return zookeeper::continue_session_end(step, std::move(removal));
     case RemovalKind::session_holds: {
       const bool has_more = end_session_hold(step, removal.name);
       return go_on(step, std::move(removal), has_more);

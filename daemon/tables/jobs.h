@@ -26,6 +26,7 @@ enum class RemovalKind : std::uint8_t {
   revived_tasks = 12,   ///< No removal: dead letters of the queue `name` that are tried again.
   historical_values = 13,  ///< Values in the history of the keys below the prefix `name`.
   history_of_key = 14,     ///< The same of the one key `name`.
+  ephemeral_nodes = 15,    ///< Nodes of the ended ZooKeeper session `name`.
   node_services = 16,      ///< No removal: raises the indexes of the services on node `name`.
   service_checks = 17,     ///< No removal: checks copy name and tags of the instance `second`.
 };

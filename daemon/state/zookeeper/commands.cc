@@ -5,14 +5,16 @@
 #include <variant>
 
 #include "api/zookeeper/passwords.h"
+#include "daemon/state/zookeeper/cost.h"
 #include "daemon/state/zookeeper/operations.h"
+#include "daemon/state/zookeeper/session_end.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
 
 void expire_session(Tree& tree, const SessionRow& session) {
   tree.add_effect(Effect::Kind::expired).session = session.id;
-  tree.end_session(session.id);
+  end_session(tree, session.id);
 }
 
 Outcome apply_change(Tree& tree, const ZkConnect& change) {
@@ -51,12 +53,16 @@ bool apply_write(Tree& tree, const ZkWrites& batch, const ZkWrite& write) {
   effect.session = batch.session;
   effect.connection = batch.connection;
   if (write.closes_session) {
-    tree.end_session(batch.session);
+    end_session(tree, batch.session);
     return true;
   }
+  const std::uint64_t acl_bytes_end = tree.acl_bytes() + multi_acl_bytes_max;
   const auto apply_ops = [&] {
     for (const NodeOp& op : write.ops) {
-      auto result = apply_op(tree, batch, op);
+      tree.limit_memory();
+      auto result = tree.is_bounded() && tree.acl_bytes() > acl_bytes_end
+                        ? std::unexpected(Code::quota_exceeded)
+                        : apply_op(tree, batch, op);
       if (!result) {
         effect.code = result.error();
         effect.failed_op = std::exchange(effect.results, {}).size();
@@ -82,6 +88,15 @@ bool apply_write(Tree& tree, const ZkWrites& batch, const ZkWrite& write) {
   return false;
 }
 
+/// Whether a write that is not the first of its batch is left for the connection's next batch.
+bool must_wait(const Tree& tree, const ZkWrites& batch, const ZkWrite& write) {
+  if (!tree.is_bounded()) return false;
+  const std::uint64_t rows = write.closes_session
+                                 ? rows_of_session_end(*find_session(tree.rows(), batch.session))
+                                 : rows_of_ops(write.ops);
+  return tree.work() + rows > command_rows_max;
+}
+
 /// Each write that changes something gets a revision of its own.
 Outcome apply_change(Tree& tree, const ZkWrites& batch) {
   auto session = find_session(tree.rows(), batch.session);
@@ -94,6 +109,7 @@ Outcome apply_change(Tree& tree, const ZkWrites& batch) {
   std::uint64_t& revision = tree.step().meta().revision;
   const std::uint64_t before = revision;
   for (const ZkWrite& write : batch.writes) {
+    if (&write != &batch.writes.front() && must_wait(tree, batch, write)) break;
     if (apply_write(tree, batch, write)) ++revision;
     if (write.closes_session) break;
   }

@@ -46,12 +46,15 @@ std::string sequence_text(std::int64_t creations) {
   return text;
 }
 
-std::expected<Node, Code> permitted_node(const Tree& tree, std::string_view path,
-                                         std::int64_t perms, const Credentials& client) {
-  auto node = tree.find(path);
-  if (!node) return std::unexpected(Code::no_node);
-  if (!permits(node->row.acl, perms, client)) return std::unexpected(Code::no_auth);
-  return std::move(*node);
+/// `permission` is one bit.
+std::expected<Node*, Code> permitted_node(Tree& tree, std::string_view path,
+                                          std::int64_t permission, const Credentials& client) {
+  Node* const node = tree.find(path);
+  if (node == nullptr) return std::unexpected(Code::no_node);
+  if ((node->granted & permission) == 0 && !permits(node->row.acl, permission, client))
+    return std::unexpected(Code::no_auth);
+  node->granted |= permission;
+  return node;
 }
 
 Applied create_node(Tree& tree, const ZkWrites& batch, const NodeOp& op) {
@@ -62,13 +65,13 @@ Applied create_node(Tree& tree, const ZkWrites& batch, const NodeOp& op) {
     return std::unexpected(Code::bad_arguments);
   auto acl = stored_acl(op.acl, batch.client);
   if (!acl) return std::unexpected(Code::invalid_acl);
-  CONCLAVE_TRY_ASSIGN(Node parent,
+  CONCLAVE_TRY_ASSIGN(Node* const parent,
                       permitted_node(tree, parent_of(op.path), perm::create, batch.client));
   OpResult result{op.path};
-  if (op.is_sequential()) result.path += sequence_text(parent.row.state.creations);
+  if (op.is_sequential()) result.path += sequence_text(parent->row.state.creations);
   if (!is_valid_path(result.path)) return std::unexpected(Code::bad_arguments);
-  if (tree.find(result.path)) return std::unexpected(Code::node_exists);
-  if (parent.row.state.owner != 0) return std::unexpected(Code::no_children_for_ephemerals);
+  if (tree.find(result.path) != nullptr) return std::unexpected(Code::node_exists);
+  if (parent->row.state.owner != 0) return std::unexpected(Code::no_children_for_ephemerals);
   if (mode.is_ephemeral &&
       find_session(tree.rows(), batch.session)->ephemerals >= session_ephemerals_max) {
     return std::unexpected(Code::quota_exceeded);
@@ -76,34 +79,33 @@ Applied create_node(Tree& tree, const ZkWrites& batch, const NodeOp& op) {
   const NodeState state{.owner = mode.is_ephemeral ? batch.session : 0,
                         .is_container = mode.is_container,
                         .ttl_ms = mode.has_ttl ? static_cast<std::uint64_t>(op.ttl_ms) : 0};
-  result.node = tree.create(parent, result.path, {state, std::move(*acl)}, op);
+  result.node = tree.create(*parent, result.path, {state, std::move(*acl)}, op);
   return result;
 }
 
 Applied remove_node(Tree& tree, const Credentials& client, const NodeOp& op) {
   if (!has_parent(op.path) || std::ranges::count(system_paths, op.path) > 0)
     return std::unexpected(Code::bad_arguments);
-  CONCLAVE_TRY_ASSIGN(Node parent, permitted_node(tree, parent_of(op.path), perm::remove, client));
-  const auto node = tree.find(op.path);
-  if (!node) return std::unexpected(Code::no_node);
+  CONCLAVE_TRY_ASSIGN(Node* const parent,
+                      permitted_node(tree, parent_of(op.path), perm::remove, client));
+  Node* const node = tree.find(op.path);
+  if (node == nullptr) return std::unexpected(Code::no_node);
   if (op.version != -1 && op.version != node->row.state.version)
     return std::unexpected(Code::bad_version);
   if (node->row.state.children != 0) return std::unexpected(Code::not_empty);
-  tree.remove(parent, *node);
+  tree.remove(*parent, *node);
   return {};
 }
 
 Applied set_node_acl(Tree& tree, const Credentials& client, const NodeOp& op) {
   auto acl = stored_acl(op.acl, client);
   if (!acl) return std::unexpected(Code::invalid_acl);
-  CONCLAVE_TRY_ASSIGN(Node node, permitted_node(tree, op.path, perm::admin, client));
-  if (op.version != -1 && op.version != node.row.state.aversion)
+  CONCLAVE_TRY_ASSIGN(Node* const node, permitted_node(tree, op.path, perm::admin, client));
+  if (op.version != -1 && op.version != node->row.state.aversion)
     return std::unexpected(Code::bad_version);
-  tree.update(node, [&](NodeRow& row) {
-    row.acl = std::move(*acl);
-    row.state.aversion = next_version(row.state.aversion);
-  });
-  return OpResult{.node = node.row.state};
+  node->row.state.aversion = next_version(node->row.state.aversion);
+  tree.set_acl(*node, std::move(*acl));
+  return OpResult{.node = node->row.state};
 }
 
 }  // namespace
@@ -115,22 +117,23 @@ Applied apply_op(Tree& tree, const ZkWrites& batch, const NodeOp& op) {
   if (op.verb == NodeVerb::set_acl) return set_node_acl(tree, batch.client, op);
   const bool writes = op.verb == NodeVerb::set_data;
   CONCLAVE_TRY_ASSIGN(
-      Node node, permitted_node(tree, op.path, writes ? perm::write : perm::read, batch.client));
-  if (op.version != -1 && op.version != node.row.state.version)
+      Node* const node,
+      permitted_node(tree, op.path, writes ? perm::write : perm::read, batch.client));
+  if (op.version != -1 && op.version != node->row.state.version)
     return std::unexpected(Code::bad_version);
   if (writes) {
-    node.row.state.version = next_version(node.row.state.version);
-    tree.set_data(node, op);
+    node->row.state.version = next_version(node->row.state.version);
+    tree.set_data(*node, op);
   }
-  return OpResult{.node = node.row.state};
+  return OpResult{.node = node->row.state};
 }
 
 void end_overdue_node(Step& step, std::string_view path) {
   Tree tree(step);
-  auto node = tree.find(path);
-  CONCLAVE_ASSERT_WHY(node.has_value(), "a deadline ends with its node");
-  auto parent = tree.find(parent_of(path));
-  if (tree.summary().is_importing || !parent) {
+  Node* const node = tree.find(path);
+  CONCLAVE_ASSERT_WHY(node != nullptr, "a deadline ends with its node");
+  Node* const parent = tree.find(parent_of(path));
+  if (tree.summary().is_importing || parent == nullptr) {
     tree.update(*node, [&](NodeRow& row) { row.ends_ms = step.now_ms() + postponed_by_import_ms; });
   } else {
     tree.add_effect(Effect::Kind::removed);

@@ -11,7 +11,7 @@
 
 namespace conclave::daemon::zookeeper {
 
-/// The end of a session is one command, which must not hold up the log for long.
+/// Below bounded_steps_level the end of a session is one command, which holds up the log.
 inline constexpr std::uint64_t session_ephemerals_max = 50'000;
 
 /// An op that fails changes nothing. operations.cc
