@@ -1,16 +1,20 @@
 #include "daemon/zookeeper/connection/connection.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "api/zookeeper/reply.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
+#include "daemon/state/zookeeper/cost.h"
 #include "daemon/zookeeper/connection/connections.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
 
-constexpr std::size_t length_bytes = 4;
+constexpr std::int32_t ping_xid = -2;
+/// The waiting input of a client that must send less. It leaves room for pings.
+constexpr std::size_t reduced_input_bytes_max = 4 << 10;
 constexpr std::size_t handshake_bytes_max = 1024;
 /// An idle connection keeps buffers up to this size.
 constexpr std::size_t kept_buffer_bytes = 16 << 10;
@@ -18,6 +22,11 @@ constexpr std::size_t kept_buffer_bytes = 16 << 10;
 void empty_buffer(std::string& buffer) {
   buffer.clear();
   if (buffer.capacity() > kept_buffer_bytes) buffer.shrink_to_fit();
+}
+
+bool is_ping(std::string_view frame) {
+  return frame.size() == 8 && static_cast<std::int32_t>(load_u32_be(frame.data())) == ping_xid &&
+         static_cast<OpCode>(load_u32_be(frame.data() + 4)) == OpCode::ping;
 }
 
 }  // namespace
@@ -39,7 +48,8 @@ void Connection::wake() {
 bool Connection::wants_input() const {
   if (phase_ >= Phase::ending || has_input_ended_) return false;
   const std::size_t waiting = input_.size() - consumed_;
-  if (waiting < waiting_input_bytes_max) return true;
+  if (waiting < reduced_input_bytes_max) return true;
+  if (waiting < waiting_input_bytes_max && !host_.memory_of(client_).must_send_less) return true;
   const auto frame_bytes_max = static_cast<std::uint32_t>(owner_.options_.request_bytes_max);
   return waiting < length_bytes + std::min(load_u32_be(&input_[consumed_]), frame_bytes_max);
 }
@@ -62,13 +72,42 @@ void Connection::end_input() {
 void Connection::take_output(std::string& into) {
   empty_buffer(into);
   if (is_closed() || unlogged_ > 0) return;
-  if (output_.empty()) {
-    if (phase_ == Phase::ending && pending_.empty()) close();
+  if (output_.size() == 0) {
+    if (phase_ == Phase::ending && pending_.empty() && !is_behind()) close();
     return;
   }
-  if (const Nanos now = host_.now(); !is_confirmed(now)) return renew(now);
-  if (output_.size() >= reply_backlog_bytes_max) wake();
-  into.swap(output_);
+  if (const Nanos now = host_.now(); !output_.is_within_reply() && !is_confirmed(now))
+    return renew(now);
+  const std::size_t limit = is_behind() ? delivered_bytes_max : reply_backlog_bytes_max;
+  const bool was_full = output_.size() >= limit;
+  output_.take(into);
+  if (was_full && output_.size() < limit) wake();
+}
+
+void Connection::send_later() {
+  if (!is_closed()) owner_.schedule_sending(*this);
+}
+
+/// Events are the client's to read only while its output is full. Otherwise they wait for a turn,
+/// which a client with much unsent output does not get.
+Holdings Connection::holdings() const {
+  const Watches::Usage watches = owner_.watches_.usage_of(id_);
+  Holdings held{
+      .output_bytes = output_.memory_bytes(),
+      .other_bytes = input_.size() + batch_bytes_ + watches.bytes + (long_ ? long_->bytes : 0),
+      .watches = watches.watches};
+  (output_.size() >= delivered_bytes_max ? held.output_bytes : held.other_bytes) +=
+      backlog_.memory_bytes();
+  return held;
+}
+
+/// Releases unused capacity, and has the socket's owner count shared memory again.
+void Connection::tidy_memory() {
+  if (input_.capacity() > 2 * input_.size()) input_.shrink_to_fit();
+  if (output_.tail().capacity() > 2 * output_.tail().size()) output_.tail().shrink_to_fit();
+  if (batch_.writes.empty()) batch_.writes.shrink_to_fit();
+  backlog_.recount();
+  if (output_.size() >= delivered_bytes_max) send_later();
 }
 
 void Connection::close() {
@@ -76,10 +115,14 @@ void Connection::close() {
   phase_ = Phase::closed;
   wake();
   owner_.watches_.remove_all(id_);
+  owner_.watches_.remove_all(id_ | stand_in_bit);
   if (owner_.of_session(session_) == this) owner_.by_session_.erase(session_);
   batch_cancellation_.cancel();
   pending_.clear();
   joining_.reset();
+  long_.reset();
+  due_.clear();
+  backlog_ = {};
   owner_.all_.erase(id_);
 }
 
@@ -100,27 +143,86 @@ bool Connection::takes_requests() const {
          output_.size() < reply_backlog_bytes_max;
 }
 
+/// False: advance() is called again in the client's next turn.
+bool Connection::take_turn() {
+  if (std::exchange(has_turn_, false)) return true;
+  if (awaits_turn_) return false;
+  if (host_.try_turn(client_)) return true;
+  awaits_turn_ = true;
+  host_.await_turn(client_, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self || self->is_closed()) return;
+    self->awaits_turn_ = false;
+    self->has_turn_ = true;
+    self->advance(self->host_.now() + run_time_max);
+    self->has_turn_ = false;
+  });
+  return false;
+}
+
+/// False: there is nothing that it can do now.
+bool Connection::take_step() {
+  if (is_behind()) {
+    if (!can_deliver() || !take_turn()) return false;
+    deliver();
+    return true;
+  }
+  if (!takes_requests()) return false;
+  if (long_ != nullptr) {
+    if (long_->is_with_host || !take_turn()) return false;
+    continue_long_request();
+    return true;
+  }
+  const auto frame = next_frame();
+  if (!frame) {
+    if (has_input_ended_) stop_serving();
+    return false;
+  }
+  if (phase_ != Phase::handshake) return (is_ping(*frame) || take_turn()) && take_request(*frame);
+  handshake(*frame);
+  return true;
+}
+
+/// Clients match a ping's reply by its xid, and give up if it is late. A zxid would promise that
+/// all earlier events were sent, so the reply has none.
+void Connection::answer_waiting_pings() {
+  std::size_t kept = consumed_ + searched_;
+  std::size_t next = kept;
+  while (input_.size() - next >= length_bytes) {
+    const std::size_t size = length_bytes + load_u32_be(&input_[next]);
+    if (size > input_.size() - next) break;
+    if (is_ping(std::string_view(input_).substr(next + length_bytes, size - length_bytes))) {
+      Reply(output_.tail(), ping_xid, 0).end(Code::ok);
+      host_.count_request(client_);
+      ++received_;
+      ++owner_.traffic_.reads;
+      count_reply();
+    } else {
+      if (kept != next) std::memmove(&input_[kept], &input_[next], size);
+      kept += size;
+    }
+    next += size;
+  }
+  input_.erase(kept, next - kept);
+  searched_ = kept - consumed_;
+}
+
 void Connection::advance(Nanos until) {
   if (phase_ == Phase::joining) join();
-  while (takes_requests()) {
-    const auto frame = next_frame();
-    if (!frame) {
-      if (has_input_ended_) stop_serving();
-      break;
-    }
-    if (phase_ == Phase::handshake) {
-      handshake(*frame);
-    } else if (!take_request(*frame)) {
-      break;
-    }
-    if (consumed_ < input_.size() && host_.now() >= until) {
+  while (!is_closed() && take_step()) {
+    const bool has_more = consumed_ < input_.size() || is_behind() || long_ != nullptr;
+    if (has_more && host_.now() >= until) {
       wake();
       break;
     }
   }
+  if (pings_overtake_ && phase_ == Phase::serving && output_.size() < reply_backlog_bytes_max)
+    answer_waiting_pings();
   if (consumed_ == input_.size()) {
     consumed_ = 0;
     empty_buffer(input_);
+    input_waits_since_.reset();
+    pings_overtake_ = false;
   }
   if (!pending_.empty() && !is_batch_proposed_) propose_batch();
   if (!on_progress_) return;
@@ -147,6 +249,8 @@ std::optional<std::string_view> Connection::next_frame() {
 void Connection::consume(std::string_view frame) {
   consumed_ += length_bytes + frame.size();
   CONCLAVE_ASSERT_WHY(consumed_ <= input_.size(), "only complete frames are consumed");
+  searched_ -= std::min(searched_, length_bytes + frame.size());
+  host_.count_request(client_);
   ++received_;
   catch_up_ = CatchUp::none;
   needs_renewal_ = true;
@@ -161,8 +265,9 @@ bool Connection::take_request(std::string_view frame) {
   }
   const bool is_logged =
       request->problem == Code::ok && is_write(request->opcode) && !first_denied(*request);
-  const bool fits =
-      pending_.size() < batch_writes_max && batch_bytes_ + frame.size() <= batch_bytes_max;
+  const bool fits = pending_.size() < batch_writes_max &&
+                    batch_bytes_ + frame.size() <= batch_bytes_max &&
+                    batch_rows_ + rows_of_ops(request->ops) <= batch_rows_max;
   if (!pending_.empty() && !(is_logged && fits)) return false;
   if (!is_logged && must_catch_up(*request)) return false;
   Admission admission = admit(*request);
@@ -176,30 +281,14 @@ bool Connection::take_request(std::string_view frame) {
     add_write(std::move(*request), std::move(admission.audit), frame.size());
     return true;
   }
-  const Code code = answer(*request);
-  finish_audit(std::move(admission.audit), code, 0);
+  const std::optional<Code> code = answer(*request);
+  if (!code) {
+    begin_long_request(frame, std::move(admission.audit));
+    return true;
+  }
+  finish_audit(std::move(admission.audit), *code, 0);
   if (code == Code::unimplemented || code == Code::auth_failed) stop_serving();
   return true;
-}
-
-void Connection::notify(const NodeEvent& event, std::uint64_t zxid) {
-  // A client that merely missed the event would wait for ever.
-  if (!may(Permissions::Need::read, event.path))
-    return drop(Drop::permission, "it watches a node that its rules no longer let it read");
-  if (!permits(*event.acl, perm::read, client_.credentials)) return;
-  if (output_.size() > output_bytes_max) return drop(Drop::output, "it does not read its events");
-  append_event(output_, static_cast<std::int64_t>(zxid), event.type, event.path);
-  ++sent_;
-  ++owner_.traffic_.events;
-  wake();
-}
-
-void Connection::take_effect(const Effect& effect) {
-  if (effect.connection != batch_.connection) return close();  // Expired, or resumed elsewhere.
-  if (effect.kind == Effect::Kind::connected) return;
-  has_session_ended_ = effect.ends_session();
-  answer_write(effect);
-  wake();
 }
 
 void Connection::finish_audit(std::unique_ptr<Audit> audit, Code code, std::uint64_t zxid) {

@@ -6,11 +6,15 @@
 /// Output is held back unless the leader has confirmed a renewal that began less than a third of
 /// the session's timeout ago. A client trusts its locks for two thirds after the last byte that it
 /// has received, so it gives up before the session can expire.
+///
+/// Each request and each run of events takes a turn of its client (Host::try_turn). The handshake,
+/// pings and sending take none.
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,7 +24,9 @@
 #include <vector>
 
 #include "daemon/state/zookeeper/effect.h"
+#include "daemon/zookeeper/connection/backlog.h"
 #include "daemon/zookeeper/connection/host.h"
+#include "daemon/zookeeper/connection/output.h"
 
 namespace conclave::daemon::zookeeper {
 
@@ -30,9 +36,22 @@ class Connections;
 inline constexpr std::size_t waiting_input_bytes_max = 1 << 20;
 inline constexpr std::size_t batch_writes_max = 1024;
 inline constexpr std::size_t batch_bytes_max = 1 << 20;
+/// By rows_of_ops(), which is about three times what most writes take.
+inline constexpr std::uint64_t batch_rows_max = 3 * command_rows_max;
 inline constexpr std::size_t reply_backlog_bytes_max = 1 << 20;
-/// An event beyond this closes the connection.
-inline constexpr std::size_t output_bytes_max = 64 << 20;
+/// Beyond so much output, events stay in the backlog, where watchers share them.
+inline constexpr std::size_t delivered_bytes_max = 64 << 10;
+/// A longer backlog closes the connection.
+inline constexpr std::size_t unsent_event_bytes_max = 64 << 20;
+/// One turn delivers so many events, or restores so many watches.
+inline constexpr std::size_t step_items_max = 512;
+
+/// The memory that a connection holds.
+struct Holdings {
+  std::size_t output_bytes = 0;  ///< It is freed when the client reads.
+  std::size_t other_bytes = 0;
+  std::size_t watches = 0;
+};
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
@@ -47,6 +66,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Replaces `into`, which has been sent, by what may be sent now. Once the last is taken, the
   /// next call closes the connection.
   void take_output(std::string& into);
+  /// Asks for a call of `on_progress`, after those of the connections that have new work.
+  void send_later();
   /// The session lives on.
   void close();
   bool is_closed() const { return phase_ == Phase::closed; }
@@ -57,9 +78,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::size_t pending_writes() const { return pending_.size(); }
   std::uint64_t received() const { return received_; }
   std::uint64_t sent() const { return sent_; }
+  Holdings holdings() const;
 
  private:
   friend class Connections;
+
+  static constexpr std::size_t length_bytes = 4;
+  /// Marks the id of a watcher that holds the watch of a large read.
+  static constexpr std::uint64_t stand_in_bit = std::uint64_t{1} << 63;
 
   enum class Phase : std::uint8_t {
     handshake,
@@ -78,6 +104,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Nanos proposed_at{};
     std::optional<Outcome> outcome = {};
     std::unique_ptr<Audit> audit = nullptr;
+    bool awaits_removal = false;  ///< The session has ended, and still has ephemeral nodes.
   };
   struct PendingWrite {
     std::int32_t xid;
@@ -85,6 +112,31 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::vector<OpCode> parts;
     Nanos began;
     std::unique_ptr<Audit> audit;
+    std::size_t bytes;
+    std::uint64_t rows;
+  };
+  /// A reply that follows the events before `order`.
+  struct DueReply {
+    std::uint64_t order;
+    std::function<void()> append;  ///< nullptr = it is still being evaluated.
+  };
+  /// How far setWatches has come.
+  struct Restoring {
+    std::size_t list = 0;
+    std::size_t position = 0;
+    Code code = Code::ok;
+  };
+  struct KeptRequest;
+  struct LongRequest {
+    std::shared_ptr<KeptRequest> kept;
+    std::size_t bytes;
+    std::unique_ptr<Audit> audit;
+    Restoring restoring = {};
+    bool is_with_host = false;
+    std::optional<std::uint64_t> zxid = {};  ///< Of the state that a large read sees.
+    NodeState node = {};                     ///< The node whose children it lists.
+    Nanos began_at{};
+    std::shared_ptr<const NoticeList> fired = nullptr;  ///< The event for its watch.
   };
 
   /// Wraps a callback for the host: it runs unless the connection is closed by then.
@@ -101,21 +153,44 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // connection.cc
   void wake();
   void advance(Nanos until);
+  bool take_step();
+  bool take_turn();
   bool takes_requests() const;
+  void answer_waiting_pings();
+  void tidy_memory();
   std::optional<std::string_view> next_frame();
   void consume(std::string_view frame);
   bool take_request(std::string_view frame);
   void stop_serving();
   void drop(Drop why, std::string_view sentence);
-  void notify(const NodeEvent& event, std::uint64_t zxid);
-  void take_effect(const Effect& effect);
   void finish_audit(std::unique_ptr<Audit> audit, Code code, std::uint64_t zxid);
   void count_reply();
+
+  // delivery.cc
+  bool is_behind() const { return !backlog_.is_empty() || !due_.empty(); }
+  bool is_event_next() const;
+  bool can_deliver() const;
+  void deliver();
+  /// Runs `append` when all events that were published so far are in the output.
+  void after_events(std::function<void()> append);
+  void count_new_events();
+  void take_effect(const Effect& effect, bool ends_batch);
+
+  // long_requests.cc
+  void begin_long_request(std::string_view frame, std::unique_ptr<Audit> audit);
+  void continue_long_request();
+  bool answer_from_node();
+  bool begin_large_read();
+  void undo_large_read();
+  Code take_over_watch(Code code);
+  void end_large_read(bool is_complete);
+  void end_long_request(std::uint64_t zxid, Code code, SharedBytes body);
 
   // session.cc
   void handshake(std::string_view frame);
   void connect();
   void join();
+  Requester vital_requester() const;
   bool is_confirmed(Nanos now) const;
   void renew(Nanos now);
   void tick(Nanos now);
@@ -124,17 +199,17 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<std::size_t> first_denied(const Request& request);
   void add_write(Request request, std::unique_ptr<Audit> audit, std::size_t bytes);
   void propose_batch();
-  void answer_write(const Effect& effect);
+  void answer_write(const Effect& effect, bool ends_batch);
 
   // reads.cc
-  Code answer(const Request& request);
-  Code append_answer(const Request& request);
-  Code read_node(const ReadRows& rows, OpCode opcode, std::string_view path, std::size_t bytes_max);
-  Code read_and_watch(const Request& request);
-  Code read_several(const Request& request);
-  Code list_ephemerals(std::string_view prefix);
+  /// nullopt: the request takes more than one turn, and nothing was done.
+  std::optional<Code> answer(const Request& request);
+  std::optional<Code> append_answer(const Request& request);
+  std::optional<Code> read_and_watch(const Request& request);
+  std::vector<bool> denied_parts(const Request& request);
+  Code add_watch(const Request& request);
   Code change_watches(const Request& request);
-  Code restore_watches(const RestoredWatches& restored);
+  bool restore_some_watches(const RestoredWatches& restored, Restoring& progress);
   void synchronize();
 
   // identities.cc
@@ -156,14 +231,23 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::function<void()> on_progress_;
   Phase phase_ = Phase::handshake;
   bool is_ready_ = false;  ///< It is in the owner's queue.
+  bool waits_to_send_ = false;
+  bool awaits_turn_ = false;
+  bool has_turn_ = false;  ///< The turn that it has waited for is unused.
   std::uint64_t received_ = 0;
   std::uint64_t sent_ = 0;
 
   std::string input_;
   std::size_t consumed_ = 0;
+  std::size_t searched_ = 0;  ///< So many bytes after the consumed ones have no ping.
+  std::optional<Nanos> input_waits_since_;
+  bool pings_overtake_ = false;  ///< Until the input is empty.
+  std::unique_ptr<LongRequest> long_;
   bool has_input_ended_ = false;
   bool is_throttled_ = false;  ///< Until the next tick.
-  std::string output_;
+  Backlog backlog_;
+  std::list<DueReply> due_;
+  Output output_;
   std::size_t unlogged_ = 0;  ///< Replies in the output whose audit lines are not written yet.
 
   Client client_;
@@ -189,6 +273,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   ZkWrites batch_;
   CancelToken batch_cancellation_;
   std::size_t batch_bytes_ = 0;
+  std::uint64_t batch_rows_ = 0;
   std::deque<PendingWrite> pending_;  ///< The writes of batch_ that are not answered yet.
   bool is_batch_proposed_ = false;
   bool needs_retry_ = false;  ///< Of the batch or the sync, at the next tick.

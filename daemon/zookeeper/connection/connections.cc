@@ -9,8 +9,12 @@
 namespace conclave::daemon::zookeeper {
 namespace {
 
-/// Raft shares this thread.
-constexpr Nanos run_time_max = std::chrono::milliseconds(2);
+constexpr std::uint64_t ticks_per_tidying = 20;
+
+/// Whether both are effects of one ZkWrites command.
+bool are_of_one_batch(const Effect& first, const Effect& second) {
+  return first.session == second.session && first.connection == second.connection;
+}
 
 }  // namespace
 
@@ -40,6 +44,7 @@ void Connections::publish(const ChangeSet& changes) {
   if (changes.is_restore() || std::ranges::any_of(changes.zookeeper, is_import)) {
     // Events are missing. Clients find out what they have missed by setWatches.
     close_all();
+    listings_ = {};
     opened_from_.clear();
     opened_by_address_.clear();
     return;
@@ -49,21 +54,68 @@ void Connections::publish(const ChangeSet& changes) {
       std::ranges::any_of(changes.zookeeper, is_identity)) {
     forget_permissions();
   }
-  for (const Effect& effect : changes.zookeeper) dispatch(effect);
+  Fanout fanout;
+  const std::vector<Effect>& effects = changes.zookeeper;
+  for (auto effect = effects.begin(); effect != effects.end(); ++effect) {
+    for (const NodeEvent& event : effect->events) dispatch(event, effect->zxid, fanout);
+    if (effect->ends_session()) uncount_session(effect->session);
+    if (Connection* const connection = of_session(effect->session)) {
+      connection->take_effect(*effect,
+                              effect + 1 == effects.end() || !are_of_one_batch(*effect, effect[1]));
+    }
+  }
+  fanout.lists.clear();
+  for (const auto& watcher : fanout.watchers) {
+    if (!watcher->is_closed()) watcher->count_new_events();
+  }
 }
 
-void Connections::dispatch(const Effect& effect) {
-  for (const NodeEvent& event : effect.events) {
-    for (const std::uint64_t watcher : watches_.trigger(event.type, event.path))
-      all_.at(watcher)->notify(event, effect.zxid);
-  }
-  if (effect.ends_session()) uncount_session(effect.session);
-  if (Connection* const connection = of_session(effect.session)) connection->take_effect(effect);
+/// Only the first event of its kind at a watched path visits the watchers.
+void Connections::dispatch(const NodeEvent& event, std::uint64_t zxid, Fanout& fanout) {
+  std::shared_ptr<const Notice> notice;
+  const auto add_to = [&](NoticeList& list) {
+    if (!notice) notice = std::make_shared<const Notice>(Notice{next_order_++, zxid, event});
+    list.add(notice);
+  };
+  std::vector<Connection*> woken;
+  watches_.match(event.type, event.path, [&](std::string_view path, std::uint8_t kinds) {
+    const auto [entry, is_first] = fanout.lists.try_emplace({path, kinds});
+    std::shared_ptr<NoticeList>& all_events = entry->second;
+    if (!is_first) return all_events ? add_to(*all_events) : void();
+    std::shared_ptr<NoticeList> first_event;
+    watches_.trigger(path, kinds, [&](std::uint64_t id, bool stays) {
+      const auto watcher = all_.find(id & ~Connection::stand_in_bit);
+      if (watcher == all_.end()) return;
+      std::shared_ptr<NoticeList>& list = stays ? all_events : first_event;
+      if (!list) {
+        list = std::make_shared<NoticeList>(NoticeList{std::string(stays ? "" : path)});
+        add_to(*list);
+      }
+      if (id != watcher->first) {
+        watcher->second->long_->fired = list;
+        return;
+      }
+      if (watcher->second->backlog_.add(list)) fanout.watchers.push_back(watcher->second);
+      if (!watcher->second->is_ready_) woken.push_back(watcher->second.get());
+    });
+  });
+  std::ranges::sort(woken, {}, &Connection::id);
+  for (Connection* const connection : woken) connection->wake();
 }
 
 void Connections::schedule(Connection& connection) {
   if (std::exchange(connection.is_ready_, true)) return;
   ready_.push_back(connection.shared_from_this());
+  request_run();
+}
+
+void Connections::schedule_sending(Connection& connection) {
+  if (std::exchange(connection.waits_to_send_, true)) return;
+  sending_.push_back(connection.shared_from_this());
+  request_run();
+}
+
+void Connections::request_run() {
   if (!std::exchange(is_run_requested_, true)) host_.run_soon();
 }
 
@@ -77,7 +129,18 @@ void Connections::run() {
     connection->advance(until);
     if (host_.now() >= until) break;
   }
-  is_run_requested_ = !ready_.empty();
+  for (std::size_t left = sending_.size(); left > 0; --left) {
+    const std::shared_ptr<Connection> connection = std::move(sending_.front());
+    sending_.pop_front();
+    connection->waits_to_send_ = false;
+    if (!connection->is_closed()) connection->on_progress_();
+    if (host_.now() >= until) break;
+  }
+  while (watches_.needs_sweep()) {
+    watches_.sweep();
+    if (host_.now() >= until) break;
+  }
+  is_run_requested_ = !ready_.empty() || !sending_.empty() || watches_.needs_sweep();
   if (is_run_requested_) host_.run_soon();
 }
 
@@ -87,7 +150,12 @@ void Connections::for_each(FunctionRef<void(Connection&)> work) {
 }
 
 void Connections::tick() {
-  for_each([now = host_.now()](Connection& connection) { connection.tick(now); });
+  const std::uint64_t turn = ++ticks_ % ticks_per_tidying;
+  if (turn == 0) listings_.sweep();
+  for_each([turn, now = host_.now()](Connection& connection) {
+    if (connection.id() % ticks_per_tidying == turn) connection.tidy_memory();
+    connection.tick(now);
+  });
 }
 
 void Connections::forget_permissions() {

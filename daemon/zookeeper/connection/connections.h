@@ -2,8 +2,9 @@
 
 /// ZooKeeper's protocol on one server, without I/O: bytes in, bytes out (connection.h), and a Host
 /// for the rest. It runs on the thread that applies commands, and is given each batch's effects
-/// before anything can read the changed state. So an event is in a connection's output before any
-/// reply that shows its change. docs/internals/zookeeper.md has the design.
+/// before anything can read the changed state. A connection takes no request while it has events in
+/// its backlog, so an event comes before any reply that shows its change.
+/// docs/internals/zookeeper.md has the design.
 
 #include <chrono>
 #include <cstddef>
@@ -13,17 +14,23 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "api/zookeeper/options.h"
 #include "daemon/state/change_set.h"
 #include "daemon/zookeeper/connection/connection.h"
 #include "daemon/zookeeper/connection/host.h"
+#include "daemon/zookeeper/connection/listings.h"
 #include "daemon/zookeeper/connection/watches.h"
 
 namespace conclave::daemon::zookeeper {
 
 /// How often Connections::tick() must be called.
 inline constexpr Nanos connection_tick = std::chrono::milliseconds(50);
+/// How long the connections are served before Raft, which shares their thread, gets it back.
+inline constexpr Nanos run_time_max = std::chrono::milliseconds(2);
 
 /// Since the start of the process.
 struct Traffic {
@@ -68,8 +75,17 @@ class Connections {
  private:
   friend class Connection;
 
-  void dispatch(const Effect& effect);
+  /// What publish() has handed out so far.
+  struct Fanout {
+    /// By watched path and kinds. nullptr = no watcher gets more than the first event.
+    std::map<std::pair<std::string_view, std::uint8_t>, std::shared_ptr<NoticeList>> lists;
+    std::vector<std::shared_ptr<Connection>> watchers;
+  };
+
+  void dispatch(const NodeEvent& event, std::uint64_t zxid, Fanout& fanout);
   void schedule(Connection& connection);
+  void schedule_sending(Connection& connection);
+  void request_run();
   void for_each(FunctionRef<void(Connection&)> work);
   /// False: the address has too many. Counts until the session ends.
   bool may_open_session(const std::string& address) const;
@@ -79,15 +95,19 @@ class Connections {
   Host& host_;
   const Options options_;
   const std::string server_;
-  std::uint64_t zxid_ = 0;  ///< Events up to this revision are in the outputs.
+  std::uint64_t zxid_ = 0;        ///< Events up to this revision are in the backlogs or outputs.
+  std::uint64_t next_order_ = 0;  ///< Of the next Notice.
+  std::uint64_t ticks_ = 0;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, std::shared_ptr<Connection>> all_;
   std::map<std::uint64_t, Connection*> by_session_;
   /// The connections whose ZkConnect this server has yet to apply, by its revision.
   std::map<std::uint64_t, std::weak_ptr<Connection>> joining_;
   std::deque<std::shared_ptr<Connection>> ready_;
+  std::deque<std::shared_ptr<Connection>> sending_;  ///< They wait for those in ready_.
   bool is_run_requested_ = false;
   Watches watches_;
+  Listings listings_;
   std::map<std::uint64_t, std::string> opened_from_;  ///< By session, for those opened here.
   std::map<std::string, std::int64_t> opened_by_address_;
   Traffic traffic_;

@@ -20,6 +20,10 @@
 #include "daemon/store/rows.h"
 #include "daemon/tables/zookeeper/nodes.h"
 
+namespace conclave {
+class ClientConnection;  ///< base/run/sharing/client_connection.h
+}
+
 namespace conclave::daemon::zookeeper {
 
 /// The client of a connection.
@@ -32,6 +36,7 @@ struct Client : Requester {
   }
 
   Credentials credentials = {};
+  std::shared_ptr<ClientConnection> connection = nullptr;  ///< For the host.
 };
 
 /// What Conclave's own access control allows a client.
@@ -63,6 +68,27 @@ struct Admission {
 
 /// Why the server has closed a connection, where an operator should know.
 enum class Drop : std::uint8_t { unconfirmed, output, ahead, limit, permission };
+
+/// What the server's memory budget demands of a client.
+struct MemoryDemands {
+  bool must_read_first = false;  ///< None of its replies is begun.
+  bool must_send_less = false;   ///< Its requests are read one by one.
+  bool has_too_many_watches = false;
+};
+
+/// A read that takes too long for the loop.
+struct LargeRead {
+  /// Called on the loop, at the state that `evaluate` will see. False: nothing more is called.
+  /// It is called again if an evaluation is cut short and starts over.
+  std::function<bool()> begin;
+  /// Any thread.
+  std::function<void(const ReadRows&)> evaluate;
+  /// Called on the loop. False: the evaluation was cut short, or the read was never begun.
+  std::function<void(bool is_complete)> done;
+};
+
+/// The least that Host::list_bytes_max() returns.
+inline constexpr std::size_t list_bytes_min = 64 << 20;
 
 class Host {
  public:
@@ -96,6 +122,23 @@ class Host {
 
   virtual void note_write(Nanos latency) = 0;
   virtual void note_drop(const Client& client, Drop why, std::string_view sentence) = 0;
+
+  // How clients share the server. With the defaults, no client waits for another.
+  /// Counts a request in its client's account, and sets the client's flow.
+  virtual void count_request(Client&) {}
+  /// Whether the client may do one step of work now (base/run/sharing/scheduler.h).
+  virtual bool try_turn(const Client&) { return true; }
+  virtual void await_turn(const Client&, std::function<void()> work) { work(); }
+  virtual MemoryDemands memory_of(const Client&) const { return {}; }
+  /// Whether a ping is answered before earlier requests that have waited long.
+  virtual bool lets_pings_overtake() const { return false; }
+  /// The longest reply to getChildren and getEphemerals.
+  virtual std::size_t list_bytes_max() const { return list_bytes_min; }
+  virtual void read_large(const Client&, LargeRead large) {
+    if (!large.begin()) return;
+    read(large.evaluate);
+    large.done(true);
+  }
 };
 
 }  // namespace conclave::daemon::zookeeper

@@ -102,7 +102,7 @@ Code Connection::authenticate(const Request& request) {
 Code Connection::continue_sasl(std::string_view response) {
   if (sasl_nonce_.empty()) {
     sasl_nonce_ = encode_base64(host_.random_bytes(nonce_bytes));
-    append_buffer(output_, sasl_challenge(sasl_nonce_));
+    append_buffer(output_.tail(), sasl_challenge(sasl_nonce_));
     return Code::ok;
   }
   const std::string nonce = std::exchange(sasl_nonce_, {});
@@ -111,17 +111,17 @@ Code Connection::continue_sasl(std::string_view response) {
   const auto secret = host_.sasl_secret_of(user);
   const auto proof = secret ? verify_sasl(response, nonce, *secret) : std::nullopt;
   if (!proof) return Code::auth_failed;
-  append_buffer(output_, *proof);
+  append_buffer(output_.tail(), *proof);
   sasl_secrets_[user] = *secret;
   return add_identity({"sasl", std::move(user)});
 }
 
 void Connection::list_identities() {
   const std::vector<AuthId>& ids = client_.credentials.ids;
-  append_u32_be(output_, static_cast<std::uint32_t>(ids.size()));
+  append_u32_be(output_.tail(), static_cast<std::uint32_t>(ids.size()));
   for (const auto& [scheme, id] : ids) {
-    append_buffer(output_, scheme);
-    append_buffer(output_, scheme == "digest" ? id.substr(0, id.find(':')) : id);
+    append_buffer(output_.tail(), scheme);
+    append_buffer(output_.tail(), scheme == "digest" ? id.substr(0, id.find(':')) : id);
   }
 }
 

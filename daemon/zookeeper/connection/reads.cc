@@ -4,39 +4,16 @@
 
 #include "api/zookeeper/jute.h"
 #include "api/zookeeper/reply.h"
-#include "daemon/tables/zookeeper/clients.h"
 #include "daemon/zookeeper/connection/connections.h"
+#include "daemon/zookeeper/connection/node_reads.h"
 
 namespace conclave::daemon::zookeeper {
 namespace {
 
-constexpr std::size_t reply_bytes_max = 32 << 20;
+/// A setWatches with more watches takes several turns.
+constexpr std::size_t short_restore_watches_max = 64;
 /// Events that setWatches makes up have no zxid.
 constexpr std::int64_t no_zxid = -1;
-
-/// A list whose count is known only at its end, and that may not make `out` longer than a limit.
-class NameList {
- public:
-  NameList(std::string& out, std::size_t end_max)
-      : out_(out), start_(out.size()), end_max_(end_max) {
-    append_int32(out, 0);
-  }
-  bool add(std::string_view name) {
-    append_buffer(out_, name);
-    ++count_;
-    return out_.size() <= end_max_;
-  }
-  Code end() {
-    patch_int32(out_, start_, count_);
-    return out_.size() <= end_max_ ? Code::ok : Code::quota_exceeded;
-  }
-
- private:
-  std::string& out_;
-  const std::size_t start_;
-  const std::size_t end_max_;
-  std::size_t count_ = 0;
-};
 
 /// The event that a watch has missed since that zxid.
 std::optional<EventType> missed_event(std::size_t list, const std::optional<NodeRow>& node,
@@ -52,8 +29,8 @@ std::optional<EventType> missed_event(std::size_t list, const std::optional<Node
 
 }  // namespace
 
-Code Connection::answer(const Request& request) {
-  Code code = request.problem;
+std::optional<Code> Connection::answer(const Request& request) {
+  std::optional<Code> code = request.problem;
   if (code == Code::ok && request.opcode == OpCode::sync) {
     sync_.emplace(request.xid, request.path);
     synchronize();
@@ -61,31 +38,34 @@ Code Connection::answer(const Request& request) {
   }
   const bool restores =
       request.opcode == OpCode::set_watches || request.opcode == OpCode::set_watches2;
-  if (code == Code::ok && restores) code = restore_watches(request.restored);
+  if (code == Code::ok && restores) {
+    std::size_t count = 0;
+    for (const auto& paths : request.restored.paths) count += paths.size();
+    if (count > short_restore_watches_max) return std::nullopt;
+    Restoring progress;
+    while (!restore_some_watches(request.restored, progress)) {
+    }
+    code = progress.code;
+  }
   // Java authenticates before it restores its watches, and takes any zxid for a promise.
   const bool promises = request.opcode != OpCode::auth && request.opcode != OpCode::sasl;
-  Reply reply(output_, request.xid, promises ? owner_.zxid_ : 0);
+  const std::size_t start = output_.tail().size();
+  Reply reply(output_.tail(), request.xid, promises ? owner_.zxid_ : 0);
   if (code == Code::ok && !restores) code = append_answer(request);
-  reply.end(request.opcode == OpCode::multi && code == Code::no_auth ? Code::ok : code);
+  if (!code) {
+    output_.tail().resize(start);
+    return std::nullopt;
+  }
+  reply.end(request.opcode == OpCode::multi && code == Code::no_auth ? Code::ok : *code);
   count_reply();
   return code;
 }
 
-Code Connection::append_answer(const Request& request) {
+std::optional<Code> Connection::append_answer(const Request& request) {
+  if (is_node_read(request.opcode)) return read_and_watch(request);
   switch (request.opcode) {
     case OpCode::ping:
       return Code::ok;
-    case OpCode::exists:
-    case OpCode::get_data:
-    case OpCode::get_acl:
-    case OpCode::get_children:
-    case OpCode::get_children2:
-    case OpCode::count_descendants:
-      return read_and_watch(request);
-    case OpCode::multi_read:
-      return read_several(request);
-    case OpCode::get_ephemerals:
-      return list_ephemerals(request.path);
     case OpCode::add_watch:
     case OpCode::check_watches:
     case OpCode::remove_watches:
@@ -100,7 +80,7 @@ Code Connection::append_answer(const Request& request) {
     case OpCode::reconfig:
       return Code::reconfig_disabled;
     case OpCode::multi:  // Writes get here only if the rules deny them.
-      append_failed_multi(output_, request.parts.size(), first_denied(request).value_or(0),
+      append_failed_multi(output_.tail(), request.parts.size(), first_denied(request).value_or(0),
                           Code::no_auth);
       return Code::no_auth;
     default:
@@ -108,75 +88,40 @@ Code Connection::append_answer(const Request& request) {
   }
 }
 
-/// `bytes_max`: how long the output may become.
-Code Connection::read_node(const ReadRows& rows, OpCode opcode, std::string_view path,
-                           std::size_t bytes_max) {
-  const bool is_count = opcode == OpCode::count_descendants;
-  if (!may(is_count ? Permissions::Need::read_subtree : Permissions::Need::read, path))
-    return Code::no_auth;
-  if (opcode == OpCode::exists && path.contains('\0')) return Code::bad_arguments;
-  const std::string locator = locator_of(path);
-  const auto node = find_node_at(rows, locator);
-  if (!node) return Code::no_node;
-  const std::int64_t perms = opcode == OpCode::get_acl ? perm::read | perm::admin : perm::read;
-  if (!permits(node->acl, perms, client_.credentials)) return Code::no_auth;
-  if (opcode == OpCode::get_data) {
-    if (output_.size() + node->state.length > bytes_max) return Code::quota_exceeded;
-    if (node->state.is_null) {
-      append_int32(output_, -1);
-    } else {
-      append_buffer(output_, node->state.length == 0 ? "" : data_at(rows, locator));
-    }
-  } else if (opcode == OpCode::get_acl) {
-    append_acl(output_, shown_acl(node->acl, client_.credentials));
-  } else if (is_count) {
-    append_u32_be(output_, static_cast<std::uint32_t>(count_descendants(rows, path)));
-  } else if (opcode != OpCode::exists) {
-    NameList names(output_, bytes_max);
-    visit_children(rows, path, [&](std::string_view name) { return names.add(name); });
-    if (const Code code = names.end(); code != Code::ok) return code;
-  }
-  if (opcode != OpCode::get_children && !is_count) append_stat(output_, node->state);
-  return Code::ok;
+std::optional<Code> Connection::read_and_watch(const Request& request) {
+  const OpCode opcode = request.opcode;
+  const auto need = opcode == OpCode::count_descendants ? Permissions::Need::read_subtree
+                                                        : Permissions::Need::read;
+  const bool names_a_node = opcode != OpCode::multi_read && opcode != OpCode::get_ephemerals;
+  if (names_a_node && !may(need, request.path)) return Code::no_auth;
+  if (owner_.listings_.knows(request)) return std::nullopt;
+  const std::vector<bool> denied = denied_parts(request);
+  std::optional<Code> code;
+  host_.read([&](const ReadRows& rows) {
+    code =
+        append_short_read(output_.tail(), rows, request, {client_.credentials, session_, denied});
+  });
+  const bool is_watchable = code == Code::ok || (code == Code::no_node && opcode == OpCode::exists);
+  if (is_watchable && add_watch(request) != Code::ok) return Code::quota_exceeded;
+  return code;
 }
 
-Code Connection::read_and_watch(const Request& request) {
-  Code code = Code::ok;
-  host_.read([&](const ReadRows& rows) {
-    code = read_node(rows, request.opcode, request.path, output_.size() + reply_bytes_max);
-  });
-  const bool is_watchable =
-      code == Code::ok || (code == Code::no_node && request.opcode == OpCode::exists);
-  if (request.watch_kinds == 0 || !is_watchable) return code;
-  return owner_.watches_.add(id_, request.path, request.watch_kinds) ? code : Code::quota_exceeded;
+std::vector<bool> Connection::denied_parts(const Request& request) {
+  std::vector<bool> denied;
+  if (permissions() == nullptr) return denied;
+  for (const ReadPart& part : request.reads)
+    denied.push_back(!may(Permissions::Need::read, part.path));
+  return denied;
 }
 
-Code Connection::read_several(const Request& request) {
-  const std::size_t bytes_max = output_.size() + reply_bytes_max;
-  Code code = Code::ok;
-  host_.read([&](const ReadRows& rows) {
-    for (const ReadPart& part : request.reads) {
-      const std::size_t start = output_.size();
-      append_part_header(output_, part.opcode);
-      code = read_node(rows, part.opcode, part.path, bytes_max);
-      if (code == Code::quota_exceeded) return;
-      if (code == Code::ok) continue;
-      output_.resize(start);
-      append_failed_part(output_, code);
-    }
-  });
-  append_multi_end(output_);
-  return code == Code::quota_exceeded ? code : Code::ok;
-}
-
-Code Connection::list_ephemerals(std::string_view prefix) {
-  NameList paths(output_, output_.size() + reply_bytes_max);
-  host_.read([&](const ReadRows& rows) {
-    visit_ephemerals(rows, session_, [&](const EphemeralRow& owned) {
-      return !owned.path.starts_with(prefix) || paths.add(owned.path);
-    });
-  });
-  return paths.end();
+/// Sets the watch that the request asks for, if any.
+Code Connection::add_watch(const Request& request) {
+  if (request.watch_kinds == 0) return Code::ok;
+  Watches& watches = owner_.watches_;
+  const bool is_refused =
+      host_.memory_of(client_).has_too_many_watches && !watches.has(id_, request.path, any_watch);
+  return !is_refused && watches.add(id_, request.path, request.watch_kinds) ? Code::ok
+                                                                            : Code::quota_exceeded;
 }
 
 Code Connection::change_watches(const Request& request) {
@@ -186,8 +131,8 @@ Code Connection::change_watches(const Request& request) {
   if (!may(adds_subtree ? Permissions::Need::read_subtree : Permissions::Need::read, request.path))
     return Code::no_auth;
   if (adds) {
-    append_int32(output_, 0);
-    return watches.add(id_, request.path, request.watch_kinds) ? Code::ok : Code::quota_exceeded;
+    append_int32(output_.tail(), 0);
+    return add_watch(request);
   }
   if (!watches.has(id_, request.path, request.watch_kinds)) return Code::no_watcher;
   if (request.opcode == OpCode::remove_watches)
@@ -196,42 +141,51 @@ Code Connection::change_watches(const Request& request) {
 }
 
 /// Appends the events that were missed, and sets the other watches. One that is refused does not
-/// stop the rest.
-Code Connection::restore_watches(const RestoredWatches& restored) {
+/// stop the rest. The memory budget refuses none, because clients ignore this request's error.
+/// Returns true after the last one.
+bool Connection::restore_some_watches(const RestoredWatches& restored, Restoring& progress) {
   constexpr WatchKind kinds[] = {data_watch, data_watch, child_watch, persistent_watch,
                                  recursive_watch};
-  Code code = Code::ok;
+  Code& code = progress.code;
+  std::size_t work = 0;
   const auto restore = [&](const ReadRows& rows, std::size_t list, std::string_view path) {
     const bool is_subtree = list == RestoredWatches::recursive;
     if (!may(is_subtree ? Permissions::Need::read_subtree : Permissions::Need::read, path))
       return Code::no_auth;
     if (list < RestoredWatches::persistent) {
       const auto node = find_node_at(rows, locator_of(path));
+      if (node) work += node->acl.size() / 8;
       if (const auto type = missed_event(list, node, restored.since)) {
         if (!node || permits(node->acl, perm::read, client_.credentials))
-          append_event(output_, no_zxid, *type, path);
+          append_event(output_.tail(), no_zxid, *type, path);
         return code;
       }
     }
     return owner_.watches_.add(id_, path, kinds[list]) ? code : Code::quota_exceeded;
   };
   host_.read([&](const ReadRows& rows) {
-    for (std::size_t list = 0; list < restored.paths.size(); ++list) {
-      for (const std::string_view path : restored.paths[list]) code = restore(rows, list, path);
+    for (; progress.list < restored.paths.size(); ++progress.list, progress.position = 0) {
+      const std::vector<std::string_view>& paths = restored.paths[progress.list];
+      while (progress.position < paths.size()) {
+        if (++work > step_items_max) return;
+        code = restore(rows, progress.list, paths[progress.position++]);
+      }
     }
   });
-  return code;
+  return progress.list == restored.paths.size();
 }
 
 void Connection::synchronize() {
   host_.catch_up(client_, then([this](const Result<void>& caught_up) {
                    needs_retry_ = !caught_up;
                    if (needs_retry_) return;
-                   Reply reply(output_, sync_->first, owner_.zxid_);
-                   append_buffer(output_, sync_->second);
-                   reply.end(Code::ok);
-                   count_reply();
-                   sync_.reset();
+                   after_events([this, zxid = owner_.zxid_] {
+                     Reply reply(output_.tail(), sync_->first, zxid);
+                     append_buffer(output_.tail(), sync_->second);
+                     reply.end(Code::ok);
+                     count_reply();
+                     sync_.reset();
+                   });
                  }));
 }
 

@@ -16,6 +16,17 @@ namespace {
 constexpr Nanos introduction_time_max = std::chrono::seconds(10);
 /// A busy session is renewed this often within its timeout.
 constexpr int renewals_per_timeout = 20;
+/// Pings overtake requests that have waited for this part of the timeout. A client waits a third.
+constexpr int ping_delays_per_timeout = 6;
+
+bool is_being_removed(const ReadRows& rows, std::uint64_t session) {
+  bool has_nodes = false;
+  visit_ephemerals(rows, session, [&](const EphemeralRow&) {
+    has_nodes = true;
+    return false;
+  });
+  return has_nodes && !find_session(rows, session);
+}
 
 }  // namespace
 
@@ -44,7 +55,7 @@ void Connection::handshake(std::string_view frame) {
   consume(frame);
   phase_ = Phase::joining;
   if (given->last_zxid <= static_cast<std::int64_t>(owner_.zxid_)) return connect();
-  host_.catch_up(client_, then([this](const Result<void>& caught_up) {
+  host_.catch_up(vital_requester(), then([this](const Result<void>& caught_up) {
                    if (!caught_up) return close();
                    if (joining_->last_zxid <= static_cast<std::int64_t>(owner_.zxid_))
                      return connect();
@@ -55,10 +66,16 @@ void Connection::handshake(std::string_view frame) {
                  }));
 }
 
+Requester Connection::vital_requester() const {
+  Requester requester = client_;
+  requester.flow.is_vital = true;
+  return requester;
+}
+
 /// After an error the client tries again. A session that it never learns of expires.
 void Connection::connect() {
   joining_->proposed_at = host_.now();
-  host_.propose(client_, joining_->command, then([this](Result<Outcome> outcome) {
+  host_.propose(vital_requester(), joining_->command, then([this](Result<Outcome> outcome) {
                   if (!outcome || !outcome->error.empty()) return close();
                   joining_->outcome = std::move(*outcome);
                 }));
@@ -68,7 +85,12 @@ void Connection::join() {
   if (!joining_->outcome) return;
   const Outcome outcome = *joining_->outcome;
   if (!outcome.done) {
-    append_handshake_reply(output_, 0, 0, std::string(password_bytes, '\0'),
+    // The client would open a new session, and create nodes that still exist.
+    host_.read([&](const ReadRows& rows) {
+      joining_->awaits_removal = is_being_removed(rows, joining_->command.session);
+    });
+    if (joining_->awaits_removal) return;
+    append_handshake_reply(output_.tail(), 0, 0, std::string(password_bytes, '\0'),
                            joining_->has_read_only_flag);
     has_session_ended_ = true;
     phase_ = Phase::ending;
@@ -87,7 +109,7 @@ void Connection::join() {
   batch_.connection = row->connection;
   owner_.by_session_[session_] = this;
   confirmed_from_ = joined->proposed_at;
-  append_handshake_reply(output_, row->timeout_ms, session_, joined->password,
+  append_handshake_reply(output_.tail(), row->timeout_ms, session_, joined->password,
                          joined->has_read_only_flag);
   finish_audit(std::move(joined->audit), Code::ok, outcome.revision);
   needs_renewal_ = true;
@@ -122,8 +144,17 @@ void Connection::tick(Nanos now) {
   }
   const bool is_late = now - accepted_at_ > introduction_time_max;
   if (session_ == 0) {
-    if (is_late) close();
+    if (is_late) return close();
+    if (joining_ != nullptr && joining_->awaits_removal) wake();
     return;
+  }
+  if (consumed_ < input_.size() && phase_ == Phase::serving) {
+    if (!input_waits_since_) input_waits_since_ = now;
+    const bool is_overdue = now - *input_waits_since_ >= timeout_ / ping_delays_per_timeout;
+    if (is_overdue && host_.lets_pings_overtake() && !std::exchange(pings_overtake_, true)) wake();
+    // The server cannot hear a client that it does not read.
+    const bool waits_for_server = awaits_turn_ || (long_ != nullptr && long_->is_with_host);
+    if (waits_for_server && !has_input_ended_ && !wants_input()) needs_renewal_ = true;
   }
   if (std::exchange(has_renewal_failed_, false)) {
     is_renewing_ = false;

@@ -1,7 +1,5 @@
 #include "daemon/zookeeper/connection/watches.h"
 
-#include <algorithm>
-
 #include "api/zookeeper/path.h"
 #include "api/zookeeper/request.h"
 #include "base/core/assert.h"
@@ -13,6 +11,7 @@ using api::zookeeper::EventType;
 using enum api::zookeeper::WatchKind;
 
 constexpr std::uint8_t one_time_watches = data_watch | child_watch;
+constexpr std::size_t swept_watches_max = 256;
 
 std::uint8_t kinds_for(EventType type) {
   if (type == EventType::deleted) return any_watch;
@@ -28,8 +27,9 @@ bool Watches::add(std::uint64_t watcher, std::string_view path, std::uint8_t kin
   if (held.bytes + cost > watch_bytes_max && !held.paths.contains(path)) return false;
   auto at = by_path_.lower_bound(path);
   if (at == by_path_.end() || at->first != path) at = by_path_.try_emplace(at, std::string(path));
-  std::uint8_t& present = at->second[watcher];
-  if (present == 0) {
+  const auto [watch, is_new] = at->second.try_emplace(watcher, 0);
+  std::uint8_t& present = watch->second;
+  if (is_new) {
     held.paths.insert(at->first);
     held.bytes += cost;
     ++size_;
@@ -67,36 +67,48 @@ void Watches::remove_at(ByPath::iterator at, std::uint64_t watcher, std::uint8_t
   CONCLAVE_ASSERT_WHY(recursive_ <= size_ && by_path_.size() <= size_, "size_ counts every watch");
 }
 
-void Watches::remove_all(std::uint64_t watcher) {
-  for (auto held = by_watcher_.find(watcher); held != by_watcher_.end();
-       held = by_watcher_.find(watcher)) {
+bool Watches::remove_some(std::uint64_t watcher) {
+  for (std::size_t left = swept_watches_max; left > 0; --left) {
+    const auto held = by_watcher_.find(watcher);
+    if (held == by_watcher_.end()) return true;
     remove(watcher, *held->second.paths.begin(), any_watch);
+  }
+  return !by_watcher_.contains(watcher);
+}
+
+void Watches::remove_all(std::uint64_t watcher) {
+  if (!remove_some(watcher)) abandoned_.push_back(watcher);
+}
+
+void Watches::sweep() {
+  if (needs_sweep() && remove_some(abandoned_.back())) abandoned_.pop_back();
+}
+
+void Watches::match(EventType type, std::string_view path,
+                    FunctionRef<void(std::string_view, std::uint8_t)> visit) const {
+  if (by_path_.contains(path)) visit(path, kinds_for(type));
+  if (recursive_ == 0 || type == EventType::children) return;
+  while (path != "/") {
+    path = api::zookeeper::parent_of(path);
+    if (by_path_.contains(path)) visit(path, recursive_watch);
   }
 }
 
-std::vector<std::uint64_t> Watches::trigger(EventType type, std::string_view path) {
-  std::vector<std::uint64_t> found;
-  const std::uint8_t kinds = kinds_for(type);
-  if (const auto at = by_path_.find(path); at != by_path_.end()) {
-    std::vector<std::uint64_t> used_up;
-    for (const auto& [watcher, present] : at->second) {
-      if ((present & kinds) != 0) found.push_back(watcher);
-      if ((present & kinds & one_time_watches) != 0) used_up.push_back(watcher);
-    }
-    for (const std::uint64_t watcher : used_up) remove_at(at, watcher, kinds & one_time_watches);
+void Watches::trigger(std::string_view path, std::uint8_t kinds,
+                      FunctionRef<void(std::uint64_t, bool)> visit) {
+  const auto at = by_path_.find(path);
+  if (at == by_path_.end()) return;
+  for (auto& [watcher, present] : at->second) {
+    if ((present & kinds) == 0) continue;
+    present &= static_cast<std::uint8_t>(~(kinds & one_time_watches));
+    visit(watcher, (present & kinds) != 0);
   }
-  if (recursive_ == 0 || type == EventType::children) return found;
-  while (path != "/") {
-    path = api::zookeeper::parent_of(path);
-    const auto above = by_path_.find(path);
-    if (above == by_path_.end()) continue;
-    for (const auto& [watcher, present] : above->second) {
-      if ((present & recursive_watch) != 0) found.push_back(watcher);
-    }
-  }
-  std::ranges::sort(found);
-  found.erase(std::unique(found.begin(), found.end()), found.end());
-  return found;
+}
+
+Watches::Usage Watches::usage_of(std::uint64_t watcher) const {
+  const auto held = by_watcher_.find(watcher);
+  if (held == by_watcher_.end()) return {};
+  return {held->second.paths.size(), held->second.bytes};
 }
 
 void Watches::visit(std::uint64_t watcher, std::string_view prefix, Visitor visit) const {
@@ -105,14 +117,15 @@ void Watches::visit(std::uint64_t watcher, std::string_view prefix, Visitor visi
     if (held == by_watcher_.end()) return;
     const auto& paths = held->second.paths;
     for (auto at = paths.lower_bound(prefix); at != paths.end() && at->starts_with(prefix); ++at) {
-      if (!visit(*at, watcher, by_path_.find(*at)->second.at(watcher))) return;
+      const std::uint8_t kinds = by_path_.find(*at)->second.at(watcher);
+      if (kinds != 0 && !visit(*at, watcher, kinds)) return;
     }
     return;
   }
   for (auto at = by_path_.lower_bound(prefix);
        at != by_path_.end() && at->first.starts_with(prefix); ++at) {
     for (const auto& [one, kinds] : at->second) {
-      if (!visit(at->first, one, kinds)) return;
+      if (kinds != 0 && !visit(at->first, one, kinds)) return;
     }
   }
 }

@@ -28,10 +28,27 @@ class Watches {
   /// Whether the watcher has one of these kinds there.
   bool has(std::uint64_t watcher, std::string_view path, std::uint8_t kinds) const;
   void remove(std::uint64_t watcher, std::string_view path, std::uint8_t kinds);
+  /// Removes the watcher's first watches now, and leaves the others to sweep().
   void remove_all(std::uint64_t watcher);
+  /// Removes a few hundred watches that remove_all() has left.
+  void sweep();
+  bool needs_sweep() const { return !abandoned_.empty(); }
 
-  /// Returns each watcher of this event once, and removes the one-time watches that it uses up.
-  std::vector<std::uint64_t> trigger(api::zookeeper::EventType type, std::string_view path);
+  /// Visits the watched paths that an event may concern, each with the kinds that it triggers
+  /// there. They are views of `path`.
+  void match(api::zookeeper::EventType type, std::string_view path,
+             FunctionRef<void(std::string_view watched, std::uint8_t kinds)> visit) const;
+  /// Visits the watchers that have one of these kinds at the path, and uses up their one-time
+  /// watches. Their memory is freed by remove() with no kinds. `stays`: the watcher also gets the
+  /// next such event.
+  void trigger(std::string_view path, std::uint8_t kinds,
+               FunctionRef<void(std::uint64_t watcher, bool stays)> visit);
+
+  struct Usage {
+    std::size_t watches = 0;
+    std::size_t bytes = 0;
+  };
+  Usage usage_of(std::uint64_t watcher) const;
 
   using Visitor =
       FunctionRef<bool(std::string_view path, std::uint64_t watcher, std::uint8_t kinds)>;
@@ -48,11 +65,14 @@ class Watches {
     std::size_t bytes = 0;
   };
 
+  /// Returns whether the watcher has none left.
+  bool remove_some(std::uint64_t watcher);
   /// May erase `at`.
   void remove_at(ByPath::iterator at, std::uint64_t watcher, std::uint8_t kinds);
 
   ByPath by_path_;
   std::map<std::uint64_t, Held> by_watcher_;
+  std::vector<std::uint64_t> abandoned_;
   std::size_t size_ = 0;
   std::size_t recursive_ = 0;
 };

@@ -6,6 +6,7 @@
 #include "api/zookeeper/reply.h"
 #include "base/core/assert.h"
 #include "daemon/quota/space_class.h"
+#include "daemon/state/zookeeper/cost.h"
 #include "daemon/zookeeper/connection/connections.h"
 
 namespace conclave::daemon::zookeeper {
@@ -42,10 +43,12 @@ void Connection::add_write(Request request, std::unique_ptr<Audit> audit, std::s
   CONCLAVE_ASSERT_WHY(!is_batch_proposed_, "a proposed batch takes no more writes");
   const bool closes_session = request.opcode == OpCode::close_session;
   if (closes_session) phase_ = Phase::ending;
+  const std::uint64_t rows = rows_of_ops(request.ops);
   batch_.writes.push_back({std::move(request.ops), closes_session});
   batch_bytes_ += bytes;
-  pending_.push_back(
-      {request.xid, request.opcode, std::move(request.parts), host_.now(), std::move(audit)});
+  batch_rows_ += rows;
+  pending_.push_back({request.xid, request.opcode, std::move(request.parts), host_.now(),
+                      std::move(audit), bytes, rows});
 }
 
 /// Whichever attempt is applied first counts, and its effects say what it has done.
@@ -72,26 +75,29 @@ void Connection::propose_batch() {
                 }));
 }
 
-void Connection::answer_write(const Effect& effect) {
+/// A batch ends early if it is too much work. Its other writes then begin the next one.
+void Connection::answer_write(const Effect& effect, bool ends_batch) {
   CONCLAVE_ASSERT_WHY(!pending_.empty(), "only this connection proposes its writes");
   PendingWrite write = std::move(pending_.front());
   pending_.pop_front();
-  Reply reply(output_, write.xid, effect.zxid);
+  Reply reply(output_.tail(), write.xid, effect.zxid);
   if (write.opcode != OpCode::multi) {
-    if (!effect.results.empty()) append_result(output_, write.opcode, effect.results.front());
+    if (!effect.results.empty())
+      append_result(output_.tail(), write.opcode, effect.results.front());
   } else if (effect.code == Code::ok) {
-    append_multi(output_, write.parts, effect.results);
+    append_multi(output_.tail(), write.parts, effect.results);
   } else {
-    append_failed_multi(output_, write.parts.size(), effect.failed_op, effect.code);
+    append_failed_multi(output_.tail(), write.parts.size(), effect.failed_op, effect.code);
   }
   reply.end(write.opcode == OpCode::multi ? Code::ok : effect.code);
   count_reply();
   host_.note_write(host_.now() - write.began);
   finish_audit(std::move(write.audit), effect.code, effect.code == Code::ok ? effect.zxid : 0);
-  if (!pending_.empty()) return;
+  batch_bytes_ -= write.bytes;
+  batch_rows_ -= write.rows;
+  if (!ends_batch && !pending_.empty()) return;
   ++batch_.number;
-  batch_.writes.clear();
-  batch_bytes_ = 0;
+  batch_.writes.erase(batch_.writes.begin(), batch_.writes.end() - std::ssize(pending_));
   is_batch_proposed_ = needs_retry_ = false;
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 
 /// One socket of the ZooKeeper port. It does the TLS handshake, tells a four-letter word from a
-/// client's first frame, and moves bytes to and from its Connection. Main thread.
+/// client's first frame, and moves bytes to and from its Connection. It counts the traffic, memory
+/// and watches in the client's account. Main thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +12,9 @@
 
 #include "api/http/client_table.h"
 #include "api/http/transport.h"
+#include "base/run/sharing/client_connection.h"
 #include "daemon/zookeeper/connection/connection.h"
+#include "daemon/zookeeper/server/words.h"
 
 namespace conclave::daemon::zookeeper {
 
@@ -41,7 +44,11 @@ class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
   void read();
   void read_first_bytes(std::string_view bytes);
   void write();
+  void resume_writing();
+  bool take_output();
   void make_progress();
+  void respond_to_word();
+  void count_holdings(const Holdings& held);
 
   Port& port_;
   api::Transport transport_;
@@ -50,6 +57,10 @@ class ClientSocket : public std::enable_shared_from_this<ClientSocket> {
   const Nanos accepted_at_;
   std::string first_bytes_;
   std::shared_ptr<Connection> connection_;
+  std::unique_ptr<WordResponse> response_;
+  std::shared_ptr<ClientConnection> counted_;  ///< nullptr before start().
+  std::shared_ptr<ClientAccount> watching_;    ///< The account that counts `watches_`.
+  std::int64_t watches_ = 0;
   std::string sending_;
   std::size_t sent_ = 0;
   bool awaits_input_ = false;

@@ -53,11 +53,12 @@ Counter& request_counter(Metrics& metrics, const char* kind) {
 
 }  // namespace
 
-Port::Port(AccessContext& context, LeaderTimers& timers, PortSetting setting)
+Port::Port(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
+           PortSetting setting)
     : main_(context.loop),
       setting_(std::move(setting)),
       host_(
-          context, timers, [this] { connections_.run(); },
+          context, timers, large_reads, [this] { connections_.run(); },
           [this](const Client& client, std::string_view why) { warn(client.address, why); }),
       connections_(host_, setting_.options, context.settings->node_name),
       started_at_(host_.now()),

@@ -40,7 +40,7 @@ struct PortSetting {
 class Port {
  public:
   /// The port subscribes to the replica's changes, so construct it before the replica starts.
-  Port(AccessContext& context, LeaderTimers& timers, PortSetting setting);
+  Port(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads, PortSetting setting);
   ~Port();
 
   /// Takes ownership of a listening socket.

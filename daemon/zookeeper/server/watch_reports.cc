@@ -39,6 +39,7 @@ WatchesReport WatchReports::own_watches(const WatchQuery& query) const {
   own_->watches().visit(
       only == nullptr ? 0 : only->id(), query.prefix,
       [&](std::string_view path, std::uint64_t watcher, std::uint8_t kinds) {
+        if (!own_->all().contains(watcher)) return true;  // It has closed, or is a stand-in.
         report.more = report.watches.size() >= query.limit || bytes >= reported_bytes_max;
         if (report.more) return false;
         bytes += path.size();

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <utility>
 
 #include "base/core/version.h"
 #include "base/run/file.h"
@@ -13,6 +15,18 @@
 
 namespace conclave::daemon::zookeeper {
 namespace {
+
+constexpr std::size_t response_part_bytes = 32 << 10;
+
+/// Since Linux 6.2 the directory's size is the count, which saves a listing.
+std::size_t open_descriptors() {
+  constexpr const char* directory = "/proc/self/fd";
+  struct stat status{};
+  if (::stat(directory, &status) == 0 && status.st_size > 0)
+    return static_cast<std::size_t>(status.st_size);
+  const auto descriptors = list_directory(directory);
+  return descriptors ? descriptors->size() : 0;
+}
 
 std::int64_t whole_ms(Nanos time) { return time / std::chrono::milliseconds(1); }
 
@@ -33,9 +47,13 @@ std::size_t outstanding(const Port& port) {
   return count;
 }
 
-std::string client_lines(Port& port, bool with_sessions) {
-  std::string text;
-  for (const auto& socket : port.sockets()) {
+/// Appends the lines of the next sockets. Returns true after the last.
+bool append_client_lines(std::string& text, Port& port, WordResponse& response) {
+  const bool with_sessions = response.word == "cons";
+  const auto& sockets = port.sockets();
+  for (auto at = sockets.upper_bound(response.listed_until); at != sockets.end(); ++at) {
+    if (text.size() >= response_part_bytes) return false;
+    const std::shared_ptr<ClientSocket>& socket = response.listed_until = *at;
     const Connection* const one = socket->connection();
     if (one == nullptr) continue;
     const std::string& ip = socket->address();
@@ -48,19 +66,22 @@ std::string client_lines(Port& port, bool with_sessions) {
     }
     text += ")\n";
   }
-  return text + "\n";
+  text += "\n";
+  return true;
 }
 
-std::string status(Port& port, const std::string& clients) {
+std::string version_line() { return "Zookeeper version: " + version_text() + "\n"; }
+
+std::string status(Port& port) {
   const Traffic& traffic = port.connections().traffic();
   const auto& latencies = port.host().write_latencies();
   return fmt::format(
-      "Zookeeper version: {}\n{}Latency min/avg/max: {}/{:.4f}/{}\nReceived: {}\nSent: {}\n"
+      "Latency min/avg/max: {}/{:.4f}/{}\nReceived: {}\nSent: {}\n"
       "Connections: {}\nOutstanding: {}\nZxid: {:#x}\nMode: {}\nNode count: {}\n",
-      version_text(), clients, whole_ms(latencies.min), mean_latency_ms(port),
-      whole_ms(latencies.max), traffic.reads + traffic.writes, traffic.replies + traffic.events,
-      port.sockets().size(), outstanding(port), port.connections().zxid(),
-      port.setting().ensemble().mode, port.host().summary().nodes);
+      whole_ms(latencies.min), mean_latency_ms(port), whole_ms(latencies.max),
+      traffic.reads + traffic.writes, traffic.replies + traffic.events, port.sockets().size(),
+      outstanding(port), port.connections().zxid(), port.setting().ensemble().mode,
+      port.host().summary().nodes);
 }
 
 std::string monitor(Port& port) {
@@ -71,7 +92,6 @@ std::string monitor(Port& port) {
   const Traffic& traffic = port.connections().traffic();
   const TreeSummary summary = port.host().summary();
   const Ensemble ensemble = port.setting().ensemble();
-  const auto descriptors = list_directory("/proc/self/fd");
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   add("version", version_text());
@@ -88,7 +108,7 @@ std::string monitor(Port& port) {
   add("ephemerals_count", summary.ephemerals);
   add("global_sessions", summary.sessions);
   add("approximate_data_size", summary.data_bytes);
-  add("open_file_descriptor_count", descriptors ? descriptors->size() : 0);
+  add("open_file_descriptor_count", open_descriptors());
   add("max_file_descriptor_count", files.rlim_cur);
   add("uptime", whole_ms(port.uptime()));
   if (ensemble.mode == "leader") {
@@ -121,19 +141,21 @@ struct Word {
   std::string (*answer)(Port& port);  ///< nullptr if only ZooKeeper implements the word.
   bool needs_quorum = true;
   bool is_public = false;
+  /// If set, this and a line for each connection precede the answer.
+  std::string (*heading)() = nullptr;
 };
 
 constexpr Word words[] = {
     {"ruok", [](Port&) { return std::string("imok"); }, false, true},
     {"isro", [](Port& port) { return std::string(port.host().is_serving() ? "rw" : "null"); },
      false, true},
-    {"srvr", [](Port& port) { return status(port, ""); }},
-    {"stat", [](Port& port) { return status(port, "Clients:\n" + client_lines(port, false)); }},
+    {"srvr", [](Port& port) { return version_line() + status(port); }},
+    {"stat", status, true, false, [] { return version_line() + "Clients:\n"; }},
     {"mntr", monitor},
     {"conf", configuration, false},
     {"envi", [](Port&) { return "Environment:\nzookeeper.version=" + version_text() + "\n"; },
      false},
-    {"cons", [](Port& port) { return client_lines(port, true); }},
+    {"cons", [](Port&) { return std::string(); }, true, false, [] { return std::string(); }},
     {"wchs", watch_counts},
     {"crst", nullptr},
     {"dirs", nullptr},
@@ -146,20 +168,40 @@ constexpr Word words[] = {
     {"wchp", nullptr},
 };
 
+const Word* find_word(std::string_view name) { return std::ranges::find(words, name, &Word::name); }
+
+/// "" if the client gets an answer.
+std::string refusal_of(Port& port, const Client& client, const Word& word) {
+  if (word.answer == nullptr)
+    return fmt::format("{} is not executed because it is not in the whitelist.\n", word.name);
+  if (const auto permissions = word.is_public ? nullptr : port.host().permissions_of(client);
+      permissions != nullptr && !permissions->allow_monitoring()) {
+    return fmt::format("{} is not executed because it needs the permission operator:read.\n",
+                       word.name);
+  }
+  if (word.needs_quorum && !port.host().is_serving())
+    return "This ZooKeeper instance is not currently serving requests\n";
+  return "";
+}
+
 }  // namespace
 
-std::optional<std::string> answer_word(Port& port, const Client& client, std::string_view word) {
-  const auto* const known = std::ranges::find(words, word, &Word::name);
-  if (known == std::end(words)) return std::nullopt;
-  if (known->answer == nullptr)
-    return fmt::format("{} is not executed because it is not in the whitelist.\n", word);
-  if (const auto permissions = known->is_public ? nullptr : port.host().permissions_of(client);
-      permissions != nullptr && !permissions->allow_monitoring()) {
-    return fmt::format("{} is not executed because it needs the permission operator:read.\n", word);
+bool is_word(std::string_view bytes) { return find_word(bytes) != std::end(words); }
+
+bool is_health_check(std::string_view word) { return find_word(word)->is_public; }
+
+std::string continue_response(Port& port, WordResponse& response) {
+  const Word& word = *find_word(response.word);
+  std::string text;
+  if (!std::exchange(response.has_begun, true)) {
+    text = refusal_of(port, response.client, word);
+    response.is_complete = !text.empty();
+    if (response.is_complete) return text;
+    if (word.heading != nullptr) text = word.heading();
   }
-  if (known->needs_quorum && !port.host().is_serving())
-    return "This ZooKeeper instance is not currently serving requests\n";
-  return known->answer(port);
+  if (word.heading != nullptr && !append_client_lines(text, port, response)) return text;
+  response.is_complete = true;
+  return text + word.answer(port);
 }
 
 }  // namespace conclave::daemon::zookeeper

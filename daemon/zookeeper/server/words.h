@@ -3,7 +3,7 @@
 /// ZooKeeper's four-letter words, with the lines that tools look for.
 
 #include <cstddef>
-#include <optional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -11,11 +11,25 @@
 
 namespace conclave::daemon::zookeeper {
 
+class ClientSocket;
 class Port;
 
 inline constexpr std::size_t word_bytes = 4;
 
-/// Returns nullopt if the bytes are not a four-letter word, and so are the length of a frame.
-std::optional<std::string> answer_word(Port& port, const Client& client, std::string_view word);
+/// A response may list all connections, so it is made in parts.
+struct WordResponse {
+  Client client;
+  std::string word;
+  bool has_begun = false;
+  bool is_complete = false;
+  std::shared_ptr<ClientSocket> listed_until = nullptr;
+};
+
+/// False if the bytes are the length of a frame.
+bool is_word(std::string_view bytes);
+/// Whether the word is a health check, which waits for no turn.
+bool is_health_check(std::string_view word);
+/// Returns the next part of the response. It is never empty.
+std::string continue_response(Port& port, WordResponse& response);
 
 }  // namespace conclave::daemon::zookeeper

@@ -4,7 +4,10 @@
 #include <boost/asio/post.hpp>
 
 #include "api/audit/entry.h"
+#include "api/model/acl.h"
 #include "base/run/random.h"
+#include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/scheduler.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/contact.h"
 #include "daemon/request/path.h"
@@ -72,10 +75,11 @@ Task<void> await_renewal(LeaderTimers* timers, std::uint64_t session, Host::Done
 
 }  // namespace
 
-ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, std::function<void()> run,
-                       Warn warn)
+ServerHost::ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
+                       std::function<void()> run, Warn warn)
     : context_(context),
       timers_(timers),
+      large_reads_(large_reads),
       run_(std::move(run)),
       warn_(std::move(warn)),
       write_time_(context.metrics.histogram("conclave.zookeeper.write_time",
@@ -168,6 +172,58 @@ void ServerHost::note_write(Nanos latency) {
 void ServerHost::note_drop(const Client& client, Drop why, std::string_view sentence) {
   drops_[static_cast<std::size_t>(why)]->add();
   warn_(client, sentence);
+}
+
+/// A SASL user names its client also if no token is bound to it.
+void ServerHost::count_request(Client& client) {
+  const std::vector<AuthId>& ids = client.credentials.ids;
+  const auto user = std::ranges::find(ids, "sasl", &AuthId::scheme);
+  const bool has_token = !client.identity.empty() && client.identity != api::anonymous_token_id;
+  client.flow = has_token || user == ids.end()
+                    ? flow_of(context_, client, client.connection.get())
+                    : flow_of(context_, {.identity = "sasl:" + user->id}, client.connection.get());
+}
+
+void ServerHost::charge(Flow flow) {
+  flow.is_vital = true;
+  context_.scheduler.try_turn(flow);
+}
+
+bool ServerHost::try_turn(const Client& client) { return daemon::try_turn(context_, client); }
+
+void ServerHost::await_turn(const Client& client, std::function<void()> work) {
+  context_.scheduler.enqueue(client.flow, std::move(work));
+}
+
+MemoryDemands ServerHost::memory_of(const Client& client) const {
+  const MemoryBudget& budget = MemoryBudget::of_process();
+  const ClientAccount* const account = client.flow.account.get();
+  if (account == nullptr || !budget.is_large_holder(*account)) return {};
+  // A client whose memory is mostly replies frees it by reading, so its watches are not refused.
+  return {.must_read_first = budget.holds_back(*account),
+          .must_send_less = true,
+          .has_too_many_watches = account->held_bytes.value() > 2 * account->unsent_bytes.value()};
+}
+
+std::size_t ServerHost::list_bytes_max() const {
+  return std::max(list_bytes_min, static_cast<std::size_t>(MemoryBudget::of_process().bytes()));
+}
+
+void ServerHost::read_large(const Client& /*client*/, LargeRead large) {
+  large_reads_.submit(
+      {.home = context_.loop,
+       .open = [context = &context_,
+                begin = std::move(large.begin)]() -> std::optional<ReadSnapshot> {
+         if (!begin()) return std::nullopt;
+         return whole_state(*context);
+       },
+       .evaluate =
+           [evaluate = std::move(large.evaluate)](const ReadRows& rows, ListOutput&) {
+             evaluate(rows);
+             return Evaluation{};
+           },
+       .done = [done = std::move(large.done)](const Evaluation& result) { done(!result.error); },
+       .abandoned = std::make_shared<std::atomic<bool>>(false)});
 }
 
 }  // namespace conclave::daemon::zookeeper

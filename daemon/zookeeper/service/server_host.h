@@ -12,6 +12,7 @@
 #include "api/admission/admission.h"
 #include "daemon/expiry/leader_timers.h"
 #include "daemon/request/context.h"
+#include "daemon/request/large_reads.h"
 #include "daemon/zookeeper/connection/host.h"
 #include "daemon/zookeeper/service/permissions.h"
 
@@ -28,7 +29,8 @@ class ServerHost final : public Host {
   using Warn = std::function<void(const Client& client, std::string_view sentence)>;
 
   /// `context` is the main loop's. `run` is what run_soon() asks for.
-  ServerHost(AccessContext& context, LeaderTimers& timers, std::function<void()> run, Warn warn);
+  ServerHost(AccessContext& context, LeaderTimers& timers, LargeReads& large_reads,
+             std::function<void()> run, Warn warn);
 
   /// Call it after the context's settings have changed.
   void reconfigure() { grants_.forget(); }
@@ -37,6 +39,8 @@ class ServerHost final : public Host {
   /// Whether sessions can be opened: this server is ready (daemon/replica/readiness.h).
   bool is_serving();
   bool is_stalled() const;
+  /// Charges the flow with the time until the loop's current handler ends. It does not wait.
+  void charge(Flow flow);
   const Latencies& write_latencies() const { return latencies_; }
 
   Nanos now() const override { return context_.clock.boot_now(); }
@@ -52,10 +56,18 @@ class ServerHost final : public Host {
   Admission admit(const Client& client, const Request& request) override;
   void note_write(Nanos latency) override;
   void note_drop(const Client& client, Drop why, std::string_view sentence) override;
+  void count_request(Client& client) override;
+  bool try_turn(const Client& client) override;
+  void await_turn(const Client& client, std::function<void()> work) override;
+  MemoryDemands memory_of(const Client& client) const override;
+  bool lets_pings_overtake() const override { return true; }
+  std::size_t list_bytes_max() const override;
+  void read_large(const Client& client, LargeRead large) override;
 
  private:
   AccessContext& context_;
   LeaderTimers& timers_;
+  LargeReads& large_reads_;
   const std::function<void()> run_;
   const Warn warn_;
   GrantFinder grants_;

@@ -6,11 +6,13 @@ import collections
 import itertools
 import json
 
+import zookeeper_wire as wire
 from history_clients import REGISTERS
 from zookeeper_client import Event
 
 Entry = collections.namedtuple("Entry", "name tag zxid")
 NEVER = float("inf")
+PING = wire.ping().opcode
 
 
 def replies_of(session, kind):
@@ -115,8 +117,10 @@ class Checker:
 
     def check_reads(self, session):
         """1 and 2: zxids never go back, and a read shows the state at its zxid."""
+        # A ping that overtakes other requests has no zxid.
         zxids = [one.message.zxid for one in session.received
-                 if not isinstance(one.message, Event) and one.message.code == "ok"]
+                 if not isinstance(one.message, Event) and one.message.code == "ok"
+                 and (one.message.zxid or one.message.request.opcode != PING)]
         for earlier, later in itertools.pairwise(zxids):
             assert earlier <= later, f"the zxid goes back from {earlier} to {later}"
         for one in replies_of(session, "read"):

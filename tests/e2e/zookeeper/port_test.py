@@ -217,9 +217,22 @@ class Limits(Case):
         fitting = (256 << 20) // (size + 256)
         codes = [code_of(client.exists, f"/{n:03}".ljust(size, "n"), True)
                  for n in range(fitting + 1)]
-        self.assertEqual(codes, ["ok"] * fitting + ["QuotaExceeded"])
-        client.call(wire.remove_watches("/000".ljust(size, "n"), wire.ANY_WATCH))
+        # The server's memory budget may be the lower limit.
+        granted = codes.index("QuotaExceeded")
+        self.assertGreater(granted * size, 8 << 20)
+        self.assertEqual(set(codes[granted:]), {"QuotaExceeded"})
+        for n in range(4):
+            client.call(wire.remove_watches(f"/{n:03}".ljust(size, "n"), wire.ANY_WATCH))
         self.assertIsNone(client.exists("/new".ljust(size, "n"), True))
+
+    @costly
+    def test_a_list_of_children_may_be_longer_than_a_multi_read(self):
+        self.serve()
+        client, create = self.client(), wire.create("/q/".ljust(350, "n"), flags=wire.SEQUENTIAL)
+        client.create("/q")
+        for _ in range(50):
+            client.multi(*[create] * 2000)
+        self.assertEqual(len(client.children("/q")), 100_000)
 
     @costly
     def test_the_ephemeral_nodes_of_a_session(self):

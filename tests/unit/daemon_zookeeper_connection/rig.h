@@ -123,22 +123,27 @@ class Rig : public testing::Test, public Host {
     append_int32(body, number);
     return body;
   }
-  /// Events have the xid -1.
-  std::vector<Received> received(Connection& from) {
-    std::vector<Received> all;
-    for (std::string output = "-"; !output.empty();) {
+  std::string output_of(Connection& from) {
+    std::string all;
+    for (std::string output = "-"; !output.empty(); all += output) {
       run();
       from.take_output(output);
       if (output.empty()) from.take_output(output);  // A renewal may have been confirmed.
-      for (JuteReader frames(output); !frames.at_end();) {
-        JuteReader frame(frames.text());
-        const std::int32_t xid = frame.int32();
-        frame.int64();
-        all.push_back({xid, static_cast<Code>(frame.int32())});
-      }
     }
     return all;
   }
+  /// Events have the xid -1.
+  static std::vector<Received> frames_in(std::string_view output) {
+    std::vector<Received> all;
+    for (JuteReader frames(output); !frames.at_end();) {
+      JuteReader frame(frames.text());
+      const std::int32_t xid = frame.int32();
+      frame.int64();
+      all.push_back({xid, static_cast<Code>(frame.int32())});
+    }
+    return all;
+  }
+  std::vector<Received> received(Connection& from) { return frames_in(output_of(from)); }
   bool exists(std::string_view path) const {
     return find_node_at(rows, locator_of(path)).has_value();
   }

@@ -162,8 +162,9 @@ void ServerRole::build_fronts(RoleParts& parts) {
     // That port runs on the main loop, so it needs a front's context there.
     if (config.front_threads > 0)
       fronts_.push_back(std::make_unique<Front>(&parts.main, "main", shared));
-    zookeeper_port_ = make_zookeeper_port(config, parts.identity, fronts_.back()->context(),
-                                          server_->zookeeper_timers(), server_->raft_control());
+    zookeeper_port_ =
+        make_zookeeper_port(config, parts.identity, fronts_.back()->context(),
+                            server_->zookeeper_timers(), large_reads_, server_->raft_control());
     server_->zookeeper_watches().attach(zookeeper_port_->connections());
   }
   for (const auto& front : fronts_) {

@@ -67,9 +67,10 @@ std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(const AgentConfig& 
                                                              const Identity& identity,
                                                              daemon::AccessContext& context,
                                                              daemon::LeaderTimers& timers,
+                                                             daemon::LargeReads& large_reads,
                                                              const daemon::RaftControl& raft) {
   return std::make_unique<daemon::zookeeper::Port>(
-      context, timers,
+      context, timers, large_reads,
       daemon::zookeeper::PortSetting{
           config.zookeeper, config.ports.zookeeper, config.ports.zookeeper_tls,
           [&raft, &replica = daemon::Guard::open(context.replica), self = identity.node_id] {

@@ -18,10 +18,8 @@ daemon::ZkAdvertise zookeeper_addresses(const AgentConfig& config, const Identit
 daemon::Advertisement zookeeper_advertisement(const daemon::ZkAdvertise& addresses);
 
 /// The last three arguments outlive the port.
-std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(const AgentConfig& config,
-                                                             const Identity& identity,
-                                                             daemon::AccessContext& context,
-                                                             daemon::LeaderTimers& timers,
-                                                             const daemon::RaftControl& raft);
+std::unique_ptr<daemon::zookeeper::Port> make_zookeeper_port(
+    const AgentConfig& config, const Identity& identity, daemon::AccessContext& context,
+    daemon::LeaderTimers& timers, daemon::LargeReads& large_reads, const daemon::RaftControl& raft);
 
 }  // namespace conclave::cli

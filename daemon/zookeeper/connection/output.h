@@ -1,0 +1,35 @@
+#pragma once
+
+/// The bytes that a connection has yet to send. A large reply is not copied into it, so that the
+/// connections that list the same node can share one.
+
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <string>
+
+namespace conclave::daemon::zookeeper {
+
+using SharedBytes = std::shared_ptr<const std::string>;
+
+class Output {
+ public:
+  /// What is appended to this is sent last.
+  std::string& tail() { return tail_; }
+  void append(SharedBytes bytes);
+  /// Moves the next bytes to `into`, which is empty.
+  void take(std::string& into);
+
+  std::size_t size() const { return shared_size_ + tail_.size(); }
+  bool is_within_reply() const { return taken_ != 0; }
+  /// Shared bytes are divided between those that hold them.
+  std::size_t memory_bytes() const;
+
+ private:
+  std::list<SharedBytes> shared_;
+  std::size_t taken_ = 0;        ///< Of the first.
+  std::size_t shared_size_ = 0;  ///< Without those taken.
+  std::string tail_;
+};
+
+}  // namespace conclave::daemon::zookeeper
