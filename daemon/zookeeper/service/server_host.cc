@@ -215,7 +215,7 @@ void ServerHost::read_large(const Client& /*client*/, LargeRead large) {
        .open = [context = &context_,
                 begin = std::move(large.begin)]() -> std::optional<ReadSnapshot> {
          if (!begin()) return std::nullopt;
-         return whole_state(*context);
+         return Guard::open(context->reader).open_lasting();
        },
        .evaluate =
            [evaluate = std::move(large.evaluate)](const ReadRows& rows, ListOutput&) {
