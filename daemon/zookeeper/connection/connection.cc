@@ -227,6 +227,7 @@ void Connection::advance(Nanos until) {
   if (!pending_.empty() && !is_batch_proposed_) propose_batch();
   if (!on_progress_) return;
   if (is_closed()) return std::exchange(on_progress_, nullptr)();
+  if (output_.size() >= delivered_bytes_max) send_later();
   on_progress_();
 }
 

@@ -68,6 +68,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void take_output(std::string& into);
   /// Asks for a call of `on_progress`, after those of the connections that have new work.
   void send_later();
+  /// Whether such a call is to come. Much output should wait for it.
+  bool waits_to_send() const { return waits_to_send_; }
   /// The session lives on.
   void close();
   bool is_closed() const { return phase_ == Phase::closed; }

@@ -5,7 +5,7 @@
 namespace conclave::daemon::zookeeper {
 namespace {
 
-constexpr std::size_t taken_bytes_max = 64 << 10;
+constexpr std::size_t taken_bytes_max = 32 << 10;
 
 }  // namespace
 

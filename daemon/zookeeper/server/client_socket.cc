@@ -1,5 +1,9 @@
 #include "daemon/zookeeper/server/client_socket.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <utility>
 
 #include "api/zookeeper/subject.h"
@@ -11,6 +15,9 @@ namespace {
 
 /// After so many bytes, the other connections may send.
 constexpr std::size_t burst_bytes_max = 256 << 10;
+/// The kernel would otherwise take megabytes for each client that does not read. No budget counts
+/// them, and when the host's TCP memory runs out, all its connections suffer.
+constexpr int kernel_unsent_bytes_max = 128 << 10;
 
 }  // namespace
 
@@ -33,6 +40,8 @@ auto ClientSocket::resuming(void (ClientSocket::*step)()) {
 }
 
 void ClientSocket::start() {
+  ::setsockopt(transport_.descriptor(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kernel_unsent_bytes_max,
+               sizeof kernel_unsent_bytes_max);
   counted_ = std::make_shared<ClientConnection>(port_.main_.executor(), address(),
                                                 [weak = weak_from_this()] {
                                                   if (const auto self = weak.lock()) self->close();
@@ -105,7 +114,7 @@ void ClientSocket::respond_to_word() {
 
 void ClientSocket::make_progress() {
   if (connection_->is_closed()) return close();
-  if (!awaits_room_) write();
+  if (!awaits_room_ && !connection_->waits_to_send()) write();
   if (is_closed_) return;
   count_holdings(connection_->holdings());
   if (connection_->wants_input()) await_input();
