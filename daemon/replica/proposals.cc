@@ -7,7 +7,7 @@
 #include "api/model/record.h"
 #include "base/core/assert.h"
 #include "base/core/bytes.h"
-#include "daemon/state/command_cost.h"
+#include "daemon/state/cost/command_cost.h"
 
 namespace conclave::daemon {
 namespace {
@@ -17,8 +17,6 @@ constexpr std::uint64_t commands_tag = (4 << 3) | 2;
 
 /// There is room for so many before a batch has to grow.
 constexpr std::size_t usual_batch = 32;
-/// Writing this many bytes to the logs of all servers costs about as much as applying one row.
-constexpr std::uint64_t bytes_per_row = 512;
 
 bool is_renewal(const Command& command) {
   const auto* etcd = body_as<EtcdCommand>(command.body);
@@ -65,7 +63,7 @@ std::vector<Proposal> Proposals::take(std::uint64_t bytes_max, const Matches& is
     if (!taken.empty() && (goes_alone || bytes > bytes_max || rows > entry_rows_max)) break;
     if (first_.empty()) {
       const Proposal& one = taken.emplace_back(queue_.pop());
-      queue_.charge(one.client, one.rows + one.encoded.size() / bytes_per_row);
+      queue_.charge(one.client, one.rows);
     } else {
       taken.push_back(std::move(first_.front()));
       first_.pop_front();

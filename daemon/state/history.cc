@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "daemon/state/backup.h"
-#include "daemon/state/command_cost.h"
 #include "daemon/state/commands.h"
+#include "daemon/state/cost/command_cost.h"
 #include "daemon/state/removal.h"
 #include "daemon/tables/history/retention.h"
 #include "daemon/tables/key.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "daemon/state/check.h"
-#include "daemon/state/command_cost.h"
+#include "daemon/state/cost/command_cost.h"
 #include "daemon/state/history.h"
 #include "daemon/state/kv.h"
 #include "daemon/state/locks/lock.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/core/text.h"
-#include "daemon/state/command_cost.h"
+#include "daemon/state/cost/command_cost.h"
 #include "daemon/state/trimming.h"
 #include "daemon/tables/history/catalog_versions.h"
 #include "daemon/tables/history/legacy_changes.h"

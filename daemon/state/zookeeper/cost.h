@@ -9,13 +9,12 @@
 #include <span>
 
 #include "daemon/command/command.h"
+#include "daemon/state/cost/command_cost.h"
 #include "daemon/store/rows.h"
 #include "daemon/tables/zookeeper/clients.h"
 
 namespace conclave::daemon::zookeeper {
 
-/// A row counts once more for each so many bytes.
-inline constexpr std::size_t bytes_per_row = 1024;
 /// A multi fails with QuotaExceeded once the nodes that it names, and their parents, have so many
 /// bytes of ACLs.
 inline constexpr std::uint64_t multi_acl_bytes_max = 8 << 20;

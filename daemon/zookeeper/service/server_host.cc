@@ -11,6 +11,7 @@
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/contact.h"
 #include "daemon/request/path.h"
+#include "daemon/request/slow_requests.h"
 #include "daemon/request/write.h"
 #include "daemon/tables/row.h"
 #include "daemon/tables/zookeeper/clients.h"
@@ -62,7 +63,10 @@ class RequestAudit final : public Audit {
 Task<void> await_outcome(AccessContext* context, Requester requester, ZkChange change,
                          Host::Done<Outcome> done) {
   Command command{.body = ZkCommand{std::move(change)}};
-  done(co_await commit(context, &requester, std::move(command), {.is_authorized = true}));
+  const Nanos began = context->clock.boot_now();
+  auto outcome = co_await commit(context, &requester, std::move(command), {.is_authorized = true});
+  log_if_slow(requester.flow, "ZooKeeper", "write", context->clock.boot_now() - began);
+  done(std::move(outcome));
 }
 
 Task<void> await_leader_state(AccessContext* context, Requester requester, Host::Done<void> done) {
@@ -209,7 +213,7 @@ std::size_t ServerHost::list_bytes_max() const {
   return std::max(list_bytes_min, static_cast<std::size_t>(MemoryBudget::of_process().bytes()));
 }
 
-void ServerHost::read_large(const Client& /*client*/, LargeRead large) {
+void ServerHost::read_large(const Client& client, LargeRead large) {
   large_reads_.submit(
       {.home = context_.loop,
        .open = [context = &context_,
@@ -222,8 +226,13 @@ void ServerHost::read_large(const Client& /*client*/, LargeRead large) {
              evaluate(rows);
              return Evaluation{};
            },
-       .done = [done = std::move(large.done)](const Evaluation& result) { done(!result.error); },
-       .abandoned = std::make_shared<std::atomic<bool>>(false)});
+       .done =
+           [done = std::move(large.done), flow = client.flow, clock = &context_.clock,
+            began = now()](const Evaluation& result) {
+             log_if_slow(flow, "ZooKeeper", "large read", clock->boot_now() - began);
+             done(!result.error);
+           },
+       .flow = client.flow});
 }
 
 }  // namespace conclave::daemon::zookeeper

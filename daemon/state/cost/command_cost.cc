@@ -1,4 +1,4 @@
-#include "daemon/state/command_cost.h"
+#include "daemon/state/cost/command_cost.h"
 
 #include <algorithm>
 #include <set>
@@ -8,6 +8,7 @@
 
 #include "base/core/text.h"
 #include "daemon/state/etcd/compares.h"
+#include "daemon/state/zookeeper/cost.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/etcd/versions.h"
 #include "daemon/tables/federation.h"
@@ -325,7 +326,7 @@ class Estimate {
     std::visit([this](const auto& change) { of(change); }, command.change);
   }
 
-  void of(const ZkCommand&) { add_fields(object_rows); }
+  void of(const ZkCommand& command) { add(zookeeper::expected_rows(command, rows_)); }
 
   // --- the cluster
 
