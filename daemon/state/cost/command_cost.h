@@ -14,7 +14,8 @@ namespace conclave::daemon {
 /// The estimated rows of one log entry, unless it has a single command.
 inline constexpr std::uint64_t entry_rows_max = 2 * command_rows_max;
 
-/// A row counts once more for each of these many bytes.
+/// A row counts once more for each of these many bytes. From bounded_steps_level on this also
+/// decides where a step ends, so it must not change.
 inline constexpr std::uint64_t bytes_per_row = 1024;
 
 /// At least the rows that the command writes in this state, plus an eighth of those that it reads.
