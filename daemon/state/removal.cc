@@ -1,5 +1,6 @@
 #include "daemon/state/removal.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -177,14 +178,39 @@ void remove_service(Step& step, Removal removal) {
   if (!checks.has_newer) erase_service(step, removal.name, *service);
 }
 
+/// Whether all checks of the instance are newer than the removal, so that remove_service() does
+/// nothing. An instance without checks is not kept.
+bool is_kept_by_checks(const Step& step, const Removal& removal, const std::string& service_id) {
+  bool is_kept = false;
+  visit_service_checks(step.rows(), removal.name, service_id, [&](const api::HealthCheck& check) {
+    is_kept = check.modify_index > removal.begun;
+    return is_kept;
+  });
+  return is_kept;
+}
+
+/// The next services of a node to remove. Unless there are none, at least one makes progress.
+Dependents services_to_remove(const Step& step, const Removal& removal) {
+  const auto is_kept = [&](const std::string& id) { return is_kept_by_checks(step, removal, id); };
+  const auto list = [&](bool skips_kept) {
+    Dependents services{removal.begun};
+    visit_node_services(step.rows(), removal.name, [&](const api::NodeService& service) {
+      if (skips_kept && is_kept(service.id)) return services.has_newer = true;
+      return services.note(service.id, service.modify_index);
+    });
+    return services;
+  };
+  // Earlier releases skip none, and a job's row must be the same on all servers.
+  Dependents services = list(false);
+  if (!services.ids.empty() && std::ranges::all_of(services.ids, is_kept)) return list(true);
+  return services;
+}
+
 /// Services first, then checks, then sessions, then the node, unless something newer is on it.
 void remove_node(Step& step, Removal removal) {
   const auto node = find_node(step.rows(), removal.name);
   if (!node) return;
-  Dependents services{removal.begun};
-  visit_node_services(step.rows(), removal.name, [&](const api::NodeService& service) {
-    return services.note(service.id, service.modify_index);
-  });
+  Dependents services = services_to_remove(step, removal);
   if (!services.ids.empty()) {
     return remove_first(step, std::move(removal), RemovalKind::service, std::move(services.ids));
   }

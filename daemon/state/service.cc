@@ -30,6 +30,22 @@ void leave_name(Step& step, const std::string& node, const api::NodeService& ser
 /// A check with its change and its indexes takes about as long as this many services of a node.
 constexpr std::size_t dependent_rows_per_check = 8;
 
+/// Whether a job is removing the instance of `work`, or its node.
+bool is_being_removed(const ReadRows& rows, const Removal& work) {
+  const auto removes_it = [&](const Removal& removal) {
+    const bool is_of_instance =
+        removal.kind == RemovalKind::service && removal.second == work.second;
+    return (is_of_instance || removal.kind == RemovalKind::node) &&
+           equal_ignoring_case(removal.name, work.name);
+  };
+  bool is_found = false;
+  visit_rows<JobRow>(rows, table_key(Table::jobs), [&](const JobRow& job) {
+    is_found = std::ranges::any_of(job.removals, removes_it);
+    return !is_found;
+  });
+  return is_found;
+}
+
 }  // namespace
 
 void bump_or_end_service(Step& step, const std::string& service) {
@@ -46,6 +62,9 @@ void bump_or_end_service(Step& step, const std::string& service) {
 }
 
 void update_checks(Step& step, Removal work) {
+  // The removal would take the rewritten checks for a client's later writes, and keep them.
+  if (!work.cursor.empty() && is_being_removed(step.rows(), work))
+    return step.defer(std::move(work));
   const std::string all = name_key(Table::checks_by_service, work.name, work.second);
   const std::string from = std::max(all, std::exchange(work.cursor, {}));
   const std::size_t service_bytes =

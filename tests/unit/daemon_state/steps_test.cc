@@ -255,6 +255,38 @@ TEST_F(Steps, checks_follow_the_renaming_of_their_instance_while_some_are_remove
   expect_consistent(rows);
 }
 
+TEST_F(Steps, an_instance_is_removed_whole_while_its_checks_follow_its_renaming) {
+  raise_level();
+  node("n");
+  service("n", "old", "id");
+  for (std::size_t i = 0; i < 1500; ++i) check("n", numbered("c", i), "passing", "id");
+  std::uint64_t renaming = service("n", "new", "id").job;
+  std::uint64_t removing = run(Deregister{.node = "n", .service_id = "id"}).job;
+  ASSERT_NE(removing, 0U);
+  for (int steps = 0; steps < 100 && (renaming != 0 || removing != 0); ++steps) {
+    for (std::uint64_t* job : {&renaming, &removing}) {
+      if (*job != 0) *job = run(ContinueJob{*job}).job;
+    }
+  }
+  EXPECT_TRUE(open_jobs(rows).empty());
+  EXPECT_TRUE(rows_of(rows, Table::services).empty());
+  expect_consistent(rows);
+}
+
+TEST_F(Steps, the_removal_of_a_node_ends_if_a_check_of_a_service_changes_meanwhile) {
+  node("n");
+  for (std::size_t i = 0; i < 1500; ++i) service("n", "web", numbered("s", i));
+  service("n", "web", "z");
+  check("n", "c", "passing", "z");
+  const Outcome first = run(Deregister{.node = "n"});
+  ASSERT_NE(first.job, 0U);
+  check("n", "c", "critical", "z");
+  finish(first);
+  EXPECT_EQ(rows_of(rows, Table::services).size(), 1U);
+  EXPECT_EQ(find_check(rows, "n", "c")->status, "critical");
+  expect_consistent(rows);
+}
+
 TEST_F(Steps, removals_of_large_values_are_complete_and_a_transaction_still_takes_them) {
   raise_level();
   node("n");
