@@ -87,6 +87,8 @@ class ClientConnections final : public boost::asio::execution_context::service {
     const Nanos now = system_clock().boot_now();
     MemoryPressure pressure{.budget = budget.bytes(), .held = budget.held.value()};
     for (const auto& account : ClientAccounts::of_process().all()) {
+      // The responses that wait for an agent's clients have no connection that could be closed.
+      if (account->connections.value() == 0) continue;
       pressure.largest_client_bytes =
           std::max(pressure.largest_client_bytes, account->unsent_bytes.value());
     }
