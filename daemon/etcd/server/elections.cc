@@ -131,8 +131,11 @@ Task<GrpcResult<CampaignResponse>> take_turn(Call* call, CampaignRequest request
   call->client.requester.cancellation = {};
   const auto own = co_await enter_queue(call, std::move(request), !is_lock);
   if (!own) co_return passed_on(own.error());
-  const auto header = co_await await_turn(
+  auto header = co_await await_turn(
       call, &*own, is_lock ? "mutex: session is expired" : "election: session is expired");
+  // The client may have given up while the last read waited for its turn.
+  const auto reason = call->interruption();
+  if (header && reason && reason->code != GrpcCode::unavailable) header = std::unexpected(*reason);
   if (header) co_return CampaignResponse{*header, *own};
   // A client whose server stops keeps its place, and asks another one.
   if (!call->grpc.exchange().is_stopping && header.error().code != GrpcCode::unavailable) {

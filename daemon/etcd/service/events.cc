@@ -41,13 +41,12 @@ Task<GrpcResult<Events>> read_events(Keyspace* keyspace, const Client* client,
   if (!authorize_now(*keyspace, *client, may_read))
     co_return api::fail_call(GrpcCode::unavailable, "the permissions of this watch have changed");
   EventBatch batch;
-  auto response = co_await render(
-      keyspace, client,
-      [&](const ReadRows& rows, ResponseWriter& writer) {
-        batch = write_events(rows, query, writer);
-        return EtcdError::none;
-      },
-      true);
+  auto response = co_await render(keyspace, client,
+                                  [&](const ReadRows& rows, ResponseWriter& writer) {
+                                    batch = write_events(rows, query, writer);
+                                    return EtcdError::none;
+                                  },
+                                  {.is_owed = true});
   if (!response) co_return std::unexpected(response.error());
   advance_subscription(keyspace->feed, *subscription, batch.next, target);
   co_return Events{batch, std::move(*response)};

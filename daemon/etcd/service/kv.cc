@@ -55,6 +55,12 @@ void remember_count(Keyspace& keyspace, const RangeRequest& range, std::int64_t 
   if (counts.size() > remaining_counts_max) counts.erase(counts.oldest());
 }
 
+auto need_of(const RangeRequest& range) {
+  return [&range](const Permissions& permissions, const ReadRows&) {
+    return permissions.covers(PermissionType::read, interval_of(range));
+  };
+}
+
 Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
                                      const RangeRequest* range) {
   if (const EtcdError fault = check_range(*range); fault != EtcdError::none)
@@ -64,9 +70,7 @@ Task<GrpcResult<void>> prepare_range(Keyspace* keyspace, const Client* client,
       co_return ready;
   }
   CONCLAVE_CO_TRY(check_complete(*keyspace));
-  const auto may_read = [range](const Permissions& permissions, const ReadRows&) {
-    return permissions.covers(PermissionType::read, interval_of(*range));
-  };
+  const auto may_read = need_of(*range);
   if (authorize_now(*keyspace, *client, may_read)) co_return GrpcResult<void>();
   CONCLAVE_CO_TRY(co_await authorize(keyspace, client, may_read));
   co_return GrpcResult<void>();
@@ -77,19 +81,19 @@ Task<GrpcResult<ListBody>> read_only_txn(Keyspace* keyspace, const Client* clien
   if (client->requester.audit != nullptr) client->requester.audit->is_decision = false;
   CONCLAVE_CO_TRY(co_await await_readable(keyspace, client, is_serializable(request)));
   CONCLAVE_CO_TRY(check_complete(*keyspace));
-  const auto caller = co_await authorize(keyspace, client,
-                                         [&](const Permissions& permissions, const ReadRows& rows) {
-                                           return permissions.covers(rows, request);
-                                         });
-  if (!caller) co_return std::unexpected(caller.error());
-  co_return co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+  const auto may_run = [&](const Permissions& permissions, const ReadRows& rows) {
+    return permissions.covers(rows, request);
+  };
+  CONCLAVE_CO_TRY(co_await authorize(keyspace, client, may_run));
+  const auto write = [&](const ReadRows& rows, ResponseWriter& writer) {
     const Summary summary = read_summary(rows);
     const Checked<std::string> branches = plan_txn(rows, summary, request);
     if (!branches) return branches.error();
     return write_txn(rows,
                      {request, false, {.revision = summary.revision, .branches = *branches}, false},
                      writer);
-  });
+  };
+  co_return co_await render(keyspace, client, write, {.need = Need(may_run)});
 }
 
 Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, TxnRequest request,
@@ -109,7 +113,7 @@ Task<GrpcResult<ListBody>> run_txn(Keyspace* keyspace, const Client* client, Txn
   const auto write = [&](const ReadRows& rows, ResponseWriter& writer) {
     return write_txn(rows, ran, writer);
   };
-  auto body = co_await render(keyspace, client, write, true);
+  auto body = co_await render(keyspace, client, write, {.is_owed = true});
   // Clients repeat a call that fails as UNAVAILABLE.
   if (!body && body.error().code == GrpcCode::unavailable && outcome.done) {
     co_return api::fail_call(GrpcCode::unknown,
@@ -171,7 +175,7 @@ Task<GrpcResult<ListBody>> range(Keyspace* keyspace, const Client* client, Range
   const std::optional<std::int64_t> count = known_count(*keyspace, request);
   RangePage page;
   std::int64_t revision = 0;
-  auto body = co_await render(keyspace, client, [&](const ReadRows& rows, ResponseWriter& writer) {
+  const auto write = [&](const ReadRows& rows, ResponseWriter& writer) {
     const Summary summary = read_summary(rows);
     const Checked<Place> at = place_of_revision(summary, request.revision);
     if (!at) return at.error();
@@ -181,7 +185,9 @@ Task<GrpcResult<ListBody>> range(Keyspace* keyspace, const Client* client, Range
                                .more = page.totals.more,
                                .count = page.totals.count});
     return EtcdError::none;
-  });
+  };
+  const auto may_read = need_of(request);
+  auto body = co_await render(keyspace, client, write, {.need = Need(may_read)});
   if (body) remember_count(*keyspace, request, revision, page);
   co_return body;
 }

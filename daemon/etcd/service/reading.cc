@@ -101,12 +101,16 @@ GrpcResult<void> check_complete(const Keyspace& keyspace) {
 }
 
 Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write,
-                                  bool is_owed) {
+                                  RenderOptions options) {
   if (!try_step(*keyspace, *client)) {
     co_await await_step(keyspace, client);
     // The audit entry of a committed write must show that it succeeded.
     const api::AuditEntry* const audit = client->requester.audit;
     if (audit == nullptr || !audit->is_decision) CONCLAVE_CO_TRY(check_wanted(*keyspace, *client));
+    if (options.need) {
+      CONCLAVE_CO_TRY(co_await authorize(keyspace, client, *options.need));
+      CONCLAVE_CO_TRY(check_complete(*keyspace));
+    }
   }
   {
     const ReadSnapshot snapshot = whole_state(keyspace->context);
@@ -118,7 +122,7 @@ Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Rend
       co_return *output.finish();
     }
   }
-  co_return co_await render_large(keyspace, client, write, is_owed);
+  co_return co_await render_large(keyspace, client, write, options.is_owed);
 }
 
 }  // namespace conclave::daemon::etcd

@@ -4,7 +4,9 @@
 /// size.
 
 #include <cstdint>
+#include <optional>
 
+#include "daemon/etcd/service/authorization.h"
 #include "daemon/etcd/service/keyspace.h"
 #include "daemon/etcd/service/response_writer.h"
 #include "daemon/replica/readiness.h"
@@ -31,9 +33,13 @@ GrpcResult<void> check_complete(const Keyspace& keyspace);
 /// Writes the fields of a response. It is called on the loop, and if it reads too much there, again
 /// on the thread for large reads. It must not use the Keyspace.
 using Render = FunctionRef<EtcdError(const ReadRows& rows, ResponseWriter& writer)>;
-/// Waits for a step (pacing.h). Checks no permission. Await it at once, because `write` is
-/// borrowed. `is_owed`: see LargeReads::Job.
+struct RenderOptions {
+  bool is_owed = false;  ///< See LargeReads::Job.
+  /// What the caller has authorized. A wait may be long, so this is checked again after it.
+  std::optional<Need> need = std::nullopt;
+};
+/// Waits for a step (pacing.h). Await it at once, because `write` and the need are borrowed.
 Task<GrpcResult<ListBody>> render(Keyspace* keyspace, const Client* client, Render write,
-                                  bool is_owed = false);
+                                  RenderOptions options = {});
 
 }  // namespace conclave::daemon::etcd

@@ -62,6 +62,32 @@ class OneServer(unittest.TestCase):
             ended += head[3] == HEADERS and head[4] & END_STREAM
         self.assertGreater(received, count * size)
 
+    def test_reads_that_have_waited_need_the_permission_of_that_time(self):
+        count, size = 100, 900_000
+        self.etcd.put("big", "v" * size)
+        host, port = self.server.etcd_address.split(":")
+        link = self.enterContext(socket.create_connection((host, int(port)), DEADLINE_S))
+        link.sendall(burst("Range", {"key": "big"}, count))
+        self.etcd.add_user("root", "secret", "root")
+        self.etcd.call("AuthEnable")
+        source, received, ended = self.enterContext(link.makefile("rb")), 0, 0
+        while ended < count:
+            head = source.read(9)
+            payload = source.read(int.from_bytes(head[:3], "big"))
+            received += len(payload) if head[3] == DATA else 0
+            ended += head[3] == HEADERS and head[4] & END_STREAM
+        self.assertLess(received, count * size / 2)
+
+    def test_a_server_stops_cleanly_while_the_calls_of_a_limited_client_wait(self):
+        self.etcd.fill("k/", 1000)
+        limited = self.server.put("/v1/operator/clients/limit?client=127.0.0.1&cpu=0.001")
+        self.assertEqual(limited.status, 200)
+        host, port = self.server.etcd_address.split(":")
+        link = self.enterContext(socket.create_connection((host, int(port)), DEADLINE_S))
+        link.sendall(burst("Range", prefix("k/"), 200))
+        self.assertTrue(link.recv(9))
+        self.assertGreaterEqual(self.server.stop(), 0)  # A signal gives a negative code.
+
     def test_more_large_writes_at_once_than_a_connection_has_room_for_all_succeed(self):
         put = self.etcd.stub("Put", "unary_unary")
         calls = [put.future({"key": "big", "value": "v" * 1_000_000}, DEADLINE_S)
