@@ -26,7 +26,8 @@ struct SpoolState {
   void count(const ClientAccount* client, std::int64_t bytes) {
     const std::lock_guard lock(mutex);
     total_bytes += bytes;
-    if ((client_bytes[client] += bytes) == 0) client_bytes.erase(client);
+    const auto of_client = client_bytes[client] += bytes;
+    if (of_client == 0) client_bytes.erase(client);
   }
   /// How much more the disk can take.
   std::uint64_t disk_room() const {

@@ -179,6 +179,7 @@ void ClientConnection::detach() {
   all_ = nullptr;
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): only growth can throw
 HeldMemory& HeldMemory::operator=(HeldMemory&& other) noexcept {
   set(0);
   connection_ = std::move(other.connection_);

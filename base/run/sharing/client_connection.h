@@ -36,7 +36,7 @@ class ClientConnection : public boost::intrusive::list_base_hook<
   /// Create it with make_shared. `client`: the peer's address. `close` must close the connection
   /// and call detach(); it runs in a handler of its own, never inside a call of this class.
   ClientConnection(const Executor& loop, std::string_view client, std::function<void()> close);
-  ~ClientConnection() { detach(); }
+  ~ClientConnection() { detach(); }  // NOLINT(bugprone-exception-escape): only growth can throw
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
 
@@ -78,7 +78,7 @@ class HeldMemory {
   }
   HeldMemory(HeldMemory&& other) noexcept = default;
   HeldMemory& operator=(HeldMemory&& other) noexcept;
-  ~HeldMemory() { set(0); }
+  ~HeldMemory() { set(0); }  // NOLINT(bugprone-exception-escape): only growth can throw
 
   void set(std::size_t bytes);
 

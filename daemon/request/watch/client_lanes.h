@@ -38,7 +38,9 @@ class ClientLanes : public std::enable_shared_from_this<Owner> {
     bool is_queued = false;  ///< It waits in the Scheduler.
   };
 
- protected:
+ private:
+  friend Owner;
+
   explicit ClientLanes(Loop& loop) : loop_(loop), scheduler_(Scheduler::of(loop.executor())) {}
 
   /// Vital flows share the lane of the server's own work, which waits for no client's limit.
@@ -61,7 +63,6 @@ class ClientLanes : public std::enable_shared_from_this<Owner> {
     if (!std::exchange(is_scheduled_, true)) loop_.at_end_of_iteration(next_pass());
   }
 
- private:
   std::function<void()> next_pass() {
     return [weak = this->weak_from_this()] {
       if (const auto self = weak.lock()) self->serve_due();

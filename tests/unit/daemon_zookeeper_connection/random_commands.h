@@ -44,7 +44,8 @@ class RandomCommands {
     ZkWrites batch{session.id, session.connection, session.next_number};
     for (std::uint64_t parent = 0; parent < parents; ++parent) {
       if (!find_node_at(rows, locator_of(parent_path(parent))))
-        batch.writes.push_back({{create_op(parent_path(parent), parent % 2 * 4, any_acl(2))}});
+        batch.writes.push_back(
+            {{create_op(parent_path(parent), parent % 2 == 0 ? 0 : 4, any_acl(2))}});
     }
     const std::uint64_t count = rng_.chance(1, 4) ? 600 : rng_.between(1, 20);
     if (rng_.chance(1, 2)) {
