@@ -137,8 +137,8 @@ def unread_lists(address, scaled, seconds):
     return f"{scaled(20) * 200} lists"
 
 
-def fill_zookeeper(client, parent, count, flags=wire.PERSISTENT):
-    for first in range(0, count, 500):
+def fill_zookeeper(client, parent, count, flags=wire.PERSISTENT, start=0):
+    for first in range(start, start + count, 500):
         client.multi(*[wire.create(f"{parent}/task-{number:010}", b"", flags)
                        for number in range(first, first + 500)])
 
@@ -158,9 +158,14 @@ def session_ends(address, scaled, seconds):
     client = ZooKeeper(address, source=SOURCE)
     hosts = [(wire.READ, "ip", f"127.1.{number // 250}.{number % 250}") for number in range(300)]
     client.create("/careless-workers", acl=wire.OPEN + hosts)
-    fill_zookeeper(client, "/careless-workers", scaled(50_000), wire.EPHEMERAL)
+    starts = range(0, scaled(50_000), 50_000)  # A session may own no more nodes.
+    sessions = [ZooKeeper(address, source=SOURCE) for _ in starts]
+    for session, start in zip(sessions, starts, strict=True):
+        count = min(scaled(50_000) - start, 50_000)
+        fill_zookeeper(session, "/careless-workers", count, wire.EPHEMERAL, start)
     yield
-    client.send(wire.close_session())
+    for session in sessions:
+        session.send(wire.close_session())
     time.sleep(seconds)
     return f"{scaled(50_000)} nodes"
 

@@ -138,7 +138,7 @@ def measure(ensemble, name, protocol, scale, seconds):
         quiet.begin_writes()
         if "consul" in addresses:
             quiet.measure_stalls(addresses["consul"], leader.pid)
-        result["its_requests"] = careless.communicate("\n")[0].strip() if is_ready else "no data"
+        result["its_requests"] = careless.communicate("\n")[0].strip() if is_ready else ""
         time.sleep(0.5)
         result |= {"p99_s": quiet.p99_s(), "stall_s": quiet.stall_s}
         time.sleep(AFTERMATH_S)
@@ -158,6 +158,8 @@ def is_harmless(result):
 def print_row(result):
     stall = "" if result["stall_s"] is None else f"{result['stall_s'] * 1000:.0f} ms"
     verdict = "HARMED" if not is_harmless(result) else ""
+    if not verdict and not result["its_requests"]:
+        verdict = "NOT RUN"  # The careless client has failed.
     if result["system"] == "conclave" and not verdict:
         is_met = result["p99_s"] <= P99_AIM_S and (result["stall_s"] or 0) <= STALL_AIM_S
         verdict = "aims met" if is_met else "aim MISSED"
@@ -204,5 +206,8 @@ def run(arguments):
         compare_throughput(arguments, binary)
     arguments.json.write_text(json.dumps(results, indent=1) + "\n")
     say(f"all figures: {arguments.json}")
-    if not all(is_harmless(result) for result in results if result["system"] == "conclave"):
+    ours = [result for result in results if result["system"] == "conclave"]
+    if not all(is_harmless(result) for result in ours):
         sys.exit("scripts/bench: a careless client has harmed the quiet one")
+    if not all(result["its_requests"] for result in ours):
+        sys.exit("scripts/bench: a careless client could not run")
