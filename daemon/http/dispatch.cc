@@ -83,7 +83,7 @@ Result<void> check_whole(Permission permission, ServerContext& context,
   return check_permission(context, requester, need->resource, need->level);
 }
 
-/// Takes the body of somebody who may not send it, and keeps nothing.
+/// Discards the body of a client that has no permission to send it.
 class NoUpload final : public api::BodySink {
  public:
   void take(std::string_view) override {}
