@@ -1,5 +1,6 @@
 #include "daemon/replica/client_share.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 
@@ -12,6 +13,9 @@ namespace {
 
 constexpr Nanos slow_command = std::chrono::milliseconds(100);
 constexpr Nanos warning_interval = std::chrono::seconds(10);
+/// Every server writes a command to its log before it applies it. At this cost an entry has about
+/// 1 MiB, so a small write waits for the disk behind only two such entries.
+constexpr std::uint64_t logged_bytes_per_row = 128;
 
 /// Opens its snapshot when the first row is read.
 class LazyRows final : public ReadRows {
@@ -46,7 +50,8 @@ std::string_view client_of(const Command& command) {
 }
 
 void estimate_share(Proposal& proposal, Store& store) {
-  proposal.rows = expected_rows(proposal.command, LazyRows(store));
+  proposal.rows = std::max<std::uint64_t>(expected_rows(proposal.command, LazyRows(store)),
+                                          proposal.encoded.size() / logged_bytes_per_row);
   if (proposal.place) {
     // An agent has a share of its own, so that the clients on its host cannot delay its checks.
     proposal.client = "agent " + proposal.place->node_id;

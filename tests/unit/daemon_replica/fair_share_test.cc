@@ -1,6 +1,7 @@
 /// Clients share the log by cost, and neither an entry nor a backlog takes a long turn to apply.
 
 #include "base/run/sharing/client_account.h"
+#include "daemon/replica/client_share.h"
 #include "daemon/state/cost/command_cost.h"
 #include "tests/unit/daemon_replica/fixture.h"
 
@@ -72,6 +73,19 @@ TEST_F(FairShare, refuses_only_the_client_that_fills_the_queue) {
   EXPECT_TRUE(served->value().has_value());
   EXPECT_EQ(careless.account->writes.value(), 30);
   EXPECT_GT(quiet.account->written_bytes.value(), 0);
+}
+
+TEST_F(FairShare, counts_the_bytes_that_a_command_adds_to_the_log) {
+  start_leading();
+  Proposals proposals;
+  for (int i = 0; i < 10; ++i) {
+    Proposal large = of("H", 0);
+    large.command = set_key("k", std::string(300'000, 'x'));
+    large.encoded = api::encode_record(large.command);
+    estimate_share(large, store);
+    proposals.push(std::move(large));
+  }
+  EXPECT_EQ(proposals.take(64 << 20).size(), 3U);
 }
 
 /// Lets each written row take a millisecond.
