@@ -175,21 +175,6 @@ Task<api::Response> catch_up_and_handle(const Endpoint* endpoint, ServerContext*
                                       std::move(rest));
 }
 
-Task<api::Response> handle_in_turn(const Endpoint* endpoint, ServerContext* context,
-                                   Requester requester, api::Request request, std::string rest) {
-  const auto handle =
-      would_deny(*endpoint, *context, requester) ? catch_up_and_handle : check_and_handle;
-  return handle(endpoint, context, std::move(requester), std::move(request), std::move(rest));
-}
-
-Task<api::Response> wait_and_handle(const Endpoint* endpoint, ServerContext* context,
-                                    Requester requester, api::Request request, std::string rest) {
-  const auto turn = co_await await_turn(context, &requester);
-  if (!turn) co_return api::error_response(turn.error());
-  co_return co_await handle_in_turn(endpoint, context, std::move(requester), std::move(request),
-                                    std::move(rest));
-}
-
 /// Blocking queries, waits for a lock or a task, and snapshots take long by their nature.
 bool is_meant_to_wait(const Endpoint& endpoint, const api::Request& request) {
   return request.has_parameter("index") || request.has_parameter("wait") ||
@@ -203,7 +188,12 @@ Task<api::Response> handle_and_time(const Endpoint* endpoint, ServerContext* con
   const std::string method = request.method_text;
   const bool is_timed = !is_meant_to_wait(*endpoint, request);
   const Nanos began = context->clock.boot_now();
-  const auto handle = try_turn(*context, requester) ? handle_in_turn : wait_and_handle;
+  if (!try_turn(*context, requester)) {
+    const auto turn = co_await await_turn(context, &requester);
+    if (!turn) co_return api::error_response(turn.error());
+  }
+  const auto handle =
+      would_deny(*endpoint, *context, requester) ? catch_up_and_handle : check_and_handle;
   api::Response response =
       co_await handle(endpoint, context, std::move(requester), std::move(request), std::move(rest));
   if (is_timed) log_if_slow(flow, method, endpoint->path, context->clock.boot_now() - began);

@@ -79,11 +79,14 @@ void Scheduler::close_turn_at(Nanos now) {
   if (queue_.has_next()) queue_.charge(current_, static_cast<std::uint64_t>(spent.count()));
   current_ = nullptr;
   in_turn = nullptr;
+  begin_slice_soon();
 }
 
-/// Asio polls the sockets and timers before it runs a handler that is posted now.
+/// Asio polls the sockets and timers before it runs a handler that is posted now. The next slice is
+/// asked for before this one is used up, so that a loop that polls often enough queues nothing.
 void Scheduler::begin_slice_soon() {
-  if (is_serving_queue_ || !queue_.has_next() || std::exchange(is_slice_due_, true)) return;
+  const bool is_needed = queue_.has_next() || used_ >= slice / 4;
+  if (is_serving_queue_ || !is_needed || std::exchange(is_slice_due_, true)) return;
   boost::asio::post(loop_, [this] { run_slice(); });
 }
 

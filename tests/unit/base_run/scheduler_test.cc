@@ -38,12 +38,13 @@ class Scheduling : public testing::Test {
 
 TEST_F(Scheduling, queues_nothing_while_the_loop_keeps_up) {
   const Flow flow = client();
-  for (int i = 0; i < 10; ++i) {
-    request(flow, 100us, 'a');
-    run_until(story.size() + 1);
-    EXPECT_EQ(scheduler.queued(), 0U);
+  for (int i = 0; i < 1000; ++i) {
+    ASSERT_TRUE(scheduler.try_turn(flow)) << i;
+    clock.now += 100us;
+    Scheduler::end_turn();
+    if (i % 10 == 9) loop.run_ready();
   }
-  EXPECT_EQ(flow.account->cpu_time(), 1ms);
+  EXPECT_EQ(flow.account->cpu_time(), 100ms);
 }
 
 TEST_F(Scheduling, runs_other_handlers_after_each_slice) {
