@@ -1,6 +1,7 @@
 #include "base/net/acceptor.h"
 
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -51,13 +52,29 @@ Task<void> Acceptor::run(std::shared_ptr<Socket> socket) {
   }
 }
 
+/// The kernel hands out the lowest free number, so a high one shows that all below it are in use.
+Descriptor Acceptor::accept_one(int listening, sockaddr_storage& peer) {
+  const auto is_reserved = [this](const Descriptor& one) {
+    rlimit files{};
+    ::getrlimit(RLIMIT_NOFILE, &files);
+    const std::uint64_t reserve = reserved_descriptors(files.rlim_cur) / (is_for_nodes_ ? 2 : 1);
+    return !one || static_cast<std::uint64_t>(one.get()) >= files.rlim_cur - reserve;
+  };
+  if (is_near_limit_ && is_reserved(Descriptor(::fcntl(listening, F_DUPFD_CLOEXEC, 0)))) {
+    errno = EMFILE;
+    return {};
+  }
+  socklen_t size = sizeof peer;
+  Descriptor accepted(::accept4(listening, reinterpret_cast<sockaddr*>(&peer), &size,
+                                SOCK_CLOEXEC | SOCK_NONBLOCK));
+  if (accepted) is_near_limit_ = is_reserved(accepted);
+  return accepted;
+}
+
 bool Acceptor::accept_burst(Socket& socket) {
   for (int i = 0; i < burst_max && !is_stopped_; ++i) {
     sockaddr_storage peer{};
-    socklen_t size = sizeof peer;
-    Descriptor accepted(::accept4(socket.listening.native_handle(),
-                                  reinterpret_cast<sockaddr*>(&peer), &size,
-                                  SOCK_CLOEXEC | SOCK_NONBLOCK));
+    Descriptor accepted = accept_one(socket.listening.native_handle(), peer);
     if (accepted) {
       socket.handler(std::move(accepted), peer);
       continue;

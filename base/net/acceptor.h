@@ -6,7 +6,11 @@
 /// - A connection that failed while it was in the backlog is skipped.
 /// - After any other error, such as a lack of descriptors, the socket pauses for 100 ms and clients
 ///   wait in its backlog. Each socket logs the same error at most once a minute.
+/// - Connections never get the process's last descriptors, because a server that cannot open its
+///   next log segment or checkpoint must exit. Clients' ports pause before the nodes' ports do.
 
+#include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -26,6 +30,10 @@ class Acceptor {
   using Handler = std::function<void(Descriptor socket, const sockaddr_storage& peer)>;
 
   static constexpr int burst_max = 64;
+  /// A port leaves so many descriptors free, or half as many if it is for nodes.
+  static constexpr std::uint64_t reserved_descriptors(std::uint64_t limit) {
+    return std::min<std::uint64_t>(limit / 4, 512);
+  }
 
   /// `component` names the port in the log. `errors`, if given, counts the pauses.
   Acceptor(Loop& loop, const char* component, Counter* errors = nullptr)
@@ -34,6 +42,7 @@ class Acceptor {
   Acceptor(const Acceptor&) = delete;
   Acceptor& operator=(const Acceptor&) = delete;
 
+  void set_for_nodes() { is_for_nodes_ = true; }
   /// Takes ownership of a socket from base/net/listen.h. After stop(), it only closes the socket.
   void serve(int listening_descriptor, Handler handler);
   /// Accepts one burst from each socket now, for a port that serves those clients before it stops.
@@ -48,11 +57,15 @@ class Acceptor {
   Task<void> run(std::shared_ptr<Socket> socket);
   /// Returns false if the socket must pause.
   bool accept_burst(Socket& socket);
+  /// Like accept4(), but fails with EMFILE if only the reserve is left.
+  Descriptor accept_one(int listening, sockaddr_storage& peer);
 
   Loop& loop_;
   const char* const component_;
   Counter* const errors_;
   std::vector<std::shared_ptr<Socket>> sockets_;
+  bool is_for_nodes_ = false;
+  bool is_near_limit_ = false;
   bool is_stopped_ = false;
 };
 

@@ -33,7 +33,9 @@ struct Listener::State : std::enable_shared_from_this<State> {
         accepted(metrics.counter("consul.rpc.accept_conn", "Connections accepted from nodes")),
         refused(
             metrics.counter("consul.rpc.refused_conn", "Connections from nodes that were refused")),
-        open(metrics.gauge("consul.rpc.open_conn", "Open connections from nodes")) {}
+        open(metrics.gauge("consul.rpc.open_conn", "Open connections from nodes")) {
+    acceptor.set_for_nodes();
+  }
 
   Loop& loop;
   const ListenerLimits limits;

@@ -116,6 +116,27 @@ TEST_F(Accepting, without_descriptors_it_pauses_logs_once_and_loses_no_client) {
   EXPECT_TRUE(run_until([&] { return accepted.size() == 2; }));
 }
 
+TEST_F(Accepting, it_leaves_descriptors_for_the_files_of_the_process) {
+  // UBSan needs a pipe when it first checks a type; the reserve has room for that.
+  constexpr int waiting = 60;
+  connect(waiting);
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit tight{.rlim_cur = static_cast<rlim_t>(clients.back().get() + waiting),
+                     .rlim_max = before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &tight), 0);
+  const bool has_paused = run_until([&] { return errors.value() >= 2; });
+  std::vector<Descriptor> files;
+  while (files.emplace_back(::open("/dev/null", O_RDONLY | O_CLOEXEC))) {
+  }
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+
+  EXPECT_TRUE(has_paused);
+  EXPECT_FALSE(accepted.empty());
+  EXPECT_GE(files.size(), Acceptor::reserved_descriptors(tight.rlim_cur));
+  EXPECT_TRUE(run_until([&] { return accepted.size() == clients.size(); }));
+}
+
 TEST_F(Accepting, a_broken_socket_pauses_and_its_task_ends_after_the_acceptor) {
   const int broken = listen_on("127.0.0.1", 0, "ports.server").value();
   const auto held_by_task = std::make_shared<int>();
