@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "base/run/clock.h"
 #include "base/run/metric_families.h"
 #include "base/run/sleep.h"
+#include "daemon/state/zookeeper/batch_outcome.h"
 
 namespace conclave::daemon {
 namespace {
@@ -100,44 +102,74 @@ void KeyQuotas::add_growth(const ReadRows& rows, const KeyWrite& write, std::str
   }
 }
 
-Result<void> KeyQuotas::admit(const ReadRows& rows, const CommandBody& body,
-                              std::string_view token) {
+Result<QuotaCharge> KeyQuotas::admit(const ReadRows& rows, const CommandBody& body,
+                                     std::string_view token) {
   Growth growth;
   visit_key_writes(body, [&](const KeyWrite& write) { add_growth(rows, write, token, growth); });
-  return admit_growth(growth);
+  QuotaCharge charge;
+  if (growth.by_quota.empty()) return charge;
+  CONCLAVE_TRY_ASSIGN(auto admitted, admit_growth(std::move(growth)));
+  charge.writes.push_back(std::move(admitted));
+  return charge;
 }
 
-void KeyQuotas::admit_each(const ReadRows& rows, ZkWrites& batch) {
+QuotaCharge KeyQuotas::admit_each(const ReadRows& rows, ZkWrites& batch) {
+  QuotaCharge charge{.is_batch = true};
+  charge.writes.reserve(batch.writes.size());
   for (ZkWrite& write : batch.writes) {
     Growth growth;
     visit_key_writes(write, [&](const KeyWrite& one) { add_growth(rows, one, {}, growth); });
-    if (!admit_growth(growth)) write = {.is_refused = true};
+    auto admitted = admit_growth(std::move(growth));
+    if (!admitted) write = {.is_refused = true};
+    charge.writes.push_back(std::move(admitted).value_or(QuotaCharge::Write{}));
   }
+  return charge;
 }
 
-Result<void> KeyQuotas::admit_growth(const Growth& growth) {
-  if (growth.by_quota.empty()) return {};
+Result<QuotaCharge::Write> KeyQuotas::admit_growth(Growth growth) {
+  if (growth.by_quota.empty()) return QuotaCharge::Write{};
   const std::scoped_lock lock(mutex_);
   for (std::size_t n = 0; n < quotas_.size(); ++n) {
-    CONCLAVE_TRY(check_usage(quotas_[n], used_[n], growth.by_quota[n], growth.has_only_locks));
+    CONCLAVE_TRY(
+        check_usage(quotas_[n], used_[n].usage, growth.by_quota[n], growth.has_only_locks));
   }
   for (std::size_t n = 0; n < quotas_.size(); ++n) {
-    for (KeyUsage* sum : {&used_[n], &grown_[n]}) {
-      sum->keys += growth.by_quota[n].keys;
-      sum->bytes += growth.by_quota[n].bytes;
+    for (Sum* sum : {&used_[n], &grown_[n]}) {
+      sum->usage.keys += growth.by_quota[n].keys;
+      sum->usage.bytes += growth.by_quota[n].bytes;
     }
   }
-  return {};
+  return QuotaCharge::Write{.by_quota = std::move(growth.by_quota), .counts_begun = counts_begun_};
+}
+
+void KeyQuotas::settle(const QuotaCharge& charge, const Result<Outcome>& outcome) {
+  std::size_t unapplied = charge.writes.size();
+  if (outcome && outcome->done && outcome->etcd.fault == api::etcd::EtcdError::none)
+    unapplied = charge.is_batch ? std::min(unapplied, zookeeper::writes_left(*outcome)) : 0;
+  for (const QuotaCharge::Write& write : std::span(charge.writes).last(unapplied)) refund(write);
+}
+
+void KeyQuotas::refund(const QuotaCharge::Write& write) {
+  const std::scoped_lock lock(mutex_);
+  for (std::size_t n = 0; n < write.by_quota.size(); ++n) {
+    for (Sum* sum : {&used_[n], &grown_[n]}) {
+      if (sum->count > write.counts_begun) continue;  // A later recount has dropped the charge.
+      sum->usage.keys -= write.by_quota[n].keys;
+      sum->usage.bytes -= write.by_quota[n].bytes;
+    }
+  }
 }
 
 void KeyQuotas::begin_count(std::size_t n) {
   const std::scoped_lock lock(mutex_);
-  grown_[n] = {};
+  grown_[n] = {.usage = {}, .count = ++counts_begun_};
 }
 
 void KeyQuotas::end_count(std::size_t n, KeyUsage found) {
   const std::scoped_lock lock(mutex_);
-  used_[n] = {.keys = found.keys + grown_[n].keys, .bytes = found.bytes + grown_[n].bytes};
+  used_[n] = grown_[n];
+  used_[n].usage.keys += found.keys;
+  used_[n].usage.bytes += found.bytes;
 }
 
 double KeyQuotas::used_share(std::size_t n) {
@@ -145,7 +177,8 @@ double KeyQuotas::used_share(std::size_t n) {
     return limit == 0 ? 0 : static_cast<double>(used) / static_cast<double>(limit);
   };
   const std::scoped_lock lock(mutex_);
-  return std::max(share(used_[n].keys, quotas_[n].keys), share(used_[n].bytes, quotas_[n].bytes));
+  const KeyUsage& used = used_[n].usage;
+  return std::max(share(used.keys, quotas_[n].keys), share(used.bytes, quotas_[n].bytes));
 }
 
 Task<Nanos> recount_quotas(Loop* main, Reader* reader, std::shared_ptr<KeyQuotas> counted) {

@@ -8,6 +8,10 @@
 /// Each server recounts periodically and adds the writes it has accepted since, so concurrent
 /// writes at several servers may exceed a quota slightly. Deletions, and writes that do not enlarge
 /// a key, are always allowed.
+///
+/// A write is charged when it is admitted, and refunded unless its outcome shows that it was
+/// applied. So it counts at most once, however often it is proposed. If its outcome was lost with
+/// the leader, the next recount finds it.
 
 #include <cstdint>
 #include <memory>
@@ -36,6 +40,16 @@ struct QuotaArea {
   api::SharedGrant writer;            ///< Count only keys it may write; nullptr = all.
 };
 
+/// What an admitted command has added to the usage.
+struct QuotaCharge {
+  struct Write {
+    std::vector<KeyUsage> by_quota = {};  ///< Empty if the write has added nothing.
+    std::uint64_t counts_begun = 0;       ///< The recounts that had begun when it was admitted.
+  };
+  std::vector<Write> writes = {};  ///< One for the command, or one for each write of a batch.
+  bool is_batch = false;
+};
+
 class KeyQuotas {
  public:
   explicit KeyQuotas(std::vector<api::KeyQuota> quotas, const GrantSettings& acl = {});
@@ -44,12 +58,15 @@ class KeyQuotas {
 
   // The following methods are thread-safe.
   /// Fails with ErrorCode::failed, naming the quota, if the command would exceed one. `rows`: the
-  /// current state, for the sizes of replaced values. `token`: the requester's AccessorID; "" if
-  /// ACLs are disabled.
-  Result<void> admit(const ReadRows& rows, const CommandBody& body, std::string_view token = {});
+  /// current state, for the sizes of replaced values. `token`: the requester's AccessorID, if it
+  /// has one.
+  Result<QuotaCharge> admit(const ReadRows& rows, const CommandBody& body,
+                            std::string_view token = {});
   /// Marks each write that would exceed a quota as refused. The others go on, because a ZooKeeper
   /// client has sent them as separate requests.
-  void admit_each(const ReadRows& rows, ZkWrites& batch);
+  QuotaCharge admit_each(const ReadRows& rows, ZkWrites& batch);
+  /// Refunds the writes that the outcome does not show as applied. Call it once for each charge.
+  void settle(const QuotaCharge& charge, const Result<Outcome>& outcome);
   /// The keys that count against quotas()[n] under the current ACL rules. `now` is Unix time.
   QuotaArea area_of(std::size_t n, const ReadRows& rows, Nanos now) const;
   /// Starts a recount of quotas()[n]. Writes admitted from now on are added to its result.
@@ -64,17 +81,24 @@ class KeyQuotas {
     bool has_only_locks = true;
     std::size_t lookups = 0;
   };
+  /// A sum of usage, with the writes that were admitted since a recount began.
+  struct Sum {
+    KeyUsage usage;
+    std::uint64_t count = 0;  ///< The number of that recount; 0 = none has begun.
+  };
   void add_growth(const ReadRows& rows, const KeyWrite& write, std::string_view token,
                   Growth& growth) const;
-  Result<void> admit_growth(const Growth& growth);
+  Result<QuotaCharge::Write> admit_growth(Growth growth);
+  void refund(const QuotaCharge::Write& write);
 
   const std::vector<api::KeyQuota> quotas_;
   const std::string datacenter_;
   GrantSettings acl_;  ///< Refers to datacenter_.
   std::mutex mutex_;
-  // Guarded by mutex_, indexed like quotas_:
-  std::vector<KeyUsage> used_;   ///< The last count, plus writes admitted since it began.
-  std::vector<KeyUsage> grown_;  ///< Writes admitted since the current count began.
+  // Guarded by mutex_. The vectors are indexed like quotas_.
+  std::uint64_t counts_begun_ = 0;
+  std::vector<Sum> used_;   ///< The last count, plus writes admitted since it began.
+  std::vector<Sum> grown_;  ///< Writes admitted since the current count began.
 };
 
 /// Recounts all quotas, in small chunks to avoid blocking `main`, and returns the time that the

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -17,6 +18,7 @@
 #include "daemon/request/path.h"
 #include "daemon/request/read.h"
 #include "daemon/request/size_limits.h"
+#include "daemon/state/commands.h"
 #include "daemon/state/state_machine.h"
 #include "daemon/tables/nodes.h"
 
@@ -84,15 +86,16 @@ void scope_request_id(AccessContext& context, Command& command) {
   command.request_id = command.by + request_id_separator + command.request_id;
 }
 
-Result<void> check_key_quotas(AccessContext& context, Command& command) {
-  KeyQuotas* const quotas = context.settings->key_quotas.get();
-  if (quotas == nullptr) return {};
+Result<QuotaCharge> charge_quotas(AccessContext& context, KeyQuotas* quotas, Command& command) {
+  if (quotas == nullptr) return QuotaCharge{};
   const auto state = whole_state(context);
+  // A repeated request only fetches its outcome, so it passes even at a full quota.
+  if (!command.request_id.empty() && stored_outcome(state.rows(), command.request_id))
+    return QuotaCharge{};
   auto* const tree = std::get_if<Boxed<ZkCommand>>(&command.body);
   auto* const batch = tree == nullptr ? nullptr : std::get_if<ZkWrites>(&(**tree).change);
   if (batch == nullptr) return quotas->admit(state.rows(), command.body, command.by);
-  quotas->admit_each(state.rows(), *batch);
-  return {};
+  return quotas->admit_each(state.rows(), *batch);
 }
 
 /// The leader knows only that the state is full. This server adds what fills it.
@@ -143,12 +146,15 @@ Task<Result<Outcome>> commit(AccessContext* context, const Requester* requester,
     CONCLAVE_CO_TRY(allowed);
   }
   command.by = identify(*context, *requester);
-  CONCLAVE_CO_TRY(check_key_quotas(*context, command));
   if (command.by.empty()) command.by = author_without_token(*requester, command.body);
   scope_request_id(*context, command);
-  co_return shown_to(*context, *requester,
-                     co_await propose(context, std::move(command),
-                                      {requester->cancellation, requester->flow, options.place}));
+  // A reload may replace the settings while the command is under way.
+  const std::shared_ptr<KeyQuotas> quotas = context->settings->key_quotas;
+  CONCLAVE_CO_TRY_ASSIGN(const QuotaCharge charge, charge_quotas(*context, quotas.get(), command));
+  auto outcome = co_await propose(context, std::move(command),
+                                  {requester->cancellation, requester->flow, options.place});
+  if (quotas != nullptr) quotas->settle(charge, outcome);
+  co_return shown_to(*context, *requester, std::move(outcome));
 }
 
 std::string server_request_id() { return request_id_separator + random_uuid(); }

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/zookeeper/passwords.h"
+#include "daemon/state/zookeeper/batch_outcome.h"
 #include "daemon/state/zookeeper/cost.h"
 #include "daemon/state/zookeeper/operations.h"
 #include "daemon/state/zookeeper/session_end.h"
@@ -108,13 +109,15 @@ Outcome apply_change(Tree& tree, const ZkWrites& batch) {
   tree.step().put_record(session_key(session->id), *session);
   std::uint64_t& revision = tree.step().meta().revision;
   const std::uint64_t before = revision;
+  std::size_t left = batch.writes.size();
   for (const ZkWrite& write : batch.writes) {
     if (&write != &batch.writes.front() && must_wait(tree, batch, write)) break;
+    --left;
     if (apply_write(tree, batch, write)) ++revision;
     if (write.closes_session) break;
   }
   if (revision != before) --revision;  // The step adds the last one.
-  return {.done = true};
+  return applied_batch(left);
 }
 
 Outcome apply_change(Tree& tree, const ZkExpire& change) {

@@ -6,7 +6,7 @@ conclave_test(
           kv_test.cc
           large_list_test.cc lock_test.cc oidc_test.cc operator_test.cc parameters_test.cc
           pick_test.cc prepared_query_test.cc queue_test.cc read_budget_test.cc read_test.cc
-          request_id_test.cc
+          quota_charge_test.cc request_id_test.cc
           route_permissions_test.cc routes_test.cc server_fixture.cc session_test.cc status_test.cc
           stream_test.cc txn_test.cc
   DEPS daemon_http daemon_state daemon_store ZLIB::ZLIB)
