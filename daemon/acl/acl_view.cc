@@ -53,6 +53,12 @@ void complete_written(const ReadRows& rows, WriteAcl& written, std::uint64_t rev
   }
 }
 
+std::string unsealed_secret(const Seal* seal, const api::AclToken& token) {
+  if (token.accessor_id == api::anonymous_token_id) return std::string(api::anonymous_secret);
+  const auto secret = seal != nullptr ? seal->reveal(token.sealed_secret.data) : std::nullopt;
+  return secret.value_or(std::string(hidden_secret));
+}
+
 }  // namespace
 
 Result<void> read_acl(const AccessContext& context, const Requester& requester, AclNeed need,
@@ -87,14 +93,16 @@ Task<Result<WriteAcl>> change_acl(AccessContext* context, const Requester* reque
 }
 
 std::string reveal_secret(const AccessContext& context, const api::AclToken& token) {
-  if (token.accessor_id == api::anonymous_token_id) return std::string(api::anonymous_secret);
-  const auto secret = context.seal ? context.seal->reveal(token.sealed_secret.data) : std::nullopt;
-  return secret.value_or(std::string(hidden_secret));
+  return unsealed_secret(context.seal.get(), token);
 }
 
 std::string secret_for(const AclView& view, const api::AclToken& token) {
-  const bool may_see = view.caller.allows(api::Resource::acl, api::Level::write);
-  return may_see ? reveal_secret(view.context, token) : std::string(hidden_secret);
+  return secret_for(view.caller, view.context.seal.get(), token);
+}
+
+std::string secret_for(const api::Grant& caller, const Seal* seal, const api::AclToken& token) {
+  const bool may_see = caller.allows(api::Resource::acl, api::Level::write);
+  return may_see ? unsealed_secret(seal, token) : std::string(hidden_secret);
 }
 
 Result<void> set_secret(const AclView& view, const std::string& secret, api::AclToken& token) {

@@ -45,6 +45,8 @@ inline constexpr std::string_view hidden_secret = "<hidden>";
 std::string reveal_secret(const AccessContext& context, const api::AclToken& token);
 /// Like reveal_secret(), but returns hidden_secret unless the caller has acl:write.
 std::string secret_for(const AclView& view, const api::AclToken& token);
+/// This overload is safe on any thread. `seal` may be nullptr.
+std::string secret_for(const api::Grant& caller, const Seal* seal, const api::AclToken& token);
 
 /// Stores the secret's hash and the encrypted (sealed) secret in the token.
 Result<void> set_secret(const AclView& view, const std::string& secret, api::AclToken& token);

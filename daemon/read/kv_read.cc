@@ -123,15 +123,18 @@ std::uint64_t list_held_keys(const ReadRows& rows, const HeldKeys& wanted,
     return true;
   });
   for (const std::string& key : first) {
-    const auto entry = find_kv(rows, key);
-    CONCLAVE_ASSERT(entry.has_value());
-    const auto session = find_session(rows, entry->session).value_or(api::Session{});
-    take({.key = key,
-          .fence = entry->fence,
-          .lock_index = entry->lock_index,
-          .session = std::string(entry->session),
-          .name = session.name,
-          .node = session.node});
+    // The first row is that of the key. Unlike a lookup, a scan ends with the read's budget.
+    visit_rows<KvView>(rows, kv_key(key), [&](const KvView& entry) {
+      CONCLAVE_ASSERT(entry.key == key);
+      const auto session = find_session(rows, entry.session).value_or(api::Session{});
+      take({.key = key,
+            .fence = entry.fence,
+            .lock_index = entry.lock_index,
+            .session = std::string(entry.session),
+            .name = session.name,
+            .node = session.node});
+      return false;
+    });
   }
   return not_zero(read_meta(rows).kv_index);
 }

@@ -64,15 +64,13 @@ Task<api::Response> write_rule(ServerContext* context, Requester requester, api:
 
 Task<api::Response> acl::list_auth_methods(ServerContext* context, Requester requester,
                                            api::Request request, std::string) {
-  return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::read,
-                        [](const AclView& view) -> AclAnswer {
-                          std::string json = "[";
-                          visit_acl_auth_methods(view.rows, [&](const api::AclAuthMethod& method) {
-                            json += (json.size() > 1 ? "," : "") + api::to_json(method);
-                            return true;
-                          });
-                          return json + "]";
-                        });
+  const auto add_methods = [](const AclListView& view, JsonList& list) {
+    visit_acl_auth_methods(view.rows, [&](const api::AclAuthMethod& method) {
+      list.add(method);
+      return true;
+    });
+  };
+  return serve_acl_list(context, std::move(requester), std::move(request), {}, add_methods);
 }
 
 Task<api::Response> acl::create_auth_method(ServerContext* context, Requester requester,
@@ -112,17 +110,14 @@ Task<api::Response> acl::delete_auth_method(ServerContext* context, Requester re
 Task<api::Response> acl::list_binding_rules(ServerContext* context, Requester requester,
                                             api::Request request, std::string) {
   std::string method(request.parameter("authmethod").value_or(""));
-  return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::read,
-                        [method = std::move(method)](const AclView& view) -> AclAnswer {
-                          std::string json = "[";
-                          visit_acl_binding_rules(view.rows, [&](const api::AclBindingRule& rule) {
-                            if (!method.empty() && !equal_ignoring_case(rule.auth_method, method))
-                              return true;
-                            json += (json.size() > 1 ? "," : "") + api::to_json(rule);
-                            return true;
-                          });
-                          return json + "]";
-                        });
+  auto add_rules = [method = std::move(method)](const AclListView& view, JsonList& list) {
+    visit_acl_binding_rules(view.rows, [&](const api::AclBindingRule& rule) {
+      if (method.empty() || equal_ignoring_case(rule.auth_method, method)) list.add(rule);
+      return true;
+    });
+  };
+  return serve_acl_list(context, std::move(requester), std::move(request), {},
+                        std::move(add_rules));
 }
 
 Task<api::Response> acl::create_binding_rule(ServerContext* context, Requester requester,

@@ -71,9 +71,8 @@ Task<api::Response> write_role(ServerContext* context, Requester requester, api:
 }
 
 /// A list entry omits the policy's rules.
-void add_to_list(std::string& json, const api::AclPolicy& policy) {
-  if (json.size() > 1) json += ',';
-  api::JsonObject object(json);
+void add_to_list(JsonList& list, const api::AclPolicy& policy) {
+  api::JsonObject object(list.next());
   object.add("ID", policy.id).add("Name", policy.name).add("Description", policy.description);
   if (policy.datacenters.empty()) {
     object.add_raw("Datacenters", "null");
@@ -100,15 +99,13 @@ AclAnswer role_answer(const AclView& view, const std::optional<api::AclRole>& ro
 
 Task<api::Response> acl::list_policies(ServerContext* context, Requester requester,
                                        api::Request request, std::string) {
-  return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::read,
-                        [](const AclView& view) -> AclAnswer {
-                          std::string json = "[";
-                          visit_acl_policies(view.rows, [&](const api::AclPolicy& policy) {
-                            add_to_list(json, policy);
-                            return true;
-                          });
-                          return json + "]";
-                        });
+  const auto add_policies = [](const AclListView& view, JsonList& list) {
+    visit_acl_policies(view.rows, [&](const api::AclPolicy& policy) {
+      add_to_list(list, policy);
+      return true;
+    });
+  };
+  return serve_acl_list(context, std::move(requester), std::move(request), {}, add_policies);
 }
 
 Task<api::Response> acl::create_policy(ServerContext* context, Requester requester,
@@ -153,23 +150,17 @@ Task<api::Response> acl::delete_policy(ServerContext* context, Requester request
 Task<api::Response> acl::list_roles(ServerContext* context, Requester requester,
                                     api::Request request, std::string) {
   std::string policy(request.parameter("policy").value_or(""));
-  return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::read,
-                        [policy = std::move(policy)](const AclView& view) -> AclAnswer {
-                          if (!policy.empty())
-                            CONCLAVE_TRY(check_acl_id("failed acl role lookup", policy));
-                          std::string json = "[";
-                          visit_acl_roles(view.rows, [&](const api::AclRole& role) {
-                            const bool has =
-                                policy.empty() ||
-                                std::ranges::any_of(role.policies, [&](const auto& link) {
-                                  return equal_ignoring_case(link.id, policy);
-                                });
-                            if (has)
-                              json += (json.size() > 1 ? "," : "") + acl_json(view.rows, role);
-                            return true;
-                          });
-                          return json + "]";
-                        });
+  auto checked = policy.empty() ? Result<void>() : check_acl_id("failed acl role lookup", policy);
+  auto add_roles = [policy = std::move(policy)](const AclListView& view, JsonList& list) {
+    const auto is_wanted = [&](const auto& link) { return equal_ignoring_case(link.id, policy); };
+    visit_acl_roles(view.rows, [&](const api::AclRole& role) {
+      if (policy.empty() || std::ranges::any_of(role.policies, is_wanted))
+        list.next() += acl_json(view.rows, role);
+      return true;
+    });
+  };
+  return serve_acl_list(context, std::move(requester), std::move(request), std::move(checked),
+                        std::move(add_roles));
 }
 
 Task<api::Response> acl::create_role(ServerContext* context, Requester requester,

@@ -68,10 +68,24 @@ api::Response respond(AclFound found, ReadBarrier barrier, bool is_read) {
   return response;
 }
 
-}  // namespace
+AnyQuery query_of_list(const ServerContext& context, AclList list) {
+  return [list = std::move(list), seal = context.seal, clock = &context.clock](
+             const PermittedRows& rows, ListOutput& output) -> Evaluation {
+    // The token may have lost the permission while a large list waited for its thread.
+    if (auto allowed = rows.check(api::Resource::acl, api::Level::read); !allowed)
+      return Evaluation::refused(std::move(allowed).error());
+    const std::uint64_t index = read_meta(rows.all()).acl_index;
+    JsonList json(output);
+    list({rows.all(), rows.grant(), seal.get(), clock->wall_now()}, json);
+    json.end();
+    return {.index = index};
+  };
+}
 
-Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
-                                   api::Request request, AclNeed need, AclRead read) {
+/// If `list` is set, it writes the body, and `read` only decides whether the request fails.
+Task<api::Response> await_acl_answer(ServerContext* context, Requester requester,
+                                     api::Request request, AclNeed need, AclRead read,
+                                     AnyQuery list) {
   if (!context->settings->acl.enabled) co_return disabled();
   const auto options = read_options(request, *context->settings);
   if (!options) co_return api::error_response(options.error());
@@ -82,10 +96,35 @@ Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
     if (!barrier) co_return api::error_response(barrier.error());
     AclFound found = read_acl_once(*context, requester, need, read);
     const bool has_changed = options->index == 0 || !found.answer || found.index > options->index;
-    if (has_changed || context->clock.boot_now() >= deadline)
+    if (!has_changed && context->clock.boot_now() < deadline) {
+      co_await sleep_for(context->loop, acl_poll_interval);
+      continue;
+    }
+    if (!list || !found.answer)
       co_return respond(std::move(found), *barrier, request.method == api::Method::get);
-    co_await sleep_for(context->loop, acl_poll_interval);
+    const auto listed =
+        co_await evaluate_anywhere(context, &requester, query_identity(request), list);
+    co_return listed->error ? api::error_response(*listed->error)
+                            : make_response(*listed, *barrier, acl_style);
   }
+}
+
+}  // namespace
+
+Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
+                                   api::Request request, AclNeed need, AclRead read) {
+  return await_acl_answer(context, std::move(requester), std::move(request), need, std::move(read),
+                          nullptr);
+}
+
+Task<api::Response> serve_acl_list(ServerContext* context, Requester requester,
+                                   api::Request request, Result<void> parameters, AclList list) {
+  auto check = [parameters = std::move(parameters)](const AclView&) -> AclAnswer {
+    if (!parameters) return std::unexpected(parameters.error());
+    return std::nullopt;
+  };
+  return await_acl_answer(context, std::move(requester), std::move(request), AclNeed::read,
+                          std::move(check), query_of_list(*context, std::move(list)));
 }
 
 Task<api::Response> serve_acl_change(ServerContext* context, Requester requester,

@@ -21,6 +21,7 @@
 #include "daemon/acl/validation.h"
 #include "daemon/command/command.h"
 #include "daemon/http/context.h"
+#include "daemon/http/json_list.h"
 #include "daemon/request/requester.h"
 #include "daemon/store/rows.h"
 
@@ -32,6 +33,20 @@ using AclRead = std::function<AclAnswer(const AclView& view)>;
 /// Serves an ACL read, as a blocking query if the request has an index.
 Task<api::Response> serve_acl_read(ServerContext* context, Requester requester,
                                    api::Request request, AclNeed need, AclRead read);
+
+/// The part of an AclView that a list may use, because a large one is written on another thread.
+struct AclListView {
+  const ReadRows& rows;
+  const api::Grant& caller;
+  const Seal* seal;
+  Nanos now;  ///< Unix time.
+};
+/// Adds the elements of a list. It is called like an Evaluate (daemon/request/evaluation.h).
+using AclList = std::function<void(const AclListView& view, JsonList& list)>;
+/// Serves a list like serve_acl_read(), and requires acl:read. `parameters`: the result of checking
+/// the request's parameters, which only a permitted client learns.
+Task<api::Response> serve_acl_list(ServerContext* context, Requester requester,
+                                   api::Request request, Result<void> parameters, AclList list);
 
 /// Renders the first written object as the response body.
 using AclShow = std::function<std::string(const api::AclObject& written)>;

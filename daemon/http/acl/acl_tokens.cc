@@ -133,19 +133,16 @@ Task<api::Response> acl::list_tokens(ServerContext* context, Requester requester
                      .role = parameter(request, "role"),
                      .auth_method = parameter(request, "authmethod"),
                      .service = parameter(request, "servicename")};
-  return serve_acl_read(context, std::move(requester), std::move(request), AclNeed::read,
-                        [filter = std::move(filter)](const AclView& view) -> AclAnswer {
-                          CONCLAVE_TRY(filter.check());
-                          std::string json = "[";
-                          visit_acl_tokens(view.rows, [&](const api::AclToken& token) {
-                            if (!filter.accepts(token) || !is_live(view.rows, token, view.now))
-                              return true;
-                            if (json.size() > 1) json += ',';
-                            json += acl_json(view.rows, token, secret_for(view, token));
-                            return true;
-                          });
-                          return json + "]";
-                        });
+  auto checked = filter.check();
+  auto add_tokens = [filter = std::move(filter)](const AclListView& view, JsonList& list) {
+    visit_acl_tokens(view.rows, [&](const api::AclToken& token) {
+      if (filter.accepts(token) && is_live(view.rows, token, view.now))
+        list.next() += acl_json(view.rows, token, secret_for(view.caller, view.seal, token));
+      return true;
+    });
+  };
+  return serve_acl_list(context, std::move(requester), std::move(request), std::move(checked),
+                        std::move(add_tokens));
 }
 
 Task<api::Response> acl::create_token(ServerContext* context, Requester requester,

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <span>
 
+#include "api/codec/json_value.h"
 #include "daemon/etcd/service/responses.h"
 #include "daemon/request/authorization/permissions.h"
 #include "daemon/request/metered_rows.h"
+#include "daemon/tables/acl.h"
 #include "daemon/tables/etcd/txn_plan.h"
 #include "daemon/tables/meta.h"
 #include "tests/unit/daemon_http/server_fixture.h"
@@ -27,12 +29,20 @@ constexpr std::uint64_t rows_max = MeteredRows::loop_rows_max + 512;
 constexpr std::uint64_t bytes_max = MeteredRows::loop_bytes_max + 2 * large_value_bytes;
 
 /// The fixture cannot serve these.
-constexpr std::string_view unserved_routes[] = {"/v1/etcd/", "/v1/operator/", "/v1/snapshot",
-                                                "/v1/datacenters/", "/v1/zookeeper/watches"};
+constexpr std::string_view unserved_routes[] = {"/v1/etcd/",
+                                                "/v1/operator/",
+                                                "/v1/snapshot",
+                                                "/v1/datacenters/",
+                                                "/v1/zookeeper/watches",
+                                                "/v1/acl/replication",
+                                                "/v1/internal/acl-export"};
 /// These choose among all instances of one service, which they read on the loop.
 constexpr std::string_view unbounded_routes[] = {"/v1/pick/", "/v1/query/*/execute"};
 
 constexpr std::string_view names[] = {"", "web", "n1", "any", "small/", "large/"};
+/// The secrets of a token that may do everything, and of one that may only read ACL objects.
+constexpr std::string_view manager = "11111111-2222-4333-8444-555555555555";
+constexpr std::string_view auditor = "66666666-7777-4888-8999-000000000000";
 constexpr std::string_view parameters[] = {
     "recurse",      "keys",         "separator=/", "passing",          "near=n1",
     "tag=none",     "at=9",         "from=9",      "limit=1000000",    "snapshot",
@@ -45,6 +55,10 @@ bool is_among(std::string_view path, std::span<const std::string_view> prefixes)
 
 std::string small_key(int number) { return fmt::format("small/{:04}/x", number); }
 std::string large_key(std::uint64_t number) { return fmt::format("large/{}", number); }
+std::string id_of(int number) { return fmt::format("00000000-0000-4000-8000-1{:011}", number); }
+std::vector<api::Header> token_header(std::string_view secret) {
+  return {{"x-consul-token", std::string(secret)}};
+}
 
 class ReadBudgetTest : public ServerTest {
  protected:
@@ -78,6 +92,42 @@ class ReadBudgetTest : public ServerTest {
     }
   }
 
+  /// Many sessions on one node, each of which holds a key. The first keys have large values.
+  void add_sessions() {
+    for (int i = 0; i < many; ++i) {
+      ASSERT_EQ(replica_.apply_now(SessionCreate{{.id = id_of(i), .node = "n1"}}).error, "");
+      const KvOp lock{.verb = KvVerb::lock,
+                      .key = fmt::format("held/{:04}", i),
+                      .value = {std::string(i < large_values ? large_value_bytes : 1, 'v')},
+                      .session = id_of(i)};
+      ASSERT_TRUE(replica_.apply_now(lock).done);
+    }
+  }
+  /// Turns access control on, with many objects of each kind that refer to each other.
+  void add_acl_objects() {
+    context().seal = Seal::open("").value();
+    settings_->acl.enabled = true;
+    settings_->acl.otherwise = api::Level::deny;
+    for (int i = 0; i < many; ++i) {
+      const std::string id = id_of(i);
+      const std::string name = fmt::format("n{}", i);
+      const std::string secret = i == 0 ? std::string(manager) : i == 1 ? std::string(auditor) : id;
+      const char* const rules = i == 0 ? R"(acl = "write" key_prefix "" { policy = "write" }
+                      session_prefix "" { policy = "write" })"
+                                       : R"(acl = "read")";
+      const WriteAcl write{
+          .objects = {api::AclPolicy{.id = id, .name = name, .rules = rules},
+                      api::AclRole{.id = id, .name = name, .policies = {{.id = id}}},
+                      api::AclAuthMethod{.name = name, .type = "jwt"},
+                      api::AclBindingRule{.id = id, .auth_method = name},
+                      api::AclToken{.accessor_id = id,
+                                    .secret_hash = {hash_of_secret(secret)},
+                                    .sealed_secret = {context().seal->close(secret).value()},
+                                    .roles = {{.id = id}}}}};
+      ASSERT_TRUE(replica_.apply_now(write).done);
+    }
+  }
+
   template <class List>
   auto draw(const List& list) {
     return list[rng_.below(std::size(list))];
@@ -89,6 +139,41 @@ class ReadBudgetTest : public ServerTest {
     EXPECT_LE(cost.bytes, bytes_max) << what << ", seed " << seed;
     return cost.rows >= MeteredRows::loop_rows_max || cost.bytes >= MeteredRows::loop_bytes_max;
   }
+  /// Reads each route that begins with `start` once for each name. Returns how many reads came near
+  /// the budget.
+  int read_routes(std::string_view start, std::span<const std::string_view> of_names,
+                  const std::vector<api::Header>& headers = {}) {
+    int reached = 0;
+    for (const api::Route& route : router().routes()) {
+      const std::string pattern = route.prefix + "*" + route.suffix;
+      if (route.methods.front() != api::Method::get || !pattern.starts_with(start) ||
+          is_among(pattern, unserved_routes) || is_among(pattern, unbounded_routes)) {
+        continue;
+      }
+      for (const std::string_view name : of_names) {
+        std::string target = route.prefix;
+        if (target.ends_with('/')) target.append(name).append(route.suffix);
+        target += "?once";
+        // Half of the requests are plain lists, which no parameter can make invalid.
+        if (rng_.chance(1, 2)) target += "&recurse";
+        for (auto more = rng_.below(3); more > 0; --more)
+          target.append("&").append(draw(parameters));
+        most_read_ = {};
+        // A large read is parked, and ends with its response.
+        api::Response response = respond(api::Method::get, target, {}, headers);
+        reached += expect_within_budget(target) ? 1 : 0;
+      }
+    }
+    return reached;
+  }
+  /// Expects a list that has left the loop, and is whole. Returns its body.
+  std::string expect_large_list(const Answer& answer, std::size_t size, const std::string& what) {
+    EXPECT_TRUE(expect_within_budget(what)) << what;
+    const auto json = api::parse_json(answer.body);
+    EXPECT_EQ(json && json->if_array() != nullptr ? json->if_array()->size() : 0, size) << what;
+    EXPECT_GT(answer.index(), 1U) << what;
+    return answer.body;
+  }
 
   Rng rng_{seed};
 };
@@ -96,27 +181,34 @@ class ReadBudgetTest : public ServerTest {
 TEST_F(ReadBudgetTest, every_route_stays_within_the_budget) {
   add_keys();
   add_catalog();
-  int reached = 0;
-  for (const api::Route& route : router().routes()) {
-    const std::string pattern = route.prefix + "*" + route.suffix;
-    if (route.methods.front() != api::Method::get || is_among(pattern, unserved_routes) ||
-        is_among(pattern, unbounded_routes)) {
-      continue;
-    }
-    for (const std::string_view name : names) {
-      std::string target = route.prefix;
-      if (target.ends_with('/')) target.append(name).append(route.suffix);
-      target += "?once";
-      // Half of the requests are plain lists, which no parameter can make invalid.
-      if (rng_.chance(1, 2)) target += "&recurse";
-      for (auto more = rng_.below(3); more > 0; --more) target.append("&").append(draw(parameters));
-      most_read_ = {};
-      // A large read is parked, and ends with its response.
-      api::Response response = respond(api::Method::get, target, {}, {});
-      reached += expect_within_budget(target) ? 1 : 0;
-    }
+  add_sessions();
+  EXPECT_GE(read_routes("/", names), 30) << "the state is too small to show anything";
+  for (const auto& [target, size] : {std::pair("/v1/session/list", many),
+                                     {"/v1/session/node/n1", many},
+                                     {"/v1/session/locks?limit=1000", 1000}}) {
+    expect_large_list(get_large(target), static_cast<std::size_t>(size), target);
   }
-  EXPECT_GE(reached, 20) << "the state is too small to show anything";
+}
+
+TEST_F(ReadBudgetTest, reads_with_a_token_stay_within_the_budget_and_acl_lists_are_whole) {
+  add_sessions();
+  add_acl_objects();
+  const std::string id = id_of(7);
+  const std::string_view name_and_id[] = {"n1", id};
+  EXPECT_GE(read_routes("/v1/acl/", name_and_id, token_header(manager)), 5);
+  // The auditor sees no session, so these reads pass over all of them.
+  for (const std::string_view secret : {manager, auditor})
+    EXPECT_GE(read_routes("/v1/session/", name_and_id, token_header(secret)), 3);
+
+  const auto list = [this](const std::string& kind, std::string_view secret, std::size_t size) {
+    return expect_large_list(call(api::Method::get, "/v1/acl/" + kind, {}, token_header(secret)),
+                             size, kind);
+  };
+  for (const char* kind : {"policies", "roles", "auth-methods", "binding-rules"})
+    list(kind, auditor, many);
+  list("tokens?role=" + id, auditor, 1);
+  EXPECT_TRUE(list("tokens", manager, many).contains(auditor));
+  EXPECT_FALSE(list("tokens", auditor, many).contains(manager));
 }
 
 TEST_F(ReadBudgetTest, read_only_transactions_stay_within_the_budget_and_are_whole) {
