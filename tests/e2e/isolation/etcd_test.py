@@ -8,29 +8,36 @@ import struct
 import unittest
 
 import etcd_wire
+from cluster import eventually
 from etcd_client import DEADLINE_S, Etcd, EtcdServer, base64_of, code_of, gateway, prefix
 
 DATA, HEADERS, RESET, SETTINGS, WINDOW_UPDATE = 0, 1, 3, 4, 8
 END_STREAM, END_HEADERS = 1, 4
+CANCEL = struct.pack(">I", 8)
 
 
 def frame(kind, flags, stream, payload):
     return len(payload).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + payload
 
 
-def burst(method, request, count):
-    """The bytes of a connection with wide windows that makes the same call many times."""
+def call_frames(stream, method, request):
     path, asked, _ = etcd_wire.METHODS[method]
     fields = {":method": "POST", ":scheme": "http", ":path": path, ":authority": "localhost",
               "content-type": "application/grpc"}
     head = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
                     for name, value in fields.items())
-    message, window = etcd_wire.encode(asked, request), struct.pack(">I", 1 << 30)
-    calls = (frame(HEADERS, END_HEADERS, stream, head)
-             + frame(DATA, END_STREAM, stream, len(message).to_bytes(5, "big") + message)
-             for stream in range(1, 2 * count, 2))
+    message = etcd_wire.encode(asked, request)
+    return (frame(HEADERS, END_HEADERS, stream, head)
+            + frame(DATA, END_STREAM, stream, len(message).to_bytes(5, "big") + message))
+
+
+def burst(method, request, count, first_call=b""):
+    """The bytes of a connection with wide windows that makes the same call many times, after the
+    frames of another call on stream 1, if there is one."""
+    window, first = struct.pack(">I", 1 << 30), 3 if first_call else 1
+    calls = (call_frames(first + 2 * number, method, request) for number in range(count))
     return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, b"\0\4" + window)
-            + frame(WINDOW_UPDATE, 0, 0, window) + b"".join(calls))
+            + frame(WINDOW_UPDATE, 0, 0, window) + first_call + b"".join(calls))
 
 
 class OneServer(unittest.TestCase):
@@ -87,6 +94,24 @@ class OneServer(unittest.TestCase):
         link.sendall(burst("Range", prefix("k/"), 200))
         self.assertTrue(link.recv(9))
         self.assertGreaterEqual(self.server.stop(), 0)  # A signal gives a negative code.
+
+    def test_a_lock_that_is_cancelled_while_it_waits_for_its_turn_is_released(self):
+        def has_key():
+            return self.etcd.call("Range", **prefix("lock/")).get("count", 0) == 1
+        self.etcd.fill("k/", 3000)
+        lock = call_frames(1, "Lock", {"name": "lock", "lease": self.etcd.grant(3600)})
+        newest = {**prefix("k/"), "limit": 1, "sort_order": "DESCEND", "sort_target": "CREATE"}
+        host, port = self.server.etcd_address.split(":")
+        link = self.enterContext(
+            socket.create_connection((host, int(port)), DEADLINE_S, ("127.0.0.7", 0)))
+        limit = "/v1/operator/clients/limit?client=127.0.0.7"
+        eventually(lambda: self.server.put(f"{limit}&cpu=0.005").status == 200, "no such client")
+        # The Lock writes its key, and its next step then waits behind the costly reads.
+        link.sendall(burst("Range", newest, 60, lock))
+        eventually(has_key, "the Lock has not begun")
+        link.sendall(frame(RESET, 0, 1, CANCEL))
+        self.assertEqual(self.server.delete(limit).status, 200)
+        eventually(lambda: not has_key(), "the lock is held for a client that has given up")
 
     def test_more_large_writes_at_once_than_a_connection_has_room_for_all_succeed(self):
         put = self.etcd.stub("Put", "unary_unary")

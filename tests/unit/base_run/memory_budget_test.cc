@@ -87,6 +87,15 @@ TEST_F(Connections, hold_back_and_then_close_only_the_client_that_does_not_read)
   EXPECT_EQ(budget.held.value(), mib / 2);
 }
 
+TEST_F(Connections, close_the_largest_holder_even_if_a_client_without_connections_holds_more) {
+  const auto agent = ClientAccounts::of_process().open("agent");
+  agent->unsent_bytes.add(300 * mib);
+  const HeldMemory much(careless.connection, MemoryUse::output, 100 * mib);
+  loop.run_ready();
+  EXPECT_TRUE(careless.is_closed);
+  agent->unsent_bytes.add(-300 * mib);
+}
+
 TEST_F(Connections, let_the_requests_run_whose_input_spends_the_budget) {
   const HeldMemory input(careless.connection, MemoryUse::input, 200 * mib);
   loop.run_ready();
