@@ -6,11 +6,13 @@ import events.disks
 import events.event
 import events.federation
 import events.imports
+import events.limits
 import events.members
 import events.mutants
 import events.neighbours
 import events.network
 import events.processes
+import events.quotas
 import events.restores
 import events.security
 import events.settings
