@@ -123,6 +123,7 @@ Task<Result<void>> Channel::connect() {
   if (setting_->met) setting_->met(*other);
   stream->set_frame_limit(rpc_frame_bytes_max);
   stream_ = stream;
+  extra_rounds_ = 0;
   outbox_.push_now({.kind = RpcFrameKind::cancel, .id = rpc_reads_reasons_id});
   stream_->set_source([weak = weak_from_this()](std::string& out) {
     if (const auto self = weak.lock()) self->outbox_.fill(out);
@@ -237,18 +238,24 @@ void Channel::fail_all(const Error& error) {
   inbox_ = Inbox(setting_->options.body_bytes_max, setting_->options.queued_bytes_max);
 }
 
-void Channel::sweep(Nanos now) {
+void Channel::sweep(Nanos now, unsigned extra_rounds) {
   if (stream_ == nullptr || !stream_->is_open()) return;
   if (is_unused() && now - last_call_ >= Milliseconds(setting_->options.idle_ms_max)) {
     return stream_->close("idle");
   }
   if (stream_->is_revoked()) return stream_->close("the peer's certificate was revoked");
-  const unsigned unheard = stream_->observe().unheard;
-  if (unheard >= silence_rounds) {
-    return stream_->close(
-        fmt::format("the peer sent nothing for {} ms", setting_->options.silence_ms_max));
+  if (std::exchange(extra_rounds_, extra_rounds) != extra_rounds) {
+    // TCP's keepalive probes become rarer too, because the peer's kernel must answer each.
+    stream_->set_silence_max(setting_->silence_max() + extra_rounds * setting_->sweep_period());
   }
-  if (unheard >= silence_rounds / 2) {
+  const unsigned unheard = stream_->observe().unheard;
+  if (unheard == 0) unanswered_pings_ = 0;
+  if (unanswered_pings_ >= silence_rounds / 2) {
+    const auto silence = std::chrono::ceil<Milliseconds>(unheard * setting_->sweep_period());
+    return stream_->close(fmt::format("the peer sent nothing for {} ms", silence.count()));
+  }
+  if (unanswered_pings_ > 0 || unheard >= silence_rounds / 2 + extra_rounds) {
+    ++unanswered_pings_;
     outbox_.push_now({.kind = RpcFrameKind::ping});
     stream_->wake();
   }

@@ -22,8 +22,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
   static Task<Result<RpcReply>> call(std::shared_ptr<Channel> self, RpcMethod method,
                                      std::string body, Nanos timeout,
                                      std::shared_ptr<CallCancel> cancel);
-  /// To be called regularly: pings a silent server, and closes the connection to a dead one.
-  void sweep(Nanos now);
+  /// To be called regularly: pings a silent server, and closes the connection to a dead one. The
+  /// first ping waits for `extra_rounds` more calls than usual.
+  void sweep(Nanos now, unsigned extra_rounds = 0);
   /// To be called regularly when there is another channel to this address: closes the connection
   /// when its calls have ended, or `at_once`.
   void retire(bool at_once);
@@ -77,6 +78,8 @@ class Channel : public std::enable_shared_from_this<Channel> {
   bool peer_is_stopping_ = false;
   bool running_ = false;
   Nanos last_call_;
+  unsigned unanswered_pings_ = 0;  ///< Counts only those of sweep().
+  unsigned extra_rounds_ = 0;      ///< The value that the socket's timeouts allow for.
 };
 
 }  // namespace conclave::api

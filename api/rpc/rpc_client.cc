@@ -34,6 +34,7 @@ struct RpcClient::State : std::enable_shared_from_this<State> {
   };
   std::vector<Retired> retired;  ///< See renew_connections().
   Timer sweep_timer;
+  unsigned extra_rounds = 0;  ///< See Channel::sweep().
 
   std::shared_ptr<Channel> channel_to(const std::string& address) {
     const auto at = channels.find(address);
@@ -61,7 +62,7 @@ struct RpcClient::State : std::enable_shared_from_this<State> {
       const auto self = weak.lock();
       if (!self || error || self->setting->stopped) return;
       const Nanos now = system_clock().boot_now();
-      for (const auto& [address, channel] : self->channels) channel->sweep(now);
+      for (const auto& [address, channel] : self->channels) channel->sweep(now, self->extra_rounds);
       std::erase_if(self->channels, [](const auto& entry) { return entry.second->is_idle(); });
       for (const Retired& one : self->retired) {
         one.channel->sweep(now);
@@ -143,6 +144,13 @@ void RpcClient::suspect(const std::string& address, Nanos silence_max) {
   const auto at = state_->channels.find(address);
   if (at == state_->channels.end()) return;
   state_->setting->loop.spawn("rpc suspicion", Channel::suspect(at->second, silence_max));
+}
+
+void RpcClient::defer_pings(Nanos period) {
+  const Nanos usual = state_->setting->silence_max() / 2;
+  const Nanos round = state_->setting->sweep_period();
+  const Nanos extra = std::clamp(period, usual, 2 * state_->setting->silence_max()) - usual;
+  state_->extra_rounds = static_cast<unsigned>((extra + round - Nanos(1)) / round);
 }
 
 void RpcClient::renew_connections() { state_->renew_connections(); }

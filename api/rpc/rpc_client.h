@@ -30,6 +30,10 @@ class RpcClient final : public LastingRpc {
   Task<Result<RpcReply>> call_until(std::string address, RpcMethod method, std::string body,
                                     Nanos timeout, std::shared_ptr<CallCancel> cancel) override;
   void suspect(const std::string& address, Nanos silence_max) override;
+  /// The owner makes a call at least once in `period`, which shows whether the peer is alive, so a
+  /// connection is pinged only after a longer silence. At most twice RpcOptions::silence_ms_max
+  /// counts, because the peer closes an idle connection after three times that. Zero ends this.
+  void defer_pings(Nanos period);
   /// New calls are made over new connections, because those that are open are not protected as
   /// they should be now. They end with their calls, or after a few seconds.
   void renew_connections();

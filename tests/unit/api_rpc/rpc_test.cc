@@ -137,6 +137,19 @@ TEST_F(Calls, fail_when_nothing_comes_any_more) {
                                        Reason::peer_unreachable}));
 }
 
+TEST_F(Calls, fail_later_when_pings_are_deferred_but_before_the_peer_would_close) {
+  options.silence_ms_max = 200;
+  is_deaf = true;
+  start();
+  client->defer_pings(1h);
+  const auto answer = begin("x");
+  ASSERT_TRUE(until([&] { return deaf.size() == 1; }));
+  loop.spawn("welcome", welcome_only(deaf[0], server_self));
+  ASSERT_TRUE(until([&] { return answer->has_value(); }));
+  EXPECT_TRUE((*answer)->error().message.ends_with("the peer sent nothing for 500 ms"))
+      << (*answer)->error().message;
+}
+
 TEST_F(Calls, fail_soon_when_who_is_suspected_says_nothing) {
   options.silence_ms_max = 60'000;
   is_deaf = true;
