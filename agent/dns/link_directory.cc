@@ -146,7 +146,8 @@ void LinkDirectory::take_news(const Subject& subject, const Watch* watch, Server
 
 Task<Result<LinkDirectory::ServerAnswer>> LinkDirectory::ask(std::string target) {
   if (!link_.is_connected()) {
-    const Nanos left = std::max(last_contact(), began_) + options_.hold - clock_.boot_now();
+    const Nanos silent_since = std::max(last_contact() + link_.added_silence(), began_);
+    const Nanos left = silent_since + options_.hold - clock_.boot_now();
     if (left <= Nanos{} || !co_await link_.wait_for_server(left)) {
       co_return fail(ErrorCode::unavailable, "No known Consul servers");
     }

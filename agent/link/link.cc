@@ -17,6 +17,7 @@ constexpr Nanos back_off_min = std::chrono::milliseconds(200);
 constexpr Nanos back_off_max = std::chrono::seconds(4);
 /// How long a suspected server has to say something.
 constexpr Nanos silence_max = std::chrono::milliseconds(1500);
+constexpr Nanos::rep rebalance_stretch_max = 3;
 
 /// Between 0 and `most`, at random.
 Nanos up_to(Nanos most, Rng& rng) {
@@ -67,9 +68,21 @@ Task<JobResult> Link::connect_or_renew() {
   if (!paused_) {
     co_await renew();
     if (server_.empty()) co_return JobResult(fail(ErrorCode::io, why_), Nanos{});
-    if (clock_.boot_now() >= next_rebalance_) co_await rebalance();
+    if (is_rebalance_due()) co_await rebalance();
   }
-  co_return with_spread(options_.renew_period, rng_);
+  co_return until_renewal();
+}
+
+Nanos Link::until_renewal() {
+  if (paused_ || told_period_ == Nanos{}) return with_spread(options_.renew_period, rng_);
+  return std::max(told_renewal_at_ - clock_.boot_now(), Nanos{});
+}
+
+/// A move costs the servers more than many renewals, so it becomes rarer as they do.
+bool Link::is_rebalance_due() const {
+  const Nanos::rep stretch =
+      std::min(renew_period() / options_.renew_period, rebalance_stretch_max);
+  return (clock_.boot_now() - balanced_at_) / stretch >= rebalance_after_;
 }
 
 /// One round over all servers; when none answers, a pause that grows.
@@ -79,7 +92,7 @@ Task<JobResult> Link::connect() {
     std::set<std::string> tried;
     for (std::string address; !(address = next(servers_, lost_, rng_, tried)).empty();) {
       if (job_.is_stopped()) co_return JobResult();
-      if (co_await try_server(address, choosy)) co_return with_spread(options_.renew_period, rng_);
+      if (co_await try_server(address, choosy)) co_return until_renewal();
     }
     if (servers_.addresses().size() < 2) break;
   }
@@ -121,11 +134,10 @@ void Link::settle_on(const std::string& address, const ServerCalls::HoldState& s
   }
   server_ = address;
   failures_ = 0;
-  members_ = standing.members;
-  listed_ = standing.listed;
-  note_contact(standing);
+  note_renewal(standing);
   const Nanos spread = options_.rebalance_max - options_.rebalance_min;
-  next_rebalance_ = clock_.boot_now() + options_.rebalance_min + up_to(spread, rng_);
+  balanced_at_ = clock_.boot_now();
+  rebalance_after_ = options_.rebalance_min + up_to(spread, rng_);
   ++looks_;
   looked_.notify_all();
   if (moves && moved_) moved_();
@@ -141,9 +153,7 @@ Task<void> Link::renew() {
     lose(standing.error().message);
     co_return;
   }
-  members_ = standing->members;
-  listed_ = standing->listed;
-  note_contact(*standing);
+  note_renewal(*standing);
   if (!standing->passed_on) co_await find_better();
   ++looks_;
   looked_.notify_all();
@@ -182,8 +192,8 @@ void Link::give_up_calls(const std::string& address) {
 
 /// The old connection stays open until its calls have been answered.
 Task<void> Link::rebalance() {
-  const Nanos now = clock_.boot_now();
-  next_rebalance_ = now + options_.rebalance_min;
+  balanced_at_ = clock_.boot_now();
+  rebalance_after_ = options_.rebalance_min;
   if (auto greeted = co_await calls_.greet(server_); !greeted) co_return;
   const std::vector<std::string> order = servers_.shuffled({}, rng_);
   if (order.empty() || order.front() == server_) co_return;
@@ -225,8 +235,13 @@ void Link::suspect(const std::string& address) {
   if (server_ == address) look_now();
 }
 
-void Link::note_contact(const ServerCalls::HoldState& standing) {
-  if (standing.passed_on) contact_.store(clock_.boot_now().count(), std::memory_order_relaxed);
+void Link::note_renewal(const ServerCalls::HoldState& standing) {
+  const Nanos now = clock_.boot_now();
+  members_ = standing.members;
+  listed_ = standing.listed;
+  told_period_ = standing.renew_period;
+  told_renewal_at_ = now + standing.renew_in;
+  if (standing.passed_on) contact_.store(now.count(), std::memory_order_relaxed);
 }
 
 Task<bool> Link::wait_for_server(Nanos timeout) {

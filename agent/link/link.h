@@ -7,6 +7,7 @@
 ///
 /// Main thread, except call() and last_contact().
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -37,6 +38,10 @@ class ServerCalls {
     bool listed = false;     ///< This node is in the member table.
     bool passed_on = false;  ///< The server reaches the leader.
     std::uint64_t members = 0;
+    /// The pace that the server sets for a large fleet: the longest time between two renewals, and
+    /// the time until the next one. With zero, the agent follows LinkOptions::renew_period.
+    Nanos renew_period{};
+    Nanos renew_in{};
   };
   virtual ~ServerCalls() = default;
   /// Asks which servers it knows, for the server list.
@@ -53,7 +58,8 @@ struct LinkOptions {
   /// How long requests wait for a server after the last one was lost; later ones get a 500 at
   /// once.
   Nanos hold{std::chrono::seconds(7)};
-  /// After a random time between these, the agent moves to another server.
+  /// After a random time between these, the agent moves to another server. It stays up to three
+  /// times as long if the server has lengthened the renewal period.
   Nanos rebalance_min{std::chrono::minutes(2)};
   Nanos rebalance_max{std::chrono::minutes(3)};
   api::WaitLimits waits;
@@ -94,6 +100,10 @@ class Link final : public api::Upstream {
   Task<bool> wait_for_server(Nanos timeout);
   /// The number of members when the lease was last renewed.
   std::uint64_t members() const { return members_; }
+  /// The longest time between two renewals: the agent's own, or the server's if that is longer.
+  Nanos renew_period() const { return std::max(options_.renew_period, told_period_); }
+  /// How much older last_contact() can be because the server has lengthened that period.
+  Nanos added_silence() const { return renew_period() - options_.renew_period; }
   bool is_listed() const { return listed_; }
   /// The leader refuses this node because a living one has its id or its name.
   bool is_duplicate() const { return is_duplicate_ && !presented_; }
@@ -115,7 +125,9 @@ class Link final : public api::Upstream {
   void give_up_calls(const std::string& address);
   void lose(const std::string& why);
   void suspect(const std::string& address);
-  void note_contact(const ServerCalls::HoldState& standing);
+  void note_renewal(const ServerCalls::HoldState& standing);
+  Nanos until_renewal();
+  bool is_rebalance_due() const;
   Task<api::Response> forward(api::Request request, std::shared_ptr<api::CallCancel> cancel);
   Task<api::Response> forward_whole(api::Request request);
   struct Waiting {
@@ -144,7 +156,10 @@ class Link final : public api::Upstream {
   std::string lost_;    ///< The last one that was lost.
   std::string why_;     ///< Why no server could be reached.
   Nanos down_since_{};
-  Nanos next_rebalance_{};
+  Nanos balanced_at_{};
+  Nanos rebalance_after_{};
+  Nanos told_period_{};  ///< Zero: the server has set no pace.
+  Nanos told_renewal_at_{};
   std::uint32_t failures_ = 0;  ///< Consecutive rounds over all servers.
   std::uint64_t looks_ = 0;     ///< Number of renewals answered and of servers lost.
   std::uint64_t members_ = 0;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/run/log.h"
@@ -22,6 +23,7 @@ namespace {
 constexpr Nanos reconciliation_period = std::chrono::seconds(1);
 constexpr Nanos change_max = std::chrono::seconds(10);
 constexpr Nanos look_again = std::chrono::milliseconds(20);
+constexpr double lease_of_no_leader = std::numeric_limits<double>::quiet_NaN();
 
 using Status = api::MemberStatus;
 
@@ -30,15 +32,25 @@ using Status = api::MemberStatus;
 LeaderDuties::LeaderDuties(MembershipParts& parts)
     : parts_(parts),
       turns_(parts.main, parts.clock, turns_max, turn_patience),
-      leases_(parts.options.leases) {
+      leases_(parts.options.leases),
+      lease_seconds_(parts.jobs.metrics().gauge(
+          "conclave.members.lease_seconds",
+          "Silence after which an agent is marked as failed; reported only by the leader")) {
+  lease_seconds_.set(lease_of_no_leader);
   parts.jobs.add({.name = "member_reconciliation",
                   .scope = JobScope::term,
                   .period = reconciliation_period,
                   .backoff_max = reconciliation_period,
                   .log_as = "server",
-                  .begin = [this] { leases_.begin(parts_.lease_time()); },
+                  .begin = [this] { begin_term(); },
                   .end = [this] { end_term(); },
                   .run = [this](JobRun run) { return round(run); }});
+}
+
+void LeaderDuties::begin_term() {
+  leases_.begin(parts_.lease_time());
+  review_.begin();
+  fast_rounds_left_ = rounds_for_all;
 }
 
 void LeaderDuties::end_term() {
@@ -46,6 +58,7 @@ void LeaderDuties::end_term() {
   was_restored_ = parts_.jobs.is_leading();
   if (was_restored_) return;
   established_ = false;
+  lease_seconds_.set(lease_of_no_leader);
   stability_.clear();
   blocked_.clear();
   index_ = MemberIndex();

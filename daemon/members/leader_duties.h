@@ -14,9 +14,11 @@
 
 #include "base/core/result.h"
 #include "base/net/repeats.h"
+#include "base/run/metrics.h"
 #include "daemon/members/async_mutex.h"
 #include "daemon/members/autopilot_plan.h"
 #include "daemon/members/join_rules.h"
+#include "daemon/members/leases/lease_review.h"
 #include "daemon/members/member_index.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/node_leases.h"
@@ -46,6 +48,9 @@ class LeaderDuties {
   /// Maximum number of waiters for the mutex, and their timeout.
   static constexpr std::size_t turns_max = 64;
   static constexpr Nanos turn_patience = std::chrono::seconds(10);
+  /// Members for which nothing is due are compared with the catalog in turns, a fixed number in
+  /// each round. In a new term and after a failed write, all are compared within this many rounds.
+  static constexpr std::size_t rounds_for_all = 30;
 
   Task<Result<void>> admit_in_turn(JoinRequest request);
   /// Queries the members that conflict with the joining node's NodeInfo.
@@ -65,13 +70,16 @@ class LeaderDuties {
   Task<Result<void>> change(Changes changes);
   bool is_settled() const;
   Task<Result<void>> write(CommandBody body);
+  void begin_term();
   void end_term();
   /// Once a second: statuses, catalog, autopilot.
   Task<JobResult> round(JobRun run);
   Task<Result<void>> establish();
   Task<void> reconcile_members(JobRun run);
   Task<void> reconcile_member(JobRun run, MemberFacts facts);
-  void guard_leases();
+  void advance_leases(Nanos now);
+  /// Returns the names of the agents whose lease says something else than the table.
+  std::vector<std::string> review_leases();
   Task<void> run_autopilot(JobRun run);
 
   /// Brought up to the present state.
@@ -87,8 +95,11 @@ class LeaderDuties {
   MembershipParts& parts_;
   AsyncMutex turns_;
   NodeLeases leases_;
+  LeaseReview review_;
+  Gauge& lease_seconds_;
   MemberIndex index_;
   std::string looked_at_;  ///< The last key of the index whose turn it was.
+  std::size_t fast_rounds_left_ = 0;
   bool established_ = false;
   bool was_restored_ = false;
   std::set<std::string> departing_;  ///< Ids whose leave is being carried out.

@@ -1,14 +1,17 @@
 #include "daemon/members/lease_passing.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/model/record.h"
 #include "api/rpc/lasting_calls.h"
+#include "base/run/random.h"
 #include "daemon/members/join_rules.h"
 #include "daemon/members/records.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/replica/replica.h"
 #include "daemon/tables/members.h"
+#include "daemon/tables/meta.h"
 
 namespace conclave::daemon {
 namespace {
@@ -24,7 +27,7 @@ constexpr Nanos count_period = std::chrono::seconds(10);
 }  // namespace
 
 LeasePassing::LeasePassing(MembershipParts& parts, NodeLeases& leases)
-    : parts_(parts), leases_(leases) {
+    : parts_(parts), leases_(leases), rng_(random_u64()) {
   parts.jobs.add({.name = "agent_lease_forwarding",
                   .period = pass_check_period,
                   .backoff_max = pass_check_period,
@@ -54,15 +57,35 @@ Task<Result<std::string>> LeasePassing::on_renew(api::RpcPeer peer, std::string 
   reply.listed = member && member->id == renewal->id && status != Status::left;
   // Agents leave a server that is absent or stalled, as they leave one without a leader.
   reply.passed_on = !is_cut_off(now) && serves_stale_reads(readiness_facts(parts_.replica));
-  if (members_ == 0 || now - counted_at_ >= count_period) {
-    members_ = count_members(snapshot.rows());
-    counted_at_ = now;
-  }
-  reply.members = members_;
+  reply.members = member_count(snapshot.rows(), now);
   reply.security = parts_.security->version_for(renewal->id);
   // One that comes back is not kept waiting.
   if (status != Status::alive) next_pass_ = Nanos{};
+  // The pace came with the same release as reasons. An agent that has yet to join retries that with
+  // each renewal, so it keeps its own pace.
+  if (peer.reads_reasons && reply.listed) reply.lease = lease_to_tell(now);
+  if (reply.lease > Nanos{}) reply.renew_in = next_renewal_in(reply.lease, now, rng_.next());
   co_return api::encode_record(reply);
+}
+
+std::uint64_t LeasePassing::member_count(const ReadRows& rows, Nanos now) {
+  if (members_ != 0 && now - counted_at_ < count_period) return members_;
+  counted_at_ = now;
+  const std::uint64_t revision = read_meta(rows).members_index;
+  if (std::exchange(counted_revision_, revision) != revision) members_ = count_members(rows);
+  return members_;
+}
+
+Nanos LeasePassing::lease_to_tell(Nanos now) {
+  if (parts_.raft.is_leader()) return leases_.grant(parts_.lease_time());
+  return now < granted_until_ ? granted_ : Nanos{};
+}
+
+void LeasePassing::take_grant(std::string_view reply, Nanos asked_at) {
+  const Nanos lease = api::decode_record<LeaseGrant>(reply).value_or(LeaseGrant{}).lease;
+  granted_ = lease < default_node_lease ? Nanos{} : std::min(lease, stretched_lease_max);
+  granted_until_ = asked_at + lease_grant_validity;
+  leases_.promise(granted_, parts_.lease_time());
 }
 
 Task<Result<std::string>> LeasePassing::on_pass(std::string body) {
@@ -71,7 +94,7 @@ Task<Result<std::string>> LeasePassing::on_pass(std::string body) {
   if (!parts_.raft.is_leader()) co_return fail_without_leader();
   const Nanos now = parts_.lease_time();
   for (const std::string& id : pass->ids) leases_.renew(id, now);
-  co_return std::string();
+  co_return api::encode_record(LeaseGrant{leases_.grant(now)});
 }
 
 bool LeasePassing::is_cut_off(Nanos now) const {
@@ -100,6 +123,7 @@ Task<JobResult> LeasePassing::pass() {
   }
   if (done) {
     failing_since_ = Nanos{};
+    take_grant(*done, now);
   } else if (failing_since_ == Nanos{}) {
     failing_since_ = parts_.clock.boot_now();
   }

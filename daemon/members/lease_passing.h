@@ -1,12 +1,13 @@
 #pragma once
 
 /// Reports to the leader which of this server's agents have renewed their leases, once a second in
-/// one call. Main thread.
+/// one call, and tells the agents the lease that the leader grants in its reply. Main thread.
 
-#include <set>
 #include <string>
+#include <unordered_set>
 
 #include "base/core/result.h"
+#include "base/core/rng.h"
 #include "daemon/members/membership_parts.h"
 #include "daemon/members/node_leases.h"
 
@@ -28,14 +29,22 @@ class LeasePassing {
  private:
   Task<JobResult> pass();
   bool is_cut_off(Nanos now) const;
+  void take_grant(std::string_view reply, Nanos asked_at);
+  /// Zero: the agents follow their own setting.
+  Nanos lease_to_tell(Nanos now);
+  std::uint64_t member_count(const ReadRows& rows, Nanos now);
 
   MembershipParts& parts_;
   NodeLeases& leases_;
-  std::set<std::string> waiting_;
+  std::unordered_set<std::string> waiting_;
   Nanos next_pass_{};
   Nanos failing_since_{};  ///< Zero: the last pass reached the leader.
   std::uint64_t members_ = 0;
   Nanos counted_at_{};
+  std::uint64_t counted_revision_ = 0;  ///< The member table's last change at that time.
+  Nanos granted_{};
+  Nanos granted_until_{};
+  Rng rng_;
 };
 
 }  // namespace conclave::daemon

@@ -9,6 +9,13 @@
 #include "daemon/tables/row.h"
 
 namespace conclave::daemon {
+namespace {
+
+bool is_live_agent(const MemberIndex::Entry& entry) {
+  return !entry.is_server && entry.status == api::MemberStatus::alive;
+}
+
+}  // namespace
 
 void MemberIndex::follow(const ReadRows& rows) {
   const Meta meta = read_meta(rows);
@@ -24,6 +31,7 @@ void MemberIndex::begin_anew(const ReadRows& rows) {
   entries_.clear();
   keys_by_id_.clear();
   servers_.clear();
+  live_agents_ = 0;
   rows.scan_prefix(table_key(Table::members), [&](std::string_view key, std::string_view row) {
     put(key, row);
     return true;
@@ -55,6 +63,8 @@ void MemberIndex::put(std::string_view key, std::string_view row) {
               .is_server = is_server(member)};
   keys_by_id_.emplace(entry.id, key);
   if (entry.is_server) servers_.emplace(key, entry.name);
+  if (is_live_agent(entry)) ++live_agents_;
+  changed_keys_.emplace(key);
   entries_.emplace(key, std::move(entry));
 }
 
@@ -65,6 +75,7 @@ void MemberIndex::erase(std::string_view key) {
   while (first != last && first->second != key) ++first;
   if (first != last) keys_by_id_.erase(first);
   if (const auto server = servers_.find(key); server != servers_.end()) servers_.erase(server);
+  if (is_live_agent(at->second)) --live_agents_;
   entries_.erase(at);
 }
 

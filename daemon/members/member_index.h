@@ -7,9 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "api/model/member.h"
@@ -36,6 +38,10 @@ class MemberIndex {
   std::vector<std::string> servers() const;
   /// Under which names the table has that id.
   std::vector<std::string> names_of(std::string_view id) const;
+  /// The number of members that are alive and no servers.
+  std::size_t live_agents() const { return live_agents_; }
+  /// The keys of the entries that were added or rewritten since the last call.
+  std::set<std::string> take_changed_keys() { return std::exchange(changed_keys_, {}); }
 
  private:
   struct Hash {
@@ -53,6 +59,8 @@ class MemberIndex {
   Entries entries_;
   std::unordered_multimap<std::string, std::string, Hash, std::equal_to<>> keys_by_id_;
   std::map<std::string, std::string, std::less<>> servers_;  ///< Key to name.
+  std::size_t live_agents_ = 0;
+  std::set<std::string> changed_keys_;
 };
 
 }  // namespace conclave::daemon

@@ -12,6 +12,7 @@
 #include "api/model/catalog.h"
 #include "api/model/field.h"
 #include "api/model/member.h"
+#include "base/core/duration.h"
 #include "base/core/uuid.h"
 
 namespace conclave::daemon {
@@ -132,20 +133,34 @@ struct LeaseReply {
   /// NodeSecurity::number as it is now. Only for nodes that have made themselves known by
   /// RpcMethod::tell_security: earlier versions cannot read it.
   std::uint64_t security = 0;
+  /// The agent's lease and the time until its next renewal; zero = the agent follows its own
+  /// setting. Releases before 0.4.0 cannot read these fields, and are not sent them.
+  Nanos lease{};
+  Nanos renew_in{};
 
   static constexpr auto fields() {
     using api::field;
     using L = LeaseReply;
-    return api::FieldTable{field(1, "Listed", &L::listed), field(2, "PassedOn", &L::passed_on),
-                           field(3, "Members", &L::members), field(4, "Security", &L::security)};
+    return api::FieldTable{field(1, "Listed", &L::listed),   field(2, "PassedOn", &L::passed_on),
+                           field(3, "Members", &L::members), field(4, "Security", &L::security),
+                           field(5, "Lease", &L::lease),     field(6, "RenewIn", &L::renew_in)};
   }
 };
 
-/// "These live", of a server to the leader, once a second at most. The reply is empty.
+/// "These live", of a server to the leader, once a second at most.
 struct LeasePass {
   std::vector<std::string> ids;
 
   static constexpr auto fields() { return api::FieldTable{api::field(1, "IDs", &LeasePass::ids)}; }
+};
+
+/// The leader's reply to a LeasePass. Releases before 0.4.0 send it empty, and do not read it.
+struct LeaseGrant {
+  Nanos lease{};  ///< The lease that the server may tell its agents; zero = none.
+
+  static constexpr auto fields() {
+    return api::FieldTable{api::field(1, "Lease", &LeaseGrant::lease)};
+  }
 };
 
 /// Reply of list_members; the request is empty.

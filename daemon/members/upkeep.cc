@@ -9,6 +9,7 @@
 #include "daemon/members/leader_duties.h"
 #include "daemon/tables/checks.h"
 #include "daemon/tables/members.h"
+#include "daemon/tables/meta.h"
 #include "daemon/tables/nodes.h"
 #include "daemon/tables/services.h"
 #include "raft/core/configuration.h"
@@ -18,9 +19,6 @@ namespace {
 
 /// How many members are read before the loop does other work.
 constexpr std::size_t slice = 256;
-/// Members for which nothing is due are compared with the catalog in turns: all of them within this
-/// many rounds, one a second.
-constexpr std::size_t rounds_for_all = 30;
 
 using Status = api::MemberStatus;
 
@@ -42,14 +40,7 @@ void tell(const api::Member& member, Status status) {
   }
 }
 
-}  // namespace
-
-void LeaderDuties::guard_leases() {
-  std::vector<std::string_view> alive;
-  for (const auto& [key, member] : members().entries()) {
-    if (member.status == Status::alive && !member.is_server) alive.push_back(member.id);
-  }
-  const NodeLeases::Guard guard = leases_.look(alive, parts_.lease_time());
+void tell(const NodeLeases::Guard& guard) {
   if (!guard.changed) return;
   if (guard.holds) {
     log_error("server",
@@ -63,16 +54,39 @@ void LeaderDuties::guard_leases() {
   }
 }
 
+}  // namespace
+
+void LeaderDuties::advance_leases(Nanos now) {
+  const MemberIndex& index = members();
+  const Nanos before = leases_.in_force();
+  leases_.advance({.live_agents = index.live_agents(),
+                   .members = index.entries().size(),
+                   .feature_level = read_meta(parts_.reader.open().rows()).feature_level},
+                  now);
+  lease_seconds_.set(std::chrono::duration<double>(leases_.in_force()).count());
+  if (leases_.in_force() == before) return;
+  log_info("server", "the agents' lease has changed: lease={} agents={}",
+           format_duration(leases_.in_force()), index.live_agents());
+}
+
+std::vector<std::string> LeaderDuties::review_leases() {
+  const Nanos now = parts_.lease_time();
+  advance_leases(now);
+  LeaseReview::Findings findings = review_.run(index_, leases_, now);
+  tell(findings.guard);
+  return std::move(findings.due);
+}
+
 /// Servers, agents whose lease says something else than the table, and those whose turn it is.
 std::vector<std::string> LeaderDuties::members_to_look_at() {
-  const MemberIndex::Entries& entries = members().entries();
-  const std::size_t share = std::max(slice, entries.size() / rounds_for_all + 1);
-  const Nanos now = parts_.lease_time();
   std::set<std::string> names;
-  for (const auto& [key, member] : entries) {
-    const bool is_due = member.is_server || status_by_lease(leases_.lease_of(member.id, now),
-                                                            member.status) != member.status;
-    if (is_due) names.insert(member.name);
+  for (std::string& name : review_leases()) names.insert(std::move(name));
+  for (std::string& name : index_.servers()) names.insert(std::move(name));
+  const MemberIndex::Entries& entries = index_.entries();
+  std::size_t share = slice;
+  if (fast_rounds_left_ > 0) {
+    --fast_rounds_left_;
+    share = std::max(slice, entries.size() / rounds_for_all + 1);
   }
   auto turn = entries.upper_bound(looked_at_);
   for (std::size_t left = std::min(share, entries.size()); left > 0; --left) {
@@ -85,7 +99,6 @@ std::vector<std::string> LeaderDuties::members_to_look_at() {
 }
 
 Task<void> LeaderDuties::reconcile_members(JobRun run) {
-  guard_leases();
   const std::vector<std::string> names = members_to_look_at();
   for (std::size_t begin = 0; begin < names.size(); begin += slice) {
     if (begin > 0) co_await yield_turn(parts_.main);
@@ -104,6 +117,7 @@ Task<void> LeaderDuties::reconcile_member(JobRun run, MemberFacts facts) {
     if (run.is_cancelled()) co_return;
     const auto written = co_await write(std::move(command));
     if (!written) {
+      fast_rounds_left_ = rounds_for_all;
       const std::string& why = written.error().message;
       if (said_.is_new(facts.member.id + why, parts_.clock.boot_now())) {
         log_warn("server", "cannot update member {} yet: {}", facts.member.name, why);

@@ -12,6 +12,7 @@
 #include "base/run/log.h"
 #include "base/run/random.h"
 #include "base/run/sleep.h"
+#include "daemon/members/leases/lease_rule.h"
 
 namespace conclave::bench {
 namespace {
@@ -139,8 +140,9 @@ Task<Result<void>> FleetAgent::greet(std::string address) {
 Task<Result<agent::ServerCalls::HoldState>> FleetAgent::renew(std::string address) {
   const auto reply = co_await membership_.renew(std::move(address));
   if (!reply) co_return std::unexpected(reply.error());
-  co_return HoldState{
-      .listed = reply->listed, .passed_on = reply->passed_on, .members = reply->members};
+  const Nanos period = daemon::renewal_period(reply->lease);
+  rpc_.defer_pings(period);
+  co_return HoldState{reply->listed, reply->passed_on, reply->members, period, reply->renew_in};
 }
 
 Task<Result<void>> FleetAgent::present(std::string address) {

@@ -107,6 +107,8 @@ void unset_later(daemon::ProposeAnswers& all) {
   all.has_reasons = false;
   for (daemon::ProposeAnswer& answer : all.answers) answer.reason = Reason::none;
 }
+/// A server sends its pace only to agents of release 0.4.0 or later.
+void unset_later(daemon::LeaseReply& reply) { reply.lease = reply.renew_in = {}; }
 void unset_later(api::AclToken& token) { token.copied_from.clear(); }
 void unset_later(api::AclPolicy& policy) { policy.copied_from.clear(); }
 void unset_later(api::AclRole& role) { role.copied_from.clear(); }

@@ -89,6 +89,7 @@ struct AgentConfig {
   Nanos reconnect_timeout{std::chrono::hours(72)};
   bool disable_keyring_file = false;
   Nanos node_lease_ttl{std::chrono::seconds(13)};
+  bool is_node_lease_ttl_set = false;
   Nanos rebalance_interval{std::chrono::minutes(2)};
   std::string encrypt;             ///< The decoded key: 16, 24 or 32 bytes; "" = none.
   api::AutopilotConfig autopilot;  ///< For a new cluster.

@@ -12,6 +12,7 @@
 #include "base/run/random.h"
 #include "base/run/sleep.h"
 #include "cli/agent/process/security/enrol.h"
+#include "daemon/members/leases/lease_rule.h"
 #include "daemon/members/reconcile.h"
 #include "daemon/replica/call_leader.h"
 #include "daemon/security/keyring_changes.h"
@@ -24,13 +25,10 @@ constexpr Nanos listing_max = std::chrono::seconds(10);
 constexpr Nanos exchange_timeout = std::chrono::seconds(3);
 constexpr Nanos poll_interval = std::chrono::milliseconds(100);
 
-/// How often a lease is renewed before it would end.
-constexpr int renewals_per_lease = 4;
-
 agent::LinkOptions link_options(const AgentConfig& config) {
   agent::LinkOptions options;
   options.node = config.node_name;
-  options.renew_period = config.node_lease_ttl / renewals_per_lease;
+  options.renew_period = daemon::renewal_period(config.node_lease_ttl);
   options.hold = config.replica.rpc_hold_timeout;
   options.rebalance_min = config.rebalance_interval;
   options.rebalance_max = config.rebalance_interval + config.rebalance_interval / 2;
@@ -117,9 +115,9 @@ ClientPart::ClientPart(const AgentConfig& config, const Identity& identity, Clus
     return renew_expired_certificate(main_, config_, identity_, servers_.addresses());
   });
   if (keyring_ == nullptr) return;
-  jobs.add({.name = "keyring",
-            .period = daemon::KeyringChanges::exchange_period,
-            .run = [this](JobRun) { return fetch_keys(); }});
+  keyring_job_ = &jobs.add({.name = "keyring",
+                            .period = daemon::KeyringChanges::exchange_period,
+                            .run = [this](JobRun) { return fetch_keys(); }});
   rpc_server_.add(api::exchange_keyring,
                   [this](api::RpcPeer, std::string body) -> Task<Result<std::string>> {
                     return answer_keyring(keyring_, std::move(body));
@@ -136,6 +134,7 @@ Result<void> ClientPart::start() {
 
 /// Gets new keys from the server, because they may change while agents run.
 Task<JobResult> ClientPart::fetch_keys() {
+  keys_due_at_ = clock_.boot_now() + daemon::KeyringChanges::exchange_period;
   if (!link_.is_connected()) co_return JobResult();
   CONCLAVE_CO_TRY_ASSIGN(const auto record, co_await daemon::call_node<api::KeyringRecord>(
                                                 &rpc_client_, link_.server(), api::exchange_keyring,
@@ -198,8 +197,21 @@ Task<Result<agent::ServerCalls::HoldState>> ClientPart::renew(std::string addres
   if (!reply) security_.lost_server();
   if (!reply) co_return std::unexpected(reply.error());
   security_.heard(address, reply->security);
-  co_return HoldState{
-      .listed = reply->listed, .passed_on = reply->passed_on, .members = reply->members};
+  const Nanos period = daemon::renewal_period(reply->lease);
+  rpc_client_.defer_pings(period);
+  // The keys are fetched with the last paced renewal before they are due, when the server is awake.
+  const bool is_last = period > Nanos{} && clock_.boot_now() + reply->renew_in >= keys_due_at_;
+  if (keyring_job_ != nullptr && is_last) keyring_job_->wake();
+  co_return HoldState{.listed = reply->listed,
+                      .passed_on = reply->passed_on,
+                      .members = reply->members,
+                      .renew_period = period,
+                      .renew_in = reply->renew_in};
+}
+
+bool ClientPart::has_recent_contact() const {
+  return clock_.boot_now() - link_.last_contact() <
+         daemon::renewals_per_lease * link_.renew_period();
 }
 
 Task<Result<void>> ClientPart::present(std::string address) {
@@ -212,7 +224,7 @@ Task<std::vector<api::Member>> ClientPart::members() {
     if (list) seen_ = std::move(*list);
   }
   std::vector<api::Member> members = seen_;
-  if (!link_.is_connected() && clock_.boot_now() - link_.last_contact() >= config_.node_lease_ttl) {
+  if (!link_.is_connected() && !has_recent_contact()) {
     for (api::Member& member : members) daemon::show_reachability(member, false);
   }
   co_return members;
@@ -239,8 +251,7 @@ Task<Result<void>> ClientPart::check_ready() {
   if (!link_.is_listed()) {
     co_return fail(ErrorCode::unavailable, "this node is not in the servers' member list yet");
   }
-  const bool has_contact = clock_.boot_now() - link_.last_contact() < config_.node_lease_ttl;
-  if (!has_contact) co_return fail_without_leader();
+  if (!has_recent_contact()) co_return fail_without_leader();
   co_return Result<void>();
 }
 

@@ -61,6 +61,8 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   Task<Result<HoldState>> renew(std::string address) override;
   Task<Result<void>> present(std::string address) override;
 
+  /// Whether this agent has reached the leader within its lease.
+  bool has_recent_contact() const;
   api::RpcIdentity rpc_identity() const;
   void met(const api::RpcIdentity& other);
   void accept(std::shared_ptr<FramedStream> stream, const Hello& hello);
@@ -87,6 +89,8 @@ class ClientPart final : public agent::Cluster, private agent::ServerCalls {
   CertificateRenewer security_;
   agent::Link link_;
   Listener listener_;
+  Job* keyring_job_ = nullptr;  ///< nullptr without `encrypt`.
+  Nanos keys_due_at_{};
   std::vector<api::Member> seen_;  ///< The last known member table.
 };
 

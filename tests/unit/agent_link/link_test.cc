@@ -75,7 +75,11 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
   Task<Result<HoldState>> renew(std::string address) override {
     if (!up[address]) co_return fail(ErrorCode::io, "nobody at " + address);
     ++renewals;
-    co_return HoldState{.listed = presented > 0, .passed_on = passes_on[address], .members = 3};
+    co_return HoldState{.listed = presented > 0,
+                        .passed_on = passes_on[address],
+                        .members = 3,
+                        .renew_period = pace,
+                        .renew_in = pace};
   }
   Task<Result<void>> present(std::string) override {
     ++presented;
@@ -88,6 +92,7 @@ class FakeServers final : public api::LastingRpc, public ServerCalls {
   std::vector<std::string> asked;
   std::vector<std::string> greeted;
   std::function<void()> on_greeted;
+  Nanos pace{};
   bool release = false;
   int presented = 0;
   int renewals = 0;
@@ -170,6 +175,27 @@ TEST_F(LinkTest, presents_itself_once_and_renews) {
   ask("/v1/kv/a");
   ASSERT_TRUE(run_until([this] { return answer.has_value(); }));
   EXPECT_EQ(text(), "from " + link.server() + " for here");
+}
+
+TEST_F(LinkTest, follows_the_pace_of_the_server_and_then_stays_longer) {
+  fake.pace = 2h;
+  connect();
+  run_for(100ms);
+  EXPECT_EQ(fake.renewals, 1);
+  EXPECT_EQ(link.renew_period(), 2h);
+  const auto renew_after = [this](Nanos time) {
+    const int before = fake.renewals;
+    clock.shift += time;
+    jobs.run_due();
+    return run_until([&] { return fake.renewals > before; });
+  };
+  ASSERT_TRUE(renew_after(2h));
+  EXPECT_EQ(fake.greeted.size(), 1u) << "it has rebalanced after the usual time";
+  fake.pace = {};
+  ASSERT_TRUE(renew_after(2h));
+  EXPECT_TRUE(run_until([this] { return fake.renewals > 6; }));
+  EXPECT_EQ(link.added_silence(), Nanos{});
+  EXPECT_GT(fake.greeted.size(), 1u);
 }
 
 TEST_F(LinkTest, new_addresses_are_tried_before_the_rest_of_the_old_ones) {

@@ -18,7 +18,7 @@ std::vector<std::string> ids(int count) {
 }
 
 NodeLeases::Guard look(NodeLeases& leases, const std::vector<std::string>& alive, Nanos now) {
-  return leases.look(std::vector<std::string_view>(alive.begin(), alive.end()), now);
+  return leases.look(std::vector<std::string_view>(alive.begin(), alive.end()), alive.size(), now);
 }
 
 TEST(Leases, end_after_their_time_and_begin_again_at_once) {

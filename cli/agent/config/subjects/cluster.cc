@@ -47,11 +47,12 @@ constexpr KeyRule cluster_keys[] = {
      "how long a stopping node waits for in-flight requests; blocking queries are cut at once",
      Range{0s, 10min, "is ignored: it must be a duration of at most {most}"}, lenient},
     {"performance.node_lease_ttl", CONCLAVE_FIELD(node_lease_ttl),
-     "Conclave only: a node is marked critical after this long without contact. Set the same value "
-     "on servers and agents",
+     "Conclave only: a node is marked critical after this long without contact. If it is not set, "
+     "the lease grows to 40 s above 5,000 agents. Set the same value on servers and agents",
      Range{1s}},
     {"performance.rebalance_interval", CONCLAVE_FIELD(rebalance_interval),
-     "Conclave only: how often an agent switches to another server, plus up to 50% jitter",
+     "Conclave only: how often an agent switches to another server, plus up to 50% jitter. "
+     "Large fleets wait up to three times as long",
      Range{1s}},
     {"reconnect_timeout", CONCLAVE_FIELD(reconnect_timeout),
      "how long until a failed member is removed", Range{8h}},
@@ -136,6 +137,7 @@ void fill_wan_joins(Settings& settings, AgentConfig& config) {
 }
 
 Result<void> settle_cluster(Settings& settings, AgentConfig& config) {
+  config.is_node_lease_ttl_set = settings.is_given("performance.node_lease_ttl");
   config.leave_on_terminate = settings.boolean("leave_on_terminate").value_or(!config.server);
   config.skip_leave_on_interrupt =
       settings.boolean("skip_leave_on_interrupt").value_or(config.server);

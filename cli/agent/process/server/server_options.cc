@@ -41,6 +41,7 @@ daemon::MembershipOptions ServerPart::membership_options() const {
   options.autopilot = config_.autopilot;
   options.upkeep.reap_after = config_.reconnect_timeout;
   options.leases.ttl = config_.node_lease_ttl;
+  options.leases.is_fixed = config_.is_node_lease_ttl_set;
   options.domain = domain_of(config_);
   options.certifies_agents = config_.auto_encrypt.allow_tls;
   options.access.enabled = config_.acl.enabled;

@@ -1,0 +1,43 @@
+#pragma once
+
+/// How long agents' leases are, and when agents renew them. In a small cluster each agent follows
+/// its own setting. In a fleet the servers set the pace, so that renewals cost them little. Pure.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/core/duration.h"
+
+namespace conclave::daemon {
+
+inline constexpr int renewals_per_lease = 4;
+inline constexpr Nanos default_node_lease = std::chrono::seconds(13);
+/// Agents renew this lease every 10 s. A longer one would save nothing: a server closes a
+/// connection that is idle for 15 s, so pings would take the place of renewals.
+inline constexpr Nanos stretched_lease_max = std::chrono::seconds(40);
+/// Servers set the pace from this feature level on, because every possible leader must honour it.
+inline constexpr std::uint64_t paced_leases_level = 9;
+/// How long a follower may tell its agents a lease after it has asked the leader for it.
+inline constexpr Nanos lease_grant_validity = std::chrono::seconds(10);
+/// Paced renewals reach a server at multiples of this, so that it wakes up once for many of them.
+inline constexpr Nanos renewal_slot = std::chrono::milliseconds(50);
+
+/// The numbers of live agents at which the rule changes.
+struct FleetSizes {
+  std::size_t paced_from = 1'000;
+  std::size_t stretched_above = 5'000;
+};
+
+/// The lease that servers tell a fleet of that size, in whole seconds; zero if they tell none. It
+/// grows in proportion to the fleet, which keeps the rate of renewals constant up to the maximum.
+Nanos lease_for_fleet(std::size_t agents, FleetSizes sizes = {});
+
+/// The longest time between two renewals.
+constexpr Nanos renewal_period(Nanos lease) { return lease / renewals_per_lease; }
+
+/// When an agent is to renew again: in the last quarter of the renewal period, at the slot that the
+/// random number `draw` selects. `now` is the server's clock; `lease` is one of lease_for_fleet().
+Nanos next_renewal_in(Nanos lease, Nanos now, std::uint64_t draw);
+
+}  // namespace conclave::daemon
