@@ -1,5 +1,7 @@
 """5,000 agents with 100,000 service instances at three real servers: what they cost while nothing
-changes, how fast a change reaches all of them, and whether restarts of the servers are noticed."""
+changes, how fast a change reaches all of them, and whether restarts of the servers are noticed.
+
+`--agents 20000` runs the case of the goals: 200,000 instances, and 10,000 agents that watch."""
 
 import json
 import os
@@ -18,9 +20,11 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 AGENTS = 5_000
 QUICK_AGENTS = 200
 SERVICES = 20
+INSTANCES_MAX = 200_000  # Larger fleets have fewer services on each agent.
+WATCHERS_MAX = 10_000
 CHANGES = 5
 IDLE_S = 20
-GOAL_LEADER_CPU = 0.25
+GOAL_LEADER_CPU = 0.10
 GOAL_ALL_MS = 1_000
 
 
@@ -67,20 +71,21 @@ def measure_steady(fleet, servers, idle_s):
     """What the fleet costs while its servers run on."""
     figures = {"memory_empty": servers.memory()}
     say(f"{fleet.agents} agents find a server and become members")
-    figures["link_s"] = fleet.ask("link")["seconds"]
+    figures["link_s"] = fleet.link()
     time.sleep(3)
     figures["memory_agents"] = servers.memory()
     say(f"nothing happens for {idle_s} s")
     figures["cpu_leases"] = servers.idle_cpu(idle_s)
     say(f"{fleet.agents * fleet.services} instances are registered")
     figures["state_before"], log = servers.state_bytes(), servers.log_bytes()
-    figures["register_s"] = fleet.ask("register")["seconds"]
+    figures["register_s"] = fleet.register()
     time.sleep(3)
     figures["memory_instances"] = servers.memory()
     figures["state_instances"] = servers.state_bytes()
     figures["log_instances"] = servers.log_bytes() - log
-    say("all wait for news of one service")
-    figures["body_bytes"] = fleet.ask("watch")["body_bytes"]
+    figures["watchers"] = min(fleet.agents, WATCHERS_MAX)
+    say(f"{figures['watchers']} agents wait for news of one service")
+    figures["body_bytes"] = fleet.watch(figures["watchers"])
     time.sleep(3)
     figures["memory_watching"] = servers.memory()
     say(f"nothing happens for {idle_s} s")
@@ -88,23 +93,25 @@ def measure_steady(fleet, servers, idle_s):
     figures["cpu_watching"] = servers.idle_cpu(idle_s)
     figures["log_idle_per_s"] = (servers.log_bytes() - log) / idle_s
     say(f"one instance changes, {CHANGES} times")
-    changes = fleet.ask(f"change {CHANGES}")
-    figures["half_ms"], figures["all_ms"] = changes["half_ms"], changes["all_ms"]
+    changes = [fleet.change() for _ in range(CHANGES)]
+    figures["half_ms"] = [statistics.median(delays) for delays in changes]
+    figures["all_ms"] = [delays[-1] for delays in changes]
+    figures["lease_s"] = fleet.lease_s()
     return figures
 
 
-def measure_restarts(fleet):
+def measure_restarts(fleet, lease_s):
     """All servers restarted under the fleet; then the detector is tried: one agent really dies."""
-    from fleet import LEASE_S, Alarms, restart_all
+    from fleet import Alarms, restart_all
     say("the servers restart, one after the other")
     alarms = Alarms(fleet.cluster)
-    spans = restart_all(fleet)
+    spans = restart_all(fleet, lease_s + 3)
     said, changed = alarms.find()
-    failed = fleet.ask("count")["failed_queries"]
+    failed = fleet.count()["failed_queries"]
     say("one agent falls silent, which has to be noticed")
-    fleet.ask("end 1")
+    fleet.silence_one()
     died = time.monotonic()
-    while alarms.find()[0] == said and time.monotonic() < died + 4 * LEASE_S:
+    while alarms.find()[0] == said and time.monotonic() < died + 4 * lease_s:
         time.sleep(0.2)
     noticed = alarms.find()
     return {"back_s": spans, "false_alarms": max(said, len(changed)), "failed_queries": failed,
@@ -123,6 +130,7 @@ def show_steady(figures, agents, instances):
     shares = lambda values: ", ".join(f"{100 * value:.1f}" for value in values)
     print(f"{agents} agents, {instances} instances; servers in the order leader, followers")
     print(f"members after {figures['link_s']:.1f} s: {agents / figures['link_s']:.0f}/s")
+    print(f"lease in force: {figures['lease_s']:.0f} s")
     print(f"registered after {figures['register_s']:.1f} s: "
           f"{instances / figures['register_s']:.0f} instances/s")
     print(f"CPU, nothing happens, agents only: {shares(figures['cpu_leases'])} % of a core")
@@ -130,15 +138,15 @@ def show_steady(figures, agents, instances):
     print(f"CPU, nothing happens, all registered and watching: {shares(figures['cpu_watching'])} "
           f"% of a core; leader's goal < {100 * GOAL_LEADER_CPU:.0f} %: "
           f"{verdict(leader < GOAL_LEADER_CPU)}")
-    print(f"a change reaches {agents} agents ({figures['body_bytes']} bytes each): half after "
-          f"{statistics.median(figures['half_ms']):.0f} ms, all after "
+    print(f"a change reaches {figures['watchers']} agents ({figures['body_bytes']} bytes each): "
+          f"half after {statistics.median(figures['half_ms']):.0f} ms, all after "
           f"{statistics.median(figures['all_ms']):.0f} ms, at worst {max(figures['all_ms']):.0f} "
           f"ms; goal < {GOAL_ALL_MS} ms: {verdict(max(figures['all_ms']) < GOAL_ALL_MS)}")
     memory = {name: figures[f"memory_{name}"]
               for name in ("empty", "agents", "instances", "watching")}
     print(f"anonymous memory, kB an agent: {kilobytes(memory['agents'], memory['empty'], agents)}; "
           f"an instance: {kilobytes(memory['instances'], memory['agents'], instances)}; "
-          f"a watch: {kilobytes(memory['watching'], memory['instances'], agents)}")
+          f"a watch: {kilobytes(memory['watching'], memory['instances'], figures['watchers'])}")
     print(f"anonymous memory, MB in all: {', '.join(f'{x / 1e6:.0f}' for x in memory['watching'])}")
     state = (figures["state_instances"] - figures["state_before"]) / instances
     print(f"state on disk: {state:.0f} bytes an instance")
@@ -163,14 +171,15 @@ def run(arguments):
     from cluster import Cluster
     from fleet import SERVER_CONFIG, Fleet
     agents = arguments.agents or (QUICK_AGENTS if arguments.quick else AGENTS)
+    services = max(1, min(SERVICES, INSTANCES_MAX // agents))
     idle_s = arguments.seconds or (5 if arguments.quick else IDLE_S)
     with Cluster(3, config=SERVER_CONFIG) as cluster:
         program = arguments.built / "tests" / "bench" / "bench_fleet"
-        with Fleet(program, cluster, agents, SERVICES) as fleet:
+        with Fleet(program, cluster, agents, services) as fleet:
             figures = measure_steady(fleet, Servers(cluster), idle_s)
-            show_steady(figures, agents, agents * SERVICES)
-            figures.update(measure_restarts(fleet))
+            show_steady(figures, agents, agents * services)
+            figures.update(measure_restarts(fleet, figures["lease_s"]))
             show_restarts(figures)
-    figures.update(agents=agents, instances=agents * SERVICES)
+    figures.update(agents=agents, instances=agents * services)
     arguments.json.write_text(json.dumps({"fleet": figures}, indent=1) + "\n")
     say(f"all figures: {arguments.json}")

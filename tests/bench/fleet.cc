@@ -3,11 +3,13 @@
 ///
 ///   link        all agents find a server and become members
 ///   register    all agents register their services
-///   watch       every agent waits for news of one service, the same for all
-///   change N    the check of an instance of it turns N times; until everybody was told
+///   watch N     the first N agents wait for news of one service, the same for all
+///   turn        the check of an instance of it changes; for the process with agent 0
+///   told T      waits until each of those agents has had news since the time T
 ///   count       how things stand
 ///   end N       N more agents are never heard of again
 ///
+/// Times are microseconds of the monotonic clock, which all processes of a fleet share.
 /// The end of the input ends the fleet.
 
 #include <fmt/format.h>
@@ -33,18 +35,25 @@ using Clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
 constexpr Nanos look_again = 20ms;
-/// The next change is made only when all effects of the previous one are over.
-constexpr Nanos between_changes = 1s;
 constexpr auto patience = 300s;
 
 double seconds_since(Clock::time_point began) {
   return std::chrono::duration<double>(Clock::now() - began).count();
 }
 
+std::uint64_t now_us() { return static_cast<std::uint64_t>(Clock::now().time_since_epoch() / 1us); }
+
+/// The agents of the fleet that this process runs.
+struct Share {
+  std::size_t first = 0;
+  std::size_t count = 0;
+};
+
 class Fleet {
  public:
-  Fleet(Loop& loop, Metrics& metrics, FleetPlan plan) : loop_(loop), plan_(std::move(plan)) {
-    for (std::size_t number = 0; number < plan_.agents; ++number) {
+  Fleet(Loop& loop, Metrics& metrics, FleetPlan plan, Share share)
+      : loop_(loop), plan_(std::move(plan)) {
+    for (std::size_t number = share.first; number < share.first + share.count; ++number) {
       agents_.push_back(std::make_unique<FleetAgent>(loop_, metrics, plan_, number));
     }
   }
@@ -57,8 +66,9 @@ class Fleet {
     std::string answer = R"({"error":"unknown command"})";
     if (command == "link") answer = co_await link();
     if (command == "register") answer = co_await register_services();
-    if (command == "watch") answer = co_await watch();
-    if (command == "change") answer = co_await change(number);
+    if (command == "watch") answer = co_await watch(number);
+    if (command == "turn") answer = turn();
+    if (command == "told") answer = co_await told(number);
     if (command == "count") answer = count();
     if (command == "end") answer = end(number);
     fmt::print("{}\n", answer);
@@ -103,41 +113,34 @@ class Fleet {
     for (const auto& agent : agents_) agent->register_services();
     const bool done = co_await wait_until([this] { return unsynced() == 0; });
     co_return fmt::format(R"({{"done":{},"instances":{},"seconds":{:.3f}}})", done,
-                          plan_.agents * plan_.services, seconds_since(began));
+                          agents_.size() * plan_.services, seconds_since(began));
   }
 
-  Task<std::string> watch() {
+  Task<std::string> watch(std::size_t count) {
     const std::string service = service_name(plan_, 0, 0);
-    for (const auto& agent : agents_) {
-      agent->watch(service, [this](const FleetAgent::Answer& answer) {
-        told_after_.push_back(1e3 * seconds_since(changed_));
+    for (; watching_ < std::min(count, agents_.size()); ++watching_) {
+      agents_[watching_]->watch(service, [this](const FleetAgent::Answer& answer) {
+        told_at_.push_back(now_us());
         body_bytes_ = answer.body_bytes;
       });
     }
-    const bool done = co_await wait_until([this] { return told_after_.size() == agents_.size(); });
-    co_return fmt::format(R"({{"done":{},"watching":{},"body_bytes":{}}})", done,
-                          told_after_.size(), body_bytes_);
+    const bool done = co_await wait_until([this] { return told_at_.size() >= watching_; });
+    co_return fmt::format(R"({{"done":{},"watching":{},"body_bytes":{}}})", done, watching_,
+                          body_bytes_);
   }
 
-  /// Milliseconds from a change at one agent, to half of all, and to the last of all.
-  Task<std::string> change(std::size_t rounds) {
-    std::vector<double> half;
-    std::vector<double> all;
-    bool done = true;
-    for (std::size_t round = 0; round < rounds && done; ++round) {
-      co_await sleep_for(loop_, between_changes);
-      told_after_.clear();
-      changed_ = Clock::now();
-      turned_ = !turned_;
-      agents_.front()->set_first_check(turned_ ? agent::CheckStatus::critical
-                                               : agent::CheckStatus::passing);
-      done = co_await wait_until([this] { return told_after_.size() >= agents_.size(); });
-      if (!done) break;
-      half.push_back(told_after_[told_after_.size() / 2]);
-      all.push_back(told_after_.back());
-    }
-    co_return fmt::format(R"({{"done":{},"half_ms":[{:.1f}],"all_ms":[{:.1f}]}})", done,
-                          fmt::join(half, ","), fmt::join(all, ","));
+  std::string turn() {
+    const std::uint64_t at = now_us();
+    turned_ = !turned_;
+    agents_.front()->set_first_check(turned_ ? agent::CheckStatus::critical
+                                             : agent::CheckStatus::passing);
+    return fmt::format(R"({{"at":{}}})", at);
+  }
+
+  Task<std::string> told(std::uint64_t since) {
+    told_at_.erase(told_at_.begin(), std::ranges::lower_bound(told_at_, since));
+    const bool done = co_await wait_until([this] { return told_at_.size() >= watching_; });
+    co_return fmt::format(R"({{"done":{},"at":[{}]}})", done, fmt::join(told_at_, ","));
   }
 
   std::string count() const {
@@ -165,8 +168,8 @@ class Fleet {
   Loop& loop_;
   const FleetPlan plan_;
   std::vector<std::unique_ptr<FleetAgent>> agents_;
-  std::vector<double> told_after_;  ///< Milliseconds since the last change.
-  Clock::time_point changed_ = Clock::now();
+  std::size_t watching_ = 0;
+  std::vector<std::uint64_t> told_at_;
   std::size_t body_bytes_ = 0;
   bool turned_ = false;
   std::size_t ended_ = 0;
@@ -179,13 +182,13 @@ void raise_file_limit() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-int run(FleetPlan plan) {
+int run(FleetPlan plan, Share share) {
   raise_file_limit();
   set_log_level(LogLevel::error);
   // What dies with the loop still counts.
   Metrics metrics;
   Loop loop("fleet");
-  Fleet fleet(loop, metrics, std::move(plan));
+  Fleet fleet(loop, metrics, std::move(plan), share);
   std::jthread reader([&loop, &fleet] {
     for (std::string line; std::getline(std::cin, line);) {
       loop.post([&loop, &fleet, line] { loop.spawn("command", fleet.carry_out(line)); });
@@ -204,14 +207,19 @@ int run(FleetPlan plan) {
 
 int main(int argc, char** argv) {
   conclave::bench::FleetPlan plan;
+  conclave::bench::Share share;
   CLI::App app("The agents of many hosts in one process; commands come on standard input.");
   app.add_option("--server", plan.servers, "Servers, as \"ip:port\" of their RPC")->required();
-  app.add_option("--agents", plan.agents, "Agents, one connection each")
+  app.add_option("--agents", plan.agents, "Agents of the whole fleet, one connection each")
+      ->check(CLI::Range(1, 1'000'000));
+  app.add_option("--first", share.first, "Number of the first agent in this process");
+  app.add_option("--count", share.count, "Agents in this process")
+      ->required()
       ->check(CLI::Range(1, 1'000'000));
   app.add_option("--services", plan.services, "Services of each agent")
       ->check(CLI::Range(1, 1'000));
   app.add_option("--instances", plan.instances, "Instances of each service")
       ->check(CLI::Range(1, 1'000'000));
   CLI11_PARSE(app, argc, argv);
-  return conclave::bench::run(std::move(plan));
+  return conclave::bench::run(std::move(plan), share);
 }

@@ -25,9 +25,9 @@ namespace conclave::bench {
 
 struct FleetPlan {
   std::vector<std::string> servers;  ///< "ip:port" of their RPC.
-  std::size_t agents = 5000;
-  std::size_t services = 20;   ///< Of each agent, each with one check.
-  std::size_t instances = 10;  ///< Of each service, on so many agents.
+  std::size_t agents = 5000;         ///< In the whole fleet, which may have several processes.
+  std::size_t services = 20;         ///< Of each agent, each with one check.
+  std::size_t instances = 10;        ///< Of each service, on so many agents.
 };
 
 /// The name of an agent's nth service; each has `instances` of them in the whole fleet.
