@@ -12,8 +12,9 @@ conclave_program(NAME bench_stream
 # The load generator is for release builds: what a sanitizer measures is the sanitizer.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT CONCLAVE_SANITIZE)
   conclave_program(NAME bench_load
-    SOURCES driver.cc histogram.cc load.cc machine.cc sessions/etcd_session.cc
-            sessions/http_session.cc sessions/zookeeper_session.cc
+    SOURCES driver.cc histogram.cc load.cc machine.cc modes/kubernetes_mix.cc
+            sessions/etcd_session.cc sessions/grpc_client.cc sessions/http_session.cc
+            sessions/zookeeper_session.cc
     DEPS base_core fmt::fmt CLI11::CLI11 OpenSSL::SSL PkgConfig::NGHTTP2)
   conclave_program(NAME bench_locks
     SOURCES driver.cc histogram.cc lock_load.cc machine.cc sessions/etcd_lock_session.cc

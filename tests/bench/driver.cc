@@ -39,8 +39,10 @@ long as_moved(SSL* tls, int done) {
   return error == SSL_ERROR_ZERO_RETURN ? 0 : -1;
 }
 
-SSL* shake_hands(SSL_CTX* context, int descriptor) {
+SSL* shake_hands(SSL_CTX* context, int descriptor, bool uses_http2) {
   SSL* const tls = SSL_new(context);
+  constexpr unsigned char http2[] = {2, 'h', '2'};
+  if (uses_http2) SSL_set_alpn_protos(tls, http2, sizeof http2);
   SSL_set_fd(tls, descriptor);
   if (SSL_connect(tls) != 1) give_up("the TLS handshake failed");
   SSL_set_read_ahead(tls, 1);
@@ -84,13 +86,19 @@ void Driver::connect(std::size_t count) {
     }
     const int on = 1;
     ::setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    ssl_st* const tls = tls_ == nullptr ? nullptr : shake_hands(tls_, descriptor);
+    std::unique_ptr<Session> session = make_session_();
+    ssl_st* const tls =
+        tls_ == nullptr ? nullptr : shake_hands(tls_, descriptor, session->uses_http2());
     ::fcntl(descriptor, F_SETFL, O_NONBLOCK);
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.u64 = connections_.size();
     ::epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event);
-    connections_.push_back({descriptor, tls, make_session_(), {}});
+    connections_.push_back({descriptor, tls, std::move(session), {}});
+    // HTTP/2's preface goes out now, or a server times the connection out while others connect.
+    Connection& connection = connections_.back();
+    if (connection.session->uses_http2()) connection.session->consume("", connection.unsent);
+    flush(connection);
   }
 }
 
@@ -134,11 +142,11 @@ void Driver::flush(Connection& connection) {
   }
 }
 
-void Driver::read(std::size_t number, const std::function<void(std::size_t)>& completed) {
+bool Driver::read(std::size_t number, const std::function<void(std::size_t)>& completed) {
   static char buffer[read_bytes];
   Connection& connection = connections_[number];
   const long size = receive_some(connection, buffer, sizeof buffer);
-  if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  if (size < 0 && (errno == EAGAIN || errno == EINTR)) return false;
   if (size <= 0) give_up("the server closed a connection");
   const int done =
       connection.session->consume({buffer, static_cast<std::size_t>(size)}, connection.unsent);
@@ -148,13 +156,18 @@ void Driver::read(std::size_t number, const std::function<void(std::size_t)>& co
   for (int i = 0; i < done; ++i) completed(number);
   reporting_.reset();
   flush(connections_[number]);
+  // After a full buffer, OpenSSL may hold more bytes, which epoll does not report.
+  return connections_[number].tls != nullptr && static_cast<std::size_t>(size) == sizeof buffer;
 }
 
 void Driver::poll(std::chrono::milliseconds timeout,
                   const std::function<void(std::size_t)>& completed) {
   epoll_event events[events_max];
   const int count = ::epoll_wait(epoll_, events, events_max, static_cast<int>(timeout.count()));
-  for (int i = 0; i < count; ++i) read(static_cast<std::size_t>(events[i].data.u64), completed);
+  for (int i = 0; i < count; ++i) {
+    while (read(static_cast<std::size_t>(events[i].data.u64), completed)) {
+    }
+  }
 }
 
 void end_loops_on_sigterm() {

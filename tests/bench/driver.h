@@ -54,7 +54,8 @@ class Driver {
   static long send_some(const Connection& connection);
   static long receive_some(const Connection& connection, char* into, std::size_t size);
   void flush(Connection& connection);
-  void read(std::size_t number, const std::function<void(std::size_t)>& completed);
+  /// Returns true if it must be called again.
+  bool read(std::size_t number, const std::function<void(std::size_t)>& completed);
 
   const std::string host_;
   const std::vector<std::uint16_t> ports_;

@@ -2,12 +2,15 @@
 /// calls it in turn for each server and compares.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/resource.h>
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <cstdio>
 #include <functional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -15,6 +18,7 @@
 #include "base/core/rng.h"
 #include "tests/bench/driver.h"
 #include "tests/bench/machine.h"
+#include "tests/bench/modes/kubernetes_mix.h"
 
 namespace conclave::bench {
 
@@ -59,28 +63,64 @@ double servers_cpu_seconds(const Options& options) {
 /// Memory is that of the first process named, the leader.
 int first_pid(const Options& options) { return options.pids.empty() ? 0 : options.pids.front(); }
 
-void print_result(const Options& options, const LoopResult& result, double cpu, double lost) {
-  const double operations = static_cast<double>(std::max<std::uint64_t>(result.operations, 1));
-  fmt::print(
-      "{{\"server\":\"{}\",\"workload\":\"{}\",\"connections\":{},\"operations\":{},"
-      "\"per_second\":{:.0f},\"p50_us\":{:.1f},\"p99_us\":{:.1f},\"p999_us\":{:.1f},"
-      "\"cpu_us_per_op\":{:.2f},\"anonymous_bytes\":{},\"resident_bytes\":{},"
-      "\"lost_cpu_share\":{:.4f}}}\n",
-      options.server, options.workload, options.connections, result.operations,
-      static_cast<double>(result.operations) / result.seconds,
-      static_cast<double>(result.latency.percentile(0.50)) / 1e3,
-      static_cast<double>(result.latency.percentile(0.99)) / 1e3,
-      static_cast<double>(result.latency.percentile(0.999)) / 1e3, cpu * 1e6 / operations,
-      anonymous_bytes(first_pid(options)), resident_bytes(first_pid(options)), lost);
+std::string percentiles(const Histogram& latency) {
+  const auto us = [&](double share) {
+    return static_cast<double>(latency.percentile(share)) / 1e3;
+  };
+  return fmt::format(R"("p50_us":{:.1f},"p99_us":{:.1f},"p999_us":{:.1f})", us(0.5), us(0.99),
+                     us(0.999));
 }
+
+/// Measures CPU time from its construction until it prints the result.
+class Meter {
+ public:
+  explicit Meter(const Options& options) : options_(options) {}
+
+  /// `more` is further members of the JSON object, each after a comma.
+  void print(const LoopResult& result, std::string_view more = {}) const {
+    const double to_us_per_op =
+        1e6 / static_cast<double>(std::max<std::uint64_t>(result.operations, 1));
+    const int first = first_pid(options_);
+    fmt::print(
+        "{{\"server\":\"{}\",\"workload\":\"{}\",\"connections\":{},\"operations\":{},"
+        "\"per_second\":{:.0f},{},\"cpu_us_per_op\":{:.2f},\"leader_cpu_us_per_op\":{:.3f},"
+        "\"client_cpu_us_per_op\":{:.2f},\"leader_threads\":[{}],\"anonymous_bytes\":{},"
+        "\"resident_bytes\":{},\"lost_cpu_share\":{:.4f}{}}}\n",
+        options_.server, options_.workload, options_.connections, result.operations,
+        static_cast<double>(result.operations) / result.seconds, percentiles(result.latency),
+        (servers_cpu_seconds(options_) - servers_) * to_us_per_op,
+        (cpu_seconds(first) - leader_) * to_us_per_op,
+        (cpu_seconds(::getpid()) - client_) * to_us_per_op, threads(to_us_per_op),
+        anonymous_bytes(first), resident_bytes(first), lost_share(ticks_, cpu_ticks()), more);
+  }
+
+ private:
+  std::string threads(double to_us_per_op) const {
+    std::vector<std::string> objects;
+    for (const auto& [id, thread] : thread_cpu(first_pid(options_))) {
+      const auto before = threads_.find(id);
+      const double used = thread.seconds - (before == threads_.end() ? 0 : before->second.seconds);
+      objects.push_back(fmt::format(R"({{"name":{:?},"cpu_us_per_op":{:.3f}}})",
+                                    id == first_pid(options_) ? "main" : thread.name,
+                                    used * to_us_per_op));
+    }
+    return fmt::format("{}", fmt::join(objects, ","));
+  }
+
+  const Options& options_;
+  const std::map<int, ThreadCpu> threads_ = thread_cpu(first_pid(options_));
+  const double servers_ = servers_cpu_seconds(options_);
+  const double leader_ = cpu_seconds(first_pid(options_));
+  const double client_ = cpu_seconds(::getpid());
+  const CpuTicks ticks_ = cpu_ticks();
+};
 
 void measure_count(const Options& options, Driver& driver, std::uint64_t count,
                    const std::function<Operation()>& next) {
   driver.connect(options.connections);
-  const double cpu = servers_cpu_seconds(options);
-  const CpuTicks ticks = cpu_ticks();
+  const Meter meter(options);
   const LoopResult result = closed_loop(driver, 10min, count, next);
-  print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
+  meter.print(result);
 }
 
 /// Every key once, from `first_key` on, so that reads find what they ask for.
@@ -89,6 +129,19 @@ void fill(const Options& options, Driver& driver) {
   const std::string value(options.value_bytes, 'v');
   measure_count(options, driver, options.keys,
                 [&] { return Operation{Operation::Kind::create, key_of(number++), value}; });
+}
+
+/// Writes the keys from `first_key` on, in transactions of --batch. Only for etcd's API.
+void fill_in_transactions(const Options& options, Driver& driver,
+                          std::string (*name_of)(std::uint64_t)) {
+  std::uint64_t number = options.first_key;
+  const std::uint64_t end = number + options.keys;
+  measure_count(options, driver, (options.keys + options.batch - 1) / options.batch, [&] {
+    Operation operation{Operation::Kind::put_many, {}, std::string(options.value_bytes, 'v')};
+    while (operation.keys.size() < options.batch && number < end)
+      operation.keys.push_back(name_of(number++));
+    return operation;
+  });
 }
 
 /// Creates or lists --keys keys, --batch at a time.
@@ -101,10 +154,9 @@ void in_batches(const Options& options, Driver& driver, Operation::Kind kind) {
 
 void measure(const Options& options, Driver& driver, const std::function<Operation()>& next) {
   closed_loop(driver, to_ms(options.warm_up), 0, next, options.depth);
-  const double cpu = servers_cpu_seconds(options);
-  const CpuTicks ticks = cpu_ticks();
+  const Meter meter(options);
   const LoopResult result = closed_loop(driver, to_ms(options.seconds), 0, next, options.depth);
-  print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
+  meter.print(result);
 }
 
 /// Random keys of those filled in; values differ from write to write, so that each is a change.
@@ -202,13 +254,24 @@ void fan_out(const Options& options, Driver& watchers, const SessionMaker& make_
   for (std::size_t i = 0; i < options.connections; ++i) {
     watchers.begin(i, {kind, "bench/hot", {}});
   }
-  // What there is already, or the confirmation of the watch.
-  const Clock::time_point settled = Clock::now() + 1s;
-  while (Clock::now() < settled) watchers.poll(10ms, [](std::size_t) {});
+  // A watch is surely established once it has reported something, so write until all have.
+  std::set<std::size_t> established;
+  const Clock::time_point deadline = Clock::now() + 60s;
+  while (established.size() < options.connections) {
+    if (Clock::now() > deadline) give_up("watches are not established");
+    written = 0;
+    write();
+    while (written == 0) writer.poll(1s, [&](std::size_t) { ++written; });
+    for (Clock::time_point last = Clock::now(); Clock::now() < last + 500ms;) {
+      watchers.poll(10ms, [&](std::size_t watcher) {
+        established.insert(watcher);
+        last = Clock::now();
+      });
+    }
+  }
 
   LoopResult result;
-  const double cpu = servers_cpu_seconds(options);
-  const CpuTicks ticks = cpu_ticks();
+  const Meter meter(options);
   const Clock::time_point start = Clock::now();
   while (Clock::now() - start < to_ms(options.seconds)) {
     std::size_t seen = 0;
@@ -216,6 +279,7 @@ void fan_out(const Options& options, Driver& watchers, const SessionMaker& make_
     const Clock::time_point began = Clock::now();
     write();
     while (seen < options.connections) {
+      if (Clock::now() > began + 30s) give_up("watch events are missing");
       watchers.poll(1ms, [&](std::size_t) {
         ++seen;
         ++result.operations;
@@ -225,7 +289,7 @@ void fan_out(const Options& options, Driver& watchers, const SessionMaker& make_
     while (written == 0) writer.poll(1s, [&](std::size_t) { ++written; });
   }
   result.seconds = std::chrono::duration<double>(Clock::now() - start).count();
-  print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
+  meter.print(result);
 }
 
 /// Persistent watches of `connections` sessions on one node. A writer stays `depth` changes ahead
@@ -245,8 +309,7 @@ void stream_events(const Options& options, Driver& driver) {
   LoopResult result;
   std::vector<Clock::time_point> began;  // By write.
   std::vector<std::size_t> seen(watchers);
-  const double cpu = servers_cpu_seconds(options);
-  const CpuTicks ticks = cpu_ticks();
+  const Meter meter(options);
   const Clock::time_point start = Clock::now();
   const Clock::time_point end = start + to_ms(options.seconds);
   while (Clock::now() < end || result.operations < began.size() * watchers) {
@@ -265,7 +328,22 @@ void stream_events(const Options& options, Driver& driver) {
     });
   }
   result.seconds = std::chrono::duration<double>(Clock::now() - start).count();
-  print_result(options, result, servers_cpu_seconds(options) - cpu, lost_share(ticks, cpu_ticks()));
+  meter.print(result);
+}
+
+/// Needs the pods of the workload fill-pods. Compacts once, as the measurement begins.
+void kubernetes(const Options& options) {
+  KubernetesMix mix(options.host, options.ports, options.tls,
+                    {options.connections, options.keys, options.value_bytes, options.seed});
+  mix.run(to_ms(options.warm_up), false);
+  const Meter meter(options);
+  const MixResult result = mix.run(to_ms(options.seconds), true);
+  std::vector<std::string> calls;
+  for (const auto& [name, latency] : result.latency_by_call) {
+    calls.push_back(
+        fmt::format(R"("{}":{{"operations":{},{}}})", name, latency.count(), percentiles(latency)));
+  }
+  meter.print(result.calls, fmt::format(R"(,"calls":{{{}}})", fmt::join(calls, ",")));
 }
 
 void raise_file_limit() {
@@ -291,6 +369,12 @@ int run(const Options& options) {
                fdatasync_rate(options.folder));
   } else if (options.workload == "fill") {
     fill(options, driver);
+  } else if (options.workload == "fill-txn") {
+    fill_in_transactions(options, driver, key_of);
+  } else if (options.workload == "fill-pods") {
+    fill_in_transactions(options, driver, pod_key);
+  } else if (options.workload == "kubernetes") {
+    kubernetes(options);
   } else if (options.workload == "create") {
     create(options, driver);
   } else if (options.workload == "put") {
@@ -331,9 +415,9 @@ int main(int argc, char** argv) {
   app.add_option("--server", options.server, "Protocol")
       ->check(CLI::IsMember({"http", "etcd", "zookeeper"}));
   app.add_option("--workload", options.workload, "What to do")
-      ->check(
-          CLI::IsMember({"canary", "fill", "create", "put", "get", "stale", "ask", "watch",
-                         "follow", "parked", "parked-hot", "cas", "fill-many", "list", "events"}));
+      ->check(CLI::IsMember({"canary", "fill", "create", "put", "get", "stale", "ask", "watch",
+                             "follow", "parked", "parked-hot", "cas", "fill-many", "list", "events",
+                             "fill-txn", "fill-pods", "kubernetes"}));
   app.add_option("--host", options.host, "IPv4 address of the servers");
   app.add_option("--port", options.ports, "Their ports; connections are spread over them");
   app.add_option("--pid", options.pids, "Their processes; memory is that of the first, the leader");
@@ -344,12 +428,13 @@ int main(int argc, char** argv) {
   app.add_option("--warm-up", options.warm_up, "Time before measuring");
   app.add_option("--keys", options.keys, "Keys in use");
   app.add_option("--first-key", options.first_key, "Number of the first of them");
-  app.add_option("--batch", options.batch, "Keys in one request of fill-many or list");
+  app.add_option("--batch", options.batch, "Keys in one request of list or a batched fill")
+      ->check(CLI::PositiveNumber);
   app.add_option("--value-bytes", options.value_bytes, "Size of the values");
   app.add_option("--seed", options.seed, "Of the random keys");
   app.add_option("--rate", options.rate, "Reads or writes a second; latencies include the pauses");
   app.add_option("--folder", options.folder, "Where the canary writes");
-  app.add_flag("--tls", options.tls, "HTTPS");
+  app.add_flag("--tls", options.tls, "Use TLS");
   app.add_option("--token", options.token, "Sent as X-Consul-Token");
   app.add_option("--target", options.target,
                  "What `ask` asks for; {} stands for a random number below --keys, {any} for any");

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -30,6 +31,21 @@ double cpu_seconds(int pid) {
   timespec used{};
   if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0) return 0;
   return static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
+}
+
+std::map<int, ThreadCpu> thread_cpu(int pid) {
+  std::map<int, ThreadCpu> threads;
+  std::error_code ignored;
+  const std::string tasks = "/proc/" + std::to_string(pid) + "/task";
+  for (const auto& task : std::filesystem::directory_iterator(tasks, ignored)) {
+    std::ifstream comm(task.path() / "comm");
+    std::ifstream schedstat(task.path() / "schedstat");
+    std::string name;
+    double nanoseconds = 0;
+    if (std::getline(comm, name) && schedstat >> nanoseconds)
+      threads[std::stoi(task.path().filename())] = {name, nanoseconds / 1e9};
+  }
+  return threads;
 }
 
 std::uint64_t anonymous_bytes(int pid) { return status_bytes(pid, "RssAnon"); }

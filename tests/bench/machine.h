@@ -4,6 +4,7 @@
 /// comparison is reliable.
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 namespace conclave::bench {
@@ -11,6 +12,14 @@ namespace conclave::bench {
 /// User and system time of a process so far, from /proc/<pid>/stat; 0 when there is no such
 /// process.
 double cpu_seconds(int pid);
+
+struct ThreadCpu {
+  std::string name;
+  double seconds = 0;
+};
+/// The CPU time so far of each running thread of a process, by thread id.
+std::map<int, ThreadCpu> thread_cpu(int pid);
+
 /// Anonymous resident memory, RssAnon of /proc/<pid>/status, and all of it, VmRSS.
 std::uint64_t anonymous_bytes(int pid);
 std::uint64_t resident_bytes(int pid);

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace conclave::bench {
 
@@ -26,11 +27,13 @@ struct Operation {
     // Only for etcd's API.
     compare_and_put,  ///< As Kubernetes writes, on a few keys of the session's own.
     list_page,        ///< The next `count` keys of the session's list of all keys.
+    put_many,         ///< `keys` in one transaction.
   };
   Kind kind = Kind::get;
   std::string key;
   std::string value;
   std::uint64_t count = 0;
+  std::vector<std::string> keys = {};
 
   bool is_write() const { return kind == Kind::create || kind == Kind::put; }
 };
@@ -48,6 +51,8 @@ class Session {
   virtual void end(std::string&) {}
   /// "" while all went well; else what the server answered.
   virtual const std::string& failure() const = 0;
+  /// Whether a TLS handshake must ask for HTTP/2.
+  virtual bool uses_http2() const { return false; }
 };
 
 /// Consul's API over HTTP/1.1 with keep-alive; `token` = "": without one.
