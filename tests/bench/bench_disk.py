@@ -46,17 +46,15 @@ def rewrite(bench, server, name, connections, **options):
     return result
 
 
-def restart_after_kill(bench, server, **options):
-    """The longest time from kill -9 under full load until the server accepts a write."""
-    member = server.members[0]
+def restart_after_kill(bench, server, kills=3, **options):
+    """The longest time from kill -9 of all members under full load until they are ready again."""
     longest = 0
-    for seconds in [2.0, 2.6, 3.2]:  # At different distances from a checkpoint.
+    for seconds in [2.0, 2.6, 3.2][:kills]:  # At different distances from a checkpoint.
         command = bench.command(server, "put", 64, **{**options, "seconds": 60})
         with subprocess.Popen(command, stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as load:
             time.sleep(seconds)
-            member.process.kill()
-            member.process.wait()
+            server.kill()
             load.kill()
         killed = time.monotonic()
         server.start()

@@ -21,6 +21,7 @@ from bench_servers import WORK, Conclave, Ensemble
 SERVICES = 100
 INSTANCES = 3
 CLOCK_TICKS = os.sysconf("SC_CLK_TCK")
+UNBOUND = shutil.which("unbound") or "/usr/sbin/unbound"
 
 # Name -> type and dnsperf's options beside.
 WORKLOADS = {
@@ -57,8 +58,7 @@ class Unbound(Ensemble):
         lines += ["remote-control:", "  control-enable: no"]
         path = member.data / "unbound.conf"
         path.write_text("\n".join(lines) + "\n")
-        program = shutil.which("unbound") or "/usr/sbin/unbound"
-        return [program, "-d", "-c", str(path)]
+        return [UNBOUND, "-d", "-c", str(path)]
 
     def is_ready(self, member):
         return answers(member.ports[0])
@@ -156,10 +156,8 @@ def print_results(results, canaries):
           f"{max(canaries)}), lost CPU {100 * lost:.1f} % at worst")
 
 
-def run(arguments):
-    seconds = arguments.seconds or (2 if arguments.quick else 5)
-    rounds = arguments.rounds or (1 if arguments.quick else 5)
-    conclave = Conclave("conclave", 1, arguments.built)
+def compare(conclave, workloads, rounds, seconds):
+    """Starts and stops both servers. Returns the results and the canaries."""
     unbound = Unbound("unbound", 1)
     results, canaries = [], []
     try:
@@ -171,14 +169,23 @@ def run(arguments):
         ports = {"conclave": (ours.ports[3], ours.pid), "unbound": (theirs.ports[0], theirs.pid)}
         for number in range(rounds):
             say(f"round {number + 1} of {rounds}")
-            for workload, path in questions.items():
+            for workload in workloads:
                 canaries.append(canary())
                 for server, (port, pid) in ports.items():
-                    results.append(measure(server, port, pid, workload, path, seconds))
+                    results.append(
+                        measure(server, port, pid, workload, questions[workload], seconds))
     finally:
         for server in (conclave, unbound):
             server.stop()
             server.remove_files()
+    return results, canaries
+
+
+def run(arguments):
+    seconds = arguments.seconds or (2 if arguments.quick else 5)
+    rounds = arguments.rounds or (1 if arguments.quick else 5)
+    results, canaries = compare(Conclave("conclave", 1, arguments.built), WORKLOADS, rounds,
+                                seconds)
     print_results(results, canaries)
     arguments.json.write_text(json.dumps({"runs": results, "canaries": canaries}, indent=1) + "\n")
     say(f"all figures: {arguments.json}")

@@ -11,7 +11,7 @@ import urllib.request
 
 from bench_measure import Bench, median_with_spread, say, verdict
 from bench_servers import Conclave, request
-from bench_tls import EncryptedConclave
+from bench_tls import EncryptedConclave, make_certificate
 
 MANAGEMENT = "5e1c4c1e-0000-4000-8000-0000000000aa"
 CLIENT = "5e1c4c1e-0000-4000-8000-0000000000bb"
@@ -77,7 +77,7 @@ def run(arguments):
         encrypted = EncryptedConclave("https", size, arguments.built)
         ensembles = [Conclave("plain", size, arguments.built), guarded, encrypted]
         try:
-            encrypted.make_certificate()
+            make_certificate(encrypted.binary)
             for ensemble in ensembles:
                 ensemble.start()
             guarded.make_token()

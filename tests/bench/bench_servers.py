@@ -3,6 +3,7 @@
 All are durable, on 127.0.0.1, with their data below build/bench; each is ended by its process id.
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -123,6 +124,25 @@ class Ensemble:
         for member in self.members:
             member.stop()
 
+    def kill(self):
+        """Ends all members at once with SIGKILL."""
+        running = [member for member in self.members if member.process is not None]
+        for member in running:
+            member.process.kill()
+        for member in running:
+            member.process.wait()
+            member.process = None
+
+    @contextlib.contextmanager
+    def running(self):
+        """Starts the members, and afterwards kills them and removes their files."""
+        try:
+            self.start()
+            yield self
+        finally:
+            self.kill()
+            self.remove_files()
+
     def restart(self):
         self.stop()
         self.start()
@@ -144,6 +164,7 @@ class Ensemble:
 
 class Conclave(Ensemble):
     protocol = "http"
+    front_threads = None  # The server's default.
 
     def __init__(self, name, size, build):
         super().__init__(name, size)
@@ -163,6 +184,8 @@ class Conclave(Ensemble):
             "performance": {"raft_multiplier": 1},
             "log_level": "warn",
         }
+        if self.front_threads is not None:
+            config["performance"]["front_threads"] = self.front_threads
         if self.expect == 1:
             config["bootstrap"] = True
         else:

@@ -13,6 +13,17 @@ from bench_servers import WORK, Conclave
 
 CONNECTIONS = 5_000
 GOAL_BYTES = 20 * 1024
+PAPERS = WORK / "papers"
+CERTIFICATE = PAPERS / "dc1-server-consul-0.pem"
+KEY = PAPERS / "dc1-server-consul-0-key.pem"
+
+
+def make_certificate(binary):
+    """Creates a CA and a server's certificate."""
+    shutil.rmtree(PAPERS, ignore_errors=True)
+    PAPERS.mkdir(parents=True)
+    for words in (["ca", "create"], ["cert", "create", "-server"]):
+        subprocess.run([binary, "tls", *words], cwd=PAPERS, check=True, stdout=subprocess.DEVNULL)
 
 
 class EncryptedConclave(Conclave):
@@ -20,24 +31,12 @@ class EncryptedConclave(Conclave):
 
     load_flags = ("--tls",)
 
-    def __init__(self, name, size, build):
-        super().__init__(name, size, build)
-        self.papers = WORK / "papers"
-
     def load_port(self, member):
         return member.ports[4]
 
-    def make_certificate(self):
-        shutil.rmtree(self.papers, ignore_errors=True)
-        self.papers.mkdir(parents=True)
-        for words in (["ca", "create"], ["cert", "create", "-server"]):
-            subprocess.run([self.binary, "tls", *words], cwd=self.papers, check=True,
-                           stdout=subprocess.DEVNULL)
-
     def command(self, member):
-        stem = self.papers / "dc1-server-consul-0"
         text = (f'ports {{ https = {self.load_port(member)} }} '
-                f'tls {{ https {{ cert_file = "{stem}.pem" key_file = "{stem}-key.pem" }} }}')
+                f'tls {{ https {{ cert_file = "{CERTIFICATE}" key_file = "{KEY}" }} }}')
         return [*super().command(member), "-hcl", text]
 
 
@@ -56,7 +55,7 @@ def connect(member, count, context):
 
 def measure(ensemble, count):
     figures = {}
-    context = ssl.create_default_context(cafile=ensemble.papers / "consul-agent-ca.pem")
+    context = ssl.create_default_context(cafile=PAPERS / "consul-agent-ca.pem")
     for name, used in (("in the clear", None), ("HTTPS", context)):
         ensemble.restart()
         member = ensemble.leader()
@@ -77,7 +76,7 @@ def run(arguments):
     bench = Bench(arguments)
     ensemble = EncryptedConclave("conclave", 1, arguments.built)
     try:
-        ensemble.make_certificate()
+        make_certificate(ensemble.binary)
         figures = measure(ensemble, CONNECTIONS // (10 if arguments.quick else 1))
     finally:
         ensemble.stop()
