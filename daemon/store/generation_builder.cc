@@ -75,9 +75,10 @@ Result<void> GenerationBuilder::put_chunks(std::string_view key, std::string_vie
                                            std::uint64_t hash) {
   const ChunkedRow chunked{
       .size = row.size(), .chunk_id = position_.next_chunk_id++, .hash = hash, .crc = crc32c(row)};
+  ChunkCutter cutter(row, chunked);
   for (std::uint32_t number = 0; number < chunked.chunk_count(); ++number) {
     CONCLAVE_TRY(append(environment_->chunks(), chunk_key(chunked.chunk_id, number),
-                        row.substr(number * chunk_bytes, chunk_bytes)));
+                        cutter.next_to_append(chunk_page_room_)));
   }
   frame_chunked(framed_, key, chunked);
   return {};

@@ -70,6 +70,7 @@ class GenerationBuilder {
   MDB_txn* txn_ = nullptr;
   Position position_;
   std::string framed_;
+  std::size_t chunk_page_room_ = 0;
   std::uint64_t piece_bytes_ = 0;
   std::uint64_t written_out_ = 0;  ///< Bytes of data.mdb.
   bool finished_ = false;

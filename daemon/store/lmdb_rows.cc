@@ -162,10 +162,11 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
   bytes_written_ += key.size() + row.size();
 
   // Framed before the old row goes: `row` may be a view of it.
+  std::uint64_t chunk_id = 0;
   if (fits_in_place(key, row)) {
     frame_in_place(framed_, key, row);
   } else {
-    frame_in_chunks(key, row, hash);
+    chunk_id = frame_in_chunks(key, row, hash);
   }
 
   MDB_cursor* cursor = reading_.cursor_at(key);
@@ -178,7 +179,7 @@ void LmdbRows::put(std::string_view key, std::string_view row) {
     // size has had bugs (fixed in 0.9.31), and a put on a cursor that stands on the page searches
     // that page only.
     const unsigned flags = value.mv_size == framed_.size() ? MDB_CURRENT : 0;
-    remove_old(key, key_hash, as_view(value));
+    remove_old(key, key_hash, as_view(value), chunk_id);
     value = as_value(framed_);
     code = mdb_cursor_put(cursor, &mdb_key, &value, flags);
   }
@@ -201,7 +202,8 @@ void LmdbRows::erase(std::string_view key) {
 
 /// Takes a row out of the sums, and its pieces out of the file; the row itself stays to be replaced
 /// or erased.
-void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed) {
+void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed,
+                          std::uint64_t reused_id) {
   const RowFrame frame = reading_.checked_frame(key, framed);
   position_.rows -= 1;
   if (frame.kind == RowKind::in_place) {
@@ -209,6 +211,7 @@ void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::str
     return;
   }
   position_.state_hash -= frame.chunked.hash;
+  if (frame.chunked.chunk_id == reused_id) return;
   for (std::uint32_t number = 0; number < frame.chunked.chunk_count(); ++number) {
     const std::string name = chunk_key(frame.chunked.chunk_id, number);
     MDB_val chunk = as_value(name);
@@ -218,18 +221,30 @@ void LmdbRows::remove_old(std::string_view key, std::uint64_t key_hash, std::str
   }
 }
 
-void LmdbRows::frame_in_chunks(std::string_view key, std::string_view row, std::uint64_t hash) {
-  const ChunkedRow chunked{
-      .size = row.size(), .chunk_id = position_.next_chunk_id++, .hash = hash, .crc = crc32c(row)};
+/// Removing a row's pieces rewrites their pages anyway, so a row that has as many pieces as before
+/// takes their place. That writes no other pages, and leaves no gaps.
+std::uint64_t LmdbRows::frame_in_chunks(std::string_view key, std::string_view row,
+                                        std::uint64_t hash) {
+  ChunkedRow chunked{.size = row.size(), .hash = hash, .crc = crc32c(row)};
+  const auto old = reading_.find(reading_.cursor_at(key), key);
+  const ChunkedRow before = old ? reading_.checked_frame(key, *old).chunked : ChunkedRow();
+  const bool reuses = before.chunk_count() == chunked.chunk_count();
+  chunked.chunk_id = reuses ? before.chunk_id : position_.next_chunk_id++;
+  ChunkCutter cutter(row, chunked);
   for (std::uint32_t number = 0; number < chunked.chunk_count(); ++number) {
     const std::string name = chunk_key(chunked.chunk_id, number);
     MDB_val chunk = as_value(name);
-    MDB_val piece = as_value(row.substr(number * chunk_bytes, chunk_bytes));
-    // Ids ascend, so pieces always go to the end: full pages, no search.
-    const int code = mdb_put(txn_, environment_.chunks(), &chunk, &piece, MDB_APPEND);
+    MDB_val piece{};
+    int code = reuses ? mdb_get(txn_, environment_.chunks(), &chunk, &piece) : 0;
+    if (code == MDB_NOTFOUND) die_damaged(key, environment_);
+    piece = as_value(reuses ? cutter.next(piece.mv_size) : cutter.next_to_append(chunk_page_room_));
+    // New ids ascend, so their pieces go to the end: full pages, no search.
+    if (code == 0)
+      code = mdb_put(txn_, environment_.chunks(), &chunk, &piece, reuses ? 0 : MDB_APPEND);
     if (code != 0) die_lmdb("write a row chunk", environment_, code);
   }
   frame_chunked(framed_, key, chunked);
+  return chunked.chunk_id;
 }
 
 Position LmdbRows::finish(AppliedPosition applied) {

@@ -110,8 +110,11 @@ class LmdbRows final : public Rows {
   std::uint64_t bytes_written() const { return bytes_written_; }
 
  private:
-  void remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed);
-  void frame_in_chunks(std::string_view key, std::string_view row, std::uint64_t hash);
+  /// `reused_id`: the chunks that the row has taken over, or 0.
+  void remove_old(std::string_view key, std::uint64_t key_hash, std::string_view framed,
+                  std::uint64_t reused_id = 0);
+  /// Returns the id of the chunks.
+  std::uint64_t frame_in_chunks(std::string_view key, std::string_view row, std::uint64_t hash);
 
   const Environment& environment_;
   MDB_txn* txn_;
@@ -119,6 +122,7 @@ class LmdbRows final : public Rows {
   Position position_;
   /// Scratch: the row to write, copied so that it may be a view of an old one.
   std::string framed_;
+  std::size_t chunk_page_room_ = 0;  ///< An estimate for the last page of the chunks.
   std::uint64_t bytes_written_ = 0;
 };
 

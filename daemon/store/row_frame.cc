@@ -1,5 +1,7 @@
 #include "daemon/store/row_frame.h"
 
+#include <algorithm>
+
 #include "base/core/bytes.h"
 #include "base/core/crc32c.h"
 
@@ -48,6 +50,29 @@ std::optional<RowFrame> read_frame(std::string_view key, std::string_view framed
                      .crc = reader.u32_le()};
   if (!reader.ok() || !reader.at_end()) return std::nullopt;
   return RowFrame{.kind = kind, .row = {}, .chunked = chunked};
+}
+
+std::size_t ChunkCutter::next_bytes_min() const {
+  const std::size_t later_max = (pieces_left_ - 1) * chunk_bytes;
+  return rest_.size() > later_max ? rest_.size() - later_max : 1;
+}
+
+std::string_view ChunkCutter::next(std::size_t wanted) {
+  const std::size_t bytes_max = std::min(chunk_bytes, rest_.size() - (pieces_left_ - 1));
+  const std::string_view piece = rest_.substr(0, std::clamp(wanted, next_bytes_min(), bytes_max));
+  rest_.remove_prefix(piece.size());
+  --pieces_left_;
+  return piece;
+}
+
+std::string_view ChunkCutter::next_to_append(std::size_t& room) {
+  constexpr std::size_t page_room = 4080;
+  // LMDB's node header, the key and the node's offset. A node has an even size.
+  constexpr std::size_t overhead = 8 + 12 + 2;
+  if (room < overhead + next_bytes_min()) room = page_room;
+  const std::string_view piece = next(room - overhead);
+  room -= overhead + piece.size() + piece.size() % 2;
+  return piece;
 }
 
 std::string chunk_key(std::uint64_t chunk_id, std::uint32_t number) {

@@ -15,6 +15,7 @@ enum class RowKind : std::uint8_t { in_place = 0, chunked = 1 };
 
 /// Key and row together, at most, for a row in place: one LMDB node, never an overflow page.
 inline constexpr std::size_t in_place_bytes_max = 2024;
+/// The largest piece of a chunked row. Two of them fill a page.
 inline constexpr std::size_t chunk_bytes = 2016;
 
 inline bool fits_in_place(std::string_view key, std::string_view row) {
@@ -29,6 +30,26 @@ struct ChunkedRow {
   std::uint32_t crc = 0;   ///< Of the row.
 
   std::uint64_t chunk_count() const { return (size + chunk_bytes - 1) / chunk_bytes; }
+};
+
+/// Cuts a row into its chunk_count() pieces. Their number follows from the row's size, but where
+/// they are cut is free, and readers only join them.
+class ChunkCutter {
+ public:
+  ChunkCutter(std::string_view row, const ChunkedRow& chunked)
+      : rest_(row), pieces_left_(chunked.chunk_count()) {}
+
+  /// The next piece, with the size that is closest to `wanted`.
+  std::string_view next(std::size_t wanted);
+  /// The next piece, which will be appended to a page with so much `room`. It fills that page if it
+  /// can. Updates `room`. An estimate that is wrong wastes space only for a few pages.
+  std::string_view next_to_append(std::size_t& room);
+
+ private:
+  std::size_t next_bytes_min() const;
+
+  std::string_view rest_;
+  std::size_t pieces_left_;
 };
 
 /// The row's part of the state hash.

@@ -67,7 +67,8 @@ TEST_F(StoreDamage, older_checkpoint_is_refused_once_its_pages_were_used_again) 
   }
   abandon();
   flip(newest_checkpoint(), 4096 + 100);
-  expect_corrupt({"data.mdb", "page"});
+  // What the walk finds first depends on what the reused pages hold now.
+  expect_corrupt({"data.mdb: "});
 }
 
 TEST_F(StoreDamage, no_readable_checkpoint_is_named) {
