@@ -14,6 +14,7 @@
 namespace conclave::daemon {
 
 class SnapshotPool;  ///< lmdb_reader.cc
+class Uncommitted;
 
 class CurrentEnvironment {
  public:
@@ -33,8 +34,9 @@ class CurrentEnvironment {
 // --- lmdb_reader.cc
 
 /// A loop's reader. Its snapshots reset and renew their LMDB transactions and cursors instead of
-/// making new ones.
-std::unique_ptr<Reader> make_lmdb_reader(std::shared_ptr<CurrentEnvironment> current);
+/// making new ones. Without `uncommitted`, they show only what LMDB has committed.
+std::unique_ptr<Reader> make_lmdb_reader(std::shared_ptr<CurrentEnvironment> current,
+                                         std::shared_ptr<const Uncommitted> uncommitted = nullptr);
 
 /// A snapshot that belongs to no reader: any thread may use it and let go of it.
 ReadSnapshot open_detached(const std::shared_ptr<Environment>& environment);

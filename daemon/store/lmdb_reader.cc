@@ -6,6 +6,7 @@
 
 #include "base/run/log.h"
 #include "daemon/store/lmdb_rows.h"
+#include "daemon/store/threads/uncommitted.h"
 
 namespace conclave::daemon {
 
@@ -65,6 +66,7 @@ class Snapshot final : public ReadSnapshot::Impl {
     rows_.reading().begin_read_ahead();
   }
 
+  CommitId commit() const { return {environment_.get(), mdb_txn_id(txn_)}; }
   const ReadRows& rows() const override { return rows_; }
   AppliedPosition applied() const override { return rows_.reading().position().applied; }
 
@@ -85,9 +87,24 @@ class Snapshot final : public ReadSnapshot::Impl {
 
 class LmdbReader final : public Reader {
  public:
-  explicit LmdbReader(std::shared_ptr<CurrentEnvironment> current) : current_(std::move(current)) {}
+  LmdbReader(std::shared_ptr<CurrentEnvironment> current,
+             std::shared_ptr<const Uncommitted> uncommitted)
+      : current_(std::move(current)), uncommitted_(std::move(uncommitted)) {}
 
   ReadSnapshot open() override {
+    for (;;) {
+      std::unique_ptr<ReadSnapshot::Impl> impl = open_committed();
+      const CommitId commit = static_cast<Snapshot&>(*impl).commit();
+      ReadSnapshot committed(std::move(impl));
+      if (uncommitted_ == nullptr) return committed;
+      std::shared_ptr<const UncommittedLayer> layer = layer_.lock();
+      if (layer == nullptr || layer->commit != commit) layer_ = layer = uncommitted_->find(commit);
+      if (layer != nullptr) return with_layer(std::move(committed), std::move(layer));
+    }
+  }
+
+ private:
+  std::unique_ptr<ReadSnapshot::Impl> open_committed() {
     for (;; pool_ = current_->make_pool()) {
       if (!pool_) continue;
       auto [impl, environment] = pool_->take();
@@ -99,13 +116,14 @@ class LmdbReader final : public Reader {
         continue;
       }
       static_cast<Snapshot&>(*impl).begin(pool_);
-      return ReadSnapshot(std::move(impl));
+      return std::move(impl);
     }
   }
 
- private:
-  std::shared_ptr<CurrentEnvironment> current_;
-  std::shared_ptr<SnapshotPool> pool_;  ///< Made by the first open().
+  const std::shared_ptr<CurrentEnvironment> current_;
+  const std::shared_ptr<const Uncommitted> uncommitted_;
+  std::shared_ptr<SnapshotPool> pool_;           ///< Made by the first open().
+  std::weak_ptr<const UncommittedLayer> layer_;  ///< The last one used; it saves taking a lock.
 };
 
 }  // namespace
@@ -130,8 +148,9 @@ ReadSnapshot open_detached(const std::shared_ptr<Environment>& environment) {
   return ReadSnapshot(std::make_unique<Snapshot>(environment));
 }
 
-std::unique_ptr<Reader> make_lmdb_reader(std::shared_ptr<CurrentEnvironment> current) {
-  return std::make_unique<LmdbReader>(std::move(current));
+std::unique_ptr<Reader> make_lmdb_reader(std::shared_ptr<CurrentEnvironment> current,
+                                         std::shared_ptr<const Uncommitted> uncommitted) {
+  return std::make_unique<LmdbReader>(std::move(current), std::move(uncommitted));
 }
 
 }  // namespace conclave::daemon

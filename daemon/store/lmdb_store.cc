@@ -1,28 +1,14 @@
-#include <fmt/format.h>
+#include "daemon/store/lmdb_store.h"
+
 #include <lmdb.h>
 
 #include <algorithm>
-#include <atomic>
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
-#include <cstdint>
-#include <vector>
 
 #include "base/core/assert.h"
 #include "base/run/clock.h"
-#include "base/run/file.h"
 #include "base/run/log.h"
-#include "daemon/store/checkpoint_pace.h"
-#include "daemon/store/checkpointer.h"
-#include "daemon/store/current_environment.h"
-#include "daemon/store/generation.h"
-#include "daemon/store/generation_builder.h"
-#include "daemon/store/online_copy.h"
 #include "daemon/store/page_usage.h"
-#include "daemon/store/step_thread.h"
-#include "daemon/store/store.h"
-#include "daemon/store/store_transaction.h"
-#include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {
 namespace {
@@ -34,124 +20,47 @@ constexpr Nanos write_out_every = std::chrono::milliseconds(50);
 /// Bounds a flush slice of large rows.
 constexpr std::size_t flush_slice_bytes = 1 << 20;
 
-class LmdbStore final : public GenerationStore, public CopyingStore {
- public:
-  LmdbStore(const StoreOptions& options, Loop& main, Metrics& metrics, Descriptor lock,
-            OpenGeneration open)
-      : options_(options),
-        lock_(std::move(lock)),
-        main_(main),
-        metrics_(metrics),
-        environment_(open.environment),
-        current_(std::make_shared<CurrentEnvironment>(open.environment)),
-        generation_(open.number),
-        origin_(open.origin),
-        position_(open.position),
-        timer_(main.context()),
-        worker_("checkpoint", options.worker),
-        checkpointer_(make_checkpointer(open)),
-        commit_duration_(
-            metrics.histogram("consul.store.commit", "Time of an LMDB commit without sync")) {
-    CONCLAVE_ASSERT(options.buffered_tables.empty() ||
-                    (options.shared_commit_bytes != 0 && !options.sync_full));
-  }
-  ~LmdbStore() override {
-    *alive_ = false;
-    worker_.stop();
-  }
+/// The recent rows also hold buffered rewrites and their own overhead. At this multiple of
+/// shared_commit_bytes they rarely cause a commit that would not happen without them.
+constexpr std::size_t recent_bytes_factor = 4;
 
-  AppliedPosition applied() const override { return position_.applied; }
-  std::unique_ptr<WriteBatch> begin() override;
-  std::unique_ptr<Reader> make_reader() override;
+}  // namespace
 
-  void on_checkpoint(std::function<void(AppliedPosition)> done) override {
-    on_checkpoint_ = std::move(done);
-  }
-  void start_checkpoint() override {
-    is_checkpoint_wanted_ = true;
+LmdbStore::LmdbStore(const StoreOptions& options, Loop& main, Metrics& metrics, Descriptor lock,
+                     OpenGeneration open)
+    : options_(options),
+      lock_(std::move(lock)),
+      main_(main),
+      metrics_(metrics),
+      environment_(open.environment),
+      current_(std::make_shared<CurrentEnvironment>(open.environment)),
+      generation_(open.number),
+      origin_(open.origin),
+      position_(open.position),
+      timer_(main.context()),
+      worker_("checkpoint", options.worker),
+      checkpointer_(make_checkpointer(open)),
+      commit_duration_(
+          metrics.histogram("consul.store.commit", "Time of an LMDB commit without sync")) {
+  CONCLAVE_ASSERT(options.buffered_tables.empty() ||
+                  (options.shared_commit_bytes != 0 && !options.sync_full));
+}
+
+LmdbStore::~LmdbStore() {
+  *alive_ = false;
+  worker_.stop();
+}
+
+std::unique_ptr<Checkpointer> LmdbStore::make_checkpointer(OpenGeneration& open) {
+  auto checkpointer = std::make_unique<Checkpointer>(
+      options_.sync_full, [this](std::function<void()> step) { worker_.post(std::move(step)); },
+      main_, metrics_, open);
+  checkpointer->done = [this](AppliedPosition held) {
+    if (on_checkpoint_ && tracking_.may_cut_log(held)) on_checkpoint_(held);
     advance_checkpoint();
-  }
-  void hold_checkpoints(bool is_held) override {
-    CONCLAVE_ASSERT(!is_held || !options_.sync_full);
-    if (std::exchange(are_checkpoints_held_, is_held) && !is_held) advance_checkpoint();
-  }
-  Frozen freeze() override;
-  std::optional<Origin> origin() const override {
-    return origin_ && origin_->applied == position_.applied ? origin_ : std::nullopt;
-  }
-  Result<std::unique_ptr<GenerationBuilder>> begin_generation() override {
-    return GenerationBuilder::begin(options_, generation_ + 1);
-  }
-  void adopt(OpenGeneration generation) override;
-
-  void close() override;
-  Usage usage() const override;
-
-  CopySource next_source() override { return tracking_.next_source(freeze(), origin()); }
-  const ChangedKeys& changed_keys() const override { return tracking_.changed; }
-  bool is_logged() const override { return !are_checkpoints_held_; }
-  void keep_log() override { tracking_.keeps_log = true; }
-  void switch_to(OnlineCopy& copy) override;
-  void abandon_copy() override { tracking_ = {}; }
-
- private:
-  class Batch;
-  class MainReader;
-  using Transaction = StoreTransaction;
-
-  Transaction& open_transaction();
-  void batch_committed();
-  void finish_transaction();
-  ReadSnapshot with_buffered_rows(ReadSnapshot stored);
-  void advance_checkpoint();
-  void flush_slice();
-  void arm_timer();
-  std::unique_ptr<Checkpointer> make_checkpointer(OpenGeneration& open) {
-    auto checkpointer = std::make_unique<Checkpointer>(
-        options_.sync_full, [this](std::function<void()> step) { worker_.post(std::move(step)); },
-        main_, metrics_, open);
-    checkpointer->done = [this](AppliedPosition held) {
-      if (on_checkpoint_ && tracking_.may_cut_log(held)) on_checkpoint_(held);
-      advance_checkpoint();
-    };
-    return checkpointer;
-  }
-  void bury_retired();
-
-  const StoreOptions options_;
-  const Descriptor lock_;
-  Loop& main_;
-  Metrics& metrics_;
-  std::shared_ptr<Environment> environment_;
-  const std::shared_ptr<CurrentEnvironment> current_;  ///< The same, for readers.
-  std::atomic<std::uint64_t> generation_;
-  std::optional<Origin> origin_;
-  Position position_;
-  /// LMDB's commits lack these rows, so a checkpoint may begin only while it is empty.
-  WriteBuffer buffer_;
-  std::size_t buffered_after_slice_ = 0;  ///< Rows; 0 = no flush is under way.
-  CopyTracking tracking_;
-  std::unique_ptr<Transaction> transaction_;
-  bool batch_open_ = false;
-  bool closed_ = false;
-
-  CheckpointPace pace_{options_};
-  bool is_checkpoint_wanted_ = false;
-  bool are_checkpoints_held_ = false;
-  bool is_slice_posted_ = false;
-  std::function<void(AppliedPosition)> on_checkpoint_;
-  Nanos last_write_out_{};
-  bool timer_armed_ = false;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  boost::asio::basic_waitable_timer<std::chrono::steady_clock,
-                                    boost::asio::wait_traits<std::chrono::steady_clock>, Executor>
-      timer_;
-
-  StepThread worker_;
-  std::unique_ptr<Checkpointer> checkpointer_;
-  std::vector<std::unique_ptr<Checkpointer>> retired_;  ///< With a step under way.
-  Histogram& commit_duration_;
-};
+  };
+  return checkpointer;
+}
 
 class LmdbStore::Batch final : public WriteBatch {
  public:
@@ -159,9 +68,10 @@ class LmdbStore::Batch final : public WriteBatch {
   ~Batch() override {
     store_.batch_open_ = false;
     if (committed_) return;
-    CONCLAVE_ASSERT_WHY(
-        !store_.transaction_->has_batches && store_.options_.buffered_tables.empty(),
-        "a batch that shares its transaction with others is committed");
+    CONCLAVE_ASSERT_WHY(!store_.transaction_->has_batches &&
+                            store_.options_.buffered_tables.empty() &&
+                            !store_.uncommitted_->is_on(),
+                        "a batch that shares its transaction with others is committed");
     store_.transaction_.reset();
   }
   Batch(const Batch&) = delete;
@@ -236,8 +146,9 @@ LmdbStore::Transaction& LmdbStore::open_transaction() {
       die("store",
           fail_lmdb("begin a write transaction", environment_->directory(), code).error().message);
     }
-    transaction_ = std::make_unique<Transaction>(*environment_, txn, position_, buffer_,
-                                                 options_.buffered_tables, tracking_.changed);
+    transaction_ =
+        std::make_unique<Transaction>(*environment_, txn, position_, buffer_,
+                                      options_.buffered_tables, *uncommitted_, tracking_.changed);
   }
   return *transaction_;
 }
@@ -252,11 +163,33 @@ std::unique_ptr<Reader> LmdbStore::make_reader() {
   return std::make_unique<MainReader>(*this);
 }
 
+std::unique_ptr<Reader> LmdbStore::make_thread_reader() {
+  if (options_.shared_commit_bytes == 0) return make_lmdb_reader(current_);
+  if (!uncommitted_->is_on()) {
+    finish_transaction();
+    uncommitted_->advance(latest_commit(*environment_), buffer_, position_.applied, [] {});
+  }
+  return make_lmdb_reader(current_, uncommitted_);
+}
+
+/// `show` makes LMDB show the commit to new read transactions.
+void LmdbStore::show_commit(CommitId commit, FunctionRef<void()> show) {
+  if (!uncommitted_->is_on()) return show();
+  uncommitted_->advance(commit, buffer_, position_.applied, show);
+}
+
 void LmdbStore::batch_committed() {
   transaction_->has_batches = true;
   batch_open_ = false;
   arm_timer();
-  if (transaction_->rows.bytes_written() >= options_.shared_commit_bytes) finish_transaction();
+  if (uncommitted_->is_on()) {
+    transaction_->held.flush();
+    uncommitted_->rows().publish(position_.applied);
+  }
+  if (transaction_->rows.bytes_written() >= options_.shared_commit_bytes ||
+      uncommitted_->is_full(recent_bytes_factor * options_.shared_commit_bytes)) {
+    finish_transaction();
+  }
   if (pace_.is_due(buffer_)) is_checkpoint_wanted_ = true;
   advance_checkpoint();
 }
@@ -271,11 +204,13 @@ void LmdbStore::finish_transaction() {
   const Nanos began = system_clock().boot_now();
   ending->held.flush();
   position_ = ending->rows.finish(position_.applied);
-  if (const int code = mdb_txn_commit(std::exchange(ending->txn, nullptr)); code != 0) {
+  show_commit({environment_.get(), mdb_txn_id(ending->txn)}, [&] {
+    const int code = mdb_txn_commit(std::exchange(ending->txn, nullptr));
+    if (code == 0) return;
     const auto error = fail_lmdb("commit the state", environment_->directory(), code);
     die("store", error.error().message +
                      "; this server stops; restart it when the disk has space and works again");
-  }
+  });
   commit_duration_.observe(system_clock().boot_now() - began);
   pace_.committed(ending->rows.bytes_written());
   if (!options_.buffered_tables.empty())
@@ -369,7 +304,7 @@ void LmdbStore::adopt(OpenGeneration generation) {
   pace_.checkpoint_began();
   is_checkpoint_wanted_ = false;
   checkpointer_ = make_checkpointer(generation);
-  current_->replace(environment_);
+  show_commit(latest_commit(*environment_), [this] { current_->replace(environment_); });
   log_info("store", "switching to state generation {} ({} rows) at index {}", generation.number,
            position_.rows, position_.applied.index);
   bury_retired();
@@ -404,8 +339,6 @@ Store::Usage LmdbStore::usage() const {
   usage.disk_free_bytes = free_disk_bytes(options_.directory).value_or(0);
   return usage;
 }
-
-}  // namespace
 
 Result<std::unique_ptr<GenerationStore>> Store::open(const StoreOptions& options, Loop& main,
                                                      Metrics& metrics) {

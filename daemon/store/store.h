@@ -4,7 +4,7 @@
 /// durable by checkpoints. After a start the log replays what the last checkpoint does not hold.
 ///
 /// Threads: begin() and the write transaction belong to main; every other loop reads through its
-/// own Reader; write-out and syncs run on the checkpoint thread that the store owns.
+/// own make_thread_reader(); write-out and syncs run on the checkpoint thread that the store owns.
 
 #include <cstdint>
 #include <functional>
@@ -32,8 +32,7 @@ struct StoreOptions {
   Nanos replay_max = Nanos::max();  ///< Time spent in batches, which a start would spend again.
   /// Not 0: batches share one LMDB transaction, which is committed when a checkpoint begins,
   /// somebody opens a lasting snapshot, or this many bytes of rows were written. A page that
-  /// several batches change is then written once. All readers must be main's, because their
-  /// snapshots look into that transaction.
+  /// several batches change is then written once.
   std::uint64_t shared_commit_bytes = 0;
   /// The first key bytes of the tables whose rewrites wait in the write buffer (write_buffer.h)
   /// until the next checkpoint. Requires shared commits.
@@ -108,7 +107,7 @@ class ReadSnapshot {
 class Reader {
  public:
   virtual ~Reader() = default;
-  /// The state as it is now, for this turn of the loop: with shared commits, no batch may begin
+  /// The state as it is now, for this turn of the loop: on the main thread, no batch may begin
   /// before it ends. So no coroutine waits while it has one. Ends the process if all reader slots
   /// are taken.
   virtual ReadSnapshot open() = 0;
@@ -141,7 +140,7 @@ class Store {
   /// At most one batch at a time; destroying it uncommitted drops its changes (with
   /// shared_commit_bytes, batches must be committed).
   virtual std::unique_ptr<WriteBatch> begin() = 0;
-  /// Any thread (with shared_commit_bytes: main, as are the reader's uses). The reader keeps the
+  /// For the main thread; its snapshots look into the write transaction. The reader keeps the
   /// environment open for as long as it lives; it opens nothing once the store is gone.
   virtual std::unique_ptr<Reader> make_reader() = 0;
 
@@ -172,9 +171,15 @@ class Store {
 class GenerationBuilder;
 struct OpenGeneration;
 
-/// What snapshots need of a store besides: the whole of a state, and another in its place.
+/// What snapshots and threads need of a store besides: the whole of a state, and another in its
+/// place.
 class GenerationStore : public Store {
  public:
+  /// Call it on main. The reader is for any one other loop. Its snapshots show every committed
+  /// batch, and never wait for main. From then on, the store also keeps the rows that LMDB has not
+  /// committed yet in memory (threads/uncommitted.h).
+  virtual std::unique_ptr<Reader> make_thread_reader() = 0;
+
   /// A committed state that any one thread may read and let go of, and which may live up to ten
   /// seconds: what a snapshot is written from. Main.
   struct Frozen {

@@ -11,6 +11,7 @@
 #include "daemon/store/lmdb_rows.h"
 #include "daemon/store/online_copy.h"
 #include "daemon/store/store.h"
+#include "daemon/store/threads/uncommitted.h"
 #include "daemon/store/write_buffer.h"
 
 namespace conclave::daemon {
@@ -18,10 +19,12 @@ namespace conclave::daemon {
 /// The write transaction that batches fill.
 struct StoreTransaction {
   StoreTransaction(const Environment& environment, MDB_txn* begun, const Position& before,
-                   WriteBuffer& buffer, std::string_view buffered_tables, ChangedKeys& changed)
+                   WriteBuffer& buffer, std::string_view buffered_tables, Uncommitted& uncommitted,
+                   ChangedKeys& changed)
       : txn(begun),
         rows(environment, begun, before),
         buffered(rows, buffer, buffered_tables),
+        shared(buffered, uncommitted),
         tracked(held, changed) {}
   ~StoreTransaction() {
     rows.close_cursors();
@@ -33,7 +36,8 @@ struct StoreTransaction {
   MDB_txn* txn;
   LmdbRows rows;
   BufferedRows buffered;
-  HeldRows held{buffered};
+  SharedRows shared;
+  HeldRows held{shared};
   TrackedRows tracked;        ///< Batches use these rows while the state is being copied.
   bool has_batches = false;   ///< Batches that are committed as far as their writers know.
   std::size_t snapshots = 0;  ///< That look into it.

@@ -43,6 +43,7 @@ class BufferedSnapshot final : public ReadSnapshot::Impl, ReadRows {
 }  // namespace
 
 WriteBuffer::Place WriteBuffer::locate(std::string_view key) const {
+  if (is_frozen_) return search(key);
   const auto [leaf, entry, was_found] = last_located_;
   if (leaf < leaves_.size() && entry < leaves_[leaf].leaf->entries.size()) {
     const std::vector<Entry>& entries = leaves_[leaf].leaf->entries;
@@ -145,7 +146,9 @@ void WriteBuffer::flush(Rows& stored, std::size_t rows_min, std::size_t bytes_mi
 
 std::shared_ptr<const WriteBuffer> WriteBuffer::freeze() {
   ++epoch_;
-  return std::make_shared<const WriteBuffer>(*this);
+  auto frozen = std::make_shared<WriteBuffer>(*this);
+  frozen->is_frozen_ = true;
+  return frozen;
 }
 
 std::vector<WriteBuffer::Entry>& WriteBuffer::writable_leaf(std::size_t number) {

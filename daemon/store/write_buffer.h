@@ -34,7 +34,7 @@ class WriteBuffer {
   /// Each call continues in key order where the last one stopped.
   void flush(Rows& stored, std::size_t rows_min, std::size_t bytes_min);
 
-  /// A copy that never changes, for any one thread. It shares the rows, so it costs little.
+  /// A copy that never changes, for any threads. It shares the rows, so it costs little.
   std::shared_ptr<const WriteBuffer> freeze();
 
   bool empty() const { return leaves_.empty(); }
@@ -86,7 +86,9 @@ class WriteBuffer {
   std::uint64_t hash_change_ = 0;
   std::int64_t bytes_change_ = 0;
   std::string flush_from_;
-  mutable Place last_located_;  ///< Only a hint. A write looks its key up several times in a row.
+  bool is_frozen_ = false;
+  /// Only a hint: a write looks its key up several times in a row. Frozen copies do not use it.
+  mutable Place last_located_;
 };
 
 /// A write transaction's rows, with rewrites of some tables going to the buffer.

@@ -285,7 +285,8 @@ bool Machine::run_one(Jobs& jobs) {
 }
 
 Result<void> Machine::verify(Expected& expected) {
-  const auto reader = store_->make_reader();
+  // Once it has a reader for another thread, the store keeps recent rows for the rest of its life.
+  const auto reader = seed_ % 2 == 0 ? store_->make_reader() : store_->make_thread_reader();
   const daemon::ReadSnapshot snapshot = reader->open_lasting();
   std::uint64_t hash = 0;
   std::uint64_t rows = 0;
@@ -295,11 +296,11 @@ Result<void> Machine::verify(Expected& expected) {
     return true;
   });
   const std::uint64_t index = snapshot.applied().index;
-  const daemon::Store::Usage usage = store_->usage();
+  const daemon::GenerationStore::Frozen sums = store_->freeze();
   if (hash != expected.hash_at(index)) {
     return fail(ErrorCode::corrupt, fmt::format("the state at index {} is not right", index));
   }
-  if (usage.state_hash != hash || usage.rows != rows) {
+  if (sums.state_hash != hash || sums.rows != rows) {
     return fail(ErrorCode::corrupt, fmt::format("the sums at index {} are not right", index));
   }
   return {};

@@ -78,9 +78,10 @@ class OnlineCopyTest : public StoreTest, public testing::WithParamInterface<Mode
     copying().switch_to(*copy);
     return true;
   }
-  MemoryRows stored_rows() {
+  MemoryRows stored_rows() { return rows_of(*store->make_reader()); }
+  static MemoryRows rows_of(Reader& reader) {
     MemoryRows found;
-    store->make_reader()->open().rows().scan("", [&](std::string_view key, std::string_view row) {
+    reader.open().rows().scan("", [&](std::string_view key, std::string_view row) {
       found.put(key, row);
       return true;
     });
@@ -103,8 +104,10 @@ class OnlineCopyTest : public StoreTest, public testing::WithParamInterface<Mode
 TEST_P(OnlineCopyTest, keeps_all_writes_and_removes_the_old_file_despite_an_idle_reader) {
   begin();
   const auto idle = store->make_reader();
+  const auto on_thread = store->make_thread_reader();
   write(1);
   static_cast<void>(idle->open_lasting());
+  static_cast<void>(on_thread->open());
   ASSERT_TRUE(run_copy(100));
   EXPECT_TRUE(stored_rows() == model);
   finish_steps();
@@ -113,6 +116,7 @@ TEST_P(OnlineCopyTest, keeps_all_writes_and_removes_the_old_file_despite_an_idle
   EXPECT_EQ(idle->open().applied(), store->applied());
   write(10);
   EXPECT_TRUE(stored_rows() == model);
+  EXPECT_TRUE(rows_of(*on_thread) == model);
 }
 
 TEST_P(OnlineCopyTest, a_start_after_any_step_finds_a_past_state_and_the_log_from_there) {

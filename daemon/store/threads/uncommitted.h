@@ -1,0 +1,89 @@
+#pragma once
+
+/// What LMDB's latest commit lacks, for readers on other threads: the write buffer as it was at
+/// that commit, and the rows that batches have written since. With these, LMDB commits as rarely
+/// with other threads as without them, and no reader waits for the main thread.
+///
+/// A reader opens an LMDB transaction, and then finds the layer for that commit. The layer of a
+/// commit is added before LMDB shows the commit, and the previous one is removed afterwards. So a
+/// reader finds none only if it was overtaken by a commit, and then it begins again.
+
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string_view>
+
+#include "daemon/store/environment.h"
+#include "daemon/store/threads/recent_rows.h"
+#include "daemon/store/write_buffer.h"
+
+namespace conclave::daemon {
+
+struct CommitId {
+  const Environment* environment = nullptr;
+  std::size_t transaction = 0;
+  friend bool operator==(const CommitId&, const CommitId&) = default;
+};
+
+CommitId latest_commit(const Environment& environment);
+
+struct UncommittedLayer {
+  UncommittedLayer(CommitId of, WriteBuffer& buffered, AppliedPosition applied)
+      : commit(of), buffer(buffered.freeze()), rows(applied) {}
+
+  const CommitId commit;
+  const std::shared_ptr<const WriteBuffer> buffer;
+  RecentRows rows;
+};
+
+/// `committed`, which shows the layer's commit, with all batches that the layer has published.
+ReadSnapshot with_layer(ReadSnapshot committed, std::shared_ptr<const UncommittedLayer> layer);
+
+/// Main thread, except find(). It does nothing until the first layer is added.
+class Uncommitted {
+ public:
+  bool is_on() const { return latest_ != nullptr; }
+  /// Requires: is_on().
+  RecentRows& rows() { return latest_->rows; }
+  /// Whether LMDB should commit, because the recent rows take more than `bytes_max` of memory, or
+  /// scans would have to skip too many erased rows.
+  bool is_full(std::size_t bytes_max) const;
+
+  /// Adds the layer of `commit`, calls `show`, which makes LMDB show that commit, and removes the
+  /// previous layer.
+  void advance(CommitId commit, WriteBuffer& buffer, AppliedPosition applied,
+               FunctionRef<void()> show);
+
+  /// nullptr if a later commit has replaced it.
+  std::shared_ptr<const UncommittedLayer> find(CommitId commit) const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<UncommittedLayer> latest_;
+  std::shared_ptr<UncommittedLayer> previous_;
+};
+
+/// A write transaction's rows that also writes each change to the recent rows, if those are on.
+class SharedRows final : public Rows {
+ public:
+  /// Both outlive this object.
+  SharedRows(Rows& below, Uncommitted& uncommitted) : below_(below), uncommitted_(uncommitted) {}
+
+  std::optional<std::string_view> get(std::string_view key) const override {
+    return below_.get(key);
+  }
+  void scan(std::string_view from, Visitor visit) const override { below_.scan(from, visit); }
+  void scan_prefix_from(std::string_view prefix, std::string_view from,
+                        Visitor visit) const override {
+    below_.scan_prefix_from(prefix, from, visit);
+  }
+  void put(std::string_view key, std::string_view row) override;
+  void erase(std::string_view key) override;
+
+ private:
+  Rows& below_;
+  Uncommitted& uncommitted_;
+};
+
+}  // namespace conclave::daemon
