@@ -13,4 +13,8 @@ namespace conclave {
 /// threads could take the loop for one that is not running yet and touch its objects.
 std::thread run_on_own_thread(Loop& loop);
 
+/// Destroys the handlers and suspended tasks of a loop that has ended. A task that another loop
+/// awaits refers to that loop, so it must be destroyed while that loop exists.
+void discard_work(Loop& loop);
+
 }  // namespace conclave

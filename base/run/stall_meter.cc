@@ -31,7 +31,12 @@ Nanos StallMeter::without_stalls(Nanos now) {
     log_warn("server", "the main loop stood still for about {} ms; that time counts against no TTL",
              silence / std::chrono::milliseconds(1));
   }
-  stalled_ += std::max(silence - silence_max, Nanos::zero());
+  Nanos all_ran_until = seen_at_ + silence_max;
+  for (const Other& other : others_) {
+    if (!other.has_answered && now - other.asked_at < other_stall_max)
+      all_ran_until = std::min(all_ran_until, other.asked_at + silence_max);
+  }
+  stalled_ += std::max(now - std::max(all_ran_until, seen_at_), Nanos::zero());
   seen_at_ = std::max(seen_at_, now);
   return seen_at_ - stalled_;
 }
@@ -43,6 +48,11 @@ void StallMeter::wait() {
     const Nanos now = clock_->boot_now();
     delay_->observe(std::max(now - due, Nanos::zero()));
     without_stalls(now);
+    for (Other& other : others_) {
+      if (!other.has_answered.exchange(false)) continue;
+      other.asked_at = now;
+      other.loop->post([&other] { other.has_answered = true; });
+    }
     wait();
   });
 }

@@ -4,8 +4,10 @@
 /// paused process. The loop could not read a renewal then, so that time must not count against a
 /// TTL. Loop thread only.
 
+#include <atomic>
 #include <boost/asio/execution_context.hpp>
 #include <chrono>
+#include <deque>
 #include <optional>
 
 #include "base/core/duration.h"
@@ -22,12 +24,17 @@ class StallMeter final : public boost::asio::execution_context::service {
   static constexpr Nanos period = std::chrono::milliseconds(100);
   /// A longer silence is a stall. A shorter one may be the scheduling of a busy host.
   static constexpr Nanos silence_max = 2 * period;
+  /// A loop that hangs must not keep the locks of dead clients for ever.
+  static constexpr Nanos other_stall_max = std::chrono::seconds(10);
 
   /// The meter of that loop. It lasts as long as the loop.
   static StallMeter& of(Loop& loop);
 
   /// Until this call, the loop counts as never stalled. The arguments must outlive the loop's run.
   void start(const Clock& clock, Metrics& metrics);
+  /// Also counts the stalls of another loop that reads renewals, up to other_stall_max each. That
+  /// loop must exist while this one runs.
+  void watch(Loop& other) { others_.emplace_back().loop = &other; }
   /// The time for TTLs: `now` of the boot clock, less all stalls. It never goes back. A stall is
   /// included even if it has ended only just now.
   Nanos without_stalls(Nanos now);
@@ -38,6 +45,12 @@ class StallMeter final : public boost::asio::execution_context::service {
       : service(context), loop_(context.get_executor()) {}
 
  private:
+  struct Other {
+    Loop* loop = nullptr;
+    Nanos asked_at{};
+    std::atomic<bool> has_answered = true;
+  };
+
   void shutdown() override { timer_.reset(); }
   void wait();
 
@@ -47,6 +60,7 @@ class StallMeter final : public boost::asio::execution_context::service {
   std::optional<Timer> timer_;
   Nanos seen_at_{};  ///< When the loop last ran, as far as this object knows.
   Nanos stalled_{};
+  std::deque<Other> others_;
 };
 
 }  // namespace conclave

@@ -1,15 +1,10 @@
 #include "base/run/sharing/memory_budget.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <charconv>
 #include <numeric>
-#include <sstream>
-#include <string>
 #include <tuple>
 
-#include "base/run/file.h"
+#include "base/run/sharing/resource_limits.h"
 
 namespace conclave {
 namespace {
@@ -18,34 +13,7 @@ constexpr std::int64_t mebibyte = 1 << 20;
 /// Closing a connection that holds less is not worth its client's trouble.
 constexpr std::int64_t closed_bytes_min = 64 << 10;
 
-/// Lowers `limit` to the number in the file, if there is one. "max" means no limit.
-void lower_to_file(const std::string& path, std::int64_t& limit) {
-  const std::string text = read_file(path).value_or("");
-  std::int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  if (number > 0) limit = std::min(limit, number);
-}
-
 }  // namespace
-
-std::int64_t memory_limit(std::string_view root) {
-  std::int64_t limit = ::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE);
-  std::istringstream groups(read_file(std::string(root) + "/proc/self/cgroup").value_or(""));
-  // A line is "0::/path" in version 2, and "4:memory:/path" in version 1.
-  for (std::string line; std::getline(groups, line);) {
-    const bool is_version_2 = line.starts_with("0::");
-    if (!line.contains('/') || !(is_version_2 || line.contains(":memory:"))) continue;
-    const std::string top = std::string(root) + "/sys/fs/cgroup" + (is_version_2 ? "" : "/memory");
-    const char* const file = is_version_2 ? "/memory.max" : "/memory.limit_in_bytes";
-    // The limit may be that of a parent, and a container sees its own group as the top.
-    for (std::string_view group = std::string_view(line).substr(line.find('/'));;
-         group = group.substr(0, group.rfind('/'))) {
-      lower_to_file(top + std::string(group) + file, limit);
-      if (group.empty()) break;
-    }
-  }
-  return limit;
-}
 
 std::int64_t default_memory_budget(std::int64_t limit) {
   return std::max(16 * mebibyte, std::min(limit / 8, 128 * mebibyte + limit / 128));

@@ -17,7 +17,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "base/core/duration.h"
@@ -25,9 +24,6 @@
 
 namespace conclave {
 
-/// The lowest of the host's memory and the limits of this process's cgroups, in bytes. `root`
-/// precedes the paths /proc and /sys, for tests.
-std::int64_t memory_limit(std::string_view root = "");
 /// An eighth of a small limit, and 128 MiB plus a 128th of a large one: the rest is for the page
 /// cache, which holds the state.
 std::int64_t default_memory_budget(std::int64_t limit);

@@ -21,6 +21,7 @@
 #include "base/run/environment.h"
 #include "base/run/log.h"
 #include "base/run/sharing/memory_budget.h"
+#include "base/run/sharing/resource_limits.h"
 #include "cli/agent/process/port_sockets.h"
 
 namespace conclave::cli {

@@ -1,10 +1,6 @@
 #include "base/run/sharing/memory_budget.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
-
-#include <filesystem>
-#include <fstream>
 
 #include "base/run/sharing/client_connection.h"
 
@@ -13,23 +9,6 @@ namespace conclave::memory_budget_test {
 using namespace std::chrono_literals;
 using Positions = std::vector<std::size_t>;
 constexpr std::int64_t mib = 1 << 20;
-
-TEST(MemoryLimit, is_the_lowest_of_the_cgroup_and_its_parents) {
-  const std::filesystem::path root = testing::TempDir() + "cgroups-" + std::to_string(::getpid());
-  const auto put = [&](const char* path, const char* text) {
-    std::filesystem::create_directories((root / path).parent_path());
-    std::ofstream(root / path) << text;
-  };
-  EXPECT_GT(memory_limit(root.string()), 256 * mib);
-  put("proc/self/cgroup", "0::/system.slice/conclave.service\n");
-  put("sys/fs/cgroup/system.slice/conclave.service/memory.max", "max\n");
-  put("sys/fs/cgroup/system.slice/memory.max", "268435456\n");
-  EXPECT_EQ(memory_limit(root.string()), 256 * mib);
-  put("proc/self/cgroup", "5:cpu:/docker/1\n4:memory:/docker/1\n");
-  put("sys/fs/cgroup/memory/memory.limit_in_bytes", "134217728\n");
-  EXPECT_EQ(memory_limit(root.string()), 128 * mib);
-  std::filesystem::remove_all(root);
-}
 
 TEST(MemoryBudget, grows_with_the_limit) {
   EXPECT_EQ(default_memory_budget(64 * mib), 16 * mib);

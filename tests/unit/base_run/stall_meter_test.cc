@@ -28,4 +28,28 @@ TEST(StallMeter, leaves_out_the_time_in_which_the_loop_stood_still) {
   EXPECT_EQ(meter.without_stalls(clock.now + 1ms), after + 1ms);
 }
 
+TEST(StallMeter, leaves_out_a_stall_of_another_loop_for_a_limited_time) {
+  SetClock clock;
+  Metrics metrics;
+  Loop loop("test");
+  Loop front("front");
+  StallMeter& meter = StallMeter::of(loop);
+  meter.watch(front);
+  meter.start(clock, metrics);
+  ASSERT_EQ(loop.context().run_one(), 1U);  // The meter's timer asks the other loop.
+  const auto counted_in = [&](Nanos time) {
+    const Nanos before = meter.without_stalls(clock.now);
+    for (const Nanos end = clock.now + time; clock.now < end;)
+      meter.without_stalls(clock.now += StallMeter::period);
+    return meter.without_stalls(clock.now) - before;
+  };
+  EXPECT_EQ(counted_in(3s), StallMeter::silence_max);
+  front.run_ready();
+  EXPECT_EQ(counted_in(3s), 3s);
+
+  ASSERT_EQ(loop.context().run_one(), 1U);
+  EXPECT_LT(counted_in(StallMeter::other_stall_max), 1s);
+  EXPECT_EQ(counted_in(3s), 3s);
+}
+
 }  // namespace conclave::stall_meter_test

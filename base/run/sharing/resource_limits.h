@@ -1,0 +1,19 @@
+#pragma once
+
+/// The memory and the cores that this process may use. `root` precedes the paths /proc and /sys,
+/// for tests.
+
+#include <cstdint>
+#include <string_view>
+
+namespace conclave {
+
+/// The lowest of the host's memory and the limits of this process's cgroups, in bytes.
+std::int64_t memory_limit(std::string_view root = "");
+
+/// The lowest of the CPU quotas of this process's cgroups, rounded down, and `cores`. At least 1.
+std::int64_t core_limit(std::int64_t cores, std::string_view root = "");
+/// The cores that the scheduler may run this process on.
+std::int64_t cores_by_affinity();
+
+}  // namespace conclave
